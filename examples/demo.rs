@@ -46,7 +46,7 @@ fn main() -> ExitCode {
     if env::var_os(AS_PROVENDER).is_some() {
         let arguments = env::args_os().skip(1);
         let arguments = std::iter::once("provender".into()).chain(arguments);
-        return commands::run(arguments, &Environment::of_process());
+        return commands::run(arguments, &Environment::from_process());
     }
     match show() {
         Ok(()) => ExitCode::SUCCESS,
@@ -60,13 +60,13 @@ fn main() -> ExitCode {
 type Outcome = Result<(), Box<dyn Error>>;
 
 fn show() -> Outcome {
-    let stage = Stage::set()?;
+    let stage = Demo::create()?;
     let registry = registry();
     stage.write("near.tfrc", &registry.host_block(HOST))?;
     fs::copy(registry.ca_file(), stage.dir.join("ca.pem"))?;
     stage.write("project/main.tf", CONFIGURATION)?;
 
-    say(&format!(
+    print_line(&format!(
         "A registry with signed packages runs inside this program, at {}.\nAll files are written to {}.",
         registry.base_url(),
         stage.dir.display()
@@ -76,41 +76,41 @@ fn show() -> Outcome {
     println!("  export SSL_CERT_FILE=$PWD/ca.pem           # its certificate");
     println!("  export PROVENDER_TOOL=terraform");
 
-    near_side(&stage, &registry)?;
+    connected_side(&stage, &registry)?;
     drop(registry);
-    far_side(&stage)?;
-    what_next(&stage);
+    air_gapped_side(&stage)?;
+    print_next_steps(&stage);
     Ok(())
 }
 
 /// With access to the registry.
-fn near_side(stage: &Stage, registry: &TestRegistry) -> Outcome {
-    say("What does the registry offer?");
+fn connected_side(stage: &Demo, registry: &TestRegistry) -> Outcome {
+    print_line("What does the registry offer?");
     stage.provender(".", "versions acme/net")?;
 
-    say("Install what the root module `project` requires, and lock it.");
+    print_line("Install what the root module `project` requires, and lock it.");
     stage.provender("project", "install")?;
     stage.show_file("project/.terraform.lock.hcl")?;
 
-    say("Mirror the same providers for three platforms, at the locked versions.");
+    print_line("Mirror the same providers for three platforms, at the locked versions.");
     let platforms = platforms().join(",");
     let mirror = format!("mirror --root project --to mirror --platform {platforms}");
     stage.provender(".", &mirror)?;
 
-    say("Run it again: everything is there, so nothing is downloaded.");
+    print_line("Run it again: everything is there, so nothing is downloaded.");
     registry.clear_requests();
     stage.provender(".", &mirror)?;
     let fetched = registry.request_lines();
     let fetched = fetched.iter().filter(|line| line.contains("/archives/")).count();
     println!("  (packages requested from the registry: {fetched})");
 
-    say("Next to the packages, the mirror has their checksums and signatures:");
+    print_line("Next to the packages, the mirror has their checksums and signatures:");
     stage.show_tree("mirror");
     Ok(())
 }
 
 /// Across the air gap, with only the mirror.
-fn far_side(stage: &Stage) -> Outcome {
+fn air_gapped_side(stage: &Demo) -> Outcome {
     let mirror = stage.dir.join("mirror");
     let settings = format!(
         "provider_installation {{\n  filesystem_mirror {{\n    path = {:?}\n  }}\n}}\n",
@@ -122,7 +122,7 @@ fn far_side(stage: &Stage) -> Outcome {
         stage.dir.join("project/.terraform.lock.hcl"),
         stage.dir.join("far/.terraform.lock.hcl"),
     )?;
-    say("The registry has stopped. Across the air gap, there is only the mirror.");
+    print_line("The registry has stopped. Across the air gap, there is only the mirror.");
     println!(
         "  export TF_CLI_CONFIG_FILE=$PWD/far.tfrc   # says that packages come from the mirror"
     );
@@ -137,8 +137,8 @@ fn far_side(stage: &Stage) -> Outcome {
     }
 }
 
-fn what_next(stage: &Stage) {
-    say("What next");
+fn print_next_steps(stage: &Demo) {
+    print_line("What next");
     println!("  Look around in     {}", stage.dir.display());
     println!("  Try it for real    provender versions hashicorp/random");
     println!(
@@ -154,7 +154,7 @@ fn registry() -> TestRegistry {
     let provider = |address| {
         ProviderSpec::new(address).platforms([first, second, third]).payload_size(300_000)
     };
-    TestRegistry::of([
+    TestRegistry::new([
         provider("acme/net")
             .version("1.4.2")
             .version("2.0.0")
@@ -175,13 +175,13 @@ fn platforms() -> [String; 3] {
 }
 
 /// The directory that everything happens in, and the commands that run there.
-struct Stage {
+struct Demo {
     dir: PathBuf,
 }
 
-impl Stage {
+impl Demo {
     /// A fresh directory, which stays.
-    fn set() -> Result<Self, Box<dyn Error>> {
+    fn create() -> Result<Self, Box<dyn Error>> {
         let dir = tempfile::Builder::new().prefix("provender-demo-").tempdir()?.keep();
         fs::create_dir(dir.join("home"))?;
         Ok(Self { dir })
@@ -212,7 +212,7 @@ impl Stage {
             .args(arguments.split(' '))
             .current_dir(self.dir.join(dir))
             .env_clear()
-            .envs(kept_variables())
+            .envs(inherited_variables())
             .env(AS_PROVENDER, "1")
             .env("HOME", self.dir.join("home"))
             .env("TF_CLI_CONFIG_FILE", self.dir.join(settings))
@@ -242,12 +242,12 @@ impl Stage {
 }
 
 /// Variables without which programs do not start or look odd; no settings.
-fn kept_variables() -> impl Iterator<Item = (&'static str, std::ffi::OsString)> {
+fn inherited_variables() -> impl Iterator<Item = (&'static str, std::ffi::OsString)> {
     ["PATH", "TERM", "NO_COLOR", "SystemRoot", "TEMP", "TMP", "TMPDIR"]
         .into_iter()
         .filter_map(|name| Some((name, env::var_os(name)?)))
 }
 
-fn say(text: &str) {
+fn print_line(text: &str) {
     println!("\n{text}\n");
 }

@@ -6,5 +6,5 @@ use provender::commands;
 use provender::config::Environment;
 
 fn main() -> ExitCode {
-    commands::run(std::env::args_os(), &Environment::of_process())
+    commands::run(std::env::args_os(), &Environment::from_process())
 }

@@ -17,7 +17,7 @@ fn running() -> MutexGuard<'static, Option<BTreeSet<u32>>> {
 
 /// Kills all processes and their helpers, and starts no others. For the end of the program, when threads
 /// may still wait for some of them.
-pub fn end_all() {
+pub fn kill_all() {
     running().take().into_iter().flatten().for_each(kill_group);
 }
 
@@ -30,13 +30,13 @@ pub struct ProcessTree {
 
 impl ProcessTree {
     /// Starts `command` in its own process group.
-    pub fn start(command: &mut Command) -> io::Result<Self> {
+    pub fn spawn(command: &mut Command) -> io::Result<Self> {
         own_group(command);
-        Self::start_in_foreground(command)
+        Self::spawn_in_foreground(command)
     }
 
     /// Starts `command` in the process group of this program, so that it can use the terminal.
-    pub fn start_in_foreground(command: &mut Command) -> io::Result<Self> {
+    pub fn spawn_in_foreground(command: &mut Command) -> io::Result<Self> {
         let mut running = running();
         let running = running.as_mut().ok_or(io::ErrorKind::Interrupted)?;
         let child = command.kill_on_drop(true).spawn()?;
@@ -90,8 +90,8 @@ fn kill_group(id: u32) {
 /// Only Linux lists them. The `/proc` of another namespace has other processes under the same ids.
 #[cfg(unix)]
 fn children(id: u32) -> Vec<u32> {
-    let own = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let ids = own.lines().find_map(|line| line.strip_prefix("NSpid:"));
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let ids = status.lines().find_map(|line| line.strip_prefix("NSpid:"));
     if ids.is_some_and(|ids| ids.split_whitespace().count() > 1) {
         return Vec::new();
     }

@@ -12,8 +12,8 @@ use std::ops::Range;
 use serde_json::Value;
 use url::Url;
 
-pub use known::{excerpt, hide_tokens_in_path, without_known_secrets};
-pub use masked::{masked, masked_url};
+pub use known::{excerpt, redact_known_secrets, register_path_tokens};
+pub use masked::{redact, redact_url};
 
 /// A token or password. Prints as `***`.
 #[derive(Clone, PartialEq, Eq)]
@@ -32,40 +32,40 @@ impl Secret {
     /// Masks the secret in the answer of a server, which may repeat it in words that are shown. A short one
     /// is only masked as a whole word.
     #[must_use]
-    pub fn masked_in(&self, answer: Vec<u8>) -> Vec<u8> {
-        let text = std::str::from_utf8(&answer).unwrap_or_default();
+    pub fn redact_bytes(&self, body: Vec<u8>) -> Vec<u8> {
+        let text = std::str::from_utf8(&body).unwrap_or_default();
         let secret = Self::new(self.0.trim());
-        let plain = secret.replaced_in(text);
-        let escaped = secret.replaced_in_json(plain.as_deref().unwrap_or(text));
-        escaped.or(plain).map_or(answer, String::into_bytes)
+        let plain = secret.redact_text(text);
+        let escaped = secret.redact_json(plain.as_deref().unwrap_or(text));
+        escaped.or(plain).map_or(body, String::into_bytes)
     }
 
-    fn replaced_in(&self, text: &str) -> Option<String> {
-        let places = self.places_in(text);
-        (!places.is_empty()).then(|| masked_at(text, places))
+    fn redact_text(&self, text: &str) -> Option<String> {
+        let ranges = self.find_ranges(text);
+        (!ranges.is_empty()).then(|| redact_ranges(text, ranges))
     }
 
     /// JSON has several escapes for each character, so both texts are written anew.
-    fn replaced_in_json(&self, text: &str) -> Option<String> {
+    fn redact_json(&self, text: &str) -> Option<String> {
         let document: Value = text.contains('\\').then(|| serde_json::from_str(text))?.ok()?;
         let quoted = Value::from(self.expose()).to_string();
         let escaped = quoted.strip_prefix('"')?.strip_suffix('"')?;
-        Self::new(escaped).replaced_in(&document.to_string())
+        Self::new(escaped).redact_text(&document.to_string())
     }
 
     /// Where `text` has the secret. These places can overlap.
-    pub fn places_in(&self, text: &str) -> Vec<Range<usize>> {
+    pub fn find_ranges(&self, text: &str) -> Vec<Range<usize>> {
         if self.0.is_empty() || !text.contains(&self.0) {
             return Vec::new();
         }
-        let is_in_word = |place: &Range<usize>| {
-            text[..place.start].ends_with(char::is_alphanumeric)
-                || text[place.end..].starts_with(char::is_alphanumeric)
+        let is_in_word = |range: &Range<usize>| {
+            text[..range.start].ends_with(char::is_alphanumeric)
+                || text[range.end..].starts_with(char::is_alphanumeric)
         };
         let starts = text.char_indices().map(|(start, _)| start);
         let starts = starts.filter(|start| text[*start..].starts_with(&self.0));
-        let places = starts.map(|start| start..start + self.0.len());
-        places.filter(|place| !(self.is_short() && is_in_word(place))).collect()
+        let ranges = starts.map(|start| start..start + self.0.len());
+        ranges.filter(|range| !(self.is_short() && is_in_word(range))).collect()
     }
 
     /// The secret itself. Only for the code that sends it.
@@ -74,21 +74,21 @@ impl Secret {
     }
 }
 
-/// Masks all `places` at once, since one mask could keep another secret from being recognised.
-pub fn masked_at(text: &str, mut places: Vec<Range<usize>>) -> String {
-    places.sort_by_key(|place| place.start);
-    let (mut shown, mut end) = (String::new(), 0);
-    for place in places {
-        if let Some(before) = text.get(end..place.start) {
-            shown.extend([before, "***"]);
+/// Masks all `ranges` at once, since one mask could keep another secret from being recognised.
+pub fn redact_ranges(text: &str, mut ranges: Vec<Range<usize>>) -> String {
+    ranges.sort_by_key(|range| range.start);
+    let (mut redacted, mut end) = (String::new(), 0);
+    for range in ranges {
+        if let Some(before) = text.get(end..range.start) {
+            redacted.extend([before, "***"]);
         }
-        end = end.max(place.end);
+        end = end.max(range.end);
     }
-    shown + &text[end..]
+    redacted + &text[end..]
 }
 
 /// Whether a user name for git looks like a token: it is long, and not an email address.
-pub fn may_be_token(user: &str) -> bool {
+pub fn looks_like_token(user: &str) -> bool {
     user.len() >= 20 && !user.contains('@')
 }
 
@@ -105,16 +105,16 @@ impl fmt::Display for Secret {
 }
 
 /// The maximum number of characters of a URL in a message.
-const LONGEST_URL: usize = 300;
+const MAX_URL_LEN: usize = 300;
 
 /// A URL for messages: without secrets and fragment, and cut to a readable length.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RedactedUrl(String);
 
 impl RedactedUrl {
-    pub fn of(url: &Url) -> Self {
-        let text = masked_url(url.as_str().split('#').next().unwrap_or_default());
-        Self(excerpt(&text, LONGEST_URL))
+    pub fn new(url: &Url) -> Self {
+        let text = redact_url(url.as_str().split('#').next().unwrap_or_default());
+        Self(excerpt(&text, MAX_URL_LEN))
     }
 }
 
@@ -136,40 +136,40 @@ mod tests {
     }
 
     #[test]
-    fn servers_cannot_have_a_secret_shown() {
-        let answer = |text: &str| Secret::new("s3cret-t0ken").masked_in(text.into());
-        assert_eq!(answer("s3cret-t0ken has expired"), b"*** has expired");
-        assert_eq!(answer("another"), b"another");
-        assert_eq!(Secret::new("ab12cd34ab12").masked_in("ab12cd34ab12cd34ab12".into()), b"***");
+    fn secret_is_redacted_in_response_bodies() {
+        let redact = |text: &str| Secret::new("s3cret-t0ken").redact_bytes(text.into());
+        assert_eq!(redact("s3cret-t0ken has expired"), b"*** has expired");
+        assert_eq!(redact("another"), b"another");
+        assert_eq!(Secret::new("ab12cd34ab12").redact_bytes("ab12cd34ab12cd34ab12".into()), b"***");
         assert_eq!(
-            Secret::new("pass").masked_in("bad password u:pass".into()),
+            Secret::new("pass").redact_bytes("bad password u:pass".into()),
             b"bad password u:***"
         );
     }
 
     #[test]
-    fn escapes_of_json_do_not_hide_a_secret() {
+    fn json_escaped_secret_is_redacted() {
         for (secret, repeated) in [
             ("hunter2hunter2\n", "hunter2hunter2"),
             ("hunter2\thunter2", r"hunter2\thunter2"),
             ("hunter2&\"/hunter2", r#"hunter2\u0026\"\/hunter2"#),
         ] {
-            let answer = format!(r#"{{"message":"wrong {repeated}"}}"#).into_bytes();
-            assert_eq!(Secret::new(secret).masked_in(answer), br#"{"message":"wrong ***"}"#);
+            let body = format!(r#"{{"message":"wrong {repeated}"}}"#).into_bytes();
+            assert_eq!(Secret::new(secret).redact_bytes(body), br#"{"message":"wrong ***"}"#);
         }
     }
 
     #[test]
-    fn shown_urls_are_cut_at_a_bearable_length() {
+    fn redacted_urls_are_truncated() {
         let url: Url = format!("https://example.com/{}", "a".repeat(9999)).parse().unwrap();
-        assert_eq!(RedactedUrl::of(&url).to_string().chars().count(), LONGEST_URL + 1);
+        assert_eq!(RedactedUrl::new(&url).to_string().chars().count(), MAX_URL_LEN + 1);
     }
 
     #[test]
-    fn shown_urls_mask_passwords_and_query_values() {
+    fn redacted_urls_mask_passwords_and_query_values() {
         let url: Url = "https://user:pw@example.com/a.zip?X-Sig=abc&y=1#frag".parse().unwrap();
         assert_eq!(
-            RedactedUrl::of(&url).to_string(),
+            RedactedUrl::new(&url).to_string(),
             "https://***@example.com/a.zip?X-Sig=***&y=***"
         );
     }

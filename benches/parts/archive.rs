@@ -7,7 +7,7 @@ use std::path::Path;
 use divan::Bencher;
 use divan::counter::BytesCount;
 use provender::disk::RootedPath;
-use provender::package::{h1_of_directory, h1_of_zip, inspect, unpack};
+use provender::package::{hash_directory, hash_zip, inspect, unpack};
 use tempfile::TempDir;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
@@ -26,14 +26,14 @@ fn inspect_archive(bencher: Bencher) {
 #[divan::bench]
 fn h1_of_archive(bencher: Bencher) {
     measure(bencher, |archive, _| {
-        h1_of_zip(archive).expect("it is an archive");
+        hash_zip(archive).expect("it is an archive");
     });
 }
 
 #[divan::bench]
 fn h1_of_unpacked(bencher: Bencher) {
     measure(bencher, |_, unpacked| {
-        h1_of_directory(unpacked).expect("it is readable");
+        hash_directory(unpacked).expect("it is readable");
     });
 }
 

@@ -29,7 +29,7 @@ pub(crate) fn versions() -> impl Iterator<Item = Version> {
 
 /// The registry's answer, which lists the platforms of each version.
 #[divan::bench]
-fn parse_registry_answer(bencher: Bencher) {
+fn parse_registry_response(bencher: Bencher) {
     let platform = |text: &&str| {
         let (os, arch) = text.split_once('_').expect("it has both");
         json!({"os": os, "arch": arch})

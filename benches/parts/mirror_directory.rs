@@ -7,7 +7,7 @@ use std::io;
 use divan::Bencher;
 use divan::counter::ItemsCount;
 use provender::address::ProviderAddr;
-use provender::document::{PackageId, Record, Verdict};
+use provender::document::{PackageId, ProviderCatalogEntry, Verdict};
 use provender::hash::{PackageHash, Sha256Digest};
 use provender::store::{MirrorLayout, MirrorStore};
 use provender::version::Version;
@@ -34,7 +34,7 @@ impl Mirror {
             directory,
         };
         versions().try_for_each(|version| mirror.add(&version))?;
-        mirror.store.write_views(&mirror.addr, &BTreeSet::new()).map_err(io::Error::other)?;
+        mirror.store.write_index_files(&mirror.addr, &BTreeSet::new()).map_err(io::Error::other)?;
         Ok(mirror)
     }
 
@@ -44,9 +44,9 @@ impl Mirror {
 
     fn add(&self, version: &Version) -> io::Result<()> {
         let (layout, digest) = (self.layout(), Sha256Digest([7; 32]));
-        fs::create_dir_all(layout.records_dir(&self.addr).join(version.to_string()).unchecked())?;
+        fs::create_dir_all(layout.catalog_dir(&self.addr).join(version.to_string()).unchecked())?;
         for id in self.ids(version) {
-            let record = Record {
+            let record = ProviderCatalogEntry {
                 filename: id.archive_name(),
                 sha256: digest,
                 size: ARCHIVE.len() as u64,
@@ -59,7 +59,7 @@ impl Mirror {
                 release: None,
             };
             fs::write(layout.archive(&id).unchecked(), ARCHIVE)?;
-            fs::write(layout.record(&id, digest).unchecked(), record.render())?;
+            fs::write(layout.catalog_entry(&id, digest).unchecked(), record.render())?;
         }
         Ok(())
     }
@@ -74,22 +74,22 @@ impl Mirror {
 }
 
 #[divan::bench(sample_count = 10)]
-fn look_for_packages(bencher: Bencher) {
+fn find_packages(bencher: Bencher) {
     let mirror = Mirror::fill().expect("a mirror can be written");
     bencher.counter(ItemsCount::new(PACKAGES)).bench(|| {
-        let proofs = mirror.store.proofs(&mirror.addr).expect("the records can be read");
+        let proofs = mirror.store.verifier(&mirror.addr).expect("the records can be read");
         let ids = versions().flat_map(|version| mirror.ids(&version).collect::<Vec<_>>());
-        let kept = ids.filter(|id| mirror.store.present(id, &proofs).is_some());
+        let kept = ids.filter(|id| mirror.store.find_present(id, &proofs).is_some());
         assert_eq!(kept.count() as u64, PACKAGES);
     });
 }
 
 #[divan::bench(sample_count = 10)]
-fn compare_views(bencher: Bencher) {
+fn compare_index_files(bencher: Bencher) {
     let mirror = Mirror::fill().expect("a mirror can be written");
     bencher.counter(ItemsCount::new(PACKAGES)).bench(|| {
-        let proofs = mirror.store.proofs(&mirror.addr).expect("the records can be read");
-        let current = mirror.store.current_views(&proofs);
+        let proofs = mirror.store.verifier(&mirror.addr).expect("the records can be read");
+        let current = mirror.store.current_index_files(&proofs);
         assert!(current.is_ok_and(|left_out| left_out == Some(0)));
     });
 }

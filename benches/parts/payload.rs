@@ -7,9 +7,9 @@
 const PAGE: usize = 4096;
 
 /// A stream of numbers without a pattern (`SplitMix64`), the same in every run.
-pub(crate) struct Numbers(u64);
+pub(crate) struct SplitMix64(u64);
 
-impl Numbers {
+impl SplitMix64 {
     pub(crate) fn from(seed: u64) -> Self {
         Self(seed)
     }
@@ -40,8 +40,8 @@ impl Numbers {
 
 /// `size` such bytes; every seed makes others.
 pub(crate) fn executable(seed: u64, size: usize) -> Vec<u8> {
-    let mut numbers = Numbers::from(seed);
-    let instructions = words(&mut numbers, 1_200, 2..8, Numbers::byte);
+    let mut numbers = SplitMix64::from(seed);
+    let instructions = words(&mut numbers, 1_200, 2..8, SplitMix64::byte);
     let names = words(&mut numbers, 900, 3..14, |numbers| {
         b"etaoinsrhldcumfpgwybvkEPTSC._"[numbers.skewed(29)]
     });
@@ -58,10 +58,10 @@ pub(crate) fn executable(seed: u64, size: usize) -> Vec<u8> {
 }
 
 fn words(
-    numbers: &mut Numbers,
+    numbers: &mut SplitMix64,
     count: usize,
     lengths: std::ops::Range<usize>,
-    letter: impl Fn(&mut Numbers) -> u8,
+    letter: impl Fn(&mut SplitMix64) -> u8,
 ) -> Vec<Vec<u8>> {
     let mut word = || {
         let length = lengths.start + numbers.below(lengths.len());
@@ -71,7 +71,7 @@ fn words(
 }
 
 /// Instructions, some with the distance of a jump behind them; compilers repeat themselves.
-fn code(bytes: &mut Vec<u8>, numbers: &mut Numbers, instructions: &[Vec<u8>]) {
+fn code(bytes: &mut Vec<u8>, numbers: &mut SplitMix64, instructions: &[Vec<u8>]) {
     let end = bytes.len() + PAGE;
     while bytes.len() < end {
         match numbers.below(10) {
@@ -83,7 +83,7 @@ fn code(bytes: &mut Vec<u8>, numbers: &mut Numbers, instructions: &[Vec<u8>]) {
 }
 
 /// Some bytes again of those not far back.
-fn repeat(bytes: &mut Vec<u8>, numbers: &mut Numbers) {
+fn repeat(bytes: &mut Vec<u8>, numbers: &mut SplitMix64) {
     let back = numbers.skewed(8 * PAGE) + 1;
     let start = bytes.len().saturating_sub(back);
     let end = bytes.len().min(start + 8 + numbers.below(32));
@@ -91,7 +91,7 @@ fn repeat(bytes: &mut Vec<u8>, numbers: &mut Numbers) {
 }
 
 /// A table of growing offsets.
-fn offsets(bytes: &mut Vec<u8>, numbers: &mut Numbers) {
+fn offsets(bytes: &mut Vec<u8>, numbers: &mut SplitMix64) {
     let mut offset = u32::from(numbers.byte()) << 16;
     for _ in 0..PAGE / 8 {
         offset += 16 << numbers.skewed(3);
@@ -100,7 +100,7 @@ fn offsets(bytes: &mut Vec<u8>, numbers: &mut Numbers) {
     }
 }
 
-fn text(bytes: &mut Vec<u8>, numbers: &mut Numbers, names: &[Vec<u8>]) {
+fn text(bytes: &mut Vec<u8>, numbers: &mut SplitMix64, names: &[Vec<u8>]) {
     let end = bytes.len() + PAGE;
     while bytes.len() < end {
         bytes.extend_from_slice(&names[numbers.skewed(names.len())]);

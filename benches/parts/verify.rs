@@ -15,7 +15,8 @@ use provender::address::ProviderAddr;
 use provender::document::{ArchiveEntry, MirrorIndex, PackageId, VersionDocument};
 use provender::hash::{PackageHash, Sha256Digest};
 use provender::ops::{
-    KnownArchives, MirrorDepth, SignaturePolicy, SilentReporter, VerifyMirrorRequest, verify_mirror,
+    ArchiveHashCache, SignaturePolicy, SilentReporter, VerifyDepth, VerifyMirrorRequest,
+    verify_mirror,
 };
 use provender::package::inspect;
 use provender::store::{MirrorLayout, MirrorStore};
@@ -45,7 +46,7 @@ fn digests_in_memory(bencher: Bencher) {
 #[divan::bench(sample_count = 20)]
 fn digests_of_mirror(bencher: Bencher) {
     let archives = Archives::make();
-    measure(bencher, &archives, MirrorDepth::Digests, archives.packed());
+    measure(bencher, &archives, VerifyDepth::Digests, archives.packed());
 }
 
 /// The digests of all archives, and of what they contain; bytes are those of the content.
@@ -61,21 +62,21 @@ fn contents_in_memory(bencher: Bencher) {
 #[divan::bench(sample_count = 10)]
 fn contents_of_mirror(bencher: Bencher) {
     let archives = Archives::make();
-    measure(bencher, &archives, MirrorDepth::Contents, SIZES.iter().sum());
+    measure(bencher, &archives, VerifyDepth::Contents, SIZES.iter().sum());
 }
 
-fn measure(bencher: Bencher, archives: &Archives, depth: MirrorDepth, bytes: usize) {
+fn measure(bencher: Bencher, archives: &Archives, depth: VerifyDepth, bytes: usize) {
     let mirror = archives.mirror();
     let request = VerifyMirrorRequest {
         store: MirrorStore::new(mirror.path()),
         depth,
-        signatures: SignaturePolicy::AsTheSourceRequires,
+        signatures: SignaturePolicy::SourceDefault,
         jobs: processors(),
-        known: KnownArchives::default(),
+        known: ArchiveHashCache::default(),
     };
     let runtime = tokio::runtime::Runtime::new().expect("a runtime can be had");
     bencher.counter(BytesCount::new(bytes)).bench_local(|| {
-        let request = VerifyMirrorRequest { known: KnownArchives::default(), ..request.clone() };
+        let request = VerifyMirrorRequest { known: ArchiveHashCache::default(), ..request.clone() };
         let verification = runtime.block_on(verify_mirror(&request, &SilentReporter));
         let verification = verification.expect("it can be looked through");
         assert!(verification.findings.is_empty(), "it is sound");
@@ -136,7 +137,7 @@ impl Archives {
             let path = layout.archive(&id);
             fs::write(path.unchecked(), archive).expect("it can be written");
             let contents = inspect(path.unchecked(), "net").expect("it is a package");
-            let hashes = [contents.h1_zip, PackageHash::zh(Sha256Digest::of(archive))];
+            let hashes = [contents.h1_zip, PackageHash::zh(Sha256Digest::compute(archive))];
             let mut document = VersionDocument::default();
             let entry = ArchiveEntry::new(layout.archive_url(&id), hashes);
             document.archives.insert(id.platform.clone(), entry);

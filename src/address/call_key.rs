@@ -17,13 +17,13 @@ use std::str::FromStr;
 use unicode_normalization::UnicodeNormalization;
 
 /// The tools' module manifest, which lies in the same directory as the packages.
-const RECORD: &str = "modules.json";
+const MANIFEST_FILE_NAME: &str = "modules.json";
 
 /// Most file systems allow 255, but local modules need no directory.
-const LONGEST: usize = 4096;
+const MAX_LEN: usize = 4096;
 
 /// Characters that some system forbids in file names, besides control characters.
-const NOT_IN_NAMES: [char; 9] = ['/', '\\', ':', '*', '?', '"', '<', '>', '|'];
+const FORBIDDEN_CHARS: [char; 9] = ['/', '\\', ':', '*', '?', '"', '<', '>', '|'];
 
 /// The key of a module call, or of the root module. It begins and ends with an identifier and has
 /// no path separators, so it is always the name of a single directory.
@@ -33,13 +33,13 @@ pub struct CallKey(String);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CallKeyError {
     #[error("`{}` is not a valid name of a module call", .0.escape_debug())]
-    Name(String),
+    InvalidName(String),
     #[error(
-        "the name of the module call has more than {LONGEST} bytes, with those of the calls above it"
+        "the name of the module call has more than {MAX_LEN} bytes, with those of the calls above it"
     )]
-    Long,
+    TooLong,
     #[error("its directory would be `{0}`, the name of the tools' module manifest")]
-    Record(String),
+    ManifestName(String),
 }
 
 impl CallKey {
@@ -67,17 +67,17 @@ impl CallKey {
     }
 
     /// The key in Unicode composed form, so that equivalent spellings compare equal.
-    pub fn composed(&self) -> String {
+    pub fn to_nfc(&self) -> String {
         self.0.nfc().collect()
     }
 
     /// A form that is equal for all keys that some file system would map to the same directory.
-    pub fn folded(&self) -> String {
-        folded(&self.0)
+    pub fn to_case_folded(&self) -> String {
+        fold_case(&self.0)
     }
 }
 
-fn folded(text: &str) -> String {
+fn fold_case(text: &str) -> String {
     text.nfkc().flat_map(char::to_lowercase).nfkc().collect()
 }
 
@@ -88,26 +88,30 @@ pub fn is_identifier(text: &str) -> bool {
 
 /// The length of the identifier at the start of a text, or 0.
 pub fn identifier_length(text: &str) -> usize {
-    let is_first = |c| c == '_' || unicode_ident::is_xid_start(c);
-    let is_inner = |c| c == '-' || unicode_ident::is_xid_continue(c);
-    if text.starts_with(is_first) { text.find(|c| !is_inner(c)).unwrap_or(text.len()) } else { 0 }
+    let is_start = |c| c == '_' || unicode_ident::is_xid_start(c);
+    let is_continue = |c| c == '-' || unicode_ident::is_xid_continue(c);
+    if text.starts_with(is_start) {
+        text.find(|c| !is_continue(c)).unwrap_or(text.len())
+    } else {
+        0
+    }
 }
 
 impl FromStr for CallKey {
     type Err = CallKeyError;
 
     fn from_str(text: &str) -> Result<Self, CallKeyError> {
-        if text.len() > LONGEST {
-            return Err(CallKeyError::Long);
+        if text.len() > MAX_LEN {
+            return Err(CallKeyError::TooLong);
         }
-        let is_bad = |c: char| c.is_control() || NOT_IN_NAMES.contains(&c);
+        let is_forbidden = |c: char| c.is_control() || FORBIDDEN_CHARS.contains(&c);
         let names: Vec<&str> = text.split('.').collect();
         let ends = names.iter().take(1).chain(names.last());
-        if text.contains(is_bad) || names.contains(&"") || !ends.copied().all(is_identifier) {
-            return Err(CallKeyError::Name(text.to_owned()));
+        if text.contains(is_forbidden) || names.contains(&"") || !ends.copied().all(is_identifier) {
+            return Err(CallKeyError::InvalidName(text.to_owned()));
         }
-        if folded(text) == RECORD {
-            return Err(CallKeyError::Record(text.to_owned()));
+        if fold_case(text) == MANIFEST_FILE_NAME {
+            return Err(CallKeyError::ManifestName(text.to_owned()));
         }
         Ok(Self(text.to_owned()))
     }
@@ -170,14 +174,17 @@ mod tests {
     #[test]
     fn long_keys_are_refused() {
         let call = |length| CallKey::root().call(&"a".repeat(length));
-        assert_eq!(call(LONGEST + 1), Err(CallKeyError::Long));
-        assert_eq!(call(LONGEST).unwrap().call("b"), Err(CallKeyError::Long));
+        assert_eq!(call(MAX_LEN + 1), Err(CallKeyError::TooLong));
+        assert_eq!(call(MAX_LEN).unwrap().call("b"), Err(CallKeyError::TooLong));
     }
 
     #[test]
-    fn no_module_takes_the_place_of_the_record_of_modules() {
+    fn key_cannot_be_the_manifest_file_name() {
         let modules: CallKey = "modules".parse().unwrap();
-        assert_eq!(modules.call("json"), Err(CallKeyError::Record("modules.json".to_owned())));
+        assert_eq!(
+            modules.call("json"),
+            Err(CallKeyError::ManifestName("modules.json".to_owned()))
+        );
         // File systems that ignore case treat these as the same name.
         for text in ["Modules.JSON", "module\u{17f}.json"] {
             assert!(text.parse::<CallKey>().is_err(), "{text}");
@@ -187,8 +194,8 @@ mod tests {
 
     #[test]
     fn keys_fold_to_what_file_systems_compare() {
-        let folded = |text: &str| text.parse::<CallKey>().unwrap().folded();
-        assert_eq!(folded("Netz\u{fc}"), folded("netzu\u{308}"));
-        assert_ne!(folded("a"), folded("b"));
+        let fold = |text: &str| text.parse::<CallKey>().unwrap().to_case_folded();
+        assert_eq!(fold("Netz\u{fc}"), fold("netzu\u{308}"));
+        assert_ne!(fold("a"), fold("b"));
     }
 }

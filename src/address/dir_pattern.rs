@@ -14,9 +14,9 @@ pub struct DirPattern {
     /// Takes linear time, since the pattern and the path may be an attacker's.
     pattern: GlobMatcher,
     /// The directory itself, if the pattern selects all that is in it.
-    whole: Option<GlobMatcher>,
+    dir_matcher: Option<GlobMatcher>,
     /// The path from the top of the pattern to the directory that is searched.
-    searched: PathBuf,
+    search_dir: PathBuf,
 }
 
 impl DirPattern {
@@ -33,24 +33,24 @@ impl DirPattern {
         Ok(Self {
             text: text.to_owned(),
             pattern: pattern(&path)?,
-            whole: path.strip_suffix("/**").map(pattern).transpose()?,
-            searched: PathBuf::new(),
+            dir_matcher: path.strip_suffix("/**").map(pattern).transpose()?,
+            search_dir: PathBuf::new(),
         })
     }
 
-    /// The same pattern for a search in `searched`, a path from the top of the pattern. `None` if
+    /// The same pattern for a search in `search_dir`, a path from the top of the pattern. `None` if
     /// it matches that directory, which somebody chose in spite of it.
     #[must_use]
-    pub fn for_search_in(self, searched: &Path) -> Option<Self> {
-        let is_left_out = searched.ancestors().any(|dir| self.matches(dir));
-        (!is_left_out).then(|| Self { searched: searched.to_owned(), ..self })
+    pub fn for_search_in(self, search_dir: &Path) -> Option<Self> {
+        let is_excluded = search_dir.ancestors().any(|dir| self.matches(dir));
+        (!is_excluded).then(|| Self { search_dir: search_dir.to_owned(), ..self })
     }
 
     /// Whether this pattern matches a directory, given relative to the one that is searched.
     pub fn matches(&self, relative: &Path) -> bool {
-        let path = self.searched.join(relative);
+        let path = self.search_dir.join(relative);
         let is_match = |pattern: &GlobMatcher| pattern.is_match(&path);
-        is_match(&self.pattern) || self.whole.as_ref().is_some_and(is_match)
+        is_match(&self.pattern) || self.dir_matcher.as_ref().is_some_and(is_match)
     }
 }
 
@@ -84,16 +84,16 @@ mod tests {
             let pattern = DirPattern::parse(pattern).unwrap();
             assert_eq!(pattern.matches(Path::new(path)), matches, "{pattern:?} {path}");
         }
-        for wrong in ["a[", "", "./", "/"] {
-            assert!(DirPattern::parse(wrong).is_err(), "{wrong}");
+        for invalid in ["a[", "", "./", "/"] {
+            assert!(DirPattern::parse(invalid).is_err(), "{invalid}");
         }
     }
 
     #[test]
     fn a_search_may_begin_below_the_top_of_the_pattern() {
         let pattern = |text| DirPattern::parse(text).unwrap();
-        let matches = |text, searched: &str, path: &str| {
-            pattern(text).for_search_in(Path::new(searched)).map(|it| it.matches(Path::new(path)))
+        let matches = |text, search_dir: &str, path: &str| {
+            pattern(text).for_search_in(Path::new(search_dir)).map(|it| it.matches(Path::new(path)))
         };
         assert_eq!(matches("infra/old", "infra", "old"), Some(true));
         assert_eq!(matches("old/*", "infra", "old/a"), Some(false));

@@ -30,7 +30,7 @@ pub(super) fn scheme(text: &str) -> Option<String> {
     let is_scheme = scheme.starts_with(|c: char| c.is_ascii_alphabetic())
         && scheme.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '+' | '-' | '.'));
     let rest = rest.split_once('?').map_or(rest, |(before, _)| before);
-    (is_scheme && is_escaped_well(fragment) && is_well_formed(rest))
+    (is_scheme && has_valid_escapes(fragment) && is_well_formed(rest))
         .then(|| scheme.to_ascii_lowercase())
 }
 
@@ -39,12 +39,13 @@ fn is_well_formed(rest: &str) -> bool {
     if !rest.starts_with('/') {
         return true;
     }
-    let Some(behind) = rest.strip_prefix("//") else {
-        return is_escaped_well(rest);
+    let Some(after_slashes) = rest.strip_prefix("//") else {
+        return has_valid_escapes(rest);
     };
-    let (authority, path) = behind.find('/').map_or((behind, ""), |at| behind.split_at(at));
+    let (authority, path) =
+        after_slashes.find('/').map_or((after_slashes, ""), |at| after_slashes.split_at(at));
     let (user, host) = authority.rsplit_once('@').unwrap_or(("", authority));
-    is_escaped_well(path) && is_escaped_well(user) && is_host(host)
+    has_valid_escapes(path) && has_valid_escapes(user) && is_host(host)
 }
 
 fn is_host(host: &str) -> bool {
@@ -60,14 +61,14 @@ fn is_host(host: &str) -> bool {
     port.bytes().all(|byte| byte.is_ascii_digit()) && !host.contains(forbidden)
 }
 
-fn is_escaped_well(text: &str) -> bool {
+fn has_valid_escapes(text: &str) -> bool {
     let is_hex = |digits: &[u8]| digits.iter().all(u8::is_ascii_hexdigit);
     text.split('%').skip(1).all(|rest| rest.as_bytes().get(..2).is_some_and(is_hex))
 }
 
 /// Decodes percent escapes, or returns `None` if one is malformed.
 pub fn unescape(text: &str) -> Option<Vec<u8>> {
-    is_escaped_well(text).then(|| percent_decode_str(text).collect())
+    has_valid_escapes(text).then(|| percent_decode_str(text).collect())
 }
 
 /// Encodes everything but letters, digits and `-_.~`.
@@ -87,7 +88,7 @@ pub(super) fn escape_path(path: &[u8]) -> String {
 
 /// Sorts a query by key, keeping the order of equal keys, and encodes it again. Returns `None` if
 /// it is malformed.
-pub fn sorted_query(query: &str) -> Option<String> {
+pub fn sort_query(query: &str) -> Option<String> {
     let mut pairs = query_pairs(query)?;
     pairs.sort_by(|a, b| a.0.cmp(&b.0));
     Some(encode_pairs(&pairs))
@@ -147,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn queries_are_sorted_and_encoded_anew() {
+    fn queries_are_sorted_and_re_encoded() {
         for (query, expected) in [
             ("b=1&a=x/y", Some("a=x%2Fy&b=1")),
             ("a=2&a=1&", Some("a=2&a=1")),
@@ -156,7 +157,7 @@ mod tests {
             ("a=%z", None),
             ("a;b=1", None),
         ] {
-            assert_eq!(sorted_query(query).as_deref(), expected, "{query}");
+            assert_eq!(sort_query(query).as_deref(), expected, "{query}");
         }
     }
 }

@@ -31,7 +31,7 @@ pub struct Hostname {
     comparison: String,
     display: String,
     port: Option<u16>,
-    root: Arc<Url>,
+    base_url: Arc<Url>,
 }
 
 impl Hostname {
@@ -53,7 +53,7 @@ impl Hostname {
 
     /// The URL of the document at `path` on this host.
     pub fn url(&self, path: &str) -> Url {
-        let mut url = Url::clone(&self.root);
+        let mut url = Url::clone(&self.base_url);
         url.set_path(path);
         url
     }
@@ -66,7 +66,7 @@ impl Hostname {
             Some(Some(number)) => format!(":{number}"),
             Some(None) => format!(":{}", port.unwrap_or_default()),
         };
-        idn::lenient(name) + &port_text
+        idn::to_unicode_lenient(name) + &port_text
     }
 }
 
@@ -77,20 +77,23 @@ impl FromStr for Hostname {
         let (name, port) = split_port(text);
         let port = match port {
             None => None,
-            Some(digits) => Some(parse_port(digits).ok_or_else(|| bad_port(text, name))?),
+            Some(digits) => Some(parse_port(digits).ok_or_else(|| port_error(text, name))?),
         };
         check_labels(text, name)?;
         if let Some(label) = name.split('.').find(|label| label.starts_with("xn--")) {
             return Err(HostnameError::Punycode { text: text.to_owned(), label: label.to_owned() });
         }
-        let mapped = Idn::map(name).ok_or_else(|| HostnameError::Characters(text.to_owned()))?;
+        let mapped =
+            Idn::map(name).ok_or_else(|| HostnameError::InvalidCharacters(text.to_owned()))?;
         check_labels(text, &mapped.unicode)?;
         let port = port.filter(|number| *number != HTTPS_PORT);
         let suffix = port.map_or_else(String::new, |number| format!(":{number}"));
         let comparison = mapped.ascii + &suffix;
-        let root = Url::parse(&format!("https://{comparison}/"));
+        let base_url = Url::parse(&format!("https://{comparison}/"));
         Ok(Self {
-            root: Arc::new(root.map_err(|_| HostnameError::Address(text.to_owned()))?),
+            base_url: Arc::new(
+                base_url.map_err(|_| HostnameError::InvalidIpAddress(text.to_owned()))?,
+            ),
             comparison,
             display: mapped.unicode + &suffix,
             port,
@@ -112,11 +115,11 @@ fn parse_port(digits: &str) -> Option<u16> {
     digits.parse().ok()
 }
 
-fn bad_port(text: &str, name: &str) -> HostnameError {
+fn port_error(text: &str, name: &str) -> HostnameError {
     if matches!(name.to_ascii_lowercase().as_str(), "http" | "https") {
         return HostnameError::Url(text.to_owned());
     }
-    HostnameError::Port(text.to_owned())
+    HostnameError::InvalidPort(text.to_owned())
 }
 
 /// Refuses an empty name and empty labels. One trailing dot is allowed and kept (facts 1.3).
@@ -124,8 +127,8 @@ fn check_labels(text: &str, name: &str) -> Result<(), HostnameError> {
     if name.is_empty() {
         return Err(HostnameError::Empty(text.to_owned()));
     }
-    let rooted = name.strip_suffix('.').unwrap_or(name);
-    if rooted.split('.').any(str::is_empty) {
+    let without_trailing_dot = name.strip_suffix('.').unwrap_or(name);
+    if without_trailing_dot.split('.').any(str::is_empty) {
         return Err(HostnameError::EmptyLabel(text.to_owned()));
     }
     Ok(())
@@ -173,39 +176,39 @@ pub enum HostnameError {
     #[error("host name `{text}` has the punycode label `{label}`")]
     Punycode { text: String, label: String },
     #[error("host name `{0}` has an invalid port; expected a number up to 65535")]
-    Port(String),
+    InvalidPort(String),
     #[error("`{0}` is a URL, not a host name")]
     Url(String),
     #[error("host name `{0}` ends with a number, but is not an IP address")]
-    Address(String),
+    InvalidIpAddress(String),
     #[error("host name `{0}` has invalid characters")]
-    Characters(String),
+    InvalidCharacters(String),
 }
 
 impl Classify for HostnameError {
     fn classify(&self) -> Classification {
         match self {
             Self::Url(text) => ExitCode::Usage.hints(url_hint(text)),
-            Self::Punycode { label, .. } => ExitCode::Usage.hints(plain_label_hint(label)),
-            Self::Characters(text) if text.contains('/') => {
+            Self::Punycode { label, .. } => ExitCode::Usage.hints(unicode_label_hint(label)),
+            Self::InvalidCharacters(text) if text.contains('/') => {
                 ExitCode::Usage.hint("give only the host name, without a path")
             }
-            Self::Characters(text) if text.contains('@') => {
+            Self::InvalidCharacters(text) if text.contains('@') => {
                 ExitCode::Usage.hint("give only the host name, without a user name")
             }
             Self::Empty(_)
             | Self::EmptyLabel(_)
-            | Self::Port(_)
-            | Self::Address(_)
-            | Self::Characters(_) => ExitCode::Usage.into(),
+            | Self::InvalidPort(_)
+            | Self::InvalidIpAddress(_)
+            | Self::InvalidCharacters(_) => ExitCode::Usage.into(),
         }
     }
 }
 
 /// Suggests the Unicode form of a punycode label, if it decodes.
-fn plain_label_hint(label: &str) -> Option<String> {
-    let plain = idn::lenient(label);
-    (plain != label).then(|| format!("write the label as `{plain}`"))
+fn unicode_label_hint(label: &str) -> Option<String> {
+    let unicode = idn::to_unicode_lenient(label);
+    (unicode != label).then(|| format!("write the label as `{unicode}`"))
 }
 
 /// Suggests the host name in a URL, if it is valid.
@@ -227,14 +230,14 @@ mod tests {
             ["example.com", "Example.COM:8443", "Испытание.com", "faß.de:08", "example.com."]
         {
             let host: Hostname = text.parse().unwrap();
-            let again: Hostname = host.to_string().parse().unwrap();
-            assert_eq!(again, host, "{text}");
-            assert_eq!(again.for_display(), host.for_display(), "{text}");
+            let reparsed: Hostname = host.to_string().parse().unwrap();
+            assert_eq!(reparsed, host, "{text}");
+            assert_eq!(reparsed.for_display(), host.for_display(), "{text}");
         }
     }
 
     #[test]
-    fn port_443_is_no_port() {
+    fn default_port_is_omitted() {
         let ports = [("a:443", None), ("a:0443", None), ("a:8443", Some(8443)), ("a", None)];
         for (text, port) in ports {
             assert_eq!(text.parse::<Hostname>().unwrap().port(), port, "{text}");
@@ -242,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_names_that_make_no_url() {
+    fn refuses_names_that_are_invalid_in_urls() {
         for text in
             ["1.2.3.4.5", "a.1", "a.0x", "256.1.1.1", "example.com:-1", "example.com:65536", "a.１"]
         {
@@ -274,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_url_is_answered_with_its_host() {
+    fn hint_for_a_url_suggests_its_host() {
         let error = "https://user@Example.com:8443/x".parse::<Hostname>().unwrap_err();
         assert_eq!(
             error.to_string(),
@@ -284,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn an_encoded_label_is_answered_with_the_plain_one() {
+    fn hint_for_a_punycode_label_suggests_unicode() {
         let error = "xn--mnchen-3ya.de".parse::<Hostname>().unwrap_err();
         assert_eq!(error.hints(), ["write the label as `münchen`"]);
     }

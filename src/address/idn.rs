@@ -12,7 +12,7 @@
 use idna::uts46::{AsciiDenyList, DnsLength, Hyphens, Uts46};
 
 /// The ASCII characters that host names may not have, except `_`.
-const ALL_BUT_UNDERSCORES: AsciiDenyList =
+const DENY_LIST_ALLOWING_UNDERSCORE: AsciiDenyList =
     AsciiDenyList::new(true, "!\"#$%&'()*+,/:;<=>?@[\\]^`{|}~");
 
 /// A name in both of its forms.
@@ -28,31 +28,32 @@ impl Idn {
     ///
     /// Label lengths are not checked, because the tools do not check them either.
     pub(super) fn map(text: &str) -> Option<Self> {
-        Self::map_without(text, AsciiDenyList::STD3)
+        Self::map_with_deny_list(text, AsciiDenyList::STD3)
     }
 
     /// Like [`Self::map`], but allows `_`.
     pub(super) fn map_with_underscores(text: &str) -> Option<Self> {
-        Self::map_without(text, ALL_BUT_UNDERSCORES)
+        Self::map_with_deny_list(text, DENY_LIST_ALLOWING_UNDERSCORE)
     }
 
-    fn map_without(text: &str, denied: AsciiDenyList) -> Option<Self> {
+    fn map_with_deny_list(text: &str, denied: AsciiDenyList) -> Option<Self> {
         let mapper = Uts46::new();
         let ascii =
             mapper.to_ascii(text.as_bytes(), denied, Hyphens::Check, DnsLength::Ignore).ok()?;
-        let (unicode, outcome) = mapper.to_unicode(ascii.as_bytes(), denied, Hyphens::Check);
-        outcome.ok()?;
+        let (unicode, result) = mapper.to_unicode(ascii.as_bytes(), denied, Hyphens::Check);
+        result.ok()?;
         Some(Self { unicode: unicode.into_owned(), ascii: ascii.into_owned() })
     }
 }
 
 /// Maps `text` by the older, transitional rules and keeps it as it is if that fails. For messages
 /// only.
-pub(super) fn lenient(text: &str) -> String {
-    let older = text.replace('ß', "ss").replace('ς', "σ").replace(['\u{200c}', '\u{200d}'], "");
-    let (unicode, outcome) =
-        Uts46::new().to_unicode(older.as_bytes(), AsciiDenyList::EMPTY, Hyphens::Allow);
-    match outcome {
+pub(super) fn to_unicode_lenient(text: &str) -> String {
+    let transitional =
+        text.replace('ß', "ss").replace('ς', "σ").replace(['\u{200c}', '\u{200d}'], "");
+    let (unicode, result) =
+        Uts46::new().to_unicode(transitional.as_bytes(), AsciiDenyList::EMPTY, Hyphens::Allow);
+    match result {
         Ok(()) => unicode.into_owned(),
         Err(_) => text.to_owned(),
     }
@@ -63,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn look_alikes_of_separators_do_not_pass_unseen() {
+    fn look_alike_separators_are_refused_or_mapped() {
         for text in ["a／b", "a：80", "a\u{2100}b", "a＠b", "a_b", "a b", "a\0b"] {
             assert_eq!(Idn::map(text), None, "{text:?}");
         }
@@ -72,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn both_forms_name_the_same() {
+    fn ascii_and_unicode_forms_are_equivalent() {
         let name = Idn::map("MÜNCHEN.de").unwrap();
         assert_eq!(name.ascii, "xn--mnchen-3ya.de");
         assert_eq!(name.unicode, "münchen.de");

@@ -31,9 +31,9 @@ mod tool;
 
 pub use call_key::{CallKey, CallKeyError, identifier_length, is_identifier};
 pub use dir_pattern::DirPattern;
-pub use git_name::{passes_git, plain_name};
+pub use git_name::{contains_git_dir, normalize_file_name};
 pub use go_url::{
-    encode_pairs, escape_component, escape_query, query_pairs, sorted_query, split_query, unescape,
+    encode_pairs, escape_component, escape_query, query_pairs, sort_query, split_query, unescape,
 };
 pub use hostname::{Hostname, HostnameError};
 pub use module_addr::ModuleAddr;
@@ -43,11 +43,11 @@ pub use module_source::{ModuleSource, RegistryModule};
 pub use module_source_error::ModuleSourceError;
 pub use module_subdir::clean_path;
 pub use oci_repository::{
-    OciNameError, OciRepository, RepositoryTemplate, tag_of_version, version_of_tag,
+    OciNameError, OciRepository, RepositoryTemplate, tag_to_version, version_to_tag,
 };
 pub use organisation::Organisation;
-pub use package_dir::{OutsidePackage, PackageDir};
-pub use package_place::{ARCHIVE_SUFFIX, PackagePlace, PackagePlaceError};
+pub use package_dir::{OutsidePackageError, PackageDir};
+pub use package_place::{ARCHIVE_SUFFIX, MirrorPackagePath, MirrorPackagePathError};
 pub use per_tool::PerTool;
 pub use platform::{Platform, PlatformError};
 pub use provider::ProviderAddr;

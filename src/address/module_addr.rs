@@ -7,7 +7,7 @@ use std::fmt;
 use super::{Hostname, ModuleSourceError, Tool};
 
 /// The maximum length of a namespace, name or target system.
-const LONGEST_PART: usize = 64;
+const MAX_PART_LEN: usize = 64;
 /// Hosts of version control shorthands, which are never module registries.
 const RESERVED_HOSTS: [&str; 2] = ["github.com", "bitbucket.org"];
 
@@ -49,7 +49,7 @@ impl ModuleAddr {
 
     /// Whether an address looks like that of a module and not of a provider: it has four parts, or
     /// three of which the first is not a host name (`docs/addresses.md`).
-    pub fn is_meant(text: &str) -> bool {
+    pub fn resembles(text: &str) -> bool {
         let parts: Vec<&str> = text.split('/').collect();
         match parts[..] {
             [first, _, _] => !(first.contains(['.', ':']) || ["localhost", "*"].contains(&first)),
@@ -66,19 +66,22 @@ impl ModuleAddr {
         let (hostname, parts) = match parts[..] {
             [namespace, name, system] => (default_host(text, tool)?, [namespace, name, system]),
             [host, namespace, name, system] => {
-                (registry_host(text, host)?, [namespace, name, system])
+                (parse_registry_host(text, host)?, [namespace, name, system])
             }
-            _ => return Err(ModuleSourceError::Components(text.to_owned())),
+            _ => return Err(ModuleSourceError::WrongPartCount(text.to_owned())),
         };
         let [namespace, name, system] = parts;
-        if !is_name(namespace) {
-            return Err(bad_namespace(text, namespace));
+        if !is_valid_name(namespace) {
+            return Err(namespace_error(text, namespace));
         }
-        if !is_name(name) {
-            return Err(ModuleSourceError::Name { text: text.to_owned(), name: name.to_owned() });
+        if !is_valid_name(name) {
+            return Err(ModuleSourceError::InvalidName {
+                text: text.to_owned(),
+                name: name.to_owned(),
+            });
         }
-        if !is_system(system) {
-            return Err(bad_system(text, system));
+        if !is_valid_target_system(system) {
+            return Err(target_system_error(text, system));
         }
         Ok(Self {
             hostname,
@@ -91,17 +94,17 @@ impl ModuleAddr {
 
 fn default_host(text: &str, tool: Tool) -> Result<Hostname, ModuleSourceError> {
     let host = tool.default_host();
-    host.parse().map_err(|source| ModuleSourceError::Host { text: text.to_owned(), source })
+    host.parse().map_err(|source| ModuleSourceError::InvalidHost { text: text.to_owned(), source })
 }
 
-pub(super) fn registry_host(text: &str, host: &str) -> Result<Hostname, ModuleSourceError> {
+pub(super) fn parse_registry_host(text: &str, host: &str) -> Result<Hostname, ModuleSourceError> {
     let hostname: Hostname = host.parse().map_err(|source| {
         let text = text.to_owned();
         // Two hyphens in a row usually mean a punycode name.
         if host.contains("--") {
-            return ModuleSourceError::EncodedHost { text, source };
+            return ModuleSourceError::PunycodeHost { text, source };
         }
-        ModuleSourceError::Host { text, source }
+        ModuleSourceError::InvalidHost { text, source }
     })?;
     if !hostname.for_comparison().contains('.') {
         return Err(ModuleSourceError::HostWithoutDot {
@@ -115,34 +118,34 @@ pub(super) fn registry_host(text: &str, host: &str) -> Result<Hostname, ModuleSo
     Ok(hostname)
 }
 
-pub(super) fn bad_namespace(text: &str, namespace: &str) -> ModuleSourceError {
+pub(super) fn namespace_error(text: &str, namespace: &str) -> ModuleSourceError {
     let text = text.to_owned();
     if namespace.contains('.') {
         return ModuleSourceError::TooFewAfterHost(text);
     }
-    ModuleSourceError::Namespace { text, namespace: namespace.to_owned() }
+    ModuleSourceError::InvalidNamespace { text, namespace: namespace.to_owned() }
 }
 
-pub(super) fn bad_system(text: &str, system: &str) -> ModuleSourceError {
+pub(super) fn target_system_error(text: &str, system: &str) -> ModuleSourceError {
     let text = text.to_owned();
     if system.contains('?') {
-        return ModuleSourceError::Query(text);
+        return ModuleSourceError::HasQuery(text);
     }
-    ModuleSourceError::TargetSystem { text, system: system.to_owned() }
+    ModuleSourceError::InvalidTargetSystem { text, system: system.to_owned() }
 }
 
-pub(super) fn is_name(part: &str) -> bool {
-    let inner = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
-    let ends = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_alphanumeric);
+pub(super) fn is_valid_name(part: &str) -> bool {
+    let is_name_byte = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
+    let is_valid_end = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_alphanumeric);
     let bytes = part.as_bytes();
-    bytes.len() <= LONGEST_PART
-        && bytes.iter().all(|byte| inner(*byte))
-        && ends(bytes.first())
-        && ends(bytes.last())
+    bytes.len() <= MAX_PART_LEN
+        && bytes.iter().all(|byte| is_name_byte(*byte))
+        && is_valid_end(bytes.first())
+        && is_valid_end(bytes.last())
 }
 
-pub(super) fn is_system(part: &str) -> bool {
-    (1..=LONGEST_PART).contains(&part.len())
+pub(super) fn is_valid_target_system(part: &str) -> bool {
+    (1..=MAX_PART_LEN).contains(&part.len())
         && part.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit())
 }
 

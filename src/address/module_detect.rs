@@ -18,31 +18,31 @@ const S3_FORM: &str = "an S3 bucket address in path or virtual-host style";
 /// The full form of a shorthand: the getter, if the shorthand implies one, and the URL, which may
 /// include a `//SUBDIR`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Detected {
+pub(super) struct DetectedSource {
     pub(super) getter: Option<&'static str>,
     pub(super) url: String,
 }
 
-type Answer = Result<Option<Detected>, ModuleSourceError>;
+type DetectResult = Result<Option<DetectedSource>, ModuleSourceError>;
 
 /// Finds the full form of `source`, which has no subdirectory. Returns `None` if it is not a
 /// shorthand.
-pub(super) fn detect(source: &str, tool: Tool) -> Answer {
-    let unusual = || ModuleSourceError::UnusualShorthand(source.to_owned());
-    let detectors = [github, scp, bitbucket, gcs, s3];
+pub(super) fn detect(source: &str, tool: Tool) -> DetectResult {
+    let unusual_error = || ModuleSourceError::UnusualShorthand(source.to_owned());
+    let detectors = [detect_github, detect_scp, detect_bitbucket, detect_gcs, detect_s3];
     let detected = detectors.iter().find_map(|it| it(source, tool).transpose()).transpose()?;
-    if detected.as_ref().is_some_and(|it| !is_plain(source, &it.url)) {
-        return Err(unusual());
+    if detected.as_ref().is_some_and(|it| !expands_like_tools(source, &it.url)) {
+        return Err(unusual_error());
     }
-    match detected.or_else(|| absolute_path(source)) {
+    match detected.or_else(|| detect_absolute_path(source)) {
         // This hides a subdirectory until the source is expanded.
-        Some(_) if split_query(source).0.contains("://") => Err(unusual()),
+        Some(_) if split_query(source).0.contains("://") => Err(unusual_error()),
         detected => Ok(detected),
     }
 }
 
 /// Whether the tools expand `source` to `url` as well. They escape a URL again if it has a subdirectory.
-fn is_plain(source: &str, url: &str) -> bool {
+fn expands_like_tools(source: &str, url: &str) -> bool {
     let (address, query) = split_query(url);
     let has_subdir = address.matches("//").count() > 1;
     let address = if has_subdir { address } else { &address.replace('%', "") };
@@ -52,12 +52,12 @@ fn is_plain(source: &str, url: &str) -> bool {
         && go_url::escape_path(address.as_bytes()) == address
 }
 
-fn full(getter: Option<&'static str>, url: String) -> Detected {
-    Detected { getter, url }
+fn expansion(getter: Option<&'static str>, url: String) -> DetectedSource {
+    DetectedSource { getter, url }
 }
 
-fn malformed(source: &str, form: &'static str) -> ModuleSourceError {
-    ModuleSourceError::Shorthand { text: source.to_owned(), form }
+fn malformed_error(source: &str, form: &'static str) -> ModuleSourceError {
+    ModuleSourceError::MalformedShorthand { text: source.to_owned(), form }
 }
 
 fn split_query(text: &str) -> (&str, &str) {
@@ -69,30 +69,30 @@ fn with_git_suffix(path: &str) -> String {
     format!("{base}.git")
 }
 
-fn github(source: &str, _: Tool) -> Answer {
+fn detect_github(source: &str, _: Tool) -> DetectResult {
     if !source.starts_with("github.com/") {
         return Ok(None);
     }
-    let bad = || malformed(source, GITHUB_FORM);
+    let error = || malformed_error(source, GITHUB_FORM);
     let (path, query) = split_query(source);
     let mut parts = path.splitn(4, '/').skip(1);
     let (Some(owner), Some(repository)) = (parts.next(), parts.next()) else {
-        return Err(bad());
+        return Err(error());
     };
     if owner.is_empty() || repository.is_empty() {
-        return Err(bad());
+        return Err(error());
     }
     let repository = go_url::escape_path(format!("{owner}/{repository}").as_bytes());
-    let below = match parts.next() {
-        Some(below) => format!("//{}", go_url::escape_path(below.as_bytes())),
+    let subdir = match parts.next() {
+        Some(subdir) => format!("//{}", go_url::escape_path(subdir.as_bytes())),
         None => String::new(),
     };
     let repository = with_git_suffix(&repository);
-    Ok(Some(full(Some("git"), format!("https://github.com/{repository}{below}{query}"))))
+    Ok(Some(expansion(Some("git"), format!("https://github.com/{repository}{subdir}{query}"))))
 }
 
 /// `git@HOST:PATH`, which has no port. Only the user `git` is recognised.
-fn scp(source: &str, _: Tool) -> Answer {
+fn detect_scp(source: &str, _: Tool) -> DetectResult {
     let Some((host, path)) = source
         .strip_prefix("git@")
         .and_then(|rest| rest.split_once(':'))
@@ -100,45 +100,45 @@ fn scp(source: &str, _: Tool) -> Answer {
     else {
         return Ok(None);
     };
-    let bad = || malformed(source, "`git@HOST:PATH`");
+    let error = || malformed_error(source, "`git@HOST:PATH`");
     let (path, query) = split_query(path);
     let path = go_url::escape_path(path.strip_prefix('/').unwrap_or(path).as_bytes());
     let query = match query.strip_prefix('?') {
         Some("") | None => String::new(),
-        Some(query) => format!("?{}", go_url::sorted_query(query).ok_or_else(bad)?),
+        Some(query) => format!("?{}", go_url::sort_query(query).ok_or_else(error)?),
     };
-    Ok(Some(full(Some("git"), format!("ssh://git@{host}/{path}{query}"))))
+    Ok(Some(expansion(Some("git"), format!("ssh://git@{host}/{path}{query}"))))
 }
 
-fn bitbucket(source: &str, _: Tool) -> Answer {
+fn detect_bitbucket(source: &str, _: Tool) -> DetectResult {
     let Some(rest) = source.strip_prefix("bitbucket.org/") else {
         return Ok(None);
     };
     let (path, query) = split_query(rest);
     if path.is_empty() {
-        return Err(malformed(source, "`bitbucket.org/OWNER/REPOSITORY`"));
+        return Err(malformed_error(source, "`bitbucket.org/OWNER/REPOSITORY`"));
     }
     let path = with_git_suffix(&go_url::escape_path(path.as_bytes()));
-    Ok(Some(full(Some("git"), format!("https://bitbucket.org/{path}{query}"))))
+    Ok(Some(expansion(Some("git"), format!("https://bitbucket.org/{path}{query}"))))
 }
 
-fn gcs(source: &str, tool: Tool) -> Answer {
-    let mark = match tool {
+fn detect_gcs(source: &str, tool: Tool) -> DetectResult {
+    let marker = match tool {
         Tool::Terraform => "googleapis.com/",
         Tool::Tofu => ".googleapis.com/",
     };
-    if !source.contains(mark) {
+    if !source.contains(marker) {
         return Ok(None);
     }
     let parts: Vec<&str> = source.splitn(5, '/').collect();
     let [_, _, version, bucket, object] = parts[..] else {
-        return Err(malformed(source, GCS_FORM));
+        return Err(malformed_error(source, GCS_FORM));
     };
     let url = format!("https://www.googleapis.com/storage/{version}/{bucket}/{object}");
-    Ok(Some(full(Some("gcs"), url)))
+    Ok(Some(expansion(Some("gcs"), url)))
 }
 
-fn s3(source: &str, _: Tool) -> Answer {
+fn detect_s3(source: &str, _: Tool) -> DetectResult {
     if !source.contains(".amazonaws.com/") {
         return Ok(None);
     }
@@ -150,13 +150,13 @@ fn s3(source: &str, _: Tool) -> Answer {
         [bucket, "s3", region, _, _] => {
             format!("https://s3.{region}.amazonaws.com/{bucket}/{path}")
         }
-        _ => return Err(malformed(source, S3_FORM)),
+        _ => return Err(malformed_error(source, S3_FORM)),
     };
-    Ok(Some(full(Some("s3"), url)))
+    Ok(Some(expansion(Some("s3"), url)))
 }
 
 /// An absolute path. The tools treat Windows paths with a drive letter as URLs (facts 1.4).
-fn absolute_path(source: &str) -> Option<Detected> {
+fn detect_absolute_path(source: &str) -> Option<DetectedSource> {
     let is_absolute = source.starts_with('/');
-    is_absolute.then(|| full(None, format!("file://{source}")))
+    is_absolute.then(|| expansion(None, format!("file://{source}")))
 }

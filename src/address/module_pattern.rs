@@ -1,16 +1,19 @@
 //! Patterns that select modules of registries.
 
-use super::module_addr::{bad_namespace, bad_system, is_name, is_system, registry_host};
-use super::provider_pattern::{Part, WILDCARD};
+use super::module_addr::{
+    is_valid_name, is_valid_target_system, namespace_error, parse_registry_host,
+    target_system_error,
+};
+use super::provider_pattern::{PatternPart, WILDCARD};
 use super::{Hostname, ModuleAddr, ModuleSourceError, Tool};
 
 /// A module address in which whole parts may be `*`. Ignores the case of names, as registries do.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModulePattern {
-    host: Part<Hostname>,
-    namespace: Part<String>,
-    name: Part<String>,
-    target_system: Part<String>,
+    host: PatternPart<Hostname>,
+    namespace: PatternPart<String>,
+    name: PatternPart<String>,
+    target_system: PatternPart<String>,
 }
 
 impl ModulePattern {
@@ -20,17 +23,20 @@ impl ModulePattern {
         let (host, [namespace, name, system]) = match parts[..] {
             [namespace, name, system] => (tool.default_host(), [namespace, name, system]),
             [host, namespace, name, system] => (host, [namespace, name, system]),
-            _ => return Err(ModuleSourceError::Components(text.to_owned())),
+            _ => return Err(ModuleSourceError::WrongPartCount(text.to_owned())),
         };
-        let bad_name = || ModuleSourceError::Name { text: text.to_owned(), name: name.to_owned() };
+        let name_error =
+            || ModuleSourceError::InvalidName { text: text.to_owned(), name: name.to_owned() };
         Ok(Self {
             host: match host {
-                WILDCARD => Part::Any,
-                host => Part::Exactly(registry_host(text, host)?),
+                WILDCARD => PatternPart::Any,
+                host => PatternPart::Exactly(parse_registry_host(text, host)?),
             },
-            namespace: part(namespace, is_name).ok_or_else(|| bad_namespace(text, namespace))?,
-            name: part(name, is_name).ok_or_else(bad_name)?,
-            target_system: part(system, is_system).ok_or_else(|| bad_system(text, system))?,
+            namespace: parse_part(namespace, is_valid_name)
+                .ok_or_else(|| namespace_error(text, namespace))?,
+            name: parse_part(name, is_valid_name).ok_or_else(name_error)?,
+            target_system: parse_part(system, is_valid_target_system)
+                .ok_or_else(|| target_system_error(text, system))?,
         })
     }
 
@@ -40,20 +46,20 @@ impl ModulePattern {
             (&self.name, addr.name()),
             (&self.target_system, addr.target_system()),
         ];
-        let is_match = |(part, name): (&Part<String>, &str)| match part {
-            Part::Any => true,
-            Part::Exactly(own) => own.eq_ignore_ascii_case(name),
+        let is_match = |(part, name): (&PatternPart<String>, &str)| match part {
+            PatternPart::Any => true,
+            PatternPart::Exactly(expected) => expected.eq_ignore_ascii_case(name),
         };
-        self.host.allows(addr.hostname()) && names.into_iter().all(is_match)
+        self.host.matches(addr.hostname()) && names.into_iter().all(is_match)
     }
 }
 
 /// The wildcard, or a valid name.
-fn part(text: &str, is_valid: fn(&str) -> bool) -> Option<Part<String>> {
+fn parse_part(text: &str, is_valid: fn(&str) -> bool) -> Option<PatternPart<String>> {
     if text == WILDCARD {
-        return Some(Part::Any);
+        return Some(PatternPart::Any);
     }
-    is_valid(text).then(|| Part::Exactly(text.to_owned()))
+    is_valid(text).then(|| PatternPart::Exactly(text.to_owned()))
 }
 
 #[cfg(test)]
@@ -77,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_address_can_have_is_refused() {
+    fn invalid_patterns_are_refused() {
         for text in
             ["a/b", "a/b/c/d/e", "a*/b/c", "a/b/C", "a/../c", "github.com/a/b/c", "*.*/a/b/c"]
         {

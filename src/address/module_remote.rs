@@ -8,9 +8,9 @@ use std::fmt;
 
 use url::Url;
 
-use super::module_subdir::{self, Split};
+use super::module_subdir::{self, SplitSource};
 use super::{ModuleSourceError, PackageDir, Tool, go_url, module_detect, query_pairs};
-use crate::secret::masked_url;
+use crate::secret::redact_url;
 
 /// A remote source in its normal form. `Display` prints it with its secrets.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -22,22 +22,22 @@ pub struct RemoteModule {
 impl RemoteModule {
     /// Parses a source that is neither a local path nor a registry address.
     pub(super) fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
-        let given = module_subdir::split(text);
-        if given.subdir.starts_with("../") {
+        let split = module_subdir::split(text);
+        if split.subdir.starts_with("../") {
             return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
         }
         // The rest of a secret would be taken for a directory, and printed. Only `gcs` has a use for a fragment.
-        let address = given.package.split('?').next().unwrap_or_default();
+        let address = split.package.split('?').next().unwrap_or_default();
         let fragment = address.split_once('#').map(|(_, fragment)| fragment);
-        if !given.subdir.is_empty() && fragment.is_some_and(|it| it.parse::<u64>().is_err()) {
+        if !split.subdir.is_empty() && fragment.is_some_and(|it| it.parse::<u64>().is_err()) {
             return Err(ModuleSourceError::SubdirInFragment(text.to_owned()));
         }
-        let detected = full_form(&given.package, tool)?;
-        let Split { package, subdir } = module_subdir::split(&detected);
-        let subdir = match (subdir.as_str(), given.subdir.as_str()) {
-            (found, "") => found.to_owned(),
-            ("", given) => given.to_owned(),
-            (found, given) => module_subdir::clean_path(&format!("{found}/{given}")),
+        let detected = expand_shorthand(&split.package, tool)?;
+        let SplitSource { package, subdir } = module_subdir::split(&detected);
+        let subdir = match (subdir.as_str(), split.subdir.as_str()) {
+            (implied, "") => implied.to_owned(),
+            ("", explicit) => explicit.to_owned(),
+            (implied, explicit) => module_subdir::clean_path(&format!("{implied}/{explicit}")),
         };
         if subdir.starts_with("../") {
             return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
@@ -63,7 +63,7 @@ impl RemoteModule {
 
     /// The getter: the prefix before `::`, or the lower-case scheme of the URL.
     pub fn getter(&self) -> String {
-        match split_forced(&self.package) {
+        match split_forced_getter(&self.package) {
             (Some(getter), _) => getter.to_owned(),
             (None, url) => go_url::scheme(url).unwrap_or_default(),
         }
@@ -78,16 +78,16 @@ impl RemoteModule {
 
     /// Parses an address that must already have a scheme. Shorthands and absolute paths are
     /// refused.
-    pub fn parse_full(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
-        let Split { package, .. } = module_subdir::split(text);
-        if go_url::scheme(split_forced(&package).1).is_none() {
+    pub fn parse_url(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+        let SplitSource { package, .. } = module_subdir::split(text);
+        if go_url::scheme(split_forced_getter(&package).1).is_none() {
             return Err(ModuleSourceError::Unrecognised(text.to_owned()));
         }
         Self::parse(text, tool)
     }
 
     /// Whether the package is on this machine's disk, whichever getter copies it.
-    pub fn is_on_disk(&self) -> bool {
+    pub fn is_local_path(&self) -> bool {
         self.getter().eq_ignore_ascii_case("file")
             || go_url::scheme(self.url()).is_some_and(|scheme| scheme == "file")
     }
@@ -95,26 +95,28 @@ impl RemoteModule {
     /// Why a server may not refer to this package, or `None` if it may. A server must not choose
     /// what is read from this machine's disk. For an unencrypted URL without a hash of the content,
     /// `allows_unencrypted` decides.
-    pub fn refused_from_server(
+    pub fn redirect_refusal_reason(
         &self,
         allows_unencrypted: impl FnOnce(&Url) -> bool,
     ) -> Option<&'static str> {
-        if self.is_on_disk() {
+        if self.is_local_path() {
             return Some("it is a path on this machine");
         }
         if self.subdir.parse::<PackageDir>().is_err() {
             return Some("its subdirectory is outside the package or in `.git`");
         }
         let scheme = go_url::scheme(self.url()).unwrap_or_default();
-        let is_open = matches!(scheme.as_str(), "http" | "git");
+        let is_unencrypted = matches!(scheme.as_str(), "http" | "git");
         // URL parsers disagree about the host if there is a backslash.
         let url = Url::parse(self.url()).ok().filter(|_| !self.url().contains('\\'));
-        (is_open && !self.names_its_content() && !url.as_ref().is_some_and(allows_unencrypted))
-            .then_some("it leads from https to an unencrypted connection")
+        (is_unencrypted
+            && !self.is_pinned_by_hash()
+            && !url.as_ref().is_some_and(allows_unencrypted))
+        .then_some("it leads from https to an unencrypted connection")
     }
 
     /// Whether the source includes a hash that its getter checks: a full commit id or a checksum.
-    fn names_its_content(&self) -> bool {
+    fn is_pinned_by_hash(&self) -> bool {
         let (_, query) = go_url::split_query(self.url());
         let (key, scheme, lengths) = match self.getter().as_str() {
             "git" => ("ref", "", [40, 64]),
@@ -122,7 +124,7 @@ impl RemoteModule {
             _ => return false,
         };
         let pairs = query_pairs(query).unwrap_or_default();
-        let mut values = pairs.iter().filter(|(of, _)| of == key);
+        let mut values = pairs.iter().filter(|(name, _)| name == key);
         // If there are two values, the getter may use a different one from the one checked here.
         let (Some((_, value)), None) = (values.next(), values.next()) else {
             return false;
@@ -134,13 +136,13 @@ impl RemoteModule {
 
     /// The URL without the getter prefix.
     pub fn url(&self) -> &str {
-        split_forced(&self.package).1
+        split_forced_getter(&self.package).1
     }
 
     /// The source for messages, without passwords and without the values of query keys that may be
     /// secrets.
     pub fn redacted(&self) -> String {
-        masked_url(&self.to_string())
+        redact_url(&self.to_string())
     }
 }
 
@@ -151,7 +153,7 @@ impl fmt::Display for RemoteModule {
 }
 
 /// Splits `GETTER::REST`. The getter is compared later, with its case (facts 1.4).
-fn split_forced(text: &str) -> (Option<&str>, &str) {
+fn split_forced_getter(text: &str) -> (Option<&str>, &str) {
     match text.split_once("::") {
         Some((getter, rest))
             if !getter.is_empty()
@@ -165,8 +167,8 @@ fn split_forced(text: &str) -> (Option<&str>, &str) {
 }
 
 /// The package with a scheme: as written if it has one, otherwise the full form of its shorthand.
-fn full_form(package: &str, tool: Tool) -> Result<String, ModuleSourceError> {
-    let (forced, rest) = split_forced(package);
+fn expand_shorthand(package: &str, tool: Tool) -> Result<String, ModuleSourceError> {
+    let (forced, rest) = split_forced_getter(package);
     if go_url::scheme(rest).is_some() {
         return Ok(package.to_owned());
     }
@@ -184,10 +186,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn servers_lead_neither_to_this_disk_nor_from_https_to_http() {
+    fn server_cannot_refer_to_local_paths_or_downgrade_to_http() {
         let commit = "0a".repeat(20);
         let sum = "0a".repeat(32);
-        for (asked, location, is_refused) in [
+        for (registry_url, location, is_refused) in [
             ("https://r/", "https://h/a.zip".to_owned(), false),
             ("https://r/", "http://h/a.zip".to_owned(), true),
             ("https://r/", "git::http://h/a.git".to_owned(), true),
@@ -206,8 +208,8 @@ mod tests {
             ("http://r/", "git::file:///srv/a".to_owned(), true),
         ] {
             let module = RemoteModule::parse(&location, Tool::Terraform).unwrap();
-            let refused = module.refused_from_server(|_| asked.starts_with("http:"));
-            assert_eq!(refused.is_some(), is_refused, "{asked} {location}");
+            let reason = module.redirect_refusal_reason(|_| registry_url.starts_with("http:"));
+            assert_eq!(reason.is_some(), is_refused, "{registry_url} {location}");
         }
     }
 
@@ -238,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn no_subdirectory_is_cut_out_of_a_fragment() {
+    fn subdirectory_in_a_fragment_is_refused() {
         for (text, is_accepted) in [
             ("https://h/a.zip#key=ab//secret", false),
             ("git::https://h/a.git#ab//secret?ref=v1", false),
@@ -250,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_not_shown() {
+    fn secrets_are_redacted() {
         for (text, expected) in [
             (
                 "https://u:p@h/a.zip?archive=zip&token=x",

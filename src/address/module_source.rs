@@ -6,7 +6,7 @@
 use std::fmt;
 
 use super::module_subdir::{self, clean_path};
-use super::{ModuleAddr, ModuleSourceError, OutsidePackage, PackageDir, RemoteModule, Tool};
+use super::{ModuleAddr, ModuleSourceError, OutsidePackageError, PackageDir, RemoteModule, Tool};
 
 /// Where a module is. `Display` prints the normal form, which is written to manifests and used for
 /// comparison. It may contain secrets (see [`ModuleSource::redacted`]).
@@ -35,7 +35,7 @@ impl ModuleSource {
             return Err(ModuleSourceError::Empty);
         }
         if Self::is_local(text) {
-            return Ok(Self::Local(normal_local(text)));
+            return Ok(Self::Local(normalize_local_path(text)));
         }
         // A text is a registry address if and only if it parses as one (facts 1.1).
         if let Ok(module) = RegistryModule::parse(text, tool) {
@@ -63,7 +63,9 @@ impl ModuleSource {
         // The tool only decides the default host.
         matches!(
             Self::parse_versioned(text, Tool::Terraform),
-            Ok(_) | Err(ModuleSourceError::Name { .. } | ModuleSourceError::TargetSystem { .. })
+            Ok(_)
+                | Err(ModuleSourceError::InvalidName { .. }
+                    | ModuleSourceError::InvalidTargetSystem { .. })
         )
     }
 
@@ -76,9 +78,9 @@ impl ModuleSource {
     }
 
     /// The module's directory in its package, which is the package itself for local modules.
-    pub fn directory(&self) -> Result<PackageDir, OutsidePackage> {
+    pub fn directory(&self) -> Result<PackageDir, OutsidePackageError> {
         match self {
-            Self::Local(_) => Ok(PackageDir::whole()),
+            Self::Local(_) => Ok(PackageDir::root()),
             Self::Registry(module) => module.subdir.parse(),
             Self::Remote(module) => module.subdir().parse(),
         }
@@ -86,10 +88,12 @@ impl ModuleSource {
 
     /// Whether the module can be in this directory of its package. A registry may choose the
     /// directories above the one that the source names.
-    pub fn may_be_in(&self, dir: &PackageDir) -> bool {
-        self.directory().is_ok_and(|named| match self {
-            _ if named.is_pattern() || named == *dir => true,
-            Self::Registry(_) => named.is_whole() || dir.as_str().ends_with(&format!("/{named}")),
+    pub fn matches_dir(&self, dir: &PackageDir) -> bool {
+        self.directory().is_ok_and(|source_dir| match self {
+            _ if source_dir.is_pattern() || source_dir == *dir => true,
+            Self::Registry(_) => {
+                source_dir.is_root() || dir.as_str().ends_with(&format!("/{source_dir}"))
+            }
             Self::Local(_) | Self::Remote(_) => false,
         })
     }
@@ -124,7 +128,7 @@ impl fmt::Display for ModuleSource {
 
 /// Cleans a local path. A lone `..` gets a `./` in front, a quirk that is visible in manifests
 /// (facts 1.2).
-fn normal_local(text: &str) -> String {
+fn normalize_local_path(text: &str) -> String {
     let clean = clean_path(&text.replace('\\', "/"));
     if clean.starts_with("../") { clean } else { format!("./{clean}") }
 }
@@ -164,8 +168,8 @@ mod tests {
         ] {
             for tool in [Tool::Terraform, Tool::Tofu] {
                 let source = ModuleSource::parse(text, tool).unwrap();
-                let again = ModuleSource::parse(&source.to_string(), tool).unwrap();
-                assert_eq!(again, source, "{text}");
+                let reparsed = ModuleSource::parse(&source.to_string(), tool).unwrap();
+                assert_eq!(reparsed, source, "{text}");
             }
         }
     }

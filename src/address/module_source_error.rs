@@ -15,18 +15,18 @@ pub enum ModuleSourceError {
     #[error("module source `{0}` has `//` after `#`")]
     SubdirInFragment(String),
     #[error("module source `{text}` is malformed; expected {form}")]
-    Shorthand { text: String, form: &'static str },
+    MalformedShorthand { text: String, form: &'static str },
     #[error("module source `{0}` is a short form with unusual characters or an empty query")]
     UnusualShorthand(String),
     #[error("`{0}` is not a module address; expected `[HOST/]NAMESPACE/NAME/SYSTEM`")]
-    Components(String),
+    WrongPartCount(String),
     #[error("`{0}` is a local path, not an address in a module registry")]
     LocalPath(String),
     #[error("module address `{text}` does not begin with a host name")]
-    Host { text: String, source: HostnameError },
+    InvalidHost { text: String, source: HostnameError },
     /// The host name is in punycode, or looks like it.
     #[error("module address `{text}` begins with a punycode host name")]
-    EncodedHost { text: String, source: HostnameError },
+    PunycodeHost { text: String, source: HostnameError },
     #[error("module address `{text}` begins with `{host}`, which has no dot")]
     HostWithoutDot { text: String, host: String },
     #[error("module address `{text}` has the host `{host}`, which is not a module registry")]
@@ -34,13 +34,13 @@ pub enum ModuleSourceError {
     #[error("module address `{0}` has fewer than three parts after its host name")]
     TooFewAfterHost(String),
     #[error("module address `{text}` has the invalid namespace `{namespace}`")]
-    Namespace { text: String, namespace: String },
+    InvalidNamespace { text: String, namespace: String },
     #[error("module address `{text}` has the invalid name `{name}`")]
-    Name { text: String, name: String },
+    InvalidName { text: String, name: String },
     #[error("module address `{text}` has the invalid target system `{system}`")]
-    TargetSystem { text: String, system: String },
+    InvalidTargetSystem { text: String, system: String },
     #[error("module address `{0}` has a query, which registry addresses cannot have")]
-    Query(String),
+    HasQuery(String),
 }
 
 impl Classify for ModuleSourceError {
@@ -52,19 +52,21 @@ impl Classify for ModuleSourceError {
             Self::SubdirInFragment(_) => {
                 ExitCode::Usage.hint("remove the fragment, or write its slashes as `%2F`")
             }
-            Self::Host { source, .. } | Self::EncodedHost { source, .. } => source.classify(),
-            Self::TargetSystem { .. } => {
+            Self::InvalidHost { source, .. } | Self::PunycodeHost { source, .. } => {
+                source.classify()
+            }
+            Self::InvalidTargetSystem { .. } => {
                 ExitCode::Usage.hint("use only lower-case letters and digits for the target system")
             }
-            Self::Namespace { .. } | Self::Name { .. } => ExitCode::Usage.hint(
+            Self::InvalidNamespace { .. } | Self::InvalidName { .. } => ExitCode::Usage.hint(
                 "use only letters, digits, `-` and `_`, and begin and end with a letter or digit",
             ),
-            Self::LocalPath(_) | Self::Query(_) => ExitCode::Usage
+            Self::LocalPath(_) | Self::HasQuery(_) => ExitCode::Usage
                 .hint("remove the `version` argument; it is only for sources in a module registry"),
             Self::Empty
             | Self::SubdirOutside(_)
-            | Self::Shorthand { .. }
-            | Self::Components(_)
+            | Self::MalformedShorthand { .. }
+            | Self::WrongPartCount(_)
             | Self::HostWithoutDot { .. }
             | Self::ReservedHost { .. }
             | Self::TooFewAfterHost(_) => ExitCode::Usage.into(),

@@ -9,24 +9,24 @@
 /// A source split into the package with its query, and the cleaned subdirectory, which may be
 /// empty.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Split {
+pub(super) struct SplitSource {
     pub(super) package: String,
     pub(super) subdir: String,
 }
 
 /// Splits at the first `//` after the scheme and before the query (facts 1.5).
-pub(super) fn split(source: &str) -> Split {
+pub(super) fn split(source: &str) -> SplitSource {
     let (address, query) = match source.find('?') {
         Some(at) => source.split_at(at),
         None => (source, ""),
     };
     let scheme_end = address.find("://").map_or(0, |at| at + 3);
     let Some(at) = address[scheme_end..].find("//") else {
-        return Split { package: source.to_owned(), subdir: String::new() };
+        return SplitSource { package: source.to_owned(), subdir: String::new() };
     };
     let at = scheme_end + at;
     let subdir = &address[at + 2..];
-    Split {
+    SplitSource {
         package: format!("{}{query}", &address[..at]),
         subdir: if subdir.is_empty() { String::new() } else { clean_path(subdir) },
     }
@@ -44,20 +44,20 @@ pub(super) fn join(package: &str, subdir: &str) -> String {
 /// Removes double slashes, `.` and `..` from a path separated by `/`, without looking at the disk.
 /// The empty path becomes `.`.
 pub fn clean_path(path: &str) -> String {
-    let is_rooted = path.starts_with('/');
-    let mut kept: Vec<&str> = Vec::new();
+    let is_absolute = path.starts_with('/');
+    let mut parts: Vec<&str> = Vec::new();
     for part in path.split('/') {
         match part {
             "" | "." => {}
-            ".." if kept.last().is_some_and(|last| *last != "..") => {
-                kept.pop();
+            ".." if parts.last().is_some_and(|last| *last != "..") => {
+                parts.pop();
             }
-            ".." if is_rooted => {}
-            part => kept.push(part),
+            ".." if is_absolute => {}
+            part => parts.push(part),
         }
     }
-    let joined = kept.join("/");
-    match (is_rooted, joined.is_empty()) {
+    let joined = parts.join("/");
+    match (is_absolute, joined.is_empty()) {
         (true, _) => format!("/{joined}"),
         (false, true) => ".".to_owned(),
         (false, false) => joined,

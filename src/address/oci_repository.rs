@@ -11,10 +11,10 @@ use url::Url;
 
 use super::ProviderAddr;
 use crate::failure::{Classification, Classify, ExitCode};
-use crate::secret::masked_url;
+use crate::secret::redact_url;
 
-const LONGEST_NAME: usize = 255;
-const LONGEST_TAG: usize = 128;
+const MAX_NAME_LEN: usize = 255;
+const MAX_TAG_LEN: usize = 128;
 
 /// `REGISTRY[:PORT]/NAME`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -30,23 +30,25 @@ pub enum OciNameError {
     #[error(
         "an OCI registry cannot have a repository `{0}`; its name may contain only lower-case letters, digits, and single separators between them"
     )]
-    Name(String),
+    InvalidName(String),
     #[error("an OCI registry cannot have a tag `{0}`")]
-    Tag(String),
+    InvalidTag(String),
     #[error(
         "`{0}` is not a template; expected `${{hostname}}`, `${{namespace}}` and `${{type}}` in it"
     )]
-    Template(String),
+    InvalidTemplate(String),
     #[error("two providers could have the same repository with `{0}`")]
-    Ambiguous(String),
+    AmbiguousTemplate(String),
 }
 
 impl Classify for OciNameError {
     fn classify(&self) -> Classification {
         match self {
-            Self::NotARepository(_) | Self::Template(_) => ExitCode::Usage.into(),
-            Self::Ambiguous(_) => ExitCode::Usage.hint("put a slash or a dot between the names"),
-            Self::Name(_) | Self::Tag(_) => ExitCode::Local.into(),
+            Self::NotARepository(_) | Self::InvalidTemplate(_) => ExitCode::Usage.into(),
+            Self::AmbiguousTemplate(_) => {
+                ExitCode::Usage.hint("put a slash or a dot between the names")
+            }
+            Self::InvalidName(_) | Self::InvalidTag(_) => ExitCode::Local.into(),
         }
     }
 }
@@ -62,9 +64,9 @@ impl OciRepository {
     }
 
     /// Another repository of the same registry.
-    pub fn sibling(&self, name: &str) -> Result<Self, OciNameError> {
-        if name.len() > LONGEST_NAME || !name.split('/').all(is_component) {
-            return Err(OciNameError::Name(masked_url(name)));
+    pub fn with_name(&self, name: &str) -> Result<Self, OciNameError> {
+        if name.len() > MAX_NAME_LEN || !name.split('/').all(is_component) {
+            return Err(OciNameError::InvalidName(redact_url(name)));
         }
         Ok(Self { registry: self.registry.clone(), name: name.to_owned() })
     }
@@ -74,17 +76,17 @@ impl FromStr for OciRepository {
     type Err = OciNameError;
 
     fn from_str(text: &str) -> Result<Self, OciNameError> {
-        let other = || OciNameError::NotARepository(masked_url(text));
-        let (registry, name) = text.split_once('/').ok_or_else(other)?;
+        let error = || OciNameError::NotARepository(redact_url(text));
+        let (registry, name) = text.split_once('/').ok_or_else(error)?;
         let url = Url::parse(&format!("https://{registry}/")).ok();
         let is_host = |url: &Url| {
             let host = url.host_str().unwrap_or_default();
-            let named = registry.strip_suffix(":443").unwrap_or(registry);
+            let authority = registry.strip_suffix(":443").unwrap_or(registry);
             let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
-            format!("{host}{port}") == named
+            format!("{host}{port}") == authority
         };
-        url.filter(is_host).ok_or_else(other)?;
-        Self { registry: registry.to_owned(), name: String::new() }.sibling(name)
+        url.filter(is_host).ok_or_else(error)?;
+        Self { registry: registry.to_owned(), name: String::new() }.with_name(name)
     }
 }
 
@@ -96,22 +98,28 @@ impl fmt::Display for OciRepository {
 
 /// Letters and digits, with `.`, `_`, `__` or hyphens between them.
 fn is_component(text: &str) -> bool {
-    let is_usual = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
+    let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
     let is_separator =
         |text: &str| ["", ".", "_", "__"].contains(&text) || text.bytes().all(|byte| byte == b'-');
-    text.starts_with(is_usual) && text.ends_with(is_usual) && text.split(is_usual).all(is_separator)
+    text.starts_with(is_allowed)
+        && text.ends_with(is_allowed)
+        && text.split(is_allowed).all(is_separator)
 }
 
 /// The tag of a version.
-pub fn tag_of_version(version: &str) -> Result<String, OciNameError> {
+pub fn version_to_tag(version: &str) -> Result<String, OciNameError> {
     let tag = version.replace('+', "_");
-    let is_usual = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-    let is_tag = !tag.is_empty() && tag.len() <= LONGEST_TAG && tag.chars().all(is_usual);
-    if is_tag && !tag.starts_with(['.', '-']) { Ok(tag) } else { Err(OciNameError::Tag(tag)) }
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+    let is_tag = !tag.is_empty() && tag.len() <= MAX_TAG_LEN && tag.chars().all(is_allowed);
+    if is_tag && !tag.starts_with(['.', '-']) {
+        Ok(tag)
+    } else {
+        Err(OciNameError::InvalidTag(tag))
+    }
 }
 
 /// The version that a tag stands for, in the same spelling.
-pub fn version_of_tag<V: FromStr + fmt::Display>(tag: &str) -> Option<V> {
+pub fn tag_to_version<V: FromStr + fmt::Display>(tag: &str) -> Option<V> {
     let text = tag.replace('_', "+");
     text.parse::<V>().ok().filter(|version| version.to_string() == text)
 }
@@ -120,35 +128,35 @@ pub fn version_of_tag<V: FromStr + fmt::Display>(tag: &str) -> Option<V> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RepositoryTemplate(String);
 
-const PARTS: [&str; 3] = ["hostname", "namespace", "type"];
+const PLACEHOLDERS: [&str; 3] = ["hostname", "namespace", "type"];
 
 impl RepositoryTemplate {
-    /// Each provider has to have a repository of its own, unless the template is `for_some`.
-    pub fn parse(text: &str, for_some: bool) -> Result<Self, OciNameError> {
-        let other = || OciNameError::Template(masked_url(text));
-        let mut count = [0; PARTS.len()];
+    /// Each provider has to have a repository of its own, unless the template is `is_partial`.
+    pub fn parse(text: &str, is_partial: bool) -> Result<Self, OciNameError> {
+        let error = || OciNameError::InvalidTemplate(redact_url(text));
+        let mut count = [0; PLACEHOLDERS.len()];
         for part in text.split("${").skip(1) {
-            let (name, _) = part.split_once('}').ok_or_else(other)?;
-            let at = PARTS.iter().position(|it| *it == name.trim()).ok_or_else(other)?;
+            let (name, _) = part.split_once('}').ok_or_else(error)?;
+            let at = PLACEHOLDERS.iter().position(|it| *it == name.trim()).ok_or_else(error)?;
             count[at] += 1;
         }
-        let is_complete = for_some || !count.contains(&0);
-        let is_usual = |c: char| c.is_ascii_alphanumeric() || "._-/:${} ".contains(c);
-        if is_complete && text.chars().all(is_usual) {
+        let is_complete = is_partial || !count.contains(&0);
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-/:${} ".contains(c);
+        if is_complete && text.chars().all(is_allowed) {
             Ok(Self(text.to_owned()))
         } else {
-            Err(other())
+            Err(error())
         }
     }
 
     /// Whether no two providers share a repository. Names have hyphens, but no dots.
     pub fn is_unambiguous(&self) -> bool {
         let mut parts = self.0.split("${").skip(1).filter_map(|it| it.split_once('}')).peekable();
-        let mut is_clear = true;
+        let mut is_separated = true;
         while let Some((_, between)) = parts.next() {
-            is_clear &= parts.peek().is_none() || between.contains(['/', '.']);
+            is_separated &= parts.peek().is_none() || between.contains(['/', '.']);
         }
-        is_clear
+        is_separated
     }
 
     pub fn repository(&self, addr: &ProviderAddr) -> Result<OciRepository, OciNameError> {
@@ -157,7 +165,7 @@ impl RepositoryTemplate {
         let mut name = parts.next().unwrap_or_default().to_owned();
         for part in parts {
             let (part, rest) = part.split_once('}').unwrap_or_default();
-            let value = PARTS.iter().zip(values).find(|(it, _)| **it == part.trim());
+            let value = PLACEHOLDERS.iter().zip(values).find(|(it, _)| **it == part.trim());
             name += value.map_or("", |(_, value)| value);
             name += rest;
         }
@@ -200,12 +208,12 @@ mod tests {
     }
 
     #[test]
-    fn tags_lead_back_to_their_versions() {
+    fn tags_convert_back_to_their_versions() {
         for text in ["1.0.0", "1.0.0-Beta1", "1.0.0+b.1"] {
-            assert_eq!(version_of_tag(&tag_of_version(text).unwrap()), Some(text.to_owned()));
+            assert_eq!(tag_to_version(&version_to_tag(text).unwrap()), Some(text.to_owned()));
         }
-        assert_eq!((version_of_tag::<u32>("7"), version_of_tag::<u32>("07")), (Some(7), None));
-        assert!(tag_of_version(&format!("1.0.0-{}", "x".repeat(200))).is_err());
+        assert_eq!((tag_to_version::<u32>("7"), tag_to_version::<u32>("07")), (Some(7), None));
+        assert!(version_to_tag(&format!("1.0.0-{}", "x".repeat(200))).is_err());
     }
 
     #[test]

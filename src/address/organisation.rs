@@ -74,13 +74,15 @@ impl Organisation {
     pub fn includes(&self, other: &Self) -> bool {
         let is_same_server = match (self.scheme.as_str(), other.scheme.as_str()) {
             (_, "ssh") | ("ssh", "https") => true,
-            (own, others) => (own == others || others == "https") && self.port == other.port,
+            (own_scheme, other_scheme) => {
+                (own_scheme == other_scheme || other_scheme == "https") && self.port == other.port
+            }
         };
         is_same_server && self.host == other.host && self.path == other.path
     }
 
     /// The path of the repository at `url` up to its organisation, such as `/scm/acme`.
-    pub fn path_in(url: &Url) -> String {
+    pub fn url_path(url: &Url) -> String {
         organisation_segments(url).iter().flat_map(|segment| ["/", segment]).collect()
     }
 }
@@ -102,7 +104,7 @@ mod tests {
 
     #[test]
     fn organisation_is_the_first_directory_after_the_prefixes() {
-        for (caller, called, expected) in [
+        for (caller, callee, expected) in [
             ("https://h/acme/app.git", "https://h/ACME/group/net.git", true),
             ("https://h/acme/app.git", "ssh://git@h:2222/acme/net", true),
             ("ssh://git@h/acme/app.git", "https://h/acme/net", true),
@@ -141,9 +143,9 @@ mod tests {
                 false,
             ),
         ] {
-            let [own, other] = [caller, called]
+            let [caller_owner, callee_owner] = [caller, callee]
                 .map(|url| Organisation::from_repository(&url.parse().unwrap()).unwrap());
-            assert_eq!(own.includes(&other), expected, "{caller} calls {called}");
+            assert_eq!(caller_owner.includes(&callee_owner), expected, "{caller} calls {callee}");
         }
     }
 }

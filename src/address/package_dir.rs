@@ -8,8 +8,8 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
+use super::contains_git_dir;
 use super::module_subdir::{clean_path, split};
-use super::passes_git;
 
 /// A directory in a package. `Display` separates its parts by `/`, and prints `.` for the package
 /// itself. A source may contain the wildcards `*` and `?` instead of a name.
@@ -17,24 +17,24 @@ use super::passes_git;
 pub struct PackageDir(String);
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("the directory `{}` is {}", .0, if passes_git(.0) { "in `.git`, which no hash covers" } else { "outside the package" })]
-pub struct OutsidePackage(pub String);
+#[error("the directory `{}` is {}", .0, if contains_git_dir(.0) { "in `.git`, which no hash covers" } else { "outside the package" })]
+pub struct OutsidePackageError(pub String);
 
 impl PackageDir {
     /// The characters that have a meaning in a pattern.
     pub const WILDCARDS: [char; 4] = ['*', '?', '[', '\\'];
 
     /// The package itself.
-    pub fn whole() -> Self {
+    pub fn root() -> Self {
         Self(".".to_owned())
     }
 
     /// The directory that the text of a module source names after `//`.
-    pub fn of_source(source: &str) -> Result<Self, OutsidePackage> {
+    pub fn from_source(source: &str) -> Result<Self, OutsidePackageError> {
         split(source).subdir.parse()
     }
 
-    pub fn is_whole(&self) -> bool {
+    pub fn is_root(&self) -> bool {
         self.0 == "."
     }
 
@@ -51,14 +51,14 @@ impl PackageDir {
         self.0.split('/').filter(|part| *part != ".")
     }
 
-    /// The directory `below`, seen from this one.
+    /// The directory `relative`, seen from this one.
     #[must_use]
-    pub fn join(&self, below: &Self) -> Self {
-        Self(clean_path(&format!("{self}/{below}")))
+    pub fn join(&self, relative: &Self) -> Self {
+        Self(clean_path(&format!("{self}/{relative}")))
     }
 
     /// The path of the directory if the package is in `package`.
-    pub fn under(&self, package: &Path) -> PathBuf {
+    pub fn to_path(&self, package: &Path) -> PathBuf {
         let mut path = package.to_owned();
         path.extend(self.parts());
         path
@@ -66,13 +66,13 @@ impl PackageDir {
 }
 
 impl FromStr for PackageDir {
-    type Err = OutsidePackage;
+    type Err = OutsidePackageError;
 
     /// Accepts every spelling: the package itself is also empty or `/`.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let clean = clean_path(text.trim_start_matches('/'));
-        if clean.split(['/', '\\']).any(|part| part == "..") || passes_git(&clean) {
-            return Err(OutsidePackage(text.to_owned()));
+        if clean.split(['/', '\\']).any(|part| part == "..") || contains_git_dir(&clean) {
+            return Err(OutsidePackageError(text.to_owned()));
         }
         Ok(Self(clean))
     }
@@ -100,7 +100,7 @@ mod tests {
         ] {
             let dir: PackageDir = text.parse().unwrap();
             assert_eq!(dir.as_str(), expected, "{text}");
-            assert_eq!(dir.is_whole(), expected == ".", "{text}");
+            assert_eq!(dir.is_root(), expected == ".", "{text}");
         }
     }
 
@@ -111,16 +111,16 @@ mod tests {
         {
             assert!(text.parse::<PackageDir>().is_err(), "{text}");
         }
-        assert!(PackageDir::of_source("https://h/a.zip//..?x=y").is_err());
+        assert!(PackageDir::from_source("https://h/a.zip//..?x=y").is_err());
     }
 
     #[test]
-    fn directories_are_put_together() {
-        let [whole, a, b] = ["", "a", "b/c"].map(|text| text.parse::<PackageDir>().unwrap());
+    fn directories_are_joined() {
+        let [root, a, b] = ["", "a", "b/c"].map(|text| text.parse::<PackageDir>().unwrap());
         assert_eq!(a.join(&b).as_str(), "a/b/c");
-        assert_eq!((whole.join(&a), a.join(&whole)), (a.clone(), a.clone()));
-        assert_eq!(whole.under(Path::new("x")), Path::new("x"));
-        assert_eq!(b.under(Path::new("x")), Path::new("x/b/c"));
-        assert_eq!(PackageDir::of_source("a/b/c//b/c"), Ok(b));
+        assert_eq!((root.join(&a), a.join(&root)), (a.clone(), a.clone()));
+        assert_eq!(root.to_path(Path::new("x")), Path::new("x"));
+        assert_eq!(b.to_path(Path::new("x")), Path::new("x/b/c"));
+        assert_eq!(PackageDir::from_source("a/b/c//b/c"), Ok(b));
     }
 }

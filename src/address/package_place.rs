@@ -29,40 +29,43 @@ const REPOSITORY_SUFFIX: &str = ".git";
 /// The suffix of archives, which no server maps to another type.
 pub const ARCHIVE_SUFFIX: &str = ".bin";
 /// The host directory for packages from this machine's disk.
-const OWN_HOST: &str = "localhost";
+const LOCAL_HOST_DIR: &str = "localhost";
 
 /// A host directory and the path below it. `Display` joins the parts with `/`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct PackagePlace {
+pub struct MirrorPackagePath {
     parts: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("its URL cannot become a path in a mirror: {0}")]
-pub struct PackagePlaceError(pub &'static str);
+pub struct MirrorPackagePathError(pub &'static str);
 
-impl PackagePlace {
+impl MirrorPackagePath {
     /// The place of an archive, or of a server's answer that stands in for one: `HOST/DIGEST.bin`,
     /// after the URL's path. The query and the user are ignored, because a static web server
     /// ignores them too.
-    pub fn of_archive(url: &str) -> Result<Self, PackagePlaceError> {
+    pub fn for_archive(url: &str) -> Result<Self, MirrorPackagePathError> {
         let url = parse(url)?;
         Ok(Self {
-            parts: vec![host_dir(&url, None)?, digest(&served_path(&url)?) + ARCHIVE_SUFFIX],
+            parts: vec![
+                host_dir(&url, None)?,
+                sha256_hex(&normalized_path(&url)?) + ARCHIVE_SUFFIX,
+            ],
         })
     }
 
     /// The place of a git repository: `HOST/PATH`, which always ends with `.git`. Each account has
     /// its own directory, because a server may show different repositories to different accounts.
-    pub fn of_repository(url: &str) -> Result<Self, PackagePlaceError> {
+    pub fn for_repository(url: &str) -> Result<Self, MirrorPackagePathError> {
         let url = parse(url)?;
-        let mut parts = vec![host_dir(&url, account(&url))?];
+        let mut parts = vec![host_dir(&url, account_digest(&url))?];
         for part in url.path().split('/').filter(|part| !part.is_empty()) {
             let decoded = unescape(part).and_then(|bytes| String::from_utf8(bytes).ok());
-            parts.push(decoded.ok_or(PackagePlaceError("its path is not UTF-8"))?);
+            parts.push(decoded.ok_or(MirrorPackagePathError("its path is not UTF-8"))?);
         }
         let [_, dirs @ .., _] = &parts[..] else {
-            return Err(PackagePlaceError("it has no path"));
+            return Err(MirrorPackagePathError("it has no path"));
         };
         let is_name = |part: &String| {
             !part.starts_with('.')
@@ -70,10 +73,10 @@ impl PackagePlace {
                 && !part.chars().any(char::is_control)
         };
         if !parts.iter().skip(1).all(is_name) {
-            return Err(PackagePlaceError("a part of its path cannot be a file name"));
+            return Err(MirrorPackagePathError("a part of its path cannot be a file name"));
         }
         if dirs.iter().any(|part| part.ends_with(REPOSITORY_SUFFIX)) {
-            return Err(PackagePlaceError("its path is inside another repository"));
+            return Err(MirrorPackagePathError("its path is inside another repository"));
         }
         if let Some(last) = parts.last_mut()
             && !last.ends_with(REPOSITORY_SUFFIX)
@@ -104,30 +107,30 @@ impl PackagePlace {
 }
 
 /// The path of a URL as web servers compare it: percent-decoded and without double slashes.
-fn served_path(url: &Url) -> Result<Vec<u8>, PackagePlaceError> {
-    let path =
-        unescape(url.path()).ok_or(PackagePlaceError("its path has an invalid percent escape"))?;
+fn normalized_path(url: &Url) -> Result<Vec<u8>, MirrorPackagePathError> {
+    let path = unescape(url.path())
+        .ok_or(MirrorPackagePathError("its path has an invalid percent escape"))?;
     let mut parts = path.split(|byte| *byte == b'/');
     if parts.any(|part| matches!(part, b"." | b"..")) {
-        return Err(PackagePlaceError("its path contains `.` or `..` when it is decoded"));
+        return Err(MirrorPackagePathError("its path contains `.` or `..` when it is decoded"));
     }
     // Settings of web servers cannot contain them, so that another path would be served.
     if std::str::from_utf8(&path).map_or(true, |text| text.contains(char::is_control)) {
-        return Err(PackagePlaceError("its path has control characters or is not UTF-8"));
+        return Err(MirrorPackagePathError("its path has control characters or is not UTF-8"));
     }
-    let mut served = path;
-    served.dedup_by(|next, last| *next == b'/' && *last == b'/');
-    Ok(served)
+    let mut normalized = path;
+    normalized.dedup_by(|next, last| *next == b'/' && *last == b'/');
+    Ok(normalized)
 }
 
-fn parse(url: &str) -> Result<Url, PackagePlaceError> {
-    Url::parse(url).map_err(|_| PackagePlaceError("it is not a URL"))
+fn parse(url: &str) -> Result<Url, MirrorPackagePathError> {
+    Url::parse(url).map_err(|_| MirrorPackagePathError("it is not a URL"))
 }
 
 /// The directory of a host: `HOST` for https, otherwise `SCHEME@HOST`, so that a package downloaded
 /// over plain http is never served as one downloaded over https. An account is also put before the
 /// host.
-fn host_dir(url: &Url, account: Option<String>) -> Result<String, PackagePlaceError> {
+fn host_dir(url: &Url, account: Option<String>) -> Result<String, MirrorPackagePathError> {
     let scheme = Some(url.scheme()).filter(|scheme| *scheme != "https");
     let origin: Vec<String> = scheme.map(str::to_owned).into_iter().chain(account).collect();
     let host = host(url)?;
@@ -139,15 +142,15 @@ fn host_dir(url: &Url, account: Option<String>) -> Result<String, PackagePlaceEr
 
 /// Identifies the account of a URL. The user name may be a token and everyone can read a mirror, so
 /// its digest is used.
-fn account(url: &Url) -> Option<String> {
+fn account_digest(url: &Url) -> Option<String> {
     match url.username() {
         "" => None,
         "git" if url.scheme().contains("ssh") => None,
-        user => Some(digest(user.as_bytes())),
+        user => Some(sha256_hex(user.as_bytes())),
     }
 }
 
-fn digest(text: &[u8]) -> String {
+fn sha256_hex(text: &[u8]) -> String {
     let mut digits = String::new();
     for byte in Sha256::digest(text) {
         let _ = write!(digits, "{byte:02x}");
@@ -156,31 +159,31 @@ fn digest(text: &[u8]) -> String {
 }
 
 /// The host, with its port unless that is the default port of the scheme.
-fn host(url: &Url) -> Result<String, PackagePlaceError> {
+fn host(url: &Url) -> Result<String, MirrorPackagePathError> {
     let host = match (url.host_str(), url.port()) {
         (Some(host), None) if !host.is_empty() => host.to_ascii_lowercase(),
         (Some(host), Some(port)) if !host.is_empty() => {
             format!("{}:{port}", host.to_ascii_lowercase())
         }
-        _ if url.scheme() == "file" => OWN_HOST.to_owned(),
-        _ => return Err(PackagePlaceError("it has no host")),
+        _ if url.scheme() == "file" => LOCAL_HOST_DIR.to_owned(),
+        _ => return Err(MirrorPackagePathError("it has no host")),
     };
     // The host also appears in web server configurations, where other characters would form
     // patterns.
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-:[]".contains(c);
-    if host.starts_with('.') || host == "_" || !host.chars().all(is_plain) {
-        return Err(PackagePlaceError("its host has special characters"));
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-:[]".contains(c);
+    if host.starts_with('.') || host == "_" || !host.chars().all(is_allowed) {
+        return Err(MirrorPackagePathError("its host has special characters"));
     }
     Ok(host)
 }
 
-impl fmt::Display for PackagePlace {
+impl fmt::Display for MirrorPackagePath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.parts.join("/"))
     }
 }
 
-impl Classify for PackagePlaceError {
+impl Classify for MirrorPackagePathError {
     fn classify(&self) -> Classification {
         ExitCode::Local.into()
     }
@@ -191,8 +194,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn repositories_lie_under_host_and_path() {
-        for (url, place) in [
+    fn repositories_are_stored_by_host_and_path() {
+        for (url, path) in [
             ("https://H.example/a/b?x=1", "h.example/a/b.git"),
             ("https://h.example:8443/a%20b", "h.example:8443/a b.git"),
             ("https://h.example:443/a.git", "h.example/a.git"),
@@ -200,39 +203,42 @@ mod tests {
             ("file:///srv/a", "file@localhost/srv/a.git"),
             ("http://h.example/a", "http@h.example/a.git"),
         ] {
-            let found = PackagePlace::of_repository(url).unwrap();
-            assert_eq!(found.to_string(), place, "{url}");
-            assert_eq!(PackagePlace::from_parts(found.parts().to_vec()), found);
+            let actual = MirrorPackagePath::for_repository(url).unwrap();
+            assert_eq!(actual.to_string(), path, "{url}");
+            assert_eq!(MirrorPackagePath::from_parts(actual.parts().to_vec()), actual);
         }
     }
 
     #[test]
     fn each_account_has_repositories_of_its_own() {
-        let place = |url: &str| PackagePlace::of_repository(url).unwrap().to_string();
-        let own = place("https://token@h.example/a.git");
-        assert!(own.ends_with("@h.example/a.git") && !own.contains("token"), "{own}");
-        assert_ne!(own, place("https://other@h.example/a.git"));
-        assert_ne!(own, place("https://h.example/a.git"));
+        let path = |url: &str| MirrorPackagePath::for_repository(url).unwrap().to_string();
+        let with_account = path("https://token@h.example/a.git");
+        assert!(
+            with_account.ends_with("@h.example/a.git") && !with_account.contains("token"),
+            "{with_account}"
+        );
+        assert_ne!(with_account, path("https://other@h.example/a.git"));
+        assert_ne!(with_account, path("https://h.example/a.git"));
     }
 
     #[test]
-    fn archives_have_names_of_ours() {
-        let place = |url: &str| PackagePlace::of_archive(url).unwrap().to_string();
-        let one = place("https://H.example/x.html?archive=zip");
+    fn archives_are_named_by_digest() {
+        let path = |url: &str| MirrorPackagePath::for_archive(url).unwrap().to_string();
+        let one = path("https://H.example/x.html?archive=zip");
         let (host, name) = one.split_once('/').unwrap();
         assert_eq!(host, "h.example");
         let digest = name.strip_suffix(".bin").unwrap();
         assert!(digest.len() == 64 && digest.bytes().all(|byte| byte.is_ascii_hexdigit()));
         for same in ["https://u:p@h.example:443/x.html", "https://h.example//%78.html"] {
-            assert_eq!(one, place(same));
+            assert_eq!(one, path(same));
         }
-        assert!(PackagePlace::of_archive("https://h.example/a%2f..%2fx.html").is_err());
-        assert_ne!(one, place("https://h.example/x.php"));
-        assert_ne!(one, place("http://h.example:443/x.html"));
+        assert!(MirrorPackagePath::for_archive("https://h.example/a%2f..%2fx.html").is_err());
+        assert_ne!(one, path("https://h.example/x.php"));
+        assert_ne!(one, path("http://h.example:443/x.html"));
     }
 
     #[test]
-    fn refuses_paths_that_climb_out_or_hide() {
+    fn refuses_traversal_and_hidden_paths() {
         for url in [
             "https://h.example/a/%2e%2e%2f%2e%2e/b",
             "https://h.example/a%2fb",
@@ -246,7 +252,7 @@ mod tests {
             "data:text",
             "a/b",
         ] {
-            assert!(PackagePlace::of_repository(url).is_err(), "{url}");
+            assert!(MirrorPackagePath::for_repository(url).is_err(), "{url}");
         }
         for url in [
             "https://~.*/a.zip",
@@ -257,7 +263,7 @@ mod tests {
             "data:text",
             "a/b",
         ] {
-            assert!(PackagePlace::of_archive(url).is_err(), "{url}");
+            assert!(MirrorPackagePath::for_archive(url).is_err(), "{url}");
         }
     }
 }

@@ -20,7 +20,7 @@ impl<T> PerTool<T> {
     }
 
     /// What it means for `tool`.
-    pub fn of(&self, tool: Tool) -> Option<&T> {
+    pub fn get(&self, tool: Tool) -> Option<&T> {
         match tool {
             Tool::Terraform => self.terraform.as_ref(),
             Tool::Tofu => self.tofu.as_ref(),
@@ -43,13 +43,14 @@ mod tests {
         let read = |text: &str| PerTool::read(|tool| ProviderAddr::parse(text, tool)).unwrap();
         let (short, full) = (read("acme/net"), read("example.com/acme/net"));
         for tool in Tool::ALL {
-            let host = |addr: &PerTool<ProviderAddr>| addr.of(tool).unwrap().hostname().to_string();
+            let host =
+                |addr: &PerTool<ProviderAddr>| addr.get(tool).unwrap().hostname().to_string();
             assert_eq!(host(&short), tool.default_host());
             assert_eq!(host(&full), "example.com");
         }
         let terraform_only = read("acme_corp/net");
-        assert!(terraform_only.of(Tool::Terraform).is_some());
-        assert!(terraform_only.of(Tool::Tofu).is_none());
+        assert!(terraform_only.get(Tool::Terraform).is_some());
+        assert!(terraform_only.get(Tool::Tofu).is_none());
         assert!(PerTool::read(|tool| ProviderAddr::parse("-/aws", tool)).is_err());
     }
 }

@@ -51,7 +51,7 @@ impl Platform {
     }
 
     /// Parses an argument. Refuses `macos_arm64`, since packages for macOS are published as `darwin`.
-    pub fn of_argument(text: &str) -> Result<Self, PlatformError> {
+    pub fn parse_argument(text: &str) -> Result<Self, PlatformError> {
         let platform: Self = text.parse()?;
         let is_known = go_os(platform.os()) == platform.os();
         if is_known { Ok(platform) } else { Err(PlatformError(text.to_owned())) }
@@ -73,16 +73,16 @@ fn go_os(name: &str) -> &str {
 
 /// Go's name for an architecture that Rust calls `name`.
 fn go_arch(name: &str) -> &str {
-    let little = cfg!(target_endian = "little");
+    let is_little_endian = cfg!(target_endian = "little");
     match name {
         "x86_64" => "amd64",
         "x86" => "386",
         "aarch64" => "arm64",
         "loongarch64" => "loong64",
-        "powerpc64" if little => "ppc64le",
+        "powerpc64" if is_little_endian => "ppc64le",
         "powerpc64" => "ppc64",
-        "mips" if little => "mipsle",
-        "mips64" if little => "mips64le",
+        "mips" if is_little_endian => "mipsle",
+        "mips64" if is_little_endian => "mips64le",
         other => other,
     }
 }
@@ -96,13 +96,13 @@ impl FromStr for Platform {
             return Ok(known.clone());
         }
         match text.split_once('_') {
-            Some((os, arch)) if is_word(os) && is_word(arch) => Ok(Self::new(os, arch)),
+            Some((os, arch)) if is_valid_part(os) && is_valid_part(arch) => Ok(Self::new(os, arch)),
             _ => Err(PlatformError(text.to_owned())),
         }
     }
 }
 
-fn is_word(part: &str) -> bool {
+fn is_valid_part(part: &str) -> bool {
     part.starts_with(|c: char| c.is_ascii_alphanumeric())
         && part.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
 }
@@ -142,9 +142,9 @@ mod tests {
         for (text, hint) in
             [("macos_arm64", "try `darwin_arm64`"), ("Linux/amd64", "try `linux_amd64`")]
         {
-            assert_eq!(Platform::of_argument(text).unwrap_err().hints(), [hint]);
+            assert_eq!(Platform::parse_argument(text).unwrap_err().hints(), [hint]);
         }
-        assert!(Platform::of_argument("darwin_arm64").is_ok());
+        assert!(Platform::parse_argument("darwin_arm64").is_ok());
     }
 
     #[test]
@@ -164,19 +164,19 @@ mod tests {
     }
 
     #[test]
-    fn refuses_platforms_that_are_named_like_pages() {
+    fn refuses_platforms_with_a_file_extension() {
         assert!("linux_a.html".parse::<Platform>().is_err());
     }
 
     #[test]
-    fn own_platform_is_one() {
-        let own = Platform::current();
-        assert_eq!(own.to_string().parse(), Ok(own));
+    fn current_platform_is_valid() {
+        let current = Platform::current();
+        assert_eq!(current.to_string().parse(), Ok(current));
         assert_eq!((go_os("macos"), go_arch("x86_64")), ("darwin", "amd64"));
     }
 
     #[test]
-    fn advice_shows_the_likely_spelling() {
+    fn hint_shows_the_likely_spelling() {
         assert_eq!(PlatformError("Linux/AMD64".into()).hints(), ["try `linux_amd64`"]);
     }
 }

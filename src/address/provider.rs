@@ -8,7 +8,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use super::provider_part::{normal_namespace, normal_type, parse_host};
+use super::provider_part::{parse_host, parse_namespace, parse_type};
 use super::{Hostname, ProviderAddrError, ProviderSource, Tool};
 
 pub(super) const LEGACY_NAMESPACE: &str = "-";
@@ -35,7 +35,7 @@ struct Parts {
 
 impl ProviderAddr {
     /// Joins parts that are already normalised.
-    pub(super) fn of_parts(hostname: Hostname, namespace: String, ty: String) -> Self {
+    pub(super) fn from_normalized_parts(hostname: Hostname, namespace: String, ty: String) -> Self {
         Self(Arc::new(Parts { hostname, namespace, ty }))
     }
 
@@ -63,7 +63,7 @@ impl ProviderAddr {
 
     /// Parses the full canonical form by the rules of `tool`, as in its lock file (facts 5.3).
     pub fn parse_canonical_for(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
-        Self::parse(text, tool)?.require_spelling(text)
+        Self::parse(text, tool)?.require_canonical(text)
     }
 
     /// Parses `[HOST/][NAMESPACE/]TYPE` with the defaults of `tool`. Refuses built-in and legacy
@@ -77,7 +77,7 @@ impl ProviderAddr {
     }
 
     /// Returns the address if `text` is exactly its canonical form.
-    fn require_spelling(self, text: &str) -> Result<Self, ProviderAddrError> {
+    fn require_canonical(self, text: &str) -> Result<Self, ProviderAddrError> {
         if self.to_string() == text {
             return Ok(self);
         }
@@ -91,13 +91,13 @@ impl ProviderAddr {
     /// to such a provider (facts 12.3).
     pub fn from_parts(host: &str, namespace: &str, ty: &str) -> Result<Self, ProviderAddrError> {
         let text = format!("{host}/{namespace}/{ty}");
-        let ty = normal_type(&text, ty)?;
+        let ty = parse_type(&text, ty)?;
         if namespace == LEGACY_NAMESPACE {
             return Err(ProviderAddrError::Legacy(text));
         }
-        let namespace = normal_namespace(&text, namespace, Tool::Terraform)?;
+        let namespace = parse_namespace(&text, namespace, Tool::Terraform)?;
         let hostname = parse_host(&text, host)?;
-        let addr = Self::of_parts(hostname, namespace, ty);
+        let addr = Self::from_normalized_parts(hostname, namespace, ty);
         if addr.is_built_in(Tool::Terraform) {
             return Err(ProviderAddrError::BuiltIn(addr.to_string()));
         }
@@ -107,26 +107,26 @@ impl ProviderAddr {
     /// The provider of a local name without `source`: `DEFAULT_HOST/hashicorp/NAME`, or the
     /// built-in provider for `terraform` (facts 12.5).
     pub fn implied(name: &str, tool: Tool) -> Result<ProviderSource, ProviderAddrError> {
-        let ty = normal_type(name, name)?;
+        let ty = parse_type(name, name)?;
         if ty == "terraform" {
             let address = format!("{BUILT_IN_HOST}/{BUILT_IN_NAMESPACE}/{ty}");
             return Ok(ProviderSource::BuiltIn(address));
         }
         let hostname = parse_host(name, tool.default_host())?;
         let namespace = DEFAULT_NAMESPACE.to_owned();
-        Ok(ProviderSource::Installable(Self::of_parts(hostname, namespace, ty)))
+        Ok(ProviderSource::Installable(Self::from_normalized_parts(hostname, namespace, ty)))
     }
 
     /// The provider with the same name in the registry of `tool`, if this one is in the registry of
     /// the other tool.
-    pub fn on_registry_of(&self, tool: Tool) -> Option<Self> {
+    pub fn with_default_registry(&self, tool: Tool) -> Option<Self> {
         if self.0.hostname.for_comparison() != tool.other().default_host() {
             return None;
         }
         // The default hosts are valid names.
         let hostname = tool.default_host().parse().ok()?;
         let (namespace, ty) = (self.0.namespace.clone(), self.0.ty.clone());
-        Some(Self::of_parts(hostname, namespace, ty))
+        Some(Self::from_normalized_parts(hostname, namespace, ty))
     }
 
     /// The address for messages, without the host if it is the default one of `tool` (facts 12.7).
@@ -185,21 +185,21 @@ mod tests {
 
     #[test]
     fn canonical_form_is_the_only_one_that_a_lock_may_hold() {
-        use ProviderAddrError::{BuiltIn, Host, Legacy, NotCanonical};
-        let refused = |text: &str| ProviderAddr::parse_canonical(text).unwrap_err();
-        assert!(matches!(refused("hashicorp/aws"), NotCanonical { .. }));
-        assert!(matches!(refused("aws"), NotCanonical { .. }));
-        assert!(matches!(refused("Example.com/acme/net"), NotCanonical { .. }));
-        assert!(matches!(refused("example.com:443/acme/net"), NotCanonical { .. }));
-        assert!(matches!(refused("xn--80akhbyknj4f.com/a/b"), Host { .. }));
-        assert!(matches!(refused("terraform.io/builtin/terraform"), BuiltIn(_)));
-        assert!(matches!(refused("registry.terraform.io/-/aws"), Legacy(_)));
+        use ProviderAddrError::{BuiltIn, InvalidHost, Legacy, NotCanonical};
+        let parse_error = |text: &str| ProviderAddr::parse_canonical(text).unwrap_err();
+        assert!(matches!(parse_error("hashicorp/aws"), NotCanonical { .. }));
+        assert!(matches!(parse_error("aws"), NotCanonical { .. }));
+        assert!(matches!(parse_error("Example.com/acme/net"), NotCanonical { .. }));
+        assert!(matches!(parse_error("example.com:443/acme/net"), NotCanonical { .. }));
+        assert!(matches!(parse_error("xn--80akhbyknj4f.com/a/b"), InvalidHost { .. }));
+        assert!(matches!(parse_error("terraform.io/builtin/terraform"), BuiltIn(_)));
+        assert!(matches!(parse_error("registry.terraform.io/-/aws"), Legacy(_)));
     }
 
     #[test]
     fn directory_names_are_normalised() {
-        let found = ProviderAddr::from_parts("Example.com", "Acme", "Terraform-X").unwrap();
-        assert_eq!(found.to_string(), "example.com/acme/terraform-x");
+        let parsed = ProviderAddr::from_parts("Example.com", "Acme", "Terraform-X").unwrap();
+        assert_eq!(parsed.to_string(), "example.com/acme/terraform-x");
         for (host, namespace) in
             [("xn--mnchen-3ya.de", "a"), ("a.b", "-"), ("terraform.io", "builtin")]
         {

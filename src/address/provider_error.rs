@@ -7,16 +7,16 @@ use crate::failure::{Classification, Classify, ExitCode};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProviderAddrError {
     #[error("`{0}` is not a provider address; expected `[HOST/][NAMESPACE/]TYPE`")]
-    Shape(String),
+    Malformed(String),
     #[error("provider address `{text}` does not begin with a host name")]
-    Host { text: String, source: HostnameError },
+    InvalidHost { text: String, source: HostnameError },
     #[error("provider address `{text}` has the invalid namespace `{namespace}`")]
-    Namespace { text: String, namespace: String },
+    InvalidNamespace { text: String, namespace: String },
     #[error("provider address `{text}` has the invalid type `{ty}`")]
-    Type { text: String, ty: String },
+    InvalidType { text: String, ty: String },
     /// Such prefixes belong to the names of repositories, not of providers.
     #[error("provider address `{text}` has a type that begins with `{prefix}`")]
-    TypePrefix {
+    ReservedTypePrefix {
         text: String,
         /// The normalised type.
         ty: String,
@@ -34,11 +34,13 @@ pub enum ProviderAddrError {
 impl Classify for ProviderAddrError {
     fn classify(&self) -> Classification {
         match self {
-            Self::Shape(text) => ExitCode::Usage.hints(shape_hint(text)),
-            Self::Host { source, .. } => source.classify(),
-            Self::Namespace { namespace, .. } => ExitCode::Usage.hint(part_hint(namespace)),
-            Self::Type { ty, .. } => ExitCode::Usage.hint(part_hint(ty)),
-            Self::TypePrefix { text, ty, .. } => ExitCode::Usage.hints(prefix_hint(text, ty)),
+            Self::Malformed(text) => ExitCode::Usage.hints(malformed_hint(text)),
+            Self::InvalidHost { source, .. } => source.classify(),
+            Self::InvalidNamespace { namespace, .. } => ExitCode::Usage.hint(part_hint(namespace)),
+            Self::InvalidType { ty, .. } => ExitCode::Usage.hint(part_hint(ty)),
+            Self::ReservedTypePrefix { text, ty, .. } => {
+                ExitCode::Usage.hints(prefix_hint(text, ty))
+            }
             Self::Legacy(address) => ExitCode::Usage.hints(legacy_hint(address)),
             Self::NotCanonical { canonical, .. } => {
                 ExitCode::Usage.hint(format!("write it as `{canonical}`"))
@@ -49,7 +51,7 @@ impl Classify for ProviderAddrError {
 }
 
 /// The text is not repeated without its scheme, since a URL can contain a password.
-fn shape_hint(text: &str) -> Option<String> {
+fn malformed_hint(text: &str) -> Option<String> {
     let (scheme, _) = text.split_once("://")?;
     matches!(scheme, "http" | "https").then(|| format!("leave out `{scheme}://`"))
 }
@@ -82,7 +84,7 @@ mod tests {
     use crate::address::{ProviderAddr, ProviderSource, Tool};
 
     #[test]
-    fn advice_fits_the_mistake() {
+    fn hint_fits_the_mistake() {
         let cases = [
             ("https://registry.terraform.io/a/b", "leave out `https://`"),
             (
@@ -99,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn advice_for_lock_file_addresses_shows_the_right_one() {
+    fn hint_for_lock_file_addresses_shows_the_canonical_form() {
         let hints = |text: &str| ProviderAddr::parse_canonical(text).unwrap_err().hints();
         assert_eq!(hints("hashicorp/AWS"), ["write it as `registry.terraform.io/hashicorp/aws`"]);
         assert_eq!(

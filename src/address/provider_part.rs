@@ -4,18 +4,18 @@ use super::idn::Idn;
 use super::{Hostname, ProviderAddrError, Tool};
 
 /// Normalises the type in the address `text`.
-pub(super) fn normal_type(text: &str, ty: &str) -> Result<String, ProviderAddrError> {
-    type_part(ty)
-        .ok_or_else(|| ProviderAddrError::Type { text: text.to_owned(), ty: ty.to_owned() })
+pub(super) fn parse_type(text: &str, ty: &str) -> Result<String, ProviderAddrError> {
+    normalize_type(ty)
+        .ok_or_else(|| ProviderAddrError::InvalidType { text: text.to_owned(), ty: ty.to_owned() })
 }
 
 /// Normalises the namespace in the address `text`.
-pub(super) fn normal_namespace(
+pub(super) fn parse_namespace(
     text: &str,
     namespace: &str,
     tool: Tool,
 ) -> Result<String, ProviderAddrError> {
-    namespace_part(namespace, tool).ok_or_else(|| ProviderAddrError::Namespace {
+    normalize_namespace(namespace, tool).ok_or_else(|| ProviderAddrError::InvalidNamespace {
         text: text.to_owned(),
         namespace: namespace.to_owned(),
     })
@@ -23,25 +23,25 @@ pub(super) fn normal_namespace(
 
 /// Parses the host in the address `text`.
 pub(super) fn parse_host(text: &str, host: &str) -> Result<Hostname, ProviderAddrError> {
-    host.parse().map_err(|source| ProviderAddrError::Host { text: text.to_owned(), source })
+    host.parse().map_err(|source| ProviderAddrError::InvalidHost { text: text.to_owned(), source })
 }
 
 /// Normalises a namespace, or returns `None` if it is invalid (facts 12.2). Terraform allows `_`
 /// since 1.16.
-pub(super) fn namespace_part(part: &str, tool: Tool) -> Option<String> {
+pub(super) fn normalize_namespace(part: &str, tool: Tool) -> Option<String> {
     match tool {
-        Tool::Terraform => normal_part(part, Idn::map_with_underscores),
-        Tool::Tofu => normal_part(part, Idn::map),
+        Tool::Terraform => normalize_part(part, Idn::map_with_underscores),
+        Tool::Tofu => normalize_part(part, Idn::map),
     }
 }
 
 /// Normalises a type, or returns `None` if it is invalid (facts 12.2).
-pub(super) fn type_part(part: &str) -> Option<String> {
-    normal_part(part, Idn::map)
+pub(super) fn normalize_type(part: &str) -> Option<String> {
+    normalize_part(part, Idn::map)
 }
 
 /// Looks for dots before and after mapping, because the mapping can produce new ones.
-fn normal_part(part: &str, map: fn(&str) -> Option<Idn>) -> Option<String> {
+fn normalize_part(part: &str, map: fn(&str) -> Option<Idn>) -> Option<String> {
     if part.is_empty() || part.contains('.') || part.contains("--") {
         return None;
     }

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use super::provider_part::{namespace_part, type_part};
+use super::provider_part::{normalize_namespace, normalize_type};
 use super::{Hostname, HostnameError, ProviderAddr, Tool};
 use crate::failure::{Classification, Classify, ExitCode};
 
@@ -12,13 +12,13 @@ pub(super) const WILDCARD: &str = "*";
 /// A provider address in which whole parts may be `*`. `Display` always prints the host.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProviderPattern {
-    host: Part<Hostname>,
-    namespace: Part<String>,
-    ty: Part<String>,
+    host: PatternPart<Hostname>,
+    namespace: PatternPart<String>,
+    ty: PatternPart<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Part<T> {
+pub(super) enum PatternPart<T> {
     Any,
     Exactly(T),
 }
@@ -30,72 +30,73 @@ impl ProviderPattern {
         let (host, namespace, ty) = match parts[..] {
             [namespace, ty] => (tool.default_host(), namespace, ty),
             [host, namespace, ty] => (host, namespace, ty),
-            _ => return Err(ProviderPatternError::Shape(text.to_owned())),
+            _ => return Err(ProviderPatternError::Malformed(text.to_owned())),
         };
-        let host =
-            match host {
-                WILDCARD => Part::Any,
-                name => Part::Exactly(name.parse().map_err(|reason| {
-                    ProviderPatternError::Host { text: text.to_owned(), reason }
-                })?),
-            };
+        let host = match host {
+            WILDCARD => PatternPart::Any,
+            name => PatternPart::Exactly(name.parse().map_err(|reason| {
+                ProviderPatternError::InvalidHost { text: text.to_owned(), reason }
+            })?),
+        };
         let pattern = Self {
             host,
-            namespace: name(text, namespace, |part| namespace_part(part, tool))?,
-            ty: name(text, ty, type_part)?,
+            namespace: parse_part(text, namespace, |part| normalize_namespace(part, tool))?,
+            ty: parse_part(text, ty, normalize_type)?,
         };
         pattern.check_wildcards(text)?;
         Ok(pattern)
     }
 
     fn check_wildcards(&self, text: &str) -> Result<(), ProviderPatternError> {
-        let (any_host, any_namespace) = (self.host == Part::Any, self.namespace == Part::Any);
-        let any_type = self.ty == Part::Any;
-        let is_name_behind_wildcard = (any_host && !any_namespace) || (any_namespace && !any_type);
-        if is_name_behind_wildcard {
-            return Err(ProviderPatternError::Wildcard(text.to_owned()));
+        let (any_host, any_namespace) =
+            (self.host == PatternPart::Any, self.namespace == PatternPart::Any);
+        let any_type = self.ty == PatternPart::Any;
+        let has_name_after_wildcard = (any_host && !any_namespace) || (any_namespace && !any_type);
+        if has_name_after_wildcard {
+            return Err(ProviderPatternError::NameAfterWildcard(text.to_owned()));
         }
         Ok(())
     }
 
     pub fn matches(&self, addr: &ProviderAddr) -> bool {
-        self.host.allows(addr.hostname())
-            && self.namespace.allows(addr.namespace())
-            && self.ty.allows(addr.ty())
+        self.host.matches(addr.hostname())
+            && self.namespace.matches(addr.namespace())
+            && self.ty.matches(addr.ty())
     }
 }
 
-impl<T> Part<T> {
-    pub(super) fn allows<U: ?Sized>(&self, other: &U) -> bool
+impl<T> PatternPart<T> {
+    pub(super) fn matches<U: ?Sized>(&self, other: &U) -> bool
     where
         T: PartialEq<U>,
     {
         match self {
             Self::Any => true,
-            Self::Exactly(own) => own == other,
+            Self::Exactly(expected) => expected == other,
         }
     }
 }
 
 /// The wildcard, or a normalised namespace or type.
-fn name(
+fn parse_part(
     text: &str,
     part: &str,
-    normal: impl Fn(&str) -> Option<String>,
-) -> Result<Part<String>, ProviderPatternError> {
+    normalize: impl Fn(&str) -> Option<String>,
+) -> Result<PatternPart<String>, ProviderPatternError> {
     if part == WILDCARD {
-        return Ok(Part::Any);
+        return Ok(PatternPart::Any);
     }
-    normal(part)
-        .map(Part::Exactly)
-        .ok_or_else(|| ProviderPatternError::Name { text: text.to_owned(), part: part.to_owned() })
+    normalize(part).map(PatternPart::Exactly).ok_or_else(|| ProviderPatternError::InvalidName {
+        text: text.to_owned(),
+        part: part.to_owned(),
+    })
 }
 
-impl<T: fmt::Display> fmt::Display for Part<T> {
+impl<T: fmt::Display> fmt::Display for PatternPart<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Any => f.write_str(WILDCARD),
-            Self::Exactly(own) => own.fmt(f),
+            Self::Exactly(expected) => expected.fmt(f),
         }
     }
 }
@@ -110,13 +111,13 @@ impl fmt::Display for ProviderPattern {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProviderPatternError {
     #[error("`{0}` is not a provider pattern; expected `[HOST/]NAMESPACE/TYPE`")]
-    Shape(String),
+    Malformed(String),
     #[error("provider pattern `{text}` does not begin with a host name or `*`: {reason}")]
-    Host { text: String, reason: HostnameError },
+    InvalidHost { text: String, reason: HostnameError },
     #[error("provider pattern `{text}` has `{part}`, which is neither `*` nor a valid name")]
-    Name { text: String, part: String },
+    InvalidName { text: String, part: String },
     #[error("provider pattern `{0}` has a name after a `*`")]
-    Wildcard(String),
+    NameAfterWildcard(String),
 }
 
 impl Classify for ProviderPatternError {
@@ -135,10 +136,10 @@ mod tests {
 
     #[test]
     fn patterns_without_host_mean_the_default_host_of_the_tool() {
-        let own = ProviderPattern::parse("*/*", Tool::Tofu).unwrap();
+        let expected = ProviderPattern::parse("*/*", Tool::Tofu).unwrap();
         let addr = |text: &str| text.parse::<ProviderAddr>().unwrap();
-        assert!(own.matches(&addr("registry.opentofu.org/a/b")));
-        assert!(!own.matches(&addr("registry.terraform.io/a/b")));
+        assert!(expected.matches(&addr("registry.opentofu.org/a/b")));
+        assert!(!expected.matches(&addr("registry.terraform.io/a/b")));
         let all = pattern("*/*/*").unwrap();
         assert!(all.matches(&addr("example.com:8443/a/b")));
         let host = pattern("example.com:443/Acme/*").unwrap();
@@ -156,17 +157,17 @@ mod tests {
     }
 
     #[test]
-    fn other_texts_are_refused_by_kind() {
-        use ProviderPatternError::{Host, Name, Shape, Wildcard};
+    fn invalid_patterns_are_refused_with_the_right_error() {
+        use ProviderPatternError::{InvalidHost, InvalidName, Malformed, NameAfterWildcard};
         for text in ["", "*", "demo", "a/b/c/d"] {
-            assert_eq!(pattern(text), Err(Shape(text.to_owned())));
+            assert_eq!(pattern(text), Err(Malformed(text.to_owned())));
         }
         for text in ["*/demo", "*/acme/*", "*/*/demo", "example.com/*/demo"] {
-            assert_eq!(pattern(text), Err(Wildcard(text.to_owned())));
+            assert_eq!(pattern(text), Err(NameAfterWildcard(text.to_owned())));
         }
-        assert!(matches!(pattern("acme//demo"), Err(Name { .. } | Host { .. })));
-        assert!(matches!(pattern(" acme/demo"), Err(Name { .. })));
-        assert!(matches!(pattern("acme/de*"), Err(Name { .. })));
-        assert!(matches!(pattern("xn--80akhbyknj4f.com/*/*"), Err(Host { .. })));
+        assert!(matches!(pattern("acme//demo"), Err(InvalidName { .. } | InvalidHost { .. })));
+        assert!(matches!(pattern(" acme/demo"), Err(InvalidName { .. })));
+        assert!(matches!(pattern("acme/de*"), Err(InvalidName { .. })));
+        assert!(matches!(pattern("xn--80akhbyknj4f.com/*/*"), Err(InvalidHost { .. })));
     }
 }

@@ -2,7 +2,7 @@
 //! 12.5).
 
 use super::provider::{DEFAULT_NAMESPACE, LEGACY_NAMESPACE};
-use super::provider_part::{normal_namespace, normal_type, parse_host, type_part};
+use super::provider_part::{normalize_type, parse_host, parse_namespace, parse_type};
 use super::{Hostname, ProviderAddr, ProviderAddrError, Tool};
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -23,33 +23,33 @@ impl ProviderSource {
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
         let parts: Vec<&str> = text.split('/').collect();
         if parts.iter().any(|part| part.is_empty()) {
-            return Err(ProviderAddrError::Shape(text.to_owned()));
+            return Err(ProviderAddrError::Malformed(text.to_owned()));
         }
         match parts[..] {
-            [ty] => Self::of_parts(text, tool.default_host(), DEFAULT_NAMESPACE, ty, tool),
+            [ty] => Self::from_parts(text, tool.default_host(), DEFAULT_NAMESPACE, ty, tool),
             [namespace, ty] => check_prefix(text, ty, tool)
-                .and_then(|()| Self::of_parts(text, tool.default_host(), namespace, ty, tool)),
+                .and_then(|()| Self::from_parts(text, tool.default_host(), namespace, ty, tool)),
             [host, namespace, ty] => check_prefix(text, ty, tool)
-                .and_then(|()| Self::of_parts(text, host, namespace, ty, tool)),
-            _ => Err(ProviderAddrError::Shape(text.to_owned())),
+                .and_then(|()| Self::from_parts(text, host, namespace, ty, tool)),
+            _ => Err(ProviderAddrError::Malformed(text.to_owned())),
         }
     }
 
-    fn of_parts(
+    fn from_parts(
         text: &str,
         host: &str,
         namespace: &str,
         ty: &str,
         tool: Tool,
     ) -> Result<Self, ProviderAddrError> {
-        let ty = normal_type(text, ty)?;
+        let ty = parse_type(text, ty)?;
         if namespace == LEGACY_NAMESPACE {
             let hostname = parse_host(text, host)?;
-            return Self::of_legacy(text, &hostname, &ty, tool);
+            return Self::from_legacy(text, &hostname, &ty, tool);
         }
-        let namespace = normal_namespace(text, namespace, tool)?;
+        let namespace = parse_namespace(text, namespace, tool)?;
         let hostname = parse_host(text, host)?;
-        let addr = ProviderAddr::of_parts(hostname, namespace, ty);
+        let addr = ProviderAddr::from_normalized_parts(hostname, namespace, ty);
         if addr.is_built_in(tool) {
             return Ok(Self::BuiltIn(addr.to_string()));
         }
@@ -58,7 +58,7 @@ impl ProviderSource {
 
     /// The legacy namespace exists only on the default host. On other hosts `-` is an invalid
     /// namespace (facts 12.4).
-    fn of_legacy(
+    fn from_legacy(
         text: &str,
         hostname: &Hostname,
         ty: &str,
@@ -67,7 +67,7 @@ impl ProviderSource {
         if hostname.for_display() == tool.default_host() {
             return Ok(Self::Legacy(format!("{hostname}/{LEGACY_NAMESPACE}/{ty}")));
         }
-        Err(ProviderAddrError::Namespace {
+        Err(ProviderAddrError::InvalidNamespace {
             text: text.to_owned(),
             namespace: LEGACY_NAMESPACE.to_owned(),
         })
@@ -81,11 +81,13 @@ fn check_prefix(text: &str, ty: &str, tool: Tool) -> Result<(), ProviderAddrErro
         Tool::Tofu => &["terraform-", "opentofu-"],
     };
     // The next step reports types that are invalid for another reason.
-    let Some(ty) = type_part(ty) else {
+    let Some(ty) = normalize_type(ty) else {
         return Ok(());
     };
     match prefixes.iter().find(|prefix| ty.starts_with(**prefix)) {
-        Some(prefix) => Err(ProviderAddrError::TypePrefix { text: text.to_owned(), ty, prefix }),
+        Some(prefix) => {
+            Err(ProviderAddrError::ReservedTypePrefix { text: text.to_owned(), ty, prefix })
+        }
         None => Ok(()),
     }
 }

@@ -26,18 +26,18 @@ impl ConfirmedHosts {
     }
 
     /// Whether exactly these origins were confirmed for `host`.
-    pub fn has(&self, host: &Hostname, origins: &LoginOrigins) -> bool {
+    pub fn contains(&self, host: &Hostname, origins: &LoginOrigins) -> bool {
         self.read().get(host.for_comparison()) == Some(origins)
     }
 
     /// Stores the origins for `host`, replacing earlier ones.
-    pub fn add(&self, host: &Hostname, origins: LoginOrigins) -> Result<(), DiskError> {
+    pub fn insert(&self, host: &Hostname, origins: LoginOrigins) -> Result<(), DiskError> {
         let mut hosts = self.read();
         hosts.insert(host.for_comparison().to_owned(), origins);
         let text = serde_json::to_string_pretty(&hosts);
-        let text = text.map_err(|error| DiskError::on("write", &self.path)(error.into()))?;
+        let text = text.map_err(|error| DiskError::wrap("write", &self.path)(error.into()))?;
         disk::create_private_dir_all(self.path.parent().unwrap_or(Path::new(".")))?;
-        disk::write_atomically_private(&RootedPath::of_file(&self.path), text.as_bytes())
+        disk::write_atomically_private(&RootedPath::from_file(&self.path), text.as_bytes())
     }
 
     /// If the file cannot be read, nothing is confirmed, and the user is asked again.
@@ -52,16 +52,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_very_origins_are_confirmed() {
+    fn only_the_exact_origins_are_confirmed() {
         let dir = tempfile::tempdir().unwrap();
-        let record = ConfirmedHosts::in_dir(&dir.path().join("new"));
+        let confirmed = ConfirmedHosts::in_dir(&dir.path().join("new"));
         let origins =
             |page: &str| -> LoginOrigins { [("login page".to_owned(), page.to_owned())].into() };
         let [host, other] = ["a.example", "b.example"].map(|it| it.parse::<Hostname>().unwrap());
-        assert!(!record.has(&host, &origins("https://idp.example")));
-        record.add(&host, origins("https://idp.example")).unwrap();
-        assert!(record.has(&host, &origins("https://idp.example")));
-        assert!(!record.has(&host, &origins("https://idp.example:8443")));
-        assert!(!record.has(&other, &origins("https://idp.example")));
+        assert!(!confirmed.contains(&host, &origins("https://idp.example")));
+        confirmed.insert(&host, origins("https://idp.example")).unwrap();
+        assert!(confirmed.contains(&host, &origins("https://idp.example")));
+        assert!(!confirmed.contains(&host, &origins("https://idp.example:8443")));
+        assert!(!confirmed.contains(&other, &origins("https://idp.example")));
     }
 }

@@ -7,12 +7,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::helper::CredentialsHelper;
-use super::token_variable::host_of;
+use super::token_variable::parse_token_variable;
 use crate::address::Hostname;
-use crate::config::cli_config::Place;
+use crate::config::cli_config::SettingLocation;
 use crate::config::{CliConfig, Environment};
 use crate::failure::Diagnostic;
-use crate::http::Memo;
+use crate::http::SingleFlightCache;
 use crate::secret::Secret;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,7 +20,7 @@ pub enum CredentialsSource {
     /// The name of an environment variable.
     Variable(String),
     /// A `credentials` block in a CLI configuration file, including `credentials.tfrc.json`.
-    File(Place),
+    File(SettingLocation),
     /// The name of the credentials helper.
     Helper(String),
 }
@@ -29,7 +29,7 @@ impl fmt::Display for CredentialsSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Variable(name) => write!(f, "the environment variable `{name}`"),
-            Self::File(place) => write!(f, "`{place}`"),
+            Self::File(location) => write!(f, "`{location}`"),
             Self::Helper(name) => write!(f, "the credentials helper `{name}`"),
         }
     }
@@ -47,9 +47,9 @@ pub struct HostCredentials {
 pub struct Credentials {
     entries: BTreeMap<Hostname, Entry>,
     /// Tokens that the tools do not read either, by the file that has them.
-    unread: BTreeMap<Hostname, PathBuf>,
+    ignored_files: BTreeMap<Hostname, PathBuf>,
     helper: Option<CredentialsHelper>,
-    answers: Arc<Memo<Hostname, Option<HostCredentials>>>,
+    cache: Arc<SingleFlightCache<Hostname, Option<HostCredentials>>>,
 }
 
 /// The entry of the first source that has one for the host. The token is as it was written.
@@ -64,15 +64,15 @@ impl Credentials {
     /// later one is used. A variable replaces a `credentials` block, even if it is empty.
     pub fn new(environment: &Environment, config: &CliConfig) -> Self {
         let blocks = config.credentials.iter().map(|(host, entry)| {
-            let source = CredentialsSource::File(entry.place.clone());
+            let source = CredentialsSource::File(entry.location.clone());
             (host.clone(), Entry { token: entry.token.clone(), source })
         });
         let variables = environment.iter().filter_map(|(name, value)| {
             let source = CredentialsSource::Variable(name.to_owned());
-            Some((host_of(name)?, Entry { token: Some(Secret::new(value)), source }))
+            Some((parse_token_variable(name)?, Entry { token: Some(Secret::new(value)), source }))
         });
-        let unread = config.unread_credentials.clone();
-        Self { entries: blocks.chain(variables).collect(), unread, ..Self::default() }
+        let ignored_files = config.unread_credentials.clone();
+        Self { entries: blocks.chain(variables).collect(), ignored_files, ..Self::default() }
     }
 
     /// Uses `helper` for hosts without an entry in variables and files.
@@ -87,9 +87,9 @@ impl Credentials {
     ///
     /// If the helper fails, logs a warning and returns no token.
     pub async fn for_host(&self, host: &Hostname) -> Option<HostCredentials> {
-        let ask = || self.look_up(host);
-        let answer = self.answers.answer(host.clone(), ask).await;
-        answer.as_ref().clone()
+        let fetch = || self.look_up(host);
+        let cached = self.cache.get_or_init(host.clone(), fetch).await;
+        cached.as_ref().clone()
     }
 
     async fn look_up(&self, host: &Hostname) -> Option<HostCredentials> {
@@ -97,29 +97,29 @@ impl Credentials {
             if token.as_ref().is_some_and(|it| it.expose().trim().contains(char::is_control)) {
                 tracing::warn!("not using the token in {source}: it contains a control character");
             }
-            return self.configured(host);
+            return self.configured_token(host);
         }
-        let asked = self.from_helper(host).await;
-        let found = asked.unwrap_or_else(|error| {
+        let result = self.query_helper(host).await;
+        let credentials = result.unwrap_or_else(|error| {
             tracing::warn!("not using a token for `{host}`: {error}");
             None
         });
-        if found.is_none() {
-            self.warn_of_unread(host);
+        if credentials.is_none() {
+            self.warn_if_token_ignored(host);
         }
-        found
+        credentials
     }
 
     /// Warns if a stored token for this host is not used.
-    pub fn warn_of_unread(&self, host: &Hostname) {
-        if let Some(reason) = self.unread(host) {
+    pub fn warn_if_token_ignored(&self, host: &Hostname) {
+        if let Some(reason) = self.ignored_token_reason(host) {
             tracing::warn!("{reason}");
         }
     }
 
     /// Why a stored token for this host is not used, if there is one.
-    fn unread(&self, host: &Hostname) -> Option<String> {
-        let file = self.unread.get(host).filter(|_| !self.entries.contains_key(host))?;
+    fn ignored_token_reason(&self, host: &Hostname) -> Option<String> {
+        let file = self.ignored_files.get(host).filter(|_| !self.entries.contains_key(host))?;
         Some(format!(
             "the token for `{host}` in `{}` is not used, because `TF_CLI_CONFIG_FILE` is set",
             file.display()
@@ -127,27 +127,27 @@ impl Credentials {
     }
 
     /// Why stored tokens are not used, one reason for each host.
-    pub fn unread_tokens(&self) -> impl Iterator<Item = String> {
-        self.unread.keys().filter_map(|host| self.unread(host))
+    pub fn ignored_token_warnings(&self) -> impl Iterator<Item = String> {
+        self.ignored_files.keys().filter_map(|host| self.ignored_token_reason(host))
     }
 
-    pub async fn from_helper(
+    pub async fn query_helper(
         &self,
         host: &Hostname,
     ) -> Result<Option<HostCredentials>, Diagnostic> {
         let Some(helper) = &self.helper else {
             return Ok(None);
         };
-        let token = helper.get(host).await?.as_ref().and_then(usable);
+        let token = helper.get(host).await?.as_ref().and_then(sanitize_token);
         let source = || CredentialsSource::Helper(helper.name().to_owned());
         Ok(token.map(|token| HostCredentials { token, source: source() }))
     }
 
     /// The token from a variable or file for exactly this host.
-    pub fn configured(&self, host: &Hostname) -> Option<HostCredentials> {
+    pub fn configured_token(&self, host: &Hostname) -> Option<HostCredentials> {
         let entry = self.entries.get(host)?;
         Some(HostCredentials {
-            token: usable(entry.token.as_ref()?)?,
+            token: sanitize_token(entry.token.as_ref()?)?,
             source: entry.source.clone(),
         })
     }
@@ -159,17 +159,17 @@ impl Credentials {
 
     /// The source that ends the search for this host without a usable token: an empty variable, or
     /// a block without a string `token`. Used in error messages after a host has refused a request.
-    pub fn without_token(&self, host: &Hostname) -> Option<&CredentialsSource> {
+    pub fn empty_source(&self, host: &Hostname) -> Option<&CredentialsSource> {
         self.entries
             .get(host)
-            .filter(|_| self.configured(host).is_none())
+            .filter(|_| self.configured_token(host).is_none())
             .map(|entry| &entry.source)
     }
 }
 
 /// The token without surrounding white space, such as the line break at the end of a file. `None`
 /// if it is empty or not valid in a header, which would make every request fail (facts/login 2.7).
-pub fn usable(token: &Secret) -> Option<Secret> {
+pub fn sanitize_token(token: &Secret) -> Option<Secret> {
     let text = token.expose().trim();
     (!text.is_empty() && !text.contains(char::is_control)).then(|| Secret::new(text))
 }
@@ -188,8 +188,8 @@ mod tests {
 
     fn config(host: &str, token: Option<&str>) -> CliConfig {
         let position = Position { line: 3, column: 1 };
-        let place = Place { file: PathBuf::from("/h/.terraformrc"), position };
-        let entry = CredentialsEntry { token: token.map(Secret::new), place };
+        let location = SettingLocation { file: PathBuf::from("/h/.terraformrc"), position };
+        let entry = CredentialsEntry { token: token.map(Secret::new), location };
         CliConfig { credentials: [(host.parse().unwrap(), entry)].into(), ..CliConfig::default() }
     }
 
@@ -209,13 +209,13 @@ mod tests {
             let credentials =
                 Credentials::new(&environment(&variables), &config("example.com", block));
             let host = "EXAMPLE.com:443".parse().unwrap();
-            let found = credentials.configured(&host);
-            assert_eq!(found.as_ref().map(|found| found.token.expose()), token);
-            let told = match found {
-                Some(found) => found.source.to_string(),
-                None => credentials.without_token(&host).unwrap().to_string(),
+            let actual = credentials.configured_token(&host);
+            assert_eq!(actual.as_ref().map(|actual| actual.token.expose()), token);
+            let description = match actual {
+                Some(actual) => actual.source.to_string(),
+                None => credentials.empty_source(&host).unwrap().to_string(),
             };
-            assert!(told.contains(source), "{told}");
+            assert!(description.contains(source), "{description}");
         }
     }
 
@@ -223,7 +223,7 @@ mod tests {
     fn a_token_belongs_to_exactly_one_host() {
         let credentials = Credentials::new(&environment(&[]), &config("example.com", Some("t")));
         for host in ["sub.example.com", "com", "example.com:8443", "example.com."] {
-            assert_eq!(credentials.configured(&host.parse().unwrap()), None, "{host}");
+            assert_eq!(credentials.configured_token(&host.parse().unwrap()), None, "{host}");
         }
     }
 
@@ -233,7 +233,8 @@ mod tests {
             Credentials::new(&environment(&[]), &config("example.com", Some("hunter2")));
         let host = "example.com".parse().unwrap();
         assert!(
-            !format!("{credentials:?} {:?}", credentials.configured(&host)).contains("hunter2")
+            !format!("{credentials:?} {:?}", credentials.configured_token(&host))
+                .contains("hunter2")
         );
     }
 }

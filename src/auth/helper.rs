@@ -9,12 +9,12 @@
 
 use std::path::PathBuf;
 
-use super::helper_search::find;
-use super::program::run;
+use super::helper_search::find_helper;
+use super::program::run_helper;
 use crate::address::Hostname;
 use crate::config::cli_config::HelperSetting;
 use crate::document::CredentialsResponse;
-use crate::document::oauth::clean;
+use crate::document::oauth::sanitize_server_text;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::secret::Secret;
 
@@ -32,7 +32,7 @@ impl CredentialsHelper {
     /// Finds the program for a `credentials_helper` block.
     pub fn find(setting: &HelperSetting, dirs: &[PathBuf]) -> Result<Self, Diagnostic> {
         let name = setting.name.clone();
-        let Some(program) = find(&name, dirs) else {
+        let Some(program) = find_helper(&name, dirs) else {
             let dirs: Vec<String> = dirs.iter().map(|dir| format!("`{}`", dir.display())).collect();
             let dirs = dirs.join(" or ");
             let message =
@@ -56,21 +56,21 @@ impl CredentialsHelper {
     }
 
     pub async fn get(&self, host: &Hostname) -> Result<Option<Secret>, Diagnostic> {
-        let output = self.ask("get", host, None).await?;
+        let output = self.invoke("get", host, None).await?;
         CredentialsResponse::parse_token(&output)
             .map_err(|_| self.error("did not answer with a JSON object"))
     }
 
     pub async fn store(&self, host: &Hostname, token: &Secret) -> Result<(), Diagnostic> {
-        self.ask("store", host, Some(token)).await.map(drop)
+        self.invoke("store", host, Some(token)).await.map(drop)
     }
 
     /// Removes the token for `host`. It is not an error if there is none.
     pub async fn forget(&self, host: &Hostname) -> Result<(), Diagnostic> {
-        self.ask("forget", host, None).await.map(drop)
+        self.invoke("forget", host, None).await.map(drop)
     }
 
-    async fn ask(
+    async fn invoke(
         &self,
         verb: &'static str,
         host: &Hostname,
@@ -82,16 +82,16 @@ impl CredentialsHelper {
         );
         let arguments = self.args.iter().map(String::as_str).chain([verb, host.for_comparison()]);
         let input = token.map(|token| CredentialsResponse::new(Some(token)).render());
-        let answer = run(&self.program, arguments, input.as_deref()).await;
-        let answer = answer.map_err(|cause| {
+        let output = run_helper(&self.program, arguments, input.as_deref()).await;
+        let output = output.map_err(|cause| {
             let message = format!("cannot run the credentials helper `{}`", self.program.display());
             ExitCode::Local.error(message).caused_by(&cause)
         })?;
-        if answer.status.success() {
-            return Ok(answer.output);
+        if output.status.success() {
+            return Ok(output.stdout);
         }
-        let message = complaint_text(&answer.complaint, token);
-        let status = answer.status;
+        let message = error_message(&output.stderr, token);
+        let status = output.status;
         Err(self.error(&format!("failed to {verb} the token for `{host}` ({status}): {message}")))
     }
 
@@ -101,7 +101,7 @@ impl CredentialsHelper {
 }
 
 /// What a helper says about its failure.
-pub(super) fn complaint_text(bytes: &[u8], token: Option<&Secret>) -> String {
+pub(super) fn error_message(bytes: &[u8], token: Option<&Secret>) -> String {
     let text = String::from_utf8_lossy(bytes);
     // After a blank line, helpers print advice.
     let first = text.trim().split("\n\n").next().unwrap_or_default();
@@ -118,7 +118,7 @@ pub(super) fn complaint_text(bytes: &[u8], token: Option<&Secret>) -> String {
     if text.is_empty() {
         return "no reason given".to_owned();
     }
-    clean(&text)
+    sanitize_server_text(&text)
 }
 
 #[cfg(unix)]
@@ -129,7 +129,7 @@ mod tests {
     use tempfile::TempDir;
 
     use super::*;
-    use crate::config::cli_config::Place;
+    use crate::config::cli_config::SettingLocation;
     use crate::failure::Position;
 
     /// A helper that runs `script`, with its working directory.
@@ -139,17 +139,17 @@ mod tests {
         let script = format!("#!/bin/sh\ncd '{}'\n{script}\n", root.path().display());
         std::fs::write(&program, script).unwrap();
         std::fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
-        let place = Place {
+        let location = SettingLocation {
             file: PathBuf::from("/h/.terraformrc"),
             position: Position { line: 1, column: 1 },
         };
         let setting = HelperSetting {
             name: "foo".to_owned(),
             args: args.iter().map(ToString::to_string).collect(),
-            place,
+            location,
         };
-        let found = CredentialsHelper::find(&setting, &[root.path().to_owned()]).unwrap();
-        (found, root)
+        let helper = CredentialsHelper::find(&setting, &[root.path().to_owned()]).unwrap();
+        (helper, root)
     }
 
     fn host() -> Hostname {
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn store_and_forget_speak_the_protocol() {
+    async fn store_and_forget_follow_the_helper_protocol() {
         let (helper, root) = helper("echo \"$@\" >> argv; cat > stdin.$2", &["--a"]);
         helper.store(&host(), &Secret::new("good-token")).await.unwrap();
         helper.forget(&host()).await.unwrap();
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn get_takes_one_object_and_the_status_counts() {
+    async fn get_requires_one_json_object_and_a_successful_exit() {
         for (script, expected) in [
             ("echo ' {\"token\":\"t\"} '; echo warn >&2", Ok(Some("t"))),
             ("echo '{}'", Ok(None)),
@@ -186,21 +186,21 @@ mod tests {
             ("cat /dev/zero", Err("")),
         ] {
             let (helper, _root) = helper(script, &[]);
-            let got = helper.get(&host()).await;
-            match (got, expected) {
-                (Ok(got), Ok(expected)) => {
-                    assert_eq!(got.as_ref().map(Secret::expose), expected, "{script}");
+            let actual = helper.get(&host()).await;
+            match (actual, expected) {
+                (Ok(actual), Ok(expected)) => {
+                    assert_eq!(actual.as_ref().map(Secret::expose), expected, "{script}");
                 }
                 (Err(error), Err(part)) => {
                     assert!(error.to_string().contains(part), "{script}: {error}");
                 }
-                (got, _) => panic!("{script}: {got:?}"),
+                (actual, _) => panic!("{script}: {actual:?}"),
             }
         }
     }
 
     #[tokio::test]
-    async fn complaint_shows_no_token() {
+    async fn error_message_does_not_contain_the_token() {
         let (helper, _root) = helper("cat >&2; exit 1", &[]);
         let error = helper.store(&host(), &Secret::new("hunter2")).await.unwrap_err();
         let text = error.to_string();

@@ -13,7 +13,7 @@ use crate::failure::{Classification, Classify, Diagnostic, ExitCode, hint};
 use crate::secret::Secret;
 
 /// The service name for tokens.
-const TOKENS: &str = "terraform";
+const SERVICE_NAME: &str = "terraform";
 
 #[derive(Debug, thiserror::Error)]
 pub enum KeyringError {
@@ -36,7 +36,7 @@ impl Classify for KeyringError {
     }
 }
 
-pub fn token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
+pub fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
     let text = match entry(host)?.get_password() {
         Ok(text) => text,
         Err(keyring::Error::NoEntry) => return Ok(None),
@@ -63,7 +63,7 @@ pub fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> 
 }
 
 /// Removes the token for `host`. Returns whether there was one.
-pub fn forget_token(host: &Hostname) -> Result<bool, KeyringError> {
+pub fn delete_token(host: &Hostname) -> Result<bool, KeyringError> {
     match entry(host)?.delete_credential() {
         Ok(()) => Ok(true),
         Err(keyring::Error::NoEntry) => Ok(false),
@@ -72,5 +72,5 @@ pub fn forget_token(host: &Hostname) -> Result<bool, KeyringError> {
 }
 
 fn entry(host: &Hostname) -> Result<Entry, KeyringError> {
-    Entry::new(TOKENS, host.for_comparison()).map_err(KeyringError::Unavailable)
+    Entry::new(SERVICE_NAME, host.for_comparison()).map_err(KeyringError::Unavailable)
 }

@@ -24,7 +24,7 @@ impl KeyringHosts {
         Self { path: dir.join("keyring-hosts.txt") }
     }
 
-    pub fn all(&self) -> Result<BTreeSet<Hostname>, DiskError> {
+    pub fn read(&self) -> Result<BTreeSet<Hostname>, DiskError> {
         let bytes = match disk::read_capped(&self.path, FILE_CAP) {
             Ok(bytes) => bytes,
             Err(error) if error.source.kind() == io::ErrorKind::NotFound => Vec::new(),
@@ -48,13 +48,13 @@ impl KeyringHosts {
     /// `change` returns whether it changes the list. It runs again after taking the lock, which
     /// only writers need.
     fn edit(&self, change: impl Fn(&mut BTreeSet<Hostname>) -> bool) -> Result<bool, DiskError> {
-        if !change(&mut self.all()?) {
+        if !change(&mut self.read()?) {
             return Ok(false);
         }
-        let path = RootedPath::of_file(&self.path);
+        let path = RootedPath::from_file(&self.path);
         disk::create_private_dir_all(path.unchecked().parent().unwrap_or(Path::new(".")))?;
         let _lock = FileLock::exclusive(&path.with_file_name("keyring-hosts.lock"), || {})?;
-        let mut hosts = self.all()?;
+        let mut hosts = self.read()?;
         let is_changed = change(&mut hosts);
         if is_changed {
             let lines = hosts.iter().map(|host| format!("{}\n", host.for_comparison()));
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hosts_of_processes_at_the_same_time_all_stay() {
+    fn concurrent_additions_are_all_kept() {
         let dir = tempfile::tempdir().unwrap();
         let list = KeyringHosts::in_dir(&dir.path().join("new"));
         let host = |number| format!("bücher{number}.example:8443").parse().unwrap();
@@ -82,7 +82,7 @@ mod tests {
         assert!(!list.add(&host(3)).unwrap());
         assert!(list.remove(&host(3)).unwrap());
         assert!(!list.remove(&host(3)).unwrap());
-        let left = (0..8).filter(|number| *number != 3).map(host);
-        assert_eq!(list.all().unwrap(), left.collect());
+        let remaining = (0..8).filter(|number| *number != 3).map(host);
+        assert_eq!(list.read().unwrap(), remaining.collect());
     }
 }

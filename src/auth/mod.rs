@@ -18,11 +18,11 @@ mod stored_file;
 mod token_variable;
 
 pub use confirmed_hosts::{ConfirmedHosts, LoginOrigins};
-pub use credentials::{Credentials, CredentialsSource, HostCredentials, usable};
+pub use credentials::{Credentials, CredentialsSource, HostCredentials, sanitize_token};
 pub use exchange::request_token;
 pub use helper::{CredentialsHelper, HELPER_NAME};
 pub use keyring_hosts::KeyringHosts;
-pub use oci::{OciLogin, OciLogins};
-pub use storage::Storage;
-pub use stored_file::Edited;
-pub use token_variable::variable_for;
+pub use oci::{OciCredential, OciCredentialStore};
+pub use storage::TokenStorage;
+pub use stored_file::EditOutcome;
+pub use token_variable::token_variable_name;

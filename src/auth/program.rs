@@ -19,43 +19,43 @@ use crate::process::ProcessTree;
 /// Far longer than any real output.
 const OUTPUT_CAP: u64 = 1 << 20;
 /// A helper may wait for the user to unlock a keyring.
-const PATIENCE: Duration = Duration::from_secs(300);
+const HELPER_TIMEOUT: Duration = Duration::from_secs(300);
 
 #[derive(Debug)]
-pub(super) struct Answer {
+pub(super) struct HelperOutput {
     pub(super) status: ExitStatus,
-    pub(super) output: Vec<u8>,
+    pub(super) stdout: Vec<u8>,
     /// The standard error.
-    pub(super) complaint: Vec<u8>,
+    pub(super) stderr: Vec<u8>,
 }
 
 #[expect(clippy::disallowed_methods, reason = "starts a helper that the user configured")]
-pub(super) async fn run(
+pub(super) async fn run_helper(
     program: &Path,
     arguments: impl IntoIterator<Item = &str>,
     input: Option<&str>,
-) -> io::Result<Answer> {
+) -> io::Result<HelperOutput> {
     let mut command = Command::new(program);
     command.args(arguments);
-    answer_within(PATIENCE, &mut command, input).await
+    run_with_timeout(HELPER_TIMEOUT, &mut command, input).await
 }
 
-async fn answer_within(
-    limit: Duration,
+async fn run_with_timeout(
+    timeout: Duration,
     command: &mut Command,
     input: Option<&str>,
-) -> io::Result<Answer> {
-    let answer = tokio::time::timeout(limit, answer(command, input)).await;
-    answer.unwrap_or_else(|_| {
-        let message = format!("it did not finish its answer within {} seconds", limit.as_secs());
+) -> io::Result<HelperOutput> {
+    let result = tokio::time::timeout(timeout, collect_output(command, input)).await;
+    result.unwrap_or_else(|_| {
+        let message = format!("it did not finish its answer within {} seconds", timeout.as_secs());
         Err(io::Error::new(io::ErrorKind::TimedOut, message))
     })
 }
 
-async fn answer(command: &mut Command, input: Option<&str>) -> io::Result<Answer> {
+async fn collect_output(command: &mut Command, input: Option<&str>) -> io::Result<HelperOutput> {
     command.stdin(if input.is_some() { Stdio::piped() } else { Stdio::null() });
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut tree = ProcessTree::start(command)?;
+    let mut tree = ProcessTree::spawn(command)?;
     let child = &mut tree.child;
     let (stdin, stdout, stderr) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
     let write = async {
@@ -65,11 +65,12 @@ async fn answer(command: &mut Command, input: Option<&str>) -> io::Result<Answer
         }
         Ok(())
     };
-    let ((), output, complaint) = tokio::try_join!(write, read(stdout), read(stderr))?;
-    Ok(Answer { status: child.wait().await?, output, complaint })
+    let ((), stdout_bytes, stderr_bytes) =
+        tokio::try_join!(write, read_limited(stdout), read_limited(stderr))?;
+    Ok(HelperOutput { status: child.wait().await?, stdout: stdout_bytes, stderr: stderr_bytes })
 }
 
-async fn read(stream: Option<impl AsyncRead + Unpin>) -> io::Result<Vec<u8>> {
+async fn read_limited(stream: Option<impl AsyncRead + Unpin>) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     if let Some(stream) = stream {
         let mut stream = stream.take(OUTPUT_CAP);
@@ -95,9 +96,9 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_silent_program_is_given_up() {
-        let refused = answer_within(Duration::ZERO, &mut shell("sleep 999"), None).await;
-        assert_eq!(refused.unwrap_err().kind(), io::ErrorKind::TimedOut);
+    async fn a_silent_helper_times_out() {
+        let result = run_with_timeout(Duration::ZERO, &mut shell("sleep 999"), None).await;
+        assert_eq!(result.unwrap_err().kind(), io::ErrorKind::TimedOut);
     }
 
     #[tokio::test]
@@ -106,16 +107,16 @@ mod tests {
         let pipe = root.path().join("pipe");
         let name = pipe.display();
         shell(&format!("mkfifo '{name}'")).status().await.unwrap();
-        let apart = if Path::new("/proc/thread-self/children").exists() { "setsid" } else { "" };
+        let setsid = if Path::new("/proc/thread-self/children").exists() { "setsid" } else { "" };
         let mut helper =
-            shell(&format!("{apart} sh -c 'echo x; exec sleep 999' > '{name}' & wait"));
+            shell(&format!("{setsid} sh -c 'echo x; exec sleep 999' > '{name}' & wait"));
         let started = async {
             let mut pipe = File::open(&pipe).await.unwrap();
             pipe.read_u8().await.unwrap();
             pipe
         };
         let mut pipe = tokio::select! {
-            answer = answer(&mut helper, None) => panic!("{answer:?}"),
+            result = collect_output(&mut helper, None) => panic!("{result:?}"),
             pipe = started => pipe,
         };
         // The pipe ends when its last writer does.
@@ -123,8 +124,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_program_that_prints_without_end_is_given_up() {
-        let refused = answer(&mut shell("yes; sleep 999"), None).await;
-        assert_eq!(refused.unwrap_err().to_string(), "it printed more than 1 MiB");
+    async fn a_helper_with_endless_output_is_killed() {
+        let result = collect_output(&mut shell("yes; sleep 999"), None).await;
+        assert_eq!(result.unwrap_err().to_string(), "it printed more than 1 MiB");
     }
 }

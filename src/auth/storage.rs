@@ -5,42 +5,42 @@ use std::path::{Path, PathBuf};
 
 use super::helper::CredentialsHelper;
 use super::keyring;
-use super::stored_file::{self, Edited};
+use super::stored_file::{self, EditOutcome};
 use crate::address::Hostname;
 use crate::config::CliConfig;
-use crate::disk::on_blocking_pool;
+use crate::disk::run_blocking;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::secret::Secret;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Storage {
+pub enum TokenStorage {
     File(PathBuf),
     Helper(CredentialsHelper),
 }
 
-impl Storage {
+impl TokenStorage {
     /// Chooses the place for the token of `host`, as the tools do: the credentials file if it has
     /// the host, otherwise the helper if one is configured, otherwise the credentials file. A
     /// configured helper that is not installed is an error, whereas the tools silently write the
     /// token to the plain text file.
-    pub fn of(
+    pub fn for_host(
         host: &Hostname,
         config: &CliConfig,
         file: Option<&Path>,
         helper: Option<Result<CredentialsHelper, Diagnostic>>,
     ) -> Result<Self, Diagnostic> {
-        let loaded = file.filter(|file| config.files.iter().any(|read| read == file));
+        let loaded = file.filter(|file| config.files.iter().any(|loaded_file| loaded_file == file));
         if let Some(file) = loaded
-            && stored_file::read(file).is_ok_and(|content| content.holds(host))
+            && stored_file::read(file).is_ok_and(|content| content.contains(host))
         {
             return Ok(Self::File(file.to_owned()));
         }
         match config.credentials.get(host) {
-            Some(entry) if Some(entry.place.file.as_path()) != file => {
+            Some(entry) if Some(entry.location.file.as_path()) != file => {
                 // Only the user may edit a configuration file.
-                let (place, file) = (&entry.place, entry.place.file.display());
+                let (location, file) = (&entry.location, entry.location.file.display());
                 let message =
-                    format!("the credentials for `{host}` were added manually in `{place}`");
+                    format!("the credentials for `{host}` were added manually in `{location}`");
                 return Err(ExitCode::Local.error(message).hint(format!(
                     "remove the `credentials \"{host}\"` block from `{file}`, or put the new token there"
                 )));
@@ -62,9 +62,9 @@ impl Storage {
 
     /// Checks before a login that the token for `host` can be stored. If the helper does not work,
     /// the token would be lost, and the tools could not use it either.
-    pub async fn prepare(&self, host: &Hostname) -> Result<(), Diagnostic> {
+    pub async fn check_writable(&self, host: &Hostname) -> Result<(), Diagnostic> {
         match self {
-            Self::File(path) => stored_file::prepare(path),
+            Self::File(path) => stored_file::check_writable(path),
             Self::Helper(_) => self.get(host).await.map(drop),
         }
     }
@@ -77,40 +77,40 @@ impl Storage {
                 // itself reports an error.
                 None if helper.is_this_program() => {
                     let host = host.clone();
-                    Ok(on_blocking_pool(move || keyring::token(&host)).await?)
+                    Ok(run_blocking(move || keyring::read_token(&host)).await?)
                 }
-                answer => Ok(answer),
+                token => Ok(token),
             },
         }
     }
 
-    pub async fn store(&self, host: &Hostname, token: &Secret) -> Result<Edited, Diagnostic> {
+    pub async fn store(&self, host: &Hostname, token: &Secret) -> Result<EditOutcome, Diagnostic> {
         match self {
             Self::File(path) => stored_file::store(path, host, token).await,
             Self::Helper(helper) => {
                 helper.store(host, token).await?;
-                Ok(changed())
+                Ok(changed_outcome())
             }
         }
     }
 
     /// Removes the token for `host`. A helper does not report whether there was one.
-    pub async fn forget(&self, host: &Hostname) -> Result<Edited, Diagnostic> {
+    pub async fn forget(&self, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
         match self {
             Self::File(path) => stored_file::forget(path, host).await,
             Self::Helper(helper) => {
                 helper.forget(host).await?;
-                Ok(changed())
+                Ok(changed_outcome())
             }
         }
     }
 }
 
-fn changed() -> Edited {
-    Edited { changed: true, ..Edited::default() }
+fn changed_outcome() -> EditOutcome {
+    EditOutcome { changed: true, ..EditOutcome::default() }
 }
 
-impl fmt::Display for Storage {
+impl fmt::Display for TokenStorage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::File(path) => write!(f, "`{}`", path.display()),

@@ -17,11 +17,11 @@ const FILE_CAP: u64 = 4 << 20;
 
 /// The result of an edit, as far as the user should know it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Edited {
+pub struct EditOutcome {
     /// `false` if there was nothing to remove.
     pub changed: bool,
     /// The reason why the tools cannot read the file, if any.
-    pub unreadable: Option<String>,
+    pub unreadable_reason: Option<String>,
     /// Whether the file replaced a symbolic link.
     pub replaced_link: bool,
 }
@@ -44,9 +44,9 @@ pub(super) fn read(path: &Path) -> Result<CredentialsFile, Diagnostic> {
 
 /// Checks before a login that the token can be stored: creates the directory with mode 0700 if
 /// needed, and checks that it is writable and that the file can be edited.
-pub(super) fn prepare(path: &Path) -> Result<(), Diagnostic> {
+pub(super) fn check_writable(path: &Path) -> Result<(), Diagnostic> {
     disk::create_private_dir_all(path.parent().unwrap_or(Path::new(".")))?;
-    drop(TempFile::create_private_beside(&RootedPath::of_file(path))?);
+    drop(TempFile::create_private_beside(&RootedPath::from_file(path))?);
     read(path).map(drop)
 }
 
@@ -55,37 +55,37 @@ pub(super) async fn store(
     path: &Path,
     host: &Hostname,
     token: &Secret,
-) -> Result<Edited, Diagnostic> {
-    prepare(path)?;
+) -> Result<EditOutcome, Diagnostic> {
+    check_writable(path)?;
     let _lock = lock(path).await?;
     let mut file = read(path)?;
-    file.store(host, token);
+    file.insert(host, token);
     write(path, &file)
 }
 
 /// Removes the entry for `host` from the file at `path`. Without an entry, the file is not changed.
-pub(super) async fn forget(path: &Path, host: &Hostname) -> Result<Edited, Diagnostic> {
+pub(super) async fn forget(path: &Path, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
     // A killed run may have left a copy of the file.
     if let Some(Err(error)) =
         path.parent().map(|dir| disk::remove_stale_temps(&RootedPath::new(dir)))
     {
         tracing::debug!("{error}");
     }
-    if !read(path)?.holds(host) {
-        return Ok(Edited::default());
+    if !read(path)?.contains(host) {
+        return Ok(EditOutcome::default());
     }
     let _lock = lock(path).await?;
     let mut file = read(path)?;
-    if !file.forget(host) {
-        return Ok(Edited::default());
+    if !file.remove(host) {
+        return Ok(EditOutcome::default());
     }
     write(path, &file)
 }
 
-fn write(path: &Path, file: &CredentialsFile) -> Result<Edited, Diagnostic> {
+fn write(path: &Path, file: &CredentialsFile) -> Result<EditOutcome, Diagnostic> {
     let replaced_link = path.is_symlink();
-    disk::write_atomically_private(&RootedPath::of_file(path), file.render().as_bytes())?;
-    Ok(Edited { changed: true, unreadable: file.unreadable_because(), replaced_link })
+    disk::write_atomically_private(&RootedPath::from_file(path), file.render().as_bytes())?;
+    Ok(EditOutcome { changed: true, unreadable_reason: file.unreadable_reason(), replaced_link })
 }
 
 /// Prevents two simultaneous logins from losing one of the tokens. Waiting can be interrupted
@@ -94,16 +94,16 @@ async fn lock(path: &Path) -> Result<FileLock, Diagnostic> {
     let mut name = std::ffi::OsString::from(".");
     name.push(path.file_name().unwrap_or_default());
     name.push(".provender.lock");
-    let file = RootedPath::of_file(path).with_file_name(name);
-    let look = || {
+    let file = RootedPath::from_file(path).with_file_name(name);
+    let try_lock = || {
         let file = file.clone();
         move || Ok(FileLock::try_exclusive(&file)?)
     };
-    let tell = || {
+    let warn_waiting = || {
         let path = path.display();
         tracing::warn!("waiting for another process to finish editing `{path}`");
     };
-    disk::when_free(look, tell).await
+    disk::poll_until_ready(try_lock, warn_waiting).await
 }
 
 #[cfg(test)]
@@ -132,12 +132,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn odd_file_is_refused_and_left_alone() {
+    async fn malformed_file_is_rejected_and_left_unchanged() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("credentials.tfrc.json");
         std::fs::write(&path, "{\"credentials\":").unwrap();
         for error in [
-            prepare(&path).unwrap_err(),
+            check_writable(&path).unwrap_err(),
             store(&path, &host(), &Secret::new("t")).await.unwrap_err(),
             forget(&path, &host()).await.unwrap_err(),
         ] {
@@ -148,24 +148,25 @@ mod tests {
 
     #[cfg(unix)]
     #[tokio::test]
-    async fn link_is_replaced_and_what_it_points_to_stays() {
+    async fn symlink_is_replaced_and_its_target_is_unchanged() {
         use std::os::unix::fs::PermissionsExt;
 
         let root = tempfile::tempdir().unwrap();
-        let (path, theirs) = (root.path().join("credentials.tfrc.json"), root.path().join("x"));
+        let (path, link_target) =
+            (root.path().join("credentials.tfrc.json"), root.path().join("x"));
         let text = "{\"credentials\":{\"b.example\":{\"token\":\"u\"}}}";
-        std::fs::write(&theirs, text).unwrap();
-        std::os::unix::fs::symlink(&theirs, &path).unwrap();
+        std::fs::write(&link_target, text).unwrap();
+        std::os::unix::fs::symlink(&link_target, &path).unwrap();
         assert!(store(&path, &host(), &Secret::new("t")).await.unwrap().replaced_link);
-        assert_eq!(std::fs::read_to_string(&theirs).unwrap(), text);
-        let kept = read(&path).unwrap();
-        assert!(kept.holds(&host()) && kept.holds(&"b.example".parse().unwrap()));
+        assert_eq!(std::fs::read_to_string(&link_target).unwrap(), text);
+        let stored = read(&path).unwrap();
+        assert!(stored.contains(&host()) && stored.contains(&"b.example".parse().unwrap()));
         let metadata = path.symlink_metadata().unwrap();
         assert_eq!(metadata.permissions().mode() & 0o7777, 0o600);
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn logins_at_the_same_time_all_stay() {
+    async fn concurrent_logins_are_all_kept() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("credentials.tfrc.json");
         let host = |number| format!("h{number}.example").parse().unwrap();
@@ -178,6 +179,6 @@ mod tests {
             login.await.unwrap().unwrap();
         }
         let file = read(&path).unwrap();
-        assert!((0..8).all(|number| file.holds(&host(number))));
+        assert!((0..8).all(|number| file.contains(&host(number))));
     }
 }

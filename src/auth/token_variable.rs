@@ -8,7 +8,7 @@ use crate::config::environment::TF_TOKEN_PREFIX;
 ///
 /// `__` stands for a hyphen, and any other `_` for a dot. The result is converted like a host name
 /// for display, so that punycode, which works in a POSIX shell, stands for the Unicode host name.
-pub(super) fn host_of(variable: &str) -> Option<Hostname> {
+pub(super) fn parse_token_variable(variable: &str) -> Option<Hostname> {
     let encoded = variable.strip_prefix(TF_TOKEN_PREFIX)?;
     let name = encoded.replace("__", "-").replace('_', ".");
     // Like the tools, silently ignore names that are not hosts. They may belong to another program.
@@ -17,10 +17,10 @@ pub(super) fn host_of(variable: &str) -> Option<Hostname> {
 
 /// The name of the variable for `host`, if a POSIX shell can set it. There is none for a host with
 /// a port.
-pub fn variable_for(host: &Hostname) -> Option<String> {
+pub fn token_variable_name(host: &Hostname) -> Option<String> {
     let name = host.for_comparison();
-    let speakable = |byte: u8| matches!(byte, b'.' | b'-') || byte.is_ascii_alphanumeric();
-    if !name.bytes().all(speakable) {
+    let is_allowed = |byte: u8| matches!(byte, b'.' | b'-') || byte.is_ascii_alphanumeric();
+    if !name.bytes().all(is_allowed) {
         return None;
     }
     Some(format!("{TF_TOKEN_PREFIX}{}", name.replace('-', "__").replace('.', "_")))
@@ -33,18 +33,18 @@ mod tests {
     #[test]
     fn only_the_exact_prefix_counts() {
         for name in ["tf_token_example_com", "TF_TOKENexample_com", "TF_TOKEN_", "PATH"] {
-            assert_eq!(host_of(name), None, "{name}");
+            assert_eq!(parse_token_variable(name), None, "{name}");
         }
     }
 
     #[test]
-    fn a_suggested_variable_leads_back_to_its_host() {
+    fn variable_name_round_trips_to_its_host() {
         for name in ["example.com", "my-reg.example.com", "café.fr", "straße.de", "a--b.example"]
         {
             let host: Hostname = name.parse().unwrap();
-            let variable = variable_for(&host).unwrap();
-            assert_eq!(host_of(&variable), Some(host), "{variable}");
+            let variable = token_variable_name(&host).unwrap();
+            assert_eq!(parse_token_variable(&variable), Some(host), "{variable}");
         }
-        assert_eq!(variable_for(&"localhost:8443".parse().unwrap()), None);
+        assert_eq!(token_variable_name(&"localhost:8443".parse().unwrap()), None);
     }
 }

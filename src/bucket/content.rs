@@ -5,7 +5,7 @@ use object_store::{Attribute, Attributes};
 
 /// How long an object stays the same.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Lifetime {
+pub(super) enum CacheLifetime {
     /// A package never changes under its name.
     Forever,
     /// Clients see a new version after a minute.
@@ -14,15 +14,15 @@ pub(super) enum Lifetime {
 
 /// The type of documents is set because clients check it. Everything else is plain bytes, so that no
 /// browser displays it.
-pub(super) fn attributes(key: &Key, lifetime: Lifetime) -> Attributes {
+pub(super) fn attributes(key: &Key, lifetime: CacheLifetime) -> Attributes {
     let content_type = match key.extension() {
         Some("json") => "application/json",
         Some("zip") => "application/zip",
         Some(_) | None => "application/octet-stream",
     };
     let cache = match lifetime {
-        Lifetime::Forever => "max-age=31536000, immutable",
-        Lifetime::Minute => "max-age=60",
+        CacheLifetime::Forever => "max-age=31536000, immutable",
+        CacheLifetime::Minute => "max-age=60",
     };
     let values = [(Attribute::ContentType, content_type), (Attribute::CacheControl, cache)];
     Attributes::from_iter(values)

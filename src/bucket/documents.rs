@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::bucket::pack::{Pack, Tag, tag_of};
+use crate::bucket::pack::{ContentMd5, Pack, content_md5};
 
 /// From this many documents that were in no pack, a directory gets a new one.
 const WORTH_PACKING: usize = 8;
@@ -19,21 +19,21 @@ const PACKS: usize = 32;
 const ROOM: usize = 16 << 20;
 
 #[derive(Debug, Default)]
-pub(super) struct Documents(Mutex<State>);
+pub(super) struct DocumentCache(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
     /// By directory; the oldest leave first.
     packs: BTreeMap<String, (u64, Arc<Pack>)>,
     count: u64,
-    recent: HashMap<Tag, Vec<u8>>,
+    recent: HashMap<ContentMd5, Vec<u8>>,
     /// Of all in `recent`.
     size: usize,
     /// The documents that were read but in no pack, by the directory of their pack.
-    missed: BTreeMap<String, HashSet<Tag>>,
+    missed: BTreeMap<String, HashSet<ContentMd5>>,
 }
 
-impl Documents {
+impl DocumentCache {
     /// The pack of a directory, which is read once. Without one, it is empty.
     pub(super) fn pack(
         &self,
@@ -59,28 +59,28 @@ impl Documents {
     }
 
     /// Remembers a document that this run has read or written.
-    pub(super) fn remember(&self, document: &[u8]) {
+    pub(super) fn insert(&self, document: &[u8]) {
         let mut state = self.state();
         if state.size + document.len() > ROOM {
             (state.recent, state.size) = (HashMap::new(), 0);
         }
         if document.len() <= ROOM / 16 {
-            let replaced = state.recent.insert(tag_of(document), document.to_owned());
+            let replaced = state.recent.insert(content_md5(document), document.to_owned());
             state.size += if replaced.is_none() { document.len() } else { 0 };
         }
     }
 
-    pub(super) fn recent(&self, tag: &Tag) -> Option<Vec<u8>> {
+    pub(super) fn recent(&self, tag: &ContentMd5) -> Option<Vec<u8>> {
         self.state().recent.get(tag).cloned()
     }
 
     /// Notes that a document is not in the pack of `dir`.
-    pub(super) fn miss(&self, dir: &str, tag: Tag) {
+    pub(super) fn record_miss(&self, dir: &str, tag: ContentMd5) {
         self.state().missed.entry(dir.to_owned()).or_default().insert(tag);
     }
 
     /// The directories that need a new pack, and what their old ones lack.
-    pub(super) fn take_missed(&self) -> BTreeMap<String, HashSet<Tag>> {
+    pub(super) fn take_missed(&self) -> BTreeMap<String, HashSet<ContentMd5>> {
         let mut missed = std::mem::take(&mut self.state().missed);
         missed.retain(|_, tags| tags.len() >= WORTH_PACKING);
         missed

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::bucket::pack::Tag;
+use crate::bucket::pack::ContentMd5;
 
 /// By key. Keys are relative to the mirror's root.
 pub(super) type Objects = BTreeMap<String, Object>;
@@ -15,33 +15,33 @@ pub(super) type Objects = BTreeMap<String, Object>;
 pub(super) struct Object {
     pub(super) size: u64,
     /// The MD5 of the content, if the store has it.
-    pub(super) tag: Option<Tag>,
+    pub(super) tag: Option<ContentMd5>,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Listing {
+pub(super) struct ListingCache {
     known: Objects,
     /// Directories that were listed with everything below them.
     covered: BTreeSet<String>,
     /// The names in the root, if it was listed. There is nothing below others.
     root: Option<BTreeSet<String>>,
     /// The keys that this process has changed since, with the time of the change.
-    changed: BTreeMap<String, Time>,
-    now: Time,
+    changed: BTreeMap<String, Generation>,
+    generation: Generation,
 }
 
 /// Counts changes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Time(u64);
+pub(super) struct Generation(u64);
 
-impl Listing {
+impl ListingCache {
     /// Whether the objects below `dir` need not be listed.
     pub(super) fn is_current(&self, dir: &str) -> bool {
         self.covers(dir) && below(&self.changed, dir).next().is_none()
     }
 
     /// The known objects below `dir`. What others have changed since it was listed may be missing.
-    pub(super) fn each_below(&self, dir: &str) -> impl Iterator<Item = (&String, &Object)> {
+    pub(super) fn objects_below(&self, dir: &str) -> impl Iterator<Item = (&String, &Object)> {
         below(&self.known, dir)
     }
 
@@ -51,17 +51,17 @@ impl Listing {
     }
 
     /// Whether an object is known not to exist.
-    pub(super) fn lacks(&self, key: &str) -> bool {
+    pub(super) fn is_known_missing(&self, key: &str) -> bool {
         !self.known.contains_key(key) && self.covers(key)
     }
 
     /// The time before a request for a listing.
-    pub(super) fn now(&self) -> Time {
-        self.now
+    pub(super) fn generation(&self) -> Generation {
+        self.generation
     }
 
     /// Replaces what is known below `dir`, except what has changed since the request was sent.
-    pub(super) fn learn(&mut self, dir: &str, found: Objects, asked: Time) {
+    pub(super) fn update(&mut self, dir: &str, found: Objects, asked: Generation) {
         self.changed.retain(|key, at| !is_below(key, dir) || *at > asked);
         let (changed, is_kept) = (&self.changed, |key: &String| !is_below(key, dir));
         self.known.retain(|key, _| is_kept(key) || changed.contains_key(key));
@@ -70,7 +70,7 @@ impl Listing {
     }
 
     /// Notes which files and directories are in the root, but not what is in these.
-    pub(super) fn learn_root(&mut self, names: BTreeSet<String>) {
+    pub(super) fn update_root(&mut self, names: BTreeSet<String>) {
         self.root = Some(names);
     }
 
@@ -87,7 +87,7 @@ impl Listing {
     }
 
     /// Has a directory listed anew, as after a change of something in it that has no name.
-    pub(super) fn forget(&mut self, dir: &str) {
+    pub(super) fn invalidate(&mut self, dir: &str) {
         if dir.is_empty() {
             self.root = None;
         }
@@ -95,16 +95,16 @@ impl Listing {
     }
 
     /// Notes that a changed object needs no new listing, because no other process cares.
-    pub(super) fn forget_change(&mut self, key: &str) {
+    pub(super) fn clear_change(&mut self, key: &str) {
         self.changed.remove(key);
     }
 
     fn change(&mut self, key: &str) {
-        self.now.0 += 1;
+        self.generation.0 += 1;
         if let Some(names) = &mut self.root {
             names.insert(top_of(key).to_owned());
         }
-        self.changed.insert(key.to_owned(), self.now);
+        self.changed.insert(key.to_owned(), self.generation);
     }
 
     /// Whether the objects below `key` were listed.
@@ -140,8 +140,8 @@ mod tests {
 
     const SMALL: Object = Object { size: 1, tag: None };
 
-    fn below(listing: &Listing, dir: &str) -> Option<Objects> {
-        let known = || listing.each_below(dir).map(|(key, it)| (key.clone(), *it)).collect();
+    fn below(listing: &ListingCache, dir: &str) -> Option<Objects> {
+        let known = || listing.objects_below(dir).map(|(key, it)| (key.clone(), *it)).collect();
         listing.is_current(dir).then(known)
     }
 
@@ -151,56 +151,56 @@ mod tests {
 
     #[test]
     fn directory_is_listed_anew_after_a_change_in_it() {
-        let mut listing = Listing::default();
+        let mut listing = ListingCache::default();
         assert_eq!(below(&listing, "a"), None);
-        let asked = listing.now();
-        listing.learn("", objects(&["a/x", "a-b/x", "b/x"]), asked);
+        let asked = listing.generation();
+        listing.update("", objects(&["a/x", "a-b/x", "b/x"]), asked);
         assert_eq!(below(&listing, "a"), Some(objects(&["a/x"])));
-        assert!(listing.get("a/x") == Some(SMALL) && listing.lacks("a/y"));
+        assert!(listing.get("a/x") == Some(SMALL) && listing.is_known_missing("a/y"));
         listing.put("a/y", SMALL);
         assert_eq!((below(&listing, "a"), below(&listing, "")), (None, None));
         assert_eq!(below(&listing, "b"), Some(objects(&["b/x"])));
-        let asked = listing.now();
-        listing.learn("a", objects(&["a/x", "a/y", "a/of-others"]), asked);
+        let asked = listing.generation();
+        listing.update("a", objects(&["a/x", "a/y", "a/of-others"]), asked);
         assert_eq!(below(&listing, "a"), Some(objects(&["a/of-others", "a/x", "a/y"])));
         assert_eq!(below(&listing, "").unwrap().len(), 5);
     }
 
     #[test]
     fn forgotten_directory_is_listed_anew_once() {
-        let mut listing = Listing::default();
-        listing.learn("", objects(&["a/b/x", "c/x"]), listing.now());
-        listing.forget("a/b");
+        let mut listing = ListingCache::default();
+        listing.update("", objects(&["a/b/x", "c/x"]), listing.generation());
+        listing.invalidate("a/b");
         assert_eq!((below(&listing, "a"), below(&listing, "")), (None, None));
         assert!(below(&listing, "c").is_some() && listing.get("a/b/x").is_some());
-        listing.learn("a/b", objects(&["a/b/y"]), listing.now());
+        listing.update("a/b", objects(&["a/b/y"]), listing.generation());
         assert_eq!(below(&listing, "a"), Some(objects(&["a/b/y"])));
     }
 
     #[test]
     fn nothing_is_below_names_that_are_not_in_the_root() {
-        let mut listing = Listing::default();
-        assert!(!listing.lacks("a/x"));
-        listing.learn_root(["b".to_owned()].into());
+        let mut listing = ListingCache::default();
+        assert!(!listing.is_known_missing("a/x"));
+        listing.update_root(["b".to_owned()].into());
         assert_eq!((below(&listing, "a"), below(&listing, "b")), (Some(Objects::new()), None));
-        assert!(below(&listing, "").is_none() && listing.lacks("a/x"));
+        assert!(below(&listing, "").is_none() && listing.is_known_missing("a/x"));
         // Others may add to a directory that this process has made.
         listing.put("a/x", SMALL);
-        assert!(below(&listing, "a").is_none() && !listing.lacks("a/y"));
-        assert!(listing.lacks("c/x"));
-        listing.forget("");
-        assert!(!listing.lacks("c/x"));
+        assert!(below(&listing, "a").is_none() && !listing.is_known_missing("a/y"));
+        assert!(listing.is_known_missing("c/x"));
+        listing.invalidate("");
+        assert!(!listing.is_known_missing("c/x"));
     }
 
     #[test]
-    fn what_changes_during_a_request_is_not_overwritten_by_its_answer() {
-        let mut listing = Listing::default();
+    fn what_changes_during_a_request_is_not_overwritten_by_its_response() {
+        let mut listing = ListingCache::default();
         listing.put("a/new", SMALL);
-        let asked = listing.now();
+        let asked = listing.generation();
         listing.put("a/newer", SMALL);
         listing.remove("a/gone");
-        listing.learn("a", objects(&["a/new", "a/gone"]), asked);
-        assert!(listing.get("a/newer") == Some(SMALL) && listing.lacks("a/gone"));
+        listing.update("a", objects(&["a/new", "a/gone"]), asked);
+        assert!(listing.get("a/newer") == Some(SMALL) && listing.is_known_missing("a/gone"));
         assert_eq!(below(&listing, "a"), None);
     }
 }

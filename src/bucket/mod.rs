@@ -15,7 +15,7 @@ mod place;
 mod transfer;
 mod tree;
 
-pub use object_address::{ObjectAddress, SourceLogin};
-pub use objects::{ListedObject, Objects};
-pub use place::{BucketPlace, BucketPlaceError};
+pub use object_address::{InlineCredentials, ObjectAddress};
+pub use objects::{ListedObject, ObjectReader};
+pub use place::{BucketLocation, BucketLocationError};
 pub use tree::Bucket;

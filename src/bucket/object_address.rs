@@ -11,38 +11,38 @@ use object_store::path::Path as Key;
 use url::Url;
 
 use crate::address::query_pairs;
-use crate::bucket::place::{BucketKind, BucketPlace, is_bucket_name};
-use crate::config::{environment, is_region};
+use crate::bucket::place::{BucketKind, BucketLocation, is_bucket_name};
+use crate::config::{environment, is_valid_aws_region};
 use crate::failure::{Diagnostic, ExitCode};
 use crate::secret::Secret;
 
 /// The domains of Amazon's servers. The second one is that of China.
-const AMAZON: [&str; 2] = [".amazonaws.com", ".amazonaws.com.cn"];
-const GOOGLE: &str = ".googleapis.com";
+const AWS_DOMAINS: [&str; 2] = [".amazonaws.com", ".amazonaws.com.cn"];
+const GOOGLE_DOMAIN: &str = ".googleapis.com";
 /// Names of objects have up to 1024 bytes.
-const LONGEST: usize = 8192;
+const MAX_URL_LEN: usize = 8192;
 /// The region of Amazon's oldest servers, whose names have none.
-const FIRST_REGION: &str = "us-east-1";
+const DEFAULT_REGION: &str = "us-east-1";
 
-const AMAZON_FORM: &str = "write `s3::https://s3-REGION.amazonaws.com/BUCKET/PATH`";
-const S3_FORM: &str = "write `s3::https://HOST/BUCKET/PATH`";
-const GOOGLE_FORM: &str = "write `gcs::https://www.googleapis.com/storage/v1/BUCKET/PATH`";
+const AWS_FORM_HINT: &str = "write `s3::https://s3-REGION.amazonaws.com/BUCKET/PATH`";
+const S3_FORM_HINT: &str = "write `s3::https://HOST/BUCKET/PATH`";
+const GCS_FORM_HINT: &str = "write `gcs::https://www.googleapis.com/storage/v1/BUCKET/PATH`";
 
 /// An object, or a directory of objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ObjectAddress {
-    pub(super) place: BucketPlace,
+    pub(super) location: BucketLocation,
     /// The version or generation of a single object.
     pub(super) version: Option<String>,
     region: Option<String>,
     /// The server, unless it is one of Amazon or Google that the library finds by itself.
-    server: Option<Url>,
-    pub login: Option<SourceLogin>,
+    endpoint: Option<Url>,
+    pub credentials: Option<InlineCredentials>,
 }
 
 /// Credentials that a source names.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum SourceLogin {
+pub enum InlineCredentials {
     /// Those of a profile of the AWS CLI.
     Profile(String),
     Key {
@@ -56,72 +56,79 @@ impl ObjectAddress {
     /// Reads the URL after `s3::` or `gcs::`.
     pub fn parse(getter: &str, url: &Url) -> Result<Self, Diagnostic> {
         // The library panics if an address is too long for a request.
-        if url.as_str().len() > LONGEST {
-            return Err(ExitCode::Local.error(format!("its address has more than {LONGEST} bytes")));
+        if url.as_str().len() > MAX_URL_LEN {
+            return Err(
+                ExitCode::Local.error(format!("its address has more than {MAX_URL_LEN} bytes"))
+            );
         }
         match getter {
-            "gcs" => Self::of_google(url),
-            _ => Self::of_s3(url),
+            "gcs" => Self::parse_gcs(url),
+            _ => Self::parse_s3(url),
         }
     }
 
-    fn of_s3(url: &Url) -> Result<Self, Diagnostic> {
+    fn parse_s3(url: &Url) -> Result<Self, Diagnostic> {
         let pairs = query_pairs(url.query().unwrap_or_default()).unwrap_or_default();
         let value = |key: &str| {
-            let found = pairs.iter().find(|(name, _)| name == key);
-            found.map(|(_, value)| value.clone())
+            let pair = pairs.iter().find(|(name, _)| name == key);
+            pair.map(|(_, value)| value.clone())
         };
-        let login = SourceLogin::of(&value);
+        let credentials = InlineCredentials::from_query(&value);
         let path = url.path().strip_prefix('/').unwrap_or_default();
         let host = url.host_str().unwrap_or_default();
-        let (region, server, place) = if let Some((region, server, bucket)) = of_amazon(host)? {
-            let parts = bucket.map(|bucket| (bucket, path)).or_else(|| path.split_once('/'));
-            (Some(region), server, place(BucketKind::S3, parts, AMAZON_FORM)?)
-        } else {
-            let region = value("region").filter(|region| !region.is_empty());
-            let has_profile = matches!(login, Some(SourceLogin::Profile(_)));
-            let region = region.or_else(|| (!has_profile).then(|| FIRST_REGION.to_owned()));
-            (region, Some(server_of(url)), place(BucketKind::S3, path.split_once('/'), S3_FORM)?)
-        };
-        if region.as_ref().is_some_and(|region| !is_region(region)) {
+        let (region, endpoint, location) =
+            if let Some((region, endpoint, bucket)) = parse_aws_host(host)? {
+                let parts = bucket.map(|bucket| (bucket, path)).or_else(|| path.split_once('/'));
+                (Some(region), endpoint, bucket_location(BucketKind::S3, parts, AWS_FORM_HINT)?)
+            } else {
+                let region = value("region").filter(|region| !region.is_empty());
+                let has_profile = matches!(credentials, Some(InlineCredentials::Profile(_)));
+                let region = region.or_else(|| (!has_profile).then(|| DEFAULT_REGION.to_owned()));
+                (
+                    region,
+                    Some(endpoint_url(url)),
+                    bucket_location(BucketKind::S3, path.split_once('/'), S3_FORM_HINT)?,
+                )
+            };
+        if region.as_ref().is_some_and(|region| !is_valid_aws_region(region)) {
             return Err(ExitCode::Local
                 .error("its region has other characters than letters, digits and `-`"));
         }
         let version = value("version").filter(|version| !version.is_empty());
-        Ok(Self { place, version, region, server, login })
+        Ok(Self { location, version, region, endpoint, credentials })
     }
 
-    fn of_google(url: &Url) -> Result<Self, Diagnostic> {
-        let labels = url.host_str().and_then(|host| host.strip_suffix(GOOGLE));
+    fn parse_gcs(url: &Url) -> Result<Self, Diagnostic> {
+        let labels = url.host_str().and_then(|host| host.strip_suffix(GOOGLE_DOMAIN));
         let mut parts = url.path().splitn(5, '/').skip(1);
         let (Some("storage"), Some(_), Some(bucket), Some(path)) =
             (parts.next(), parts.next(), parts.next(), parts.next())
         else {
-            return Err(bad(GOOGLE_FORM));
+            return Err(bad_url(GCS_FORM_HINT));
         };
         if labels.is_none_or(|labels| labels.contains('.')) {
-            return Err(bad(GOOGLE_FORM));
+            return Err(bad_url(GCS_FORM_HINT));
         }
         let generation = url.fragment().filter(|text| !text.is_empty());
         if generation.is_some_and(|text| text.parse::<u64>().is_err()) {
             return Err(ExitCode::Local.error("the generation after `#` is not a number"));
         }
         Ok(Self {
-            place: place(BucketKind::Google, Some((bucket, path)), GOOGLE_FORM)?,
+            location: bucket_location(BucketKind::Google, Some((bucket, path)), GCS_FORM_HINT)?,
             version: generation.map(str::to_owned),
             region: None,
-            server: None,
-            login: None,
+            endpoint: None,
+            credentials: None,
         })
     }
 
     /// The address that a user can allow: of Amazon's and Google's servers only that of the bucket.
-    pub fn bucket_url(&self) -> Option<Url> {
-        let bucket = &self.place.bucket;
-        let url = match (&self.server, self.place.kind) {
-            (Some(server), _) => match server.host_str().filter(|host| is_of_amazon(host)) {
+    pub fn allowlist_url(&self) -> Option<Url> {
+        let bucket = &self.location.bucket;
+        let url = match (&self.endpoint, self.location.kind) {
+            (Some(endpoint), _) => match endpoint.host_str().filter(|host| is_aws_host(host)) {
                 Some(host) => format!("https://{bucket}.{host}/"),
-                None => return Some(server.clone()),
+                None => return Some(endpoint.clone()),
             },
             (None, BucketKind::Google) => format!("https://{bucket}.storage.googleapis.com/"),
             (None, BucketKind::S3 | BucketKind::Azure) => {
@@ -132,29 +139,29 @@ impl ObjectAddress {
     }
 
     /// The server that the source chose, unless it is Amazon's or Google's.
-    pub fn own_server(&self) -> Option<&Url> {
-        self.server.as_ref()
+    pub fn custom_endpoint(&self) -> Option<&Url> {
+        self.endpoint.as_ref()
     }
 
-    pub fn is_of_google(&self) -> bool {
-        self.place.kind == BucketKind::Google
+    pub fn is_gcs(&self) -> bool {
+        self.location.kind == BucketKind::Google
     }
 
     /// What the address says in place of variables of the environment.
     pub(super) fn variables(&self) -> Vec<(&'static str, &str)> {
         let region = self.region.iter().map(|region| (environment::AWS_REGION, region.as_str()));
-        let server = self.server.iter().flat_map(|server| {
+        let endpoint = self.endpoint.iter().flat_map(|endpoint| {
             // Without a final slash, as the library needs it.
-            let server = server.as_str().trim_end_matches('/');
-            let endpoints = environment::AWS_ENDPOINTS.map(|name| (name, server));
+            let endpoint = endpoint.as_str().trim_end_matches('/');
+            let endpoints = environment::AWS_ENDPOINTS.map(|name| (name, endpoint));
             endpoints.into_iter().chain([("AWS_VIRTUAL_HOSTED_STYLE_REQUEST", "false")])
         });
-        region.chain(server).collect()
+        region.chain(endpoint).collect()
     }
 }
 
-impl SourceLogin {
-    fn of(value: &impl Fn(&str) -> Option<String>) -> Option<Self> {
+impl InlineCredentials {
+    fn from_query(value: &impl Fn(&str) -> Option<String>) -> Option<Self> {
         if let Some(profile) = value("aws_profile").filter(|profile| !profile.is_empty()) {
             return Some(Self::Profile(profile));
         }
@@ -169,15 +176,16 @@ impl SourceLogin {
 
 /// The region, the server if the library does not know it, and the bucket if the host has it. `None` for hosts
 /// of others.
-type OfAmazon<'h> = Option<(String, Option<Url>, Option<&'h str>)>;
+type AwsHost<'h> = Option<(String, Option<Url>, Option<&'h str>)>;
 
-fn is_of_amazon(host: &str) -> bool {
-    AMAZON.iter().any(|domain| host.ends_with(domain))
+fn is_aws_host(host: &str) -> bool {
+    AWS_DOMAINS.iter().any(|domain| host.ends_with(domain))
 }
 
-fn of_amazon(host: &str) -> Result<OfAmazon<'_>, Diagnostic> {
-    let found = AMAZON.into_iter().find_map(|domain| Some((host.strip_suffix(domain)?, domain)));
-    let Some((labels, domain)) = found else {
+fn parse_aws_host(host: &str) -> Result<AwsHost<'_>, Diagnostic> {
+    let suffix_match =
+        AWS_DOMAINS.into_iter().find_map(|domain| Some((host.strip_suffix(domain)?, domain)));
+    let Some((labels, domain)) = suffix_match else {
         return Ok(None);
     };
     let region = |label: &str| {
@@ -185,45 +193,45 @@ fn of_amazon(host: &str) -> Result<OfAmazon<'_>, Diagnostic> {
         region.strip_prefix('-').unwrap_or(region).to_owned()
     };
     let (bucket, region) = match labels.split('.').collect::<Vec<_>>()[..] {
-        ["s3"] => (None, FIRST_REGION.to_owned()),
+        ["s3"] => (None, DEFAULT_REGION.to_owned()),
         [label] => (None, region(label)),
         // The tools look for a bucket named `s3`, which cannot exist, or for a region without a name.
-        ["s3", _] | [_, "s3"] => return Err(bad(AMAZON_FORM)),
+        ["s3", _] | [_, "s3"] => return Err(bad_url(AWS_FORM_HINT)),
         [bucket, label] => (Some(bucket), region(label)),
         [bucket, _, region] => (Some(bucket), region.to_owned()),
-        _ => return Err(bad(AMAZON_FORM)),
+        _ => return Err(bad_url(AWS_FORM_HINT)),
     };
-    let server = format!("https://s3.{region}{domain}").parse().ok();
-    Ok(Some((region, server.filter(|_| domain != AMAZON[0]), bucket)))
+    let endpoint = format!("https://s3.{region}{domain}").parse().ok();
+    Ok(Some((region, endpoint.filter(|_| domain != AWS_DOMAINS[0]), bucket)))
 }
 
-fn server_of(url: &Url) -> Url {
-    let mut server = url.clone();
-    server.set_path("");
-    server.set_query(None);
-    server.set_fragment(None);
+fn endpoint_url(url: &Url) -> Url {
+    let mut endpoint = url.clone();
+    endpoint.set_path("");
+    endpoint.set_query(None);
+    endpoint.set_fragment(None);
     // Both calls fail only for URLs without a host.
-    let _ = server.set_username("");
-    let _ = server.set_password(None);
-    server
+    let _ = endpoint.set_username("");
+    let _ = endpoint.set_password(None);
+    endpoint
 }
 
 /// `parts` are the bucket and the path in it.
-fn place(
+fn bucket_location(
     kind: BucketKind,
     parts: Option<(&str, &str)>,
-    form: &str,
-) -> Result<BucketPlace, Diagnostic> {
+    hint: &str,
+) -> Result<BucketLocation, Diagnostic> {
     let parts = parts.filter(|(bucket, _)| is_bucket_name(bucket));
-    let (bucket, path) = parts.ok_or_else(|| bad(form))?;
+    let (bucket, path) = parts.ok_or_else(|| bad_url(hint))?;
     let prefix = Key::from_url_path(path).map_err(|_| {
         ExitCode::Local.error("its path has an empty part, `.` or `..`, or is not UTF-8")
     })?;
-    Ok(BucketPlace { kind, bucket: bucket.to_owned(), prefix })
+    Ok(BucketLocation { kind, bucket: bucket.to_owned(), prefix })
 }
 
-fn bad(form: &str) -> Diagnostic {
-    ExitCode::Local.error("the tools find no bucket and path in its URL").hint(form)
+fn bad_url(hint: &str) -> Diagnostic {
+    ExitCode::Local.error("the tools find no bucket and path in its URL").hint(hint)
 }
 
 #[cfg(test)]
@@ -237,8 +245,8 @@ mod tests {
 
     /// `tofu` 1.12.6 asked an object store for the same, except for the last row.
     #[test]
-    fn addresses_lead_to_the_same_objects_as_with_the_tools() {
-        for (source, place, region) in [
+    fn addresses_resolve_to_the_same_objects_as_in_tofu() {
+        for (source, location, region) in [
             ("s3::https://s3.amazonaws.com/mods/vpc.zip", "s3://mods/vpc.zip", "us-east-1"),
             ("s3::https://s3-eu-west-1.amazonaws.com/mods/a/b", "s3://mods/a/b", "eu-west-1"),
             ("s3::https://mods.s3.eu-west-1.amazonaws.com/a/b", "s3://mods/a/b", "eu-west-1"),
@@ -252,13 +260,13 @@ mod tests {
             ("s3::https://mods.s3.cn-north-1.amazonaws.com.cn/a", "s3://mods/a", "cn-north-1"),
         ] {
             let address = parse(source).unwrap();
-            assert_eq!(address.place.to_string(), place, "{source}");
+            assert_eq!(address.location.to_string(), location, "{source}");
             assert_eq!(address.region.as_deref().unwrap_or_default(), region, "{source}");
         }
     }
 
     #[test]
-    fn allowing_a_server_of_amazon_allows_no_bucket() {
+    fn allowing_an_aws_host_does_not_allow_its_buckets() {
         for (source, url) in [
             ("s3::https://s3.amazonaws.com/mods/a", "https://mods.s3.amazonaws.com/"),
             (
@@ -267,8 +275,8 @@ mod tests {
             ),
             ("s3::https://minio.example/mods/a", "https://minio.example/"),
         ] {
-            let found = parse(source).ok().and_then(|it| it.bucket_url());
-            assert_eq!(found.map(String::from).as_deref(), Some(url));
+            let actual = parse(source).ok().and_then(|it| it.allowlist_url());
+            assert_eq!(actual.map(String::from).as_deref(), Some(url));
         }
     }
 
@@ -288,7 +296,7 @@ mod tests {
             "s3::https://minio.example/u:p@host/a",
             "s3::https://minio.example/mods/a%2F%2Fb",
             "s3::https://minio.example/mods/a%2F..%2Fb",
-            &format!("s3::https://minio.example/mods/{}", "a".repeat(LONGEST)),
+            &format!("s3::https://minio.example/mods/{}", "a".repeat(MAX_URL_LEN)),
         ] {
             assert!(parse(source).is_err(), "{source}");
         }
@@ -296,14 +304,15 @@ mod tests {
 
     #[test]
     fn credentials_in_the_query_are_found() {
-        let login = |query: &str| parse(&format!("s3::https://h/b/k?{query}")).unwrap().login;
-        assert_eq!(login("archive=zip"), None);
+        let credentials =
+            |query: &str| parse(&format!("s3::https://h/b/k?{query}")).unwrap().credentials;
+        assert_eq!(credentials("archive=zip"), None);
         assert_eq!(
-            login("aws_profile=work&aws_access_key_id=a"),
-            Some(SourceLogin::Profile("work".to_owned()))
+            credentials("aws_profile=work&aws_access_key_id=a"),
+            Some(InlineCredentials::Profile("work".to_owned()))
         );
         let (id, secret, token) = ("a".to_owned(), Secret::new("b c"), Secret::new(""));
-        let key = SourceLogin::Key { id, secret, token };
-        assert_eq!(login("aws_access_key_secret=b+c&aws_access_key_id=a"), Some(key));
+        let key = InlineCredentials::Key { id, secret, token };
+        assert_eq!(credentials("aws_access_key_secret=b+c&aws_access_key_id=a"), Some(key));
     }
 }

@@ -18,17 +18,17 @@ use object_store::path::Path as Key;
 use object_store::{GetOptions, ObjectMeta, ObjectStore};
 use tokio::time::{Instant, timeout_at};
 
-use crate::bucket::fault::{setup_fault, transfer_fault};
+use crate::bucket::fault::{config_error, transfer_error};
 use crate::bucket::object_address::ObjectAddress;
-use crate::bucket::place::BucketPlace;
-use crate::bucket::transfer::{SILENCE, TransferError, download};
+use crate::bucket::place::BucketLocation;
+use crate::bucket::transfer::{STALL_TIMEOUT, TransferError, download};
 use crate::disk::DiskError;
 use crate::http::Client;
 
 /// A server can send one object at a time.
-const LONGEST_LISTING: Duration = Duration::from_secs(10 * 60);
+const LIST_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
-pub struct Objects {
+pub struct ObjectReader {
     address: ObjectAddress,
     store: Arc<dyn ObjectStore>,
 }
@@ -43,13 +43,13 @@ pub struct ListedObject {
 }
 
 /// The library would print credentials.
-impl fmt::Debug for Objects {
+impl fmt::Debug for ObjectReader {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Objects").field(&self.address.place.to_string()).finish()
+        f.debug_tuple("Objects").field(&self.address.location.to_string()).finish()
     }
 }
 
-impl Objects {
+impl ObjectReader {
     /// Makes no request. `variables` are like those of the environment, in which the library looks for
     /// its settings; the address has precedence.
     pub fn open(
@@ -57,66 +57,67 @@ impl Objects {
         variables: &[(String, String)],
         http: &Client,
     ) -> Result<Self, DiskError> {
-        let place = &address.place;
+        let location = &address.location;
         let variables = variables.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-        let store = place.open(variables.chain(address.variables()), http);
-        let root = PathBuf::from(place.to_string());
-        let store = store.map_err(|error| setup_fault(place.kind, &root, &error))?;
+        let store = location.open(variables.chain(address.variables()), http);
+        let root = PathBuf::from(location.to_string());
+        let store = store.map_err(|error| config_error(location.kind, &root, &error))?;
         Ok(Self { address, store })
     }
 
     /// The object or directory, for messages.
-    pub fn place(&self) -> String {
-        self.address.place.to_string()
+    pub fn location(&self) -> String {
+        self.address.location.to_string()
     }
 
     /// Writes the object that the address names to a file, up to `cap` bytes. Blocks while it writes.
     pub async fn download(&self, to: &File, cap: u64) -> Result<(), DiskError> {
         let version = self.address.version.clone();
         let options = GetOptions { version, ..GetOptions::default() };
-        self.write(&self.address.place.prefix, options, to, cap).await
+        self.download_key(&self.address.location.prefix, options, to, cap).await
     }
 
     /// Writes an object below the directory to a file. Blocks while it writes.
-    pub async fn download_one(&self, object: &ListedObject, to: &File) -> Result<(), DiskError> {
-        self.write(&object.key, GetOptions::default(), to, object.size).await
+    pub async fn download_listed(&self, object: &ListedObject, to: &File) -> Result<(), DiskError> {
+        self.download_key(&object.key, GetOptions::default(), to, object.size).await
     }
 
-    async fn write(
+    async fn download_key(
         &self,
         key: &Key,
         options: GetOptions,
         mut to: &File,
         cap: u64,
     ) -> Result<(), DiskError> {
-        let done = download(&*self.store, key, options, cap, &mut to).await;
-        done.map_err(|error| self.fault("read", key, error))
+        let result = download(&*self.store, key, options, cap, &mut to).await;
+        result.map_err(|error| self.to_disk_error("read", key, error))
     }
 
-    fn fault(&self, action: &'static str, key: &Key, error: TransferError) -> DiskError {
-        let place = BucketPlace { prefix: key.clone(), ..self.address.place.clone() };
-        let (kind, place) = (place.kind, PathBuf::from(place.to_string()));
-        transfer_fault(kind, action, &place, &place, error)
+    fn to_disk_error(&self, action: &'static str, key: &Key, error: TransferError) -> DiskError {
+        let location = BucketLocation { prefix: key.clone(), ..self.address.location.clone() };
+        let (kind, path) = (location.kind, PathBuf::from(location.to_string()));
+        transfer_error(kind, action, &path, &path, error)
     }
 
     /// All objects below the directory, but at most `limit` and one more.
     pub async fn list(&self, limit: usize) -> Result<Vec<ListedObject>, DiskError> {
-        let dir = &self.address.place.prefix;
-        let mut found = self.store.list(Some(dir)).take(limit + 1);
-        let (mut objects, end) = (Vec::new(), Instant::now() + LONGEST_LISTING);
+        let dir = &self.address.location.prefix;
+        let mut listing = self.store.list(Some(dir)).take(limit + 1);
+        let (mut objects, deadline) = (Vec::new(), Instant::now() + LIST_TIMEOUT);
         loop {
-            let next = timeout_at(end.min(Instant::now() + SILENCE), found.try_next()).await;
-            let next = next.map_err(|_| self.fault("list", dir, TransferError::Silent))?;
-            match next.map_err(|error| self.fault("list", dir, error.into()))? {
-                Some(object) => objects.extend(self.listed(object)),
+            let next =
+                timeout_at(deadline.min(Instant::now() + STALL_TIMEOUT), listing.try_next()).await;
+            let next = next.map_err(|_| self.to_disk_error("list", dir, TransferError::Stalled))?;
+            match next.map_err(|error| self.to_disk_error("list", dir, error.into()))? {
+                Some(object) => objects.extend(self.to_listed_object(object)),
                 None => break,
             }
         }
         Ok(objects)
     }
 
-    fn listed(&self, object: ObjectMeta) -> Option<ListedObject> {
-        let prefix = self.address.place.prefix.as_ref();
+    fn to_listed_object(&self, object: ObjectMeta) -> Option<ListedObject> {
+        let prefix = self.address.location.prefix.as_ref();
         let name = object.location.as_ref().strip_prefix(prefix)?.trim_start_matches('/');
         // The directory itself may have an object.
         let name = Some(name).filter(|name| !name.is_empty())?.to_owned();

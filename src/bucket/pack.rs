@@ -18,7 +18,7 @@ use md5::{Digest, Md5};
 use parking_lot::Mutex;
 
 /// The MD5 of a document.
-pub(super) type Tag = [u8; 16];
+pub(super) type ContentMd5 = [u8; 16];
 
 const MAGIC: &[u8; 8] = b"provpk01";
 
@@ -27,16 +27,16 @@ const MAGIC: &[u8; 8] = b"provpk01";
 const BLOCK: usize = 256 << 10;
 
 /// Larger blocks are not made, unless a single document is.
-const LARGEST_BLOCK: u64 = 4 << 20;
+const MAX_BLOCK_BYTES: u64 = 4 << 20;
 
-pub(super) fn tag_of(document: &[u8]) -> Tag {
+pub(super) fn content_md5(document: &[u8]) -> ContentMd5 {
     Md5::digest(document).into()
 }
 
 /// Reads an entity tag; `None` if it cannot be an MD5.
-pub(super) fn parse_tag(text: &str) -> Option<Tag> {
+pub(super) fn parse_etag(text: &str) -> Option<ContentMd5> {
     let digits = text.trim_matches('"').as_bytes();
-    let mut tag = Tag::default();
+    let mut tag = ContentMd5::default();
     if digits.len() != 2 * tag.len() || !digits.iter().all(u8::is_ascii_hexdigit) {
         return None;
     }
@@ -51,25 +51,25 @@ pub(super) fn parse_tag(text: &str) -> Option<Tag> {
 pub(super) struct Pack {
     bytes: Vec<u8>,
     /// Where the block of a document is in `bytes`.
-    places: HashMap<Tag, (usize, usize)>,
+    offsets: HashMap<ContentMd5, (usize, usize)>,
     last: Mutex<Option<(usize, Arc<Block>)>>,
 }
 
-type Block = HashMap<Tag, Vec<u8>>;
+type Block = HashMap<ContentMd5, Vec<u8>>;
 
 impl Pack {
     /// Reads the index. A pack that is damaged is empty.
     pub(super) fn parse(bytes: Vec<u8>) -> Self {
-        let places = index(&bytes).unwrap_or_default();
-        Self { bytes, places, last: Mutex::default() }
+        let offsets = index(&bytes).unwrap_or_default();
+        Self { bytes, offsets, last: Mutex::default() }
     }
 
-    pub(super) fn has(&self, tag: &Tag) -> bool {
-        self.places.contains_key(tag)
+    pub(super) fn has(&self, tag: &ContentMd5) -> bool {
+        self.offsets.contains_key(tag)
     }
 
-    pub(super) fn get(&self, tag: &Tag) -> Option<Vec<u8>> {
-        let (start, end) = *self.places.get(tag)?;
+    pub(super) fn get(&self, tag: &ContentMd5) -> Option<Vec<u8>> {
+        let (start, end) = *self.offsets.get(tag)?;
         let mut last = self.last.lock();
         let block = match &*last {
             Some((at, block)) if *at == start => Arc::clone(block),
@@ -86,20 +86,20 @@ impl Pack {
 }
 
 /// Where each document is: the start and the end of its block.
-fn index(bytes: &[u8]) -> Option<HashMap<Tag, (usize, usize)>> {
-    let mut places = HashMap::new();
+fn index(bytes: &[u8]) -> Option<HashMap<ContentMd5, (usize, usize)>> {
+    let mut offsets = HashMap::new();
     let mut rest = bytes.strip_prefix(MAGIC)?;
     while !rest.is_empty() {
         let (count, after) = length(rest)?;
         let (size, after) = length(after)?;
-        let (tags, after) = after.split_at_checked(count.checked_mul(size_of::<Tag>())?)?;
+        let (tags, after) = after.split_at_checked(count.checked_mul(size_of::<ContentMd5>())?)?;
         let (_, after) = after.split_at_checked(size)?;
         let end = bytes.len() - after.len();
-        let tags = tags.chunks_exact(size_of::<Tag>()).filter_map(|tag| tag.try_into().ok());
-        places.extend(tags.map(|tag: Tag| (tag, (end - size, end))));
+        let tags = tags.chunks_exact(size_of::<ContentMd5>()).filter_map(|tag| tag.try_into().ok());
+        offsets.extend(tags.map(|tag: ContentMd5| (tag, (end - size, end))));
         rest = after;
     }
-    Some(places)
+    Some(offsets)
 }
 
 fn length(bytes: &[u8]) -> Option<(usize, &[u8])> {
@@ -109,13 +109,13 @@ fn length(bytes: &[u8]) -> Option<(usize, &[u8])> {
 
 fn unpacked(block: &[u8]) -> io::Result<Block> {
     let mut text = Vec::new();
-    ZlibDecoder::new(block).take(LARGEST_BLOCK).read_to_end(&mut text)?;
+    ZlibDecoder::new(block).take(MAX_BLOCK_BYTES).read_to_end(&mut text)?;
     let (mut documents, mut rest) = (Block::new(), text.as_slice());
     while let Some((size, after)) = length(rest) {
         let Some((document, after)) = after.split_at_checked(size) else {
             break;
         };
-        documents.insert(tag_of(document), document.to_owned());
+        documents.insert(content_md5(document), document.to_owned());
         rest = after;
     }
     Ok(documents)
@@ -123,13 +123,13 @@ fn unpacked(block: &[u8]) -> io::Result<Block> {
 
 /// Makes a pack. Similar documents should follow each other.
 #[derive(Debug)]
-pub(super) struct Packer {
+pub(super) struct PackBuilder {
     bytes: Vec<u8>,
-    tags: Vec<Tag>,
+    tags: Vec<ContentMd5>,
     block: Vec<u8>,
 }
 
-impl Packer {
+impl PackBuilder {
     pub(super) fn new() -> Self {
         Self { bytes: MAGIC.to_vec(), tags: Vec::new(), block: Vec::new() }
     }
@@ -138,13 +138,13 @@ impl Packer {
         let Ok(size) = u32::try_from(document.len()) else {
             return Ok(());
         };
-        if u64::from(size) + 4 > LARGEST_BLOCK {
+        if u64::from(size) + 4 > MAX_BLOCK_BYTES {
             return Ok(());
         }
         if !self.block.is_empty() && self.block.len() + document.len() > BLOCK {
             self.end_block()?;
         }
-        self.tags.push(tag_of(document));
+        self.tags.push(content_md5(document));
         self.block.extend(size.to_le_bytes());
         self.block.extend(document);
         Ok(())
@@ -177,7 +177,7 @@ mod tests {
     use super::*;
 
     fn packed(documents: &[Vec<u8>]) -> Vec<u8> {
-        let mut packer = Packer::new();
+        let mut packer = PackBuilder::new();
         for document in documents {
             packer.add(document).unwrap();
         }
@@ -192,16 +192,16 @@ mod tests {
         assert!(bytes.len() < 200_000, "{}", bytes.len());
         let pack = Pack::parse(bytes);
         for document in documents.iter().chain(documents.iter().rev()) {
-            assert_eq!(pack.get(&tag_of(document)).as_ref(), Some(document));
+            assert_eq!(pack.get(&content_md5(document)).as_ref(), Some(document));
         }
-        assert_eq!(pack.get(&tag_of(b"another")), None);
+        assert_eq!(pack.get(&content_md5(b"another")), None);
     }
 
     #[test]
     fn damaged_or_forged_pack_has_no_other_documents() {
         let document = b"a document".to_vec();
         let (whole, tag) =
-            (packed(&[document.clone(), b"another".to_vec()]), tag_of(b"a document"));
+            (packed(&[document.clone(), b"another".to_vec()]), content_md5(b"a document"));
         for size in 0..whole.len() {
             assert_eq!(Pack::parse(whole[..size].to_vec()).get(&tag), None, "{size}");
         }
@@ -215,15 +215,15 @@ mod tests {
 
     #[test]
     fn only_tags_that_can_be_digests_count() {
-        let tag = parse_tag("\"900150983cd24fb0d6963f7d28e17f72\"");
-        assert_eq!(tag, Some(tag_of(b"abc")));
+        let tag = parse_etag("\"900150983cd24fb0d6963f7d28e17f72\"");
+        assert_eq!(tag, Some(content_md5(b"abc")));
         for other in [
             "",
             "\"900150983cd24fb0d6963f7d28e17f72-2\"",
             "0x8D9",
             "\"+00150983cd24fb0d6963f7d28e17f72\"",
         ] {
-            assert_eq!(parse_tag(other), None, "{other}");
+            assert_eq!(parse_etag(other), None, "{other}");
         }
     }
 }

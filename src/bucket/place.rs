@@ -17,7 +17,7 @@ use crate::http::{BucketConnector, Client};
 
 /// `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX` or `az://CONTAINER/PREFIX`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct BucketPlace {
+pub struct BucketLocation {
     pub(super) kind: BucketKind,
     pub(super) bucket: String,
     /// The directory in the bucket; empty for its root.
@@ -32,14 +32,14 @@ pub(super) enum BucketKind {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum BucketPlaceError {
+pub enum BucketLocationError {
     /// The text may be something else, such as an https URL.
     #[error("`{0}` is not the URL of a bucket")]
-    OtherScheme(String),
+    UnsupportedScheme(String),
     #[error("`{0}` has no name of a bucket")]
-    NoBucket(String),
+    InvalidBucketName(String),
     #[error("`{0}` has a path that cannot be in a bucket")]
-    Path(String),
+    InvalidPath(String),
 }
 
 impl BucketKind {
@@ -67,19 +67,20 @@ impl BucketKind {
     }
 }
 
-impl FromStr for BucketPlace {
-    type Err = BucketPlaceError;
+impl FromStr for BucketLocation {
+    type Err = BucketLocationError;
 
-    fn from_str(text: &str) -> Result<Self, BucketPlaceError> {
-        let other = || BucketPlaceError::OtherScheme(text.to_owned());
+    fn from_str(text: &str) -> Result<Self, BucketLocationError> {
+        let other = || BucketLocationError::UnsupportedScheme(text.to_owned());
         let (scheme, rest) = text.split_once("://").ok_or_else(other)?;
         let kind = BucketKind::ALL.into_iter().find(|kind| kind.scheme() == scheme);
         let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
         let kind = kind.ok_or_else(other)?;
         if !is_bucket_name(bucket) {
-            return Err(BucketPlaceError::NoBucket(text.to_owned()));
+            return Err(BucketLocationError::InvalidBucketName(text.to_owned()));
         }
-        let prefix = Key::parse(prefix).map_err(|_| BucketPlaceError::Path(text.to_owned()))?;
+        let prefix =
+            Key::parse(prefix).map_err(|_| BucketLocationError::InvalidPath(text.to_owned()))?;
         Ok(Self { kind, bucket: bucket.to_owned(), prefix })
     }
 }
@@ -90,14 +91,14 @@ pub(super) fn is_bucket_name(text: &str) -> bool {
 }
 
 /// Without a final slash.
-impl fmt::Display for BucketPlace {
+impl fmt::Display for BucketLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}://{}", self.kind.scheme(), self.bucket)?;
         if self.prefix.as_ref().is_empty() { Ok(()) } else { write!(f, "/{}", self.prefix) }
     }
 }
 
-impl BucketPlace {
+impl BucketLocation {
     /// Connects to the store. `variables` are those of the environment, in which the library looks for
     /// its settings.
     pub(super) fn open<'v>(
@@ -114,27 +115,26 @@ impl BucketPlace {
             environment::GOOGLE_OAUTH_ACCESS_TOKEN => ("google_bearer_token".to_owned(), value),
             name => (name.to_lowercase(), value),
         });
-        let (connector, retry) = (BucketConnector(http.clone()), retries());
+        let (connector, retry) = (BucketConnector(http.clone()), retry_config());
         Ok(match self.kind {
             BucketKind::S3 => {
-                let settings = settings("aws_", variables).into_iter();
-                let builder = settings
+                let options = config_options("aws_", variables).into_iter();
+                let builder = options
                     .fold(AmazonS3Builder::new(), |it, (key, value)| it.with_config(key, value));
                 let builder = builder.with_bucket_name(&self.bucket).with_retry(retry);
                 Arc::new(builder.with_http_connector(connector).build()?)
             }
             BucketKind::Google => {
-                let settings = settings("google_", variables).into_iter();
-                let builder = settings
-                    .fold(GoogleCloudStorageBuilder::new(), |it, (key, value)| {
-                        it.with_config(key, value)
-                    });
+                let options = config_options("google_", variables).into_iter();
+                let builder = options.fold(GoogleCloudStorageBuilder::new(), |it, (key, value)| {
+                    it.with_config(key, value)
+                });
                 let builder = builder.with_bucket_name(&self.bucket).with_retry(retry);
                 Arc::new(builder.with_http_connector(connector).build()?)
             }
             BucketKind::Azure => {
-                let settings = settings("azure_", variables).into_iter();
-                let builder = settings.fold(MicrosoftAzureBuilder::new(), |it, (key, value)| {
+                let options = config_options("azure_", variables).into_iter();
+                let builder = options.fold(MicrosoftAzureBuilder::new(), |it, (key, value)| {
                     it.with_config(key, value)
                 });
                 let builder = builder.with_container_name(&self.bucket).with_retry(retry);
@@ -145,24 +145,24 @@ impl BucketPlace {
 }
 
 /// The variables that are settings of the library for a cloud, whose name they begin with.
-fn settings<'v, K: FromStr>(
-    cloud: &str,
+fn config_options<'v, K: FromStr>(
+    prefix: &str,
     variables: impl Iterator<Item = (String, &'v str)>,
 ) -> Vec<(K, &'v str)> {
-    let of_cloud = variables.filter(|(name, _)| name.starts_with(cloud));
-    of_cloud.filter_map(|(name, value)| Some((name.parse().ok()?, value))).collect()
+    let matching = variables.filter(|(name, _)| name.starts_with(prefix));
+    matching.filter_map(|(name, value)| Some((name.parse().ok()?, value))).collect()
 }
 
 /// The library panics if the address of a server is not a URL, or a key cannot be in a header.
 fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
     /// Besides those of [`environment`].
-    const SERVERS: [&str; 4] = [
+    const ENDPOINT_VARIABLES: [&str; 4] = [
         "AWS_ENDPOINT_URL_STS",
         "AWS_METADATA_ENDPOINT",
         "AZURE_STORAGE_ENDPOINT",
         "AZURE_ENDPOINT",
     ];
-    const IN_HEADERS: [&str; 6] = [
+    const HEADER_VARIABLES: [&str; 6] = [
         environment::AWS_ACCESS_KEY_ID,
         environment::AWS_SESSION_TOKEN,
         environment::GOOGLE_OAUTH_ACCESS_TOKEN,
@@ -170,13 +170,14 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
         "AZURE_STORAGE_TOKEN",
         "GOOGLE_BEARER_TOKEN",
     ];
-    let mut servers = SERVERS.iter().chain(&environment::AWS_ENDPOINTS);
-    let is_server = *name == environment::GOOGLE_BASE_URL || servers.any(|server| server == name);
-    let is_key = IN_HEADERS.contains(name);
-    let is_of_url = |c: char| c.is_ascii_alphanumeric() || "-._~:/?#[]@!$&'()*+,;=%".contains(c);
+    let mut endpoints = ENDPOINT_VARIABLES.iter().chain(&environment::AWS_ENDPOINTS);
+    let is_endpoint =
+        *name == environment::GOOGLE_BASE_URL || endpoints.any(|server| server == name);
+    let is_key = HEADER_VARIABLES.contains(name);
+    let is_url_char = |c: char| c.is_ascii_alphanumeric() || "-._~:/?#[]@!$&'()*+,;=%".contains(c);
     let is_url =
-        value.chars().all(is_of_url) && value.parse::<Url>().is_ok_and(|url| url.has_host());
-    let problem = if is_server && !is_url {
+        value.chars().all(is_url_char) && value.parse::<Url>().is_ok_and(|url| url.has_host());
+    let problem = if is_endpoint && !is_url {
         "is not a URL such as `https://s3.example.com`"
     } else if is_key && !value.bytes().all(|byte| byte.is_ascii_graphic()) {
         "has characters that are not allowed in it"
@@ -188,7 +189,7 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
 }
 
 /// A server that is gone is reported after a few seconds.
-fn retries() -> RetryConfig {
+fn retry_config() -> RetryConfig {
     RetryConfig { max_retries: 4, retry_timeout: Duration::from_secs(60), ..RetryConfig::default() }
 }
 
@@ -197,7 +198,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn urls_of_buckets_are_printed_back() {
+    fn bucket_urls_round_trip() {
         for (text, printed) in [
             ("s3://mirror", "s3://mirror"),
             ("s3://mirror/", "s3://mirror"),
@@ -205,12 +206,12 @@ mod tests {
             ("gs://mirror/a", "gs://mirror/a"),
             ("az://mirror/a", "az://mirror/a"),
         ] {
-            assert_eq!(text.parse::<BucketPlace>().unwrap().to_string(), printed);
+            assert_eq!(text.parse::<BucketLocation>().unwrap().to_string(), printed);
         }
     }
 
     #[test]
-    fn addresses_of_servers_are_checked_before_the_library_needs_them() {
+    fn endpoints_and_tokens_are_validated_up_front() {
         for (value, is_usable) in [
             ("", true),
             ("https://s3.example", true),
@@ -238,7 +239,7 @@ mod tests {
             "s3://mirror/a/../b",
             "s3://mirror/a//b",
         ] {
-            assert!(text.parse::<BucketPlace>().is_err(), "{text}");
+            assert!(text.parse::<BucketLocation>().is_err(), "{text}");
         }
     }
 }

@@ -15,16 +15,16 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
 use tracing::Instrument;
 
-use crate::http::Watch;
+use crate::http::SpeedMonitor;
 
 /// Smaller files are sent in one request. All stores accept parts of this size.
-const PART: u64 = 5 << 20;
+const PART_SIZE: u64 = 5 << 20;
 
 /// How many parts of all files are in memory.
-const PARTS_AT_ONCE: usize = 4;
+const MAX_CONCURRENT_PARTS: usize = 4;
 
 /// A server that sends nothing for so long has stopped.
-pub(super) const SILENCE: Duration = Duration::from_secs(60);
+pub(super) const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Why a transfer failed.
 #[derive(Debug, thiserror::Error)]
@@ -35,29 +35,29 @@ pub(super) enum TransferError {
     #[error(transparent)]
     Disk(#[from] io::Error),
     #[error("the server stopped sending data")]
-    Silent,
+    Stalled,
     #[error("the server sends too slowly")]
-    Trickle,
+    TooSlow,
     #[error("it has more than {cap} bytes")]
     TooLarge { cap: u64 },
 }
 
 /// Sends files, with a limit on the memory for all of them.
 #[derive(Debug)]
-pub(super) struct Uploads {
-    room: Arc<Semaphore>,
+pub(super) struct Uploader {
+    permits: Arc<Semaphore>,
 }
 
-impl Default for Uploads {
+impl Default for Uploader {
     fn default() -> Self {
-        Self { room: Arc::new(Semaphore::new(PARTS_AT_ONCE)) }
+        Self { permits: Arc::new(Semaphore::new(MAX_CONCURRENT_PARTS)) }
     }
 }
 
-impl Uploads {
+impl Uploader {
     /// Sends a file, and returns its size. Readers see it once it is complete. Blocks while it reads the
     /// file.
-    pub(super) async fn send(
+    pub(super) async fn upload(
         &self,
         store: &dyn ObjectStore,
         key: &Key,
@@ -66,15 +66,15 @@ impl Uploads {
     ) -> Result<u64, TransferError> {
         let size = file.metadata()?.len();
         file.rewind()?;
-        if size < PART {
-            let (_room, part) = self.next_part(file).await?;
+        if size < PART_SIZE {
+            let (_permit, part) = self.next_part(file).await?;
             let options = PutOptions { attributes, ..PutOptions::default() };
             store.put_opts(key, PutPayload::from(part), options).await?;
             return Ok(size);
         }
         let options = PutMultipartOptions { attributes, ..PutMultipartOptions::default() };
         let mut upload = store.put_multipart_opts(key, options).await?;
-        if let Err(error) = self.send_parts(&mut *upload, file, size.div_ceil(PART)).await {
+        if let Err(error) = self.upload_parts(&mut *upload, file, size.div_ceil(PART_SIZE)).await {
             // Otherwise, the bucket's owner pays for the parts until a lifecycle rule deletes them.
             if let Err(error) = upload.abort().await {
                 tracing::info!("cannot delete the parts of `{key}`: {error}");
@@ -85,41 +85,41 @@ impl Uploads {
         Ok(size)
     }
 
-    async fn send_parts(
+    async fn upload_parts(
         &self,
         upload: &mut dyn MultipartUpload,
         file: &File,
         count: u64,
     ) -> Result<(), TransferError> {
-        let mut sending = JoinSet::new();
+        let mut tasks = JoinSet::new();
         for _ in 0..count {
-            let (room, part) = self.next_part(file).await?;
+            let (permit, part) = self.next_part(file).await?;
             let request = upload.put_part(part.into()).in_current_span();
-            sending.spawn(async move {
-                let sent = request.await;
-                drop(room);
-                sent
+            tasks.spawn(async move {
+                let result = request.await;
+                drop(permit);
+                result
             });
-            while let Some(sent) = sending.try_join_next() {
-                sent.map_err(io::Error::other)??;
+            while let Some(result) = tasks.try_join_next() {
+                result.map_err(io::Error::other)??;
             }
         }
-        while let Some(sent) = sending.join_next().await {
-            sent.map_err(io::Error::other)??;
+        while let Some(result) = tasks.join_next().await {
+            result.map_err(io::Error::other)??;
         }
         Ok(())
     }
 
-    /// Up to [`PART`] bytes, as soon as there is room for them.
+    /// Up to [`PART_SIZE`] bytes, as soon as there is room for them.
     async fn next_part(
         &self,
         file: &File,
     ) -> Result<(Option<OwnedSemaphorePermit>, Vec<u8>), TransferError> {
         // It is never closed.
-        let room = Arc::clone(&self.room).acquire_owned().await.ok();
+        let permit = Arc::clone(&self.permits).acquire_owned().await.ok();
         let mut part = Vec::new();
-        file.take(PART).read_to_end(&mut part)?;
-        Ok((room, part))
+        file.take(PART_SIZE).read_to_end(&mut part)?;
+        Ok((permit, part))
     }
 }
 
@@ -132,15 +132,16 @@ pub(super) async fn download(
     to: &mut (dyn Write + Send),
 ) -> Result<(), TransferError> {
     let mut bytes = store.get_opts(key, options).await?.into_stream();
-    let (mut left, mut watch) = (cap, Watch::start(0));
+    let (mut remaining, mut monitor) = (cap, SpeedMonitor::start(0));
     loop {
-        let next = tokio::time::timeout(SILENCE, bytes.next()).await;
-        let Some(chunk) = next.map_err(|_| TransferError::Silent)?.transpose()? else {
+        let next = tokio::time::timeout(STALL_TIMEOUT, bytes.next()).await;
+        let Some(chunk) = next.map_err(|_| TransferError::Stalled)?.transpose()? else {
             return Ok(());
         };
-        left = left.checked_sub(chunk.len() as u64).ok_or(TransferError::TooLarge { cap })?;
-        if watch.is_trickle(cap - left, SILENCE) {
-            return Err(TransferError::Trickle);
+        remaining =
+            remaining.checked_sub(chunk.len() as u64).ok_or(TransferError::TooLarge { cap })?;
+        if monitor.is_too_slow(cap - remaining, STALL_TIMEOUT) {
+            return Err(TransferError::TooSlow);
         }
         to.write_all(&chunk)?;
     }

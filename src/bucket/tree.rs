@@ -16,17 +16,17 @@ use object_store::path::Path as Key;
 use object_store::{GetOptions, ObjectMeta, ObjectStore, ObjectStoreExt, PutOptions, PutPayload};
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::bucket::content::{Lifetime, attributes};
-use crate::bucket::documents::Documents;
-use crate::bucket::fault::{fault, is_absence, setup_fault, transfer_fault};
-use crate::bucket::listing::{Listing, Object, Objects, is_below};
-use crate::bucket::pack::{Pack, Packer, Tag, parse_tag, tag_of};
-use crate::bucket::place::{BucketKind, BucketPlace};
-use crate::bucket::transfer::{TransferError, Uploads, download};
+use crate::bucket::content::{CacheLifetime, attributes};
+use crate::bucket::documents::DocumentCache;
+use crate::bucket::fault::{config_error, is_not_found, store_error, transfer_error};
+use crate::bucket::listing::{ListingCache, Object, Objects, is_below};
+use crate::bucket::pack::{ContentMd5, Pack, PackBuilder, content_md5, parse_etag};
+use crate::bucket::place::{BucketKind, BucketLocation};
+use crate::bucket::transfer::{TransferError, Uploader, download};
 use crate::disk::{
-    self, DiskError, Entry, EntryKind, FileTree, LocalCopy, RootedPath, TempDir, TempFile,
+    self, DiskError, FileTree, LocalCopy, RootedPath, TempDir, TempFile, TreeEntry, TreeEntryKind,
 };
-use crate::http::{Client, Driver};
+use crate::http::{BlockingRuntime, Client};
 
 /// How many small objects are written or deleted at once.
 const REQUESTS_AT_ONCE: usize = 16;
@@ -41,23 +41,23 @@ const PACK_CAP: u64 = 64 << 20;
 const FILE_CAP: u64 = 8 << 30;
 
 /// Larger documents are read one by one.
-const LARGEST_PACKED: u64 = 1 << 20;
+const MAX_PACKED_BYTES: u64 = 1 << 20;
 
 pub struct Bucket {
-    place: BucketPlace,
+    location: BucketLocation,
     store: Arc<dyn ObjectStore>,
-    listing: Mutex<Listing>,
-    documents: Documents,
-    uploads: Uploads,
+    listing: Mutex<ListingCache>,
+    documents: DocumentCache,
+    uploads: Uploader,
     /// Where files are prepared.
     scratch: TempDir,
-    driver: Driver,
+    driver: BlockingRuntime,
 }
 
 /// The library would print credentials.
 impl fmt::Debug for Bucket {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Bucket").field(&self.place.to_string()).finish()
+        f.debug_tuple("Bucket").field(&self.location.to_string()).finish()
     }
 }
 
@@ -65,20 +65,20 @@ impl Bucket {
     /// Opens a bucket with the settings and credentials in the `variables` of the environment. Makes no
     /// request. Files are prepared in the directory `temporary`.
     pub fn open<'v>(
-        place: BucketPlace,
+        location: BucketLocation,
         variables: impl IntoIterator<Item = (&'v str, &'v str)>,
         http: &Client,
         temporary: &RootedPath,
     ) -> Result<Self, DiskError> {
-        let store = place.open(variables, http);
-        let root = PathBuf::from(place.to_string());
-        let store = store.map_err(|error| setup_fault(place.kind, &root, &error))?;
-        Self::new(place, store, temporary)
+        let store = location.open(variables, http);
+        let root = PathBuf::from(location.to_string());
+        let store = store.map_err(|error| config_error(location.kind, &root, &error))?;
+        Self::new(location, store, temporary)
     }
 
     /// Also removes what killed runs left in `temporary`.
     fn new(
-        place: BucketPlace,
+        location: BucketLocation,
         store: Arc<dyn ObjectStore>,
         temporary: &RootedPath,
     ) -> Result<Self, DiskError> {
@@ -86,24 +86,24 @@ impl Bucket {
             tracing::info!("{error}");
         }
         let scratch = TempDir::create_private_in(temporary)?;
-        let root = PathBuf::from(place.to_string());
+        let root = PathBuf::from(location.to_string());
         Ok(Self {
-            place,
+            location,
             store,
             listing: Mutex::default(),
-            documents: Documents::default(),
-            uploads: Uploads::default(),
+            documents: DocumentCache::default(),
+            uploads: Uploader::default(),
             scratch,
-            driver: Driver::new().map_err(DiskError::on("open", &root))?,
+            driver: BlockingRuntime::new().map_err(DiskError::wrap("open", &root))?,
         })
     }
 
     /// Drives a request on this thread.
     fn wait<T>(&self, request: impl Future<Output = T>) -> T {
-        self.driver.wait(request)
+        self.driver.block_on(request)
     }
 
-    fn listing(&self) -> MutexGuard<'_, Listing> {
+    fn listing(&self) -> MutexGuard<'_, ListingCache> {
         self.listing.lock()
     }
 
@@ -112,18 +112,18 @@ impl Bucket {
         action: &'static str,
         path: &'a Path,
     ) -> impl Fn(object_store::Error) -> DiskError + 'a {
-        move |error| fault(self.place.kind, action, &self.place(path), &error)
+        move |error| store_error(self.location.kind, action, &self.display_path(path), &error)
     }
 
     fn transfer_fault(&self, action: &'static str, path: &Path, error: TransferError) -> DiskError {
-        let (kind, scratch) = (self.place.kind, self.scratch.path());
-        transfer_fault(kind, action, &self.place(path), scratch.unchecked(), error)
+        let (kind, scratch) = (self.location.kind, self.scratch.path());
+        transfer_error(kind, action, &self.display_path(path), scratch.unchecked(), error)
     }
 
     /// The names of the objects below `dir`. Asks the store if that is necessary.
     fn below(&self, dir: &str) -> Result<Vec<String>, DiskError> {
         self.list(dir)?;
-        Ok(self.listing().each_below(dir).map(|(name, _)| name.clone()).collect())
+        Ok(self.listing().objects_below(dir).map(|(name, _)| name.clone()).collect())
     }
 
     /// Asks for the objects below `dir`, unless they are known.
@@ -133,7 +133,7 @@ impl Bucket {
             if listing.is_current(dir) {
                 return Ok(());
             }
-            listing.now()
+            listing.generation()
         };
         let path = Path::new(dir);
         let key = self.key(dir, path)?;
@@ -142,13 +142,13 @@ impl Bucket {
         let found = self.wait(found.try_collect::<Objects>());
         let mut found = found.map_err(self.fault("list", path))?;
         self.hide_twins(&mut found);
-        self.listing().learn(dir, found, asked);
+        self.listing().update(dir, found, asked);
         Ok(())
     }
 
     /// The key of an object or directory.
     fn key(&self, name: &str, path: &Path) -> Result<Key, DiskError> {
-        let prefix = self.place.prefix.as_ref();
+        let prefix = self.location.prefix.as_ref();
         let key = match (prefix, name) {
             ("", name) => Key::parse(name),
             (prefix, "") => Key::parse(prefix),
@@ -159,7 +159,7 @@ impl Bucket {
 
     /// The name of an object from the mirror's root.
     fn name(&self, key: &Key) -> Option<String> {
-        let prefix = self.place.prefix.as_ref();
+        let prefix = self.location.prefix.as_ref();
         let rest = key.as_ref().strip_prefix(prefix)?;
         if prefix.is_empty() {
             Some(rest.to_owned())
@@ -169,7 +169,7 @@ impl Bucket {
     }
 
     fn twin(&self, name: &str) -> Option<String> {
-        (self.place.kind == BucketKind::S3 && name.contains('+')).then(|| name.replace('+', " "))
+        (self.location.kind == BucketKind::S3 && name.contains('+')).then(|| name.replace('+', " "))
     }
 
     /// Leaves out twins, and objects that clients cannot get because their twin is missing or another.
@@ -195,14 +195,14 @@ impl Bucket {
     async fn write_one(&self, path: &Path, bytes: &[u8]) -> Result<(), DiskError> {
         let name = name_of(path);
         let key = self.key(&name, path)?;
-        let attributes = attributes(&key, Lifetime::Minute);
+        let attributes = attributes(&key, CacheLifetime::Minute);
         let options = PutOptions { attributes, ..PutOptions::default() };
         let payload = PutPayload::from(bytes.to_vec());
         let written = self.store.put_opts(&key, payload, options).await;
         let written = written.map_err(self.fault("write", path))?;
         self.write_twin(&name, path).await?;
-        let tag = written.e_tag.as_deref().and_then(parse_tag);
-        self.documents.remember(bytes);
+        let tag = written.e_tag.as_deref().and_then(parse_etag);
+        self.documents.insert(bytes);
         self.listing().put(&name, Object { size: bytes.len() as u64, tag });
         Ok(())
     }
@@ -214,7 +214,9 @@ impl Bucket {
         let mut removed = self.store.delete_stream(stream::iter(keys).map(Ok).boxed());
         while let Some(result) = removed.next().await {
             match result {
-                Err(error) if !is_absence(&error) => return Err(self.fault("remove", path)(error)),
+                Err(error) if !is_not_found(&error) => {
+                    return Err(self.fault("remove", path)(error));
+                }
                 Ok(_) | Err(_) => {}
             }
         }
@@ -243,14 +245,14 @@ impl Bucket {
         let (tag, dir) = (self.listing().get(name)?.tag?, dir_of_pack(name));
         let packed = self.pack_of(dir).get(&tag);
         packed.or_else(|| {
-            self.documents.miss(dir, tag);
+            self.documents.record_miss(dir, tag);
             self.documents.recent(&tag)
         })
     }
 
     fn pack_of(&self, dir: &str) -> Arc<Pack> {
         let name = pack_name(dir);
-        let may_exist = !self.listing().lacks(&name);
+        let may_exist = !self.listing().is_known_missing(&name);
         let read = || {
             let found = self.wait(self.object(&name, PACK_CAP));
             found.inspect_err(|error| tracing::info!("{error}")).ok().flatten()
@@ -266,7 +268,7 @@ impl Bucket {
         let (key, options) = (self.key(name, path)?, GetOptions::default());
         match download(&*self.store, &key, options, cap, &mut bytes).await {
             Ok(()) => Ok(Some(bytes)),
-            Err(TransferError::Store(error)) if is_absence(&error) => Ok(None),
+            Err(TransferError::Store(error)) if is_not_found(&error) => Ok(None),
             Err(error) => Err(self.transfer_fault("read", path, error)),
         }
     }
@@ -281,35 +283,35 @@ impl Bucket {
     }
 
     /// Writes the pack of a directory: what the old one has, and what was `missed` in it.
-    fn write_pack(&self, dir: &str, missed: &HashSet<Tag>) -> Result<(), DiskError> {
+    fn write_pack(&self, dir: &str, missed: &HashSet<ContentMd5>) -> Result<(), DiskError> {
         let (old, path) = (&*self.pack_of(dir), PathBuf::from(pack_name(dir)));
         let is_needed = |object: &Object| {
             let is_read = |tag| missed.contains(&tag) || old.has(&tag);
-            object.size <= LARGEST_PACKED && object.tag.is_some_and(is_read)
+            object.size <= MAX_PACKED_BYTES && object.tag.is_some_and(is_read)
         };
         if !self.listing().covers(dir) {
             self.list(dir)?;
         }
         let objects: Vec<(String, Object)> = {
             let listing = self.listing();
-            let needed = listing.each_below(dir).filter(|(_, object)| is_needed(object));
+            let needed = listing.objects_below(dir).filter(|(_, object)| is_needed(object));
             needed.map(|(name, object)| (name.clone(), *object)).collect()
         };
         let read = |(name, object): (String, Object)| async move {
             let known = |tag| self.documents.recent(&tag).or_else(|| old.get(&tag));
             match object.tag.and_then(known) {
                 Some(document) => Ok(Some(document)),
-                None => self.object(&name, LARGEST_PACKED).await,
+                None => self.object(&name, MAX_PACKED_BYTES).await,
             }
         };
         let mut documents = Box::pin(stream::iter(objects).map(read).buffered(REQUESTS_AT_ONCE));
-        let (mut packer, full) = (Packer::new(), || DiskError::on("write", &path));
+        let (mut packer, full) = (PackBuilder::new(), || DiskError::wrap("write", &path));
         while let Some(document) = self.wait(documents.next()) {
             document?.map_or(Ok(()), |document| packer.add(&document)).map_err(full())?;
         }
         let pack = packer.finish().map_err(full())?;
         self.wait(self.write_one(&path, &pack))?;
-        self.listing().forget_change(&pack_name(dir));
+        self.listing().clear_change(&pack_name(dir));
         Ok(())
     }
 
@@ -334,12 +336,15 @@ impl Bucket {
 }
 
 impl FileTree for Bucket {
-    fn entries(&self, dir: &Path) -> Result<Vec<Entry>, DiskError> {
+    fn entries(&self, dir: &Path) -> Result<Vec<TreeEntry>, DiskError> {
         let dir_name = name_of(dir);
         let listing = self.listing();
         if listing.is_current(&dir_name) {
-            let files = listing.each_below(&dir_name).filter(|(name, _)| !is_pack(name));
-            return Ok(Entry::all_in(dir, files.map(|(name, it)| (Path::new(name), it.size))));
+            let files = listing.objects_below(&dir_name).filter(|(name, _)| !is_pack(name));
+            return Ok(TreeEntry::from_files(
+                dir,
+                files.map(|(name, it)| (Path::new(name), it.size)),
+            ));
         }
         drop(listing);
         let key = self.key(&dir_name, dir)?;
@@ -350,23 +355,25 @@ impl FileTree for Bucket {
         let mut files: Objects = files.collect();
         self.hide_twins(&mut files);
         let dirs = found.common_prefixes.iter().filter_map(|it| it.filename());
-        let dirs = dirs.map(|name| (name.to_owned(), EntryKind::Directory));
-        let files = files.into_iter().map(|(name, it)| (name, EntryKind::File { size: it.size }));
+        let dirs = dirs.map(|name| (name.to_owned(), TreeEntryKind::Directory));
+        let files =
+            files.into_iter().map(|(name, it)| (name, TreeEntryKind::File { size: it.size }));
         let mut kinds: BTreeMap<_, _> = dirs.chain(files).collect();
         if dir_name.is_empty() {
-            self.listing().learn_root(kinds.keys().cloned().collect());
+            self.listing().update_root(kinds.keys().cloned().collect());
         }
         kinds.remove(PACK_NAME);
-        let entry = |(name, kind): (String, EntryKind)| Entry { path: dir.join(&name), name, kind };
+        let entry =
+            |(name, kind): (String, TreeEntryKind)| TreeEntry { path: dir.join(&name), name, kind };
         Ok(kinds.into_iter().map(entry).collect())
     }
 
-    fn look_ahead(&self, dir: &Path) -> Result<(), DiskError> {
+    fn prefetch(&self, dir: &Path) -> Result<(), DiskError> {
         self.list(&name_of(dir))
     }
 
-    fn look_again(&self, dir: &Path) {
-        self.listing().forget(&name_of(dir));
+    fn invalidate(&self, dir: &Path) {
+        self.listing().invalidate(&name_of(dir));
     }
 
     fn files(&self, dir: &Path) -> Result<Vec<PathBuf>, DiskError> {
@@ -378,14 +385,14 @@ impl FileTree for Bucket {
         let name = name_of(path);
         let (known, is_absent) = {
             let listing = self.listing();
-            (listing.get(&name), listing.lacks(&name))
+            (listing.get(&name), listing.is_known_missing(&name))
         };
         if known.is_some() || is_absent {
             return Ok(known.map(|it| it.size));
         }
         match self.wait(self.store.head(&self.key(&name, path)?)) {
             Ok(found) => Ok(Some(found.size)),
-            Err(error) if is_absence(&error) => Ok(None),
+            Err(error) if is_not_found(&error) => Ok(None),
             Err(error) => Err(self.fault("read", path)(error)),
         }
     }
@@ -395,20 +402,20 @@ impl FileTree for Bucket {
         if let Some(document) = self.packed(&name).filter(|it| it.len() as u64 <= cap) {
             return Ok(Some(document));
         }
-        if self.listing().lacks(&name) {
+        if self.listing().is_known_missing(&name) {
             return Ok(None);
         }
         let found = self.wait(self.document(&name, cap))?;
         if let Some(document) = &found {
-            self.documents.remember(document);
+            self.documents.insert(document);
         }
         Ok(found)
     }
 
-    fn holds(&self, path: &Path, bytes: &[u8]) -> bool {
+    fn has_content(&self, path: &Path, bytes: &[u8]) -> bool {
         let name = name_of(path);
         let known = self.listing().get(&name).filter(|_| self.twin(&name).is_none());
-        if known.is_some_and(|it| it.tag == Some(tag_of(bytes))) {
+        if known.is_some_and(|it| it.tag == Some(content_md5(bytes))) {
             return true;
         }
         let found = self.read(path, bytes.len() as u64);
@@ -424,11 +431,11 @@ impl FileTree for Bucket {
         } else {
             for name in names.iter().filter(|name| is_below(name, &whole)) {
                 let file = target.join(name[whole.len()..].trim_start_matches('/'));
-                disk::create_dir_all(&file.dir().unwrap_or_else(|| target.clone()))?;
+                disk::create_dir_all(&file.parent_dir().unwrap_or_else(|| target.clone()))?;
                 self.download(name, &file)?;
             }
         }
-        Ok(LocalCopy::copy(target.unchecked(), home))
+        Ok(LocalCopy::from_copy(target.unchecked(), home))
     }
 
     fn write_all(&self, files: &[(&Path, &[u8])]) -> Result<(), DiskError> {
@@ -436,15 +443,15 @@ impl FileTree for Bucket {
         self.wait(writes.buffer_unordered(REQUESTS_AT_ONCE).try_collect())
     }
 
-    fn staging(&self, path: &Path) -> RootedPath {
+    fn staging_path(&self, path: &Path) -> RootedPath {
         self.scratch.path().join(path)
     }
 
     fn put(&self, file: TempFile, path: &Path) -> Result<(), DiskError> {
         let name = name_of(path);
         let key = self.key(&name, path)?;
-        let attributes = attributes(&key, Lifetime::Forever);
-        let sent = self.wait(self.uploads.send(&*self.store, &key, file.file(), attributes));
+        let attributes = attributes(&key, CacheLifetime::Forever);
+        let sent = self.wait(self.uploads.upload(&*self.store, &key, file.file(), attributes));
         let size = sent.map_err(|error| self.transfer_fault("write", path, error))?;
         self.wait(self.write_twin(&name, path))?;
         self.listing().put(&name, Object { size, tag: None });
@@ -467,27 +474,27 @@ impl FileTree for Bucket {
         if names.is_empty() { Ok(()) } else { self.wait(self.remove_all(path, &names)) }
     }
 
-    fn writers(&self) -> usize {
+    fn max_writers(&self) -> usize {
         REQUESTS_AT_ONCE
     }
 
-    fn tidy(&self) -> Result<(), DiskError> {
+    fn compact(&self) -> Result<(), DiskError> {
         let mut missed = self.documents.take_missed().into_iter();
         missed.try_for_each(|(dir, tags)| self.write_pack(&dir, &tags))
     }
 
-    fn place(&self, path: &Path) -> PathBuf {
-        disk::place_in(Path::new(&self.place.to_string()), path)
+    fn display_path(&self, path: &Path) -> PathBuf {
+        disk::join_for_display(Path::new(&self.location.to_string()), path)
     }
 
-    fn directory(&self) -> Option<&RootedPath> {
+    fn local_dir(&self) -> Option<&RootedPath> {
         None
     }
 }
 
 /// What a listing says of an object.
 fn object(meta: &ObjectMeta) -> Object {
-    Object { size: meta.size, tag: meta.e_tag.as_deref().and_then(parse_tag) }
+    Object { size: meta.size, tag: meta.e_tag.as_deref().and_then(parse_etag) }
 }
 
 /// The directory whose pack has a document: that of its provider, or its own if that is further up.

@@ -5,11 +5,11 @@ use clap::{Args, Subcommand};
 
 use crate::address::Hostname;
 use crate::auth::HELPER_NAME;
-use crate::commands::auth_parts::AuthParts;
-use crate::commands::context::Context;
+use crate::commands::auth_parts::AuthSession;
+use crate::commands::context::Session;
 use crate::commands::login::parse_host;
 use crate::commands::{LoginArgs, LogoutArgs};
-use crate::config::cli_config::helper_place;
+use crate::config::cli_config::helper_install_dir;
 use crate::config::home_dir;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{auth_status, auth_token, install_helper};
@@ -55,17 +55,17 @@ pub enum AuthCommand {
 }
 
 impl AuthArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         match &self.command {
-            AuthCommand::Login(args) => return args.run(context).await,
-            AuthCommand::Logout(args) => return args.run(context).await,
-            AuthCommand::Status { hosts } => status(context, hosts).await?,
+            AuthCommand::Login(args) => return args.run(session).await,
+            AuthCommand::Logout(args) => return args.run(session).await,
+            AuthCommand::Status { hosts } => show_status(session, hosts).await?,
             AuthCommand::Token { host } => {
-                let parts = AuthParts::of(context)?;
-                let token = auth_token(host, &parts.credentials()).await?;
-                context.printer.reveal(&token);
+                let auth = AuthSession::new(session)?;
+                let token = auth_token(host, &auth.credentials()).await?;
+                session.printer.print_secret(&token);
             }
-            AuthCommand::InstallHelper => install(context, &AuthParts::of(context)?)?,
+            AuthCommand::InstallHelper => run_install_helper(session, &AuthSession::new(session)?)?,
         }
         Ok(None)
     }
@@ -82,35 +82,35 @@ impl AuthArgs {
     }
 }
 
-async fn status(context: &Context<'_>, hosts: &[Hostname]) -> Result<(), Diagnostic> {
-    let parts = AuthParts::of(context)?;
-    let credentials = parts.credentials();
-    let statuses = auth_status(hosts, &credentials, parts.keyring_hosts()?).await;
-    credentials.unread_tokens().for_each(|reason| tracing::warn!("{reason}"));
-    if context.printer.is_json() {
-        let rows = statuses.iter().map(CredentialsRow::of_status).collect();
-        let report = JsonReport::of_credentials("auth status", rows);
-        context.printer.json(&report);
+async fn show_status(session: &Session<'_>, hosts: &[Hostname]) -> Result<(), Diagnostic> {
+    let auth = AuthSession::new(session)?;
+    let credentials = auth.credentials();
+    let statuses = auth_status(hosts, &credentials, auth.keyring_hosts()?).await;
+    credentials.ignored_token_warnings().for_each(|reason| tracing::warn!("{reason}"));
+    if session.printer.is_json() {
+        let rows = statuses.iter().map(CredentialsRow::from_status).collect();
+        let report = JsonReport::from_credentials("auth status", rows);
+        session.printer.json(&report);
     } else {
-        context.printer.answer(status_lines(&statuses));
+        session.printer.output(status_lines(&statuses));
     }
     Ok(())
 }
 
-fn install(context: &Context<'_>, parts: &AuthParts) -> Result<(), Diagnostic> {
+fn run_install_helper(session: &Session<'_>, auth: &AuthSession) -> Result<(), Diagnostic> {
     let program = std::env::current_exe().map_err(|error| {
         ExitCode::Local.error("cannot determine the path of this program").caused_by(&error)
     })?;
-    let home = home_dir(context.environment);
-    let place = helper_place(context.tool, context.environment, home.as_deref());
-    let place = install_helper(&program, place)?;
-    context.printer.note(&format!("installed as `{}`", place.display()));
-    let known = parts.config.helpers.get(HELPER_NAME);
-    if let Some(known) = known {
-        context.printer.note(&format!("`{}` uses it already", known.place));
+    let home = home_dir(session.environment);
+    let path = helper_install_dir(session.tool, session.environment, home.as_deref());
+    let path = install_helper(&program, path)?;
+    session.printer.note(&format!("installed as `{}`", path.display()));
+    let configured = auth.config.helpers.get(HELPER_NAME);
+    if let Some(configured) = configured {
+        session.printer.note(&format!("`{}` uses it already", configured.location));
         return Ok(());
     }
-    context.printer.note(&format!("add this to the CLI configuration{}:", parts.main_file()));
-    context.printer.answer(format!("credentials_helper \"{HELPER_NAME}\" {{}}"));
+    session.printer.note(&format!("add this to the CLI configuration{}:", auth.main_file_suffix()));
+    session.printer.output(format!("credentials_helper \"{HELPER_NAME}\" {{}}"));
     Ok(())
 }

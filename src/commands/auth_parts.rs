@@ -5,52 +5,52 @@ use std::path::PathBuf;
 
 use crate::address::Hostname;
 use crate::auth::{Credentials, CredentialsHelper, KeyringHosts};
-use crate::commands::context::Context;
+use crate::commands::context::Session;
 use crate::config::cli_config::{credentials_file, helper_dirs};
 use crate::config::{CliConfig, Environment, home_dir, user_data_dir};
 use crate::failure::Diagnostic;
 use crate::http::Client;
-use crate::ops::LoginParts;
+use crate::ops::LoginContext;
 use crate::registry::DiscoveryClient;
 
 /// The user's credentials settings, and the clients that use them.
-pub(super) struct AuthParts {
+pub(super) struct AuthSession {
     pub(super) config: CliConfig,
     helper_dirs: Vec<PathBuf>,
-    file: Option<PathBuf>,
+    credentials_file: Option<PathBuf>,
     http: Client,
     discovery: DiscoveryClient,
     environment: Environment,
 }
 
-impl AuthParts {
+impl AuthSession {
     /// Reads the CLI configuration and prints its warnings.
-    pub(super) fn of(context: &Context<'_>) -> Result<Self, Diagnostic> {
-        let config = context.cli_config();
+    pub(super) fn new(session: &Session<'_>) -> Result<Self, Diagnostic> {
+        let config = session.cli_config();
         for warning in &config.warnings {
             tracing::warn!("{warning}");
         }
-        let http = context.http()?;
-        let discovery = context.discovery(context.tool, &http, &config, Credentials::default());
-        let places = CredentialsPlaces::of(context);
+        let http = session.http_client()?;
+        let discovery = session.discovery(session.tool, &http, &config, Credentials::default());
+        let paths = CredentialsPaths::new(session);
         Ok(Self {
             config,
-            helper_dirs: places.helper_dirs,
-            file: places.file,
+            helper_dirs: paths.helper_dirs,
+            credentials_file: paths.file,
             http,
             discovery,
-            environment: context.environment.clone(),
+            environment: session.environment.clone(),
         })
     }
 
-    pub(super) fn login_parts<'a>(&'a self, context: &Context<'_>) -> LoginParts<'a> {
-        LoginParts {
+    pub(super) fn login_context<'a>(&'a self, session: &Session<'_>) -> LoginContext<'a> {
+        LoginContext {
             http: &self.http,
             discovery: &self.discovery,
             config: &self.config,
             environment: &self.environment,
-            file: self.file.clone(),
-            is_online: context.is_online(),
+            credentials_file: self.credentials_file.clone(),
+            is_online: session.is_online(),
             data_dir: user_data_dir(&self.environment),
         }
     }
@@ -65,38 +65,41 @@ impl AuthParts {
     pub(super) fn keyring_hosts(&self) -> Result<BTreeSet<Hostname>, Diagnostic> {
         let is_helper = matches!(self.helper(), Some(Ok(helper)) if helper.is_this_program());
         let dir = user_data_dir(&self.environment).filter(|_| is_helper);
-        let hosts = dir.map(|dir| KeyringHosts::in_dir(&dir).all());
+        let hosts = dir.map(|dir| KeyringHosts::in_dir(&dir).read());
         Ok(hosts.transpose()?.unwrap_or_default())
     }
 
     pub(super) fn credentials(&self) -> Credentials {
-        let places =
-            CredentialsPlaces { file: self.file.clone(), helper_dirs: self.helper_dirs.clone() };
-        places.credentials(&self.environment, &self.config)
+        let paths = CredentialsPaths {
+            file: self.credentials_file.clone(),
+            helper_dirs: self.helper_dirs.clone(),
+        };
+        paths.credentials(&self.environment, &self.config)
     }
 
     /// The main CLI configuration file, worded to follow "the CLI configuration".
-    pub(super) fn main_file(&self) -> String {
-        let main = self.config.files.iter().find(|file| Some(*file) != self.file.as_ref());
+    pub(super) fn main_file_suffix(&self) -> String {
+        let main =
+            self.config.files.iter().find(|file| Some(*file) != self.credentials_file.as_ref());
         main.map_or_else(String::new, |file| format!(" (`{}`)", file.display()))
     }
 }
 
-pub(super) struct CredentialsPlaces {
+pub(super) struct CredentialsPaths {
     file: Option<PathBuf>,
     helper_dirs: Vec<PathBuf>,
 }
 
-impl CredentialsPlaces {
-    pub(super) fn of(context: &Context<'_>) -> Self {
-        let home = home_dir(context.environment);
-        let (tool, environment) = (context.tool, context.environment);
+impl CredentialsPaths {
+    pub(super) fn new(session: &Session<'_>) -> Self {
+        let home = home_dir(session.environment);
+        let (tool, environment) = (session.tool, session.environment);
         Self {
             file: credentials_file(tool, environment, home.as_deref()),
             // A helper is a program, so it must not come from the repository.
             helper_dirs: helper_dirs(tool, environment, home.as_deref())
                 .into_iter()
-                .filter(|dir| !context.checkout.contains(dir))
+                .filter(|dir| !session.checkout.contains(dir))
                 .collect(),
         }
     }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 
 use crate::commands::cache_gc::CacheGcArgs;
-use crate::commands::context::{Context, not_a_directory};
+use crate::commands::context::{Session, not_a_directory};
 use crate::commands::{cache_info, cache_verify};
 use crate::failure::{Diagnostic, ExitCode};
 use crate::store::PackageCache;
@@ -35,21 +35,21 @@ pub enum CacheCommand {
 }
 
 impl CacheArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let no_cache = || {
             let hint =
                 "remove `--no-cache`, or use `--cache-dir DIR` if there is no home directory";
             ExitCode::Usage.error("there is no package cache").hint(hint)
         };
-        let dir = context.cache.dir().ok_or_else(no_cache)?;
+        let dir = session.cache.dir().ok_or_else(no_cache)?;
         if dir.exists() && !dir.is_dir() {
             return Err(not_a_directory(dir));
         }
-        let cache = Cache { dir: dir.to_owned(), packages: context.cache.existing() };
+        let cache = CacheDir { dir: dir.to_owned(), packages: session.cache.open_existing() };
         match &self.command {
-            CacheCommand::Info => cache_info::run(context, &cache),
-            CacheCommand::Verify => cache_verify::run(context, &cache).await,
-            CacheCommand::Gc(args) => args.run(context, &cache).await,
+            CacheCommand::Info => cache_info::run(session, &cache),
+            CacheCommand::Verify => cache_verify::run(session, &cache).await,
+            CacheCommand::Gc(args) => args.run(session, &cache).await,
         }
     }
 
@@ -63,7 +63,7 @@ impl CacheArgs {
     }
 }
 
-pub(super) struct Cache {
+pub(super) struct CacheDir {
     pub(super) dir: PathBuf,
     /// `None` if nothing has been cached yet.
     pub(super) packages: Option<PackageCache>,

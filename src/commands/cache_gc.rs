@@ -4,12 +4,12 @@ use std::time::{Duration, SystemTime};
 
 use clap::Args;
 
-use crate::commands::cache::Cache;
-use crate::commands::context::Context;
+use crate::commands::cache::CacheDir;
+use crate::commands::context::Session;
 use crate::commands::report::report;
 use crate::document::parse_age;
 use crate::failure::{Diagnostic, ExitCode};
-use crate::ops::{CacheGcOutcome, CacheGcRequest, Effect, collect_cache_garbage};
+use crate::ops::{CacheGcOutcome, CacheGcRequest, WriteMode, collect_cache_garbage};
 use crate::ui::{CacheReport, JsonReport, cache_totals, cached_module_lines, plan_lines};
 
 #[derive(Debug, Args)]
@@ -31,47 +31,47 @@ pub struct CacheGcArgs {
 impl CacheGcArgs {
     pub(super) async fn run(
         &self,
-        context: &Context<'_>,
-        cache: &Cache,
+        session: &Session<'_>,
+        cache: &CacheDir,
     ) -> Result<Option<ExitCode>, Diagnostic> {
         let request = CacheGcRequest {
             max_size: self.max_size,
-            max_modules: None,
+            max_module_size: None,
             unused_for: self.unused_for,
             now: SystemTime::now(),
-            effect: if self.dry_run { Effect::Preview } else { Effect::Write },
+            write_mode: if self.dry_run { WriteMode::DryRun } else { WriteMode::Write },
         };
         let outcome = match &cache.packages {
             Some(packages) => collect_cache_garbage(packages, request).await?,
             None => CacheGcOutcome::default(),
         };
-        if context.printer.is_json() {
+        if session.printer.is_json() {
             let cache = CacheReport {
-                summary: Some(&outcome.summary),
-                ..CacheReport::of(&cache.dir, &outcome.kept)
+                summary: Some(&outcome.summarize),
+                ..CacheReport::new(&cache.dir, &outcome.kept)
             };
-            let report = JsonReport::of_cache("cache gc", &cache);
-            context.printer.json(&report);
+            let report = JsonReport::from_cache("cache gc", &cache);
+            session.printer.json(&report);
             return Ok(None);
         }
         if self.dry_run {
-            if !outcome.summary.packages.is_empty() {
-                context.printer.answer(plan_lines(&outcome.summary));
+            if !outcome.summarize.packages.is_empty() {
+                session.printer.output(plan_lines(&outcome.summarize));
             }
             let modules = cached_module_lines(&outcome.removed.modules);
-            context.printer.answer(modules);
+            session.printer.output(modules);
         }
-        let code = report(context, "cache gc", &outcome.summary);
-        let left = if self.dry_run { "would remain" } else { "remaining" };
+        let code = report(session, "cache gc", &outcome.summarize);
+        let label = if self.dry_run { "would remain" } else { "remaining" };
         let totals = cache_totals(&cache.dir, &outcome.kept);
-        context.printer.note(&format!("{left}: {totals}"));
+        session.printer.note(&format!("{label}: {totals}"));
         Ok(code)
     }
 }
 
 /// Parses `1024`, `500M` or `5 GiB`. Units are powers of 1024, with or without `iB` or `B`.
 fn parse_size(text: &str) -> Result<u64, String> {
-    let refused = || "expected a size, e.g. `500MiB` or `5GiB`".to_owned();
+    let invalid = || "expected a size, e.g. `500MiB` or `5GiB`".to_owned();
     let digits = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
     let unit = text[digits.len()..].to_ascii_uppercase();
     let unit = unit.trim_end_matches('B').trim_end_matches('I');
@@ -81,10 +81,10 @@ fn parse_size(text: &str) -> Result<u64, String> {
         "M" => 1 << 20,
         "G" => 1 << 30,
         "T" => 1 << 40,
-        _ => return Err(refused()),
+        _ => return Err(invalid()),
     };
-    let number: u64 = digits.trim().parse().map_err(|_| refused())?;
-    number.checked_mul(factor).ok_or_else(refused)
+    let number: u64 = digits.trim().parse().map_err(|_| invalid())?;
+    number.checked_mul(factor).ok_or_else(invalid)
 }
 
 #[cfg(test)]
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_are_read_with_and_without_units() {
+    fn sizes_parse_with_and_without_units() {
         for (text, size) in [
             ("0", 0),
             ("1024", 1024),

@@ -9,37 +9,37 @@ use crate::ops::trim_cache;
 use crate::store::PackageCache;
 
 #[derive(Clone)]
-pub(super) struct CacheOfRun {
+pub(super) struct SessionCache {
     /// `None` with `--no-cache`, or without a home directory.
     dir: Option<PathBuf>,
     /// Whether it is in the checkout. Some CI systems only keep files from there.
     is_in_checkout: bool,
     /// Whether the user named the directory.
-    is_named: bool,
+    is_explicit: bool,
     /// Set when the cache is first opened for writing.
-    filled: OnceCell<Option<PackageCache>>,
+    writable: OnceCell<Option<PackageCache>>,
 }
 
-impl CacheOfRun {
+impl SessionCache {
     /// Uses `--cache-dir`, then `PROVENDER_CACHE_DIR`, then the user's cache directory.
     pub(super) fn new(
         args: &GlobalArgs,
         environment: &Environment,
         dir: &Path,
-        started_in: &Path,
+        working_dir: &Path,
         checkout: &Checkout,
     ) -> Self {
         let variable = environment.non_empty(environment::PROVENDER_CACHE_DIR);
-        let of_option = args.cache_dir.as_ref().map(|named| dir.join(named));
-        let of_variable = || variable.map(|named| started_in.join(named));
-        let named = of_option.or_else(of_variable);
-        let is_named = named.is_some();
-        let found = named.or_else(|| default_cache_dir(environment));
-        let found = found.filter(|_| !args.no_cache);
-        let is_in_checkout = found.as_ref().is_some_and(|it| checkout.contains(it));
+        let from_option = args.cache_dir.as_ref().map(|path| dir.join(path));
+        let from_env = || variable.map(|path| working_dir.join(path));
+        let explicit = from_option.or_else(from_env);
+        let is_explicit = explicit.is_some();
+        let cache_dir = explicit.or_else(|| default_cache_dir(environment));
+        let cache_dir = cache_dir.filter(|_| !args.no_cache);
+        let is_in_checkout = cache_dir.as_ref().is_some_and(|it| checkout.contains(it));
         // A pull request could bring a link of this name.
-        let found = found.filter(|it| !is_in_checkout || !it.is_symlink());
-        Self { dir: found, is_in_checkout, is_named, filled: OnceCell::new() }
+        let cache_dir = cache_dir.filter(|it| !is_in_checkout || !it.is_symlink());
+        Self { dir: cache_dir, is_in_checkout, is_explicit, writable: OnceCell::new() }
     }
 
     /// The directory, which may not exist yet.
@@ -48,26 +48,30 @@ impl CacheOfRun {
     }
 
     /// The cache if it exists.
-    pub(super) fn existing(&self) -> Option<PackageCache> {
-        PackageCache::existing(self.dir()?).map(|cache| self.trusted(cache))
+    pub(super) fn open_existing(&self) -> Option<PackageCache> {
+        PackageCache::open_existing(self.dir()?).map(|cache| self.with_trust_level(cache))
     }
 
-    fn trusted(&self, cache: PackageCache) -> PackageCache {
+    fn with_trust_level(&self, cache: PackageCache) -> PackageCache {
         if self.is_in_checkout { cache.in_checkout() } else { cache }
     }
 
     /// Opens the cache, creating it if needed. Returns `None` if that fails, with a warning if the user
     /// named the directory. Containers often have no writable home directory.
-    pub(super) fn to_fill(&self) -> Option<PackageCache> {
-        let opened = self.filled.get_or_init(|| {
+    pub(super) fn open_or_create(&self) -> Option<PackageCache> {
+        let opened = self.writable.get_or_init(|| {
             let opened = PackageCache::open(self.dir()?);
             opened
-                .map(|cache| self.trusted(cache))
+                .map(|cache| self.with_trust_level(cache))
                 .inspect_err(|error| {
                     let cause = std::error::Error::source(error);
                     let cause = cause.map(|cause| format!(": {cause}")).unwrap_or_default();
                     let text = format!("not using the package cache: {error}{cause}");
-                    if self.is_named { tracing::warn!("{text}") } else { tracing::info!("{text}") }
+                    if self.is_explicit {
+                        tracing::warn!("{text}")
+                    } else {
+                        tracing::info!("{text}")
+                    }
                 })
                 .ok()
         });
@@ -76,7 +80,7 @@ impl CacheOfRun {
 
     /// Keeps the cache from growing without limit.
     pub(super) async fn trim(&self) {
-        if let Some(Some(cache)) = self.filled.get()
+        if let Some(Some(cache)) = self.writable.get()
             && let Err(error) = trim_cache(cache.clone()).await
         {
             tracing::info!("cannot trim the package cache: {error}");

@@ -10,7 +10,7 @@ use crate::commands::{
     LockArgs, LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PruneArgs, VerifyArgs,
     VersionsArgs,
 };
-use crate::config::GivenVariable;
+use crate::config::VariableArg;
 
 /// Vendor providers and modules for Terraform and OpenTofu
 #[derive(Debug, Parser)]
@@ -147,7 +147,7 @@ pub enum Command {
 #[derive(Default)]
 pub(super) struct SharedArgs<'a> {
     /// Values for the variables of root modules.
-    pub(super) variables: &'a [GivenVariable],
+    pub(super) variables: &'a [VariableArg],
     /// Whether the command works on all root modules below `--chdir`.
     pub(super) is_recursive: bool,
     /// Directories that `--recursive` skips.
@@ -159,44 +159,44 @@ pub(super) struct SharedArgs<'a> {
 
 impl Command {
     /// The options for root modules and signatures, which several commands have.
-    pub(super) fn shared(&self) -> SharedArgs<'_> {
+    pub(super) fn shared_args(&self) -> SharedArgs<'_> {
         match self {
             Self::Install(args) => SharedArgs {
-                variables: &args.variables.given,
+                variables: &args.variables.variables,
                 is_recursive: args.recursive,
                 excluded: &args.exclude.exclude,
                 keys: args.keys,
                 root_module: None,
             },
             Self::Mirror(args) => SharedArgs {
-                variables: &args.variables.given,
+                variables: &args.variables.variables,
                 is_recursive: args.is_recursive(),
                 excluded: &args.exclude.exclude,
                 keys: args.keys,
                 root_module: args.root.first().map(PathBuf::as_path),
             },
             Self::Prune(args) => SharedArgs {
-                variables: &args.variables.given,
+                variables: &args.variables.variables,
                 is_recursive: args.is_recursive(),
                 excluded: &args.exclude.exclude,
                 ..SharedArgs::default()
             },
             Self::Lock(args) => SharedArgs {
-                variables: &args.variables.given,
+                variables: &args.variables.variables,
                 is_recursive: args.recursive,
                 excluded: &args.exclude.exclude,
                 keys: args.keys,
                 root_module: None,
             },
             Self::Verify(args) => SharedArgs {
-                variables: &args.variables.given,
+                variables: &args.variables.variables,
                 is_recursive: args.recursive,
                 excluded: &args.exclude.exclude,
                 keys: args.keys,
                 root_module: None,
             },
             Self::Outdated(args) => SharedArgs {
-                variables: &args.variables.given,
+                variables: &args.variables.variables,
                 is_recursive: args.recursive,
                 excluded: &args.exclude.exclude,
                 ..SharedArgs::default()
@@ -219,7 +219,7 @@ impl Command {
 
     /// Whether the project file matters. It must not keep a shell from starting, or a cache from
     /// being emptied.
-    pub(super) fn has_project(&self) -> bool {
+    pub(super) fn uses_project_file(&self) -> bool {
         match self {
             Self::Cache(_) | Self::Completions(_) | Self::Man(_) => false,
             Self::Install(_)

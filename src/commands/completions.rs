@@ -4,7 +4,7 @@ use clap::{Args, CommandFactory};
 use clap_complete::Shell;
 
 use crate::commands::Cli;
-use crate::commands::context::Context;
+use crate::commands::context::Session;
 use crate::failure::ExitCode;
 
 #[derive(Debug, Args)]
@@ -15,8 +15,8 @@ pub struct CompletionsArgs {
 }
 
 impl CompletionsArgs {
-    pub(super) fn run(&self, context: &Context<'_>) -> Option<ExitCode> {
-        context.printer.document(&completion_script(self.shell));
+    pub(super) fn run(&self, session: &Session<'_>) -> Option<ExitCode> {
+        session.printer.document(&completion_script(self.shell));
         None
     }
 }

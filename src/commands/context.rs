@@ -8,100 +8,102 @@ use std::time::Instant;
 
 use crate::address::{DirPattern, Hostname, Platform, ProviderAddr, Tool};
 use crate::auth::Credentials;
-use crate::commands::auth_parts::CredentialsPlaces;
-use crate::commands::cache_of_run::CacheOfRun;
+use crate::commands::auth_parts::CredentialsPaths;
+use crate::commands::cache_of_run::SessionCache;
 use crate::commands::global::ToolName;
 use crate::commands::mirror_place::RemoteTrees;
-use crate::commands::package_sources::{NetworkUse, PackageSources, PackagesFrom};
-use crate::commands::project::Project;
+use crate::commands::package_sources::{NetworkMode, PackageSources, SourceSelection};
+use crate::commands::project::ProjectSettings;
 use crate::commands::{Cli, Command, GlobalArgs, KeyArgs};
-use crate::config::cli_config::NotHonoured;
+use crate::config::cli_config::UnsupportedSetting;
 use crate::config::{
-    Checkout, ChosenBy, CliConfig, Environment, GivenVariable, ModuleRequest, NetrcEntry, Patience,
-    ProviderRequest, RootModule, ToolChoice, environment, home_dir, netrc_passwords, plugin_dirs,
-    read_netrc, temp_dir, user_data_dir,
+    Checkout, ChosenBy, CliConfig, Environment, ModuleRequest, NetrcEntry, ProviderRequest,
+    RetrySettings, RootModule, ToolChoice, VariableArg, environment, home_dir, netrc_passwords,
+    plugin_dirs, read_netrc, temp_dir, user_data_dir,
 };
 use crate::disk::RootedPath;
-use crate::document::{FileNames, KnownSigners};
+use crate::document::{FilenamePolicy, KnownSigners};
 use crate::failure::{Diagnostic, ExitCode, ResultExt};
 use crate::http::{
-    AccessRules, AllowedHosts, Client, ClientIdentity, ClientOptions, Login, NoProxy, Proxies,
-    ProxyUrl, Purpose, RetryPolicy, TrustStore,
+    AccessRules, AllowedHosts, BasicCredentials, Client, ClientIdentity, ClientOptions,
+    DownloadPurpose, NoProxy, Proxies, ProxyUrl, RetryPolicy, TrustStore,
 };
 use crate::ops::{
-    Fetcher, ModuleOrigins, OfferedModules, PackageSizes, Reporter, SeenSigners, SignaturePolicy,
-    SignerFiles, SourcedRoot,
+    ModuleResolver, ModuleVersionCache, PackageSizes, ProviderFetcher, Reporter, RootContext,
+    SeenSigners, SignaturePolicy, SignerFiles,
 };
-use crate::package::{Enforcement, ExpiredKeys, ModuleLimits, Revocations};
+use crate::package::{ExpiredKeyPolicy, GpgEnforcement, ModuleLimits, RevokedKeys};
 use crate::registry::DiscoveryClient;
-use crate::source::{GitProgram, ModuleGetter, RuledSource, Source, Terminal, secrets_in_address};
-use crate::store::{PackageCache, PluginCache, ProofRules, SignerFile, UnlockedEntries};
-use crate::ui::{Printer, ProgressReporter, Totals, is_interactive};
+use crate::source::{
+    GitClient, ModuleFetcher, PackageSource, PolicySource, PromptTerminal, secrets_in_address,
+};
+use crate::store::{KnownSignersFile, PackageCache, PluginCache, TrustPolicy, UnlockedEntryPolicy};
+use crate::ui::{Printer, ProgressReporter, SummaryFormat, is_interactive};
 
 const DEFAULT_JOBS: usize = 24;
 /// More would only exhaust open files.
-const MOST_JOBS: usize = 1000;
+const MAX_JOBS: usize = 1000;
 
 /// What every command works with.
 #[derive(Clone)]
-pub(super) struct Context<'e> {
+pub(super) struct Session<'e> {
     pub(super) printer: Printer,
     /// What the command's summary counts.
-    pub(super) totals: Totals,
+    pub(super) totals: SummaryFormat,
     pub(super) environment: &'e Environment,
     /// Base of the relative paths in arguments, and the directory of the root module.
     pub(super) dir: PathBuf,
     pub(super) tool: Tool,
     chosen_by: ChosenBy,
     /// The tool for root modules that do not indicate one.
-    pub(super) usual_tool: ToolChoice,
+    pub(super) default_tool: ToolChoice,
     /// The second tool of `--tool both`.
     pub(super) second_tool: Option<Tool>,
     pub(super) jobs: usize,
     /// `--jobs`, if given.
-    pub(super) jobs_named: Option<usize>,
-    network_use: NetworkUse,
-    pub(super) cache: CacheOfRun,
+    pub(super) explicit_jobs: Option<usize>,
+    network_mode: NetworkMode,
+    pub(super) cache: SessionCache,
     cache_dirs: OnceLock<Vec<PathBuf>>,
-    patience: Patience,
+    retry_settings: RetrySettings,
     /// Which archive names to accept from registries.
-    names: FileNames,
+    file_names: FilenamePolicy,
     /// The revoked keys that this run knows of.
-    revocations: Revocations,
+    revocations: RevokedKeys,
     /// The signers of everything that this run installs or locks.
     signers: SeenSigners,
     keys: KeyArgs,
-    variables: Vec<GivenVariable>,
+    variables: Vec<VariableArg>,
     ca_files: Vec<PathBuf>,
     client_identity: Option<ClientIdentity>,
     pub(super) allowed_hosts: AllowedHosts,
     is_recursive: bool,
     /// Directories that `--recursive` skips.
     pub(super) excluded: Vec<DirPattern>,
-    pub(super) project: Project,
-    started_in: PathBuf,
+    pub(super) project: ProjectSettings,
+    working_dir: PathBuf,
     pub(super) checkout: Checkout,
     /// Whether CLI configuration in the checkout may say where a registry is.
     trusts_checkout: bool,
-    pub(super) trees: RemoteTrees,
+    pub(super) remote_trees: RemoteTrees,
 }
 
 /// The HTTP client, and the sources that use it.
-pub(super) struct Network {
+pub(super) struct Clients {
     http: Client,
-    pub(super) source: Box<dyn Source>,
+    pub(super) source: Box<dyn PackageSource>,
     /// Providers under development, with the directories of their plugins.
     pub(super) dev_overrides: BTreeMap<ProviderAddr, PathBuf>,
     /// The tools' plugin cache, if configured.
     pub(super) plugin_cache: Option<PluginCache>,
-    pub(super) modules: ModuleOrigins,
+    pub(super) modules: ModuleResolver,
     package_retry: RetryPolicy,
-    expired_keys: ExpiredKeys,
-    enforcement: Enforcement,
+    expired_keys: ExpiredKeyPolicy,
+    enforcement: GpgEnforcement,
     signers: SeenSigners,
 }
 
-impl<'e> Context<'e> {
+impl<'e> Session<'e> {
     /// Resolves the options that several commands share.
     pub(super) fn new(
         cli: &Cli,
@@ -109,74 +111,77 @@ impl<'e> Context<'e> {
         printer: Printer,
     ) -> Result<Self, Diagnostic> {
         let args = &cli.global;
-        let started_in = std::env::current_dir().map_err(|error| {
+        let working_dir = std::env::current_dir().map_err(|error| {
             ExitCode::Local.error("cannot determine the current directory").caused_by(&error)
         })?;
         let dir =
-            args.chdir.as_ref().map_or_else(|| started_in.clone(), |dir| started_in.join(dir));
+            args.chdir.as_ref().map_or_else(|| working_dir.clone(), |dir| working_dir.join(dir));
         if !dir.is_dir() {
             return Err(not_a_directory(&dir));
         }
-        let named_tools = args.tool.map_or(&[][..], ToolName::tools);
-        let named_tool = match named_tools.first() {
+        let explicit_tools = args.tool.map_or(&[][..], ToolName::tools);
+        let explicit_tool = match explicit_tools.first() {
             Some(tool) => Some(*tool),
-            None => tool_of_environment(environment)?,
+            None => tool_from_env(environment)?,
         };
-        let second_tool = named_tools.get(1).copied();
+        let second_tool = explicit_tools.get(1).copied();
         if second_tool.is_some() && !matches!(cli.command, Command::Mirror(_)) {
             return Err(ExitCode::Usage
                 .error("`--tool both` works only with `mirror`")
                 .hint("choose one: `--tool terraform` or `--tool tofu`"));
         }
-        let project = if cli.command.has_project() {
-            Project::read(args, environment, &dir, &started_in)?
+        let project = if cli.command.uses_project_file() {
+            ProjectSettings::read(args, environment, &dir, &working_dir)?
         } else {
-            Project::default()
+            ProjectSettings::default()
         };
-        let of_machine = || ToolChoice::of_machine(environment, home_dir(environment).as_deref());
-        let usual_tool = match named_tool {
-            Some(tool) => ToolChoice::named(tool),
-            None => project.tool().unwrap_or_else(of_machine),
+        let detect_tool =
+            || ToolChoice::detect_on_machine(environment, home_dir(environment).as_deref());
+        let default_tool = match explicit_tool {
+            Some(tool) => ToolChoice::explicit(tool),
+            None => project.tool().unwrap_or_else(detect_tool),
         };
-        let shared = cli.command.shared();
+        let shared = cli.command.shared_args();
         let excluded = match shared.excluded {
             [] => project.excluded(&dir),
-            given => given.to_vec(),
+            patterns => patterns.to_vec(),
         };
         let root = shared.root_module;
         let root = root.map_or_else(|| dir.clone(), |root| dir.join(root));
-        let choice = usual_tool.in_root_module(&root);
+        let choice = default_tool.for_root_module(&root);
         let ca_files = args.ca_file.iter().map(|file| dir.join(file)).collect();
         let client_identity = client_identity(args, &dir);
-        let checkout =
-            Checkout::around(&[&dir, &started_in, &root], home_dir(environment).as_deref());
-        let cache = CacheOfRun::new(args, environment, &dir, &started_in, &checkout);
-        let variables = variables(cli, &dir)?;
+        let checkout = Checkout::from_working_dirs(
+            &[&dir, &working_dir, &root],
+            home_dir(environment).as_deref(),
+        );
+        let cache = SessionCache::new(args, environment, &dir, &working_dir, &checkout);
+        let variables = resolve_variables(cli, &dir)?;
         let totals = if let Command::Install(args) = &cli.command
             && args.addresses.is_empty()
         {
-            Totals::Providers { since: Instant::now() }
+            SummaryFormat::Providers { since: Instant::now() }
         } else {
-            Totals::Packages
+            SummaryFormat::Packages
         };
-        let trees = RemoteTrees::new(environment, choice.tool, &started_in);
+        let remote_trees = RemoteTrees::new(environment, choice.tool, &working_dir);
         Ok(Self {
             printer,
             totals,
             environment,
             dir,
             tool: choice.tool,
-            chosen_by: choice.by,
-            usual_tool,
+            chosen_by: choice.chosen_by,
+            default_tool,
             second_tool,
-            jobs: args.jobs.map_or(DEFAULT_JOBS, |jobs| jobs.get().min(MOST_JOBS)),
-            jobs_named: args.jobs.map(NonZeroUsize::get),
-            network_use: if args.offline { NetworkUse::Offline } else { NetworkUse::Online },
+            jobs: args.jobs.map_or(DEFAULT_JOBS, |jobs| jobs.get().min(MAX_JOBS)),
+            explicit_jobs: args.jobs.map(NonZeroUsize::get),
+            network_mode: if args.offline { NetworkMode::Offline } else { NetworkMode::Online },
             cache,
             cache_dirs: OnceLock::new(),
-            patience: Patience::from_environment(environment),
-            names: file_names(args, environment),
-            revocations: Revocations::default(),
+            retry_settings: RetrySettings::from_environment(environment),
+            file_names: file_names(args, environment),
+            revocations: RevokedKeys::default(),
             signers: SeenSigners::default(),
             keys: shared.keys,
             variables,
@@ -186,10 +191,10 @@ impl<'e> Context<'e> {
             is_recursive: shared.is_recursive,
             excluded,
             project,
-            started_in,
+            working_dir,
             checkout,
             trusts_checkout: true,
-            trees,
+            remote_trees,
         })
     }
 
@@ -199,38 +204,42 @@ impl<'e> Context<'e> {
     }
 
     /// Resolves the path of an argument relative to `--chdir`.
-    pub(super) fn path(&self, path: &Path) -> PathBuf {
-        self.dir.join(path)
+    pub(super) fn resolve_path(&self, resolve_path: &Path) -> PathBuf {
+        self.dir.join(resolve_path)
     }
 
     /// The tool of the command's root module, and what decided on it.
-    pub(super) fn choice(&self) -> ToolChoice {
-        ToolChoice { tool: self.tool, by: self.chosen_by }
+    pub(super) fn tool_choice(&self) -> ToolChoice {
+        ToolChoice { tool: self.tool, chosen_by: self.chosen_by }
     }
 
     /// The same context for another tool.
-    pub(super) fn of_tool(&self, choice: ToolChoice) -> Self {
-        Self { tool: choice.tool, chosen_by: choice.by, ..self.clone() }
+    pub(super) fn with_tool(&self, choice: ToolChoice) -> Self {
+        Self { tool: choice.tool, chosen_by: choice.chosen_by, ..self.clone() }
     }
 
     /// The same context with relative paths that start from `dir`.
-    pub(super) fn in_dir(&self, dir: &Path) -> Self {
+    pub(super) fn with_dir(&self, dir: &Path) -> Self {
         Self { dir: dir.to_owned(), ..self.clone() }
     }
 
     pub(super) fn root_module(&self, dir: PathBuf, tool: ToolChoice) -> RootModule {
         let mut root = RootModule::new(dir, self.environment, tool);
-        root.locks_dir.take_if(|dir| self.checkout.link_on_way_to(dir).is_some());
+        root.locks_dir.take_if(|dir| self.checkout.find_untrusted_symlink(dir).is_some());
         let home = home_dir(self.environment);
-        let root = if self.is_recursive { root.below(&self.dir, home.as_deref()) } else { root };
-        root.without(self.cache_dirs()).with_variables(self.variables.clone())
+        let root = if self.is_recursive {
+            root.with_search_root(&self.dir, home.as_deref())
+        } else {
+            root
+        };
+        root.with_denied_dirs(self.cache_dirs()).with_variables(self.variables.clone())
     }
 
     /// The package cache and the plugin caches, as far as they are in the checkout.
     pub(super) fn cache_dirs(&self) -> &[PathBuf] {
         self.cache_dirs.get_or_init(|| {
             let plugins =
-                Tool::ALL.into_iter().filter_map(|it| self.cli_config_of(it).plugin_cache_dir);
+                Tool::ALL.into_iter().filter_map(|it| self.cli_config_for(it).plugin_cache_dir);
             let dirs =
                 plugins.map(|dir| self.dir.join(dir)).chain(self.cache.dir().map(Path::to_owned));
             dirs.filter(|dir| self.checkout.contains(dir)).collect()
@@ -238,70 +247,74 @@ impl<'e> Context<'e> {
     }
 
     /// Parses a provider address from an argument.
-    pub(super) fn provider(&self, text: &str) -> Result<ProviderRequest, Diagnostic> {
+    pub(super) fn parse_provider(&self, text: &str) -> Result<ProviderRequest, Diagnostic> {
         let request = ProviderRequest::parse(text, self.tool)?;
-        self.warn_of_assumption(request.addr.hostname());
+        self.warn_if_tool_is_assumed(request.addr.hostname());
         Ok(request)
     }
 
     /// Parses a module address from an argument.
-    pub(super) fn module(&self, text: &str) -> Result<ModuleRequest, Diagnostic> {
+    pub(super) fn parse_module(&self, text: &str) -> Result<ModuleRequest, Diagnostic> {
         let request = ModuleRequest::parse(text, self.tool)?;
-        self.warn_of_assumption(request.addr.hostname());
+        self.warn_if_tool_is_assumed(request.addr.hostname());
         Ok(request)
     }
 
-    pub(super) fn warn_of_assumption(&self, host: &Hostname) {
-        if let Some(text) = self.choice().assumption(host) {
+    pub(super) fn warn_if_tool_is_assumed(&self, host: &Hostname) {
+        if let Some(text) = self.tool_choice().default_tool_note(host) {
             tracing::warn!("{text}");
         }
     }
 
     /// Parses platforms. Without any, returns those of the project file, or else the current one.
     pub(super) fn platforms(&self, texts: &[String]) -> Result<BTreeSet<Platform>, Diagnostic> {
-        let of_project = self.project.platforms();
-        if texts.is_empty() && !of_project.is_empty() {
-            return Ok(of_project);
+        let from_project = self.project.platforms();
+        if texts.is_empty() && !from_project.is_empty() {
+            return Ok(from_project);
         }
-        platforms(texts)
+        parse_platforms(texts)
     }
 
     /// The package cache, created if needed; `None` if that fails.
-    pub(super) fn cache_to_fill(&self) -> Option<PackageCache> {
-        let cache = self.cache.to_fill()?;
-        Some(cache.judged_by(self.revocations.clone(), self.enforcement()))
+    pub(super) fn writable_cache(&self) -> Option<PackageCache> {
+        let cache = self.cache.open_or_create()?;
+        Some(cache.with_signature_rules(self.revocations.clone(), self.enforcement()))
     }
 
     /// The package cache, if it exists.
-    pub(super) fn cache_to_read(&self) -> Option<PackageCache> {
-        let cache = self.cache.existing()?;
-        Some(cache.judged_by(self.revocations.clone(), self.enforcement()))
+    pub(super) fn existing_cache(&self) -> Option<PackageCache> {
+        let cache = self.cache.open_existing()?;
+        Some(cache.with_signature_rules(self.revocations.clone(), self.enforcement()))
     }
 
     /// The same context for a check that believes nothing in the checkout (promise 3).
-    pub(super) fn distrusting_checkout(&self) -> Self {
+    pub(super) fn with_untrusted_checkout(&self) -> Self {
         Self { trusts_checkout: false, ..self.clone() }
     }
 
     pub(super) fn cli_config(&self) -> CliConfig {
-        self.cli_config_of(self.tool)
+        self.cli_config_for(self.tool)
     }
 
-    fn cli_config_of(&self, tool: Tool) -> CliConfig {
+    fn cli_config_for(&self, tool: Tool) -> CliConfig {
         CliConfig::load(
             tool,
             self.environment,
             home_dir(self.environment).as_deref(),
-            &self.started_in,
+            &self.working_dir,
         )
     }
 
     /// A client for requests that need no passwords.
-    pub(super) fn http(&self) -> Result<Client, Diagnostic> {
-        self.http_with(Vec::new(), AccessRules::default())
+    pub(super) fn http_client(&self) -> Result<Client, Diagnostic> {
+        self.build_http_client(Vec::new(), AccessRules::default())
     }
 
-    fn http_with(&self, logins: Vec<Login>, access: AccessRules) -> Result<Client, Diagnostic> {
+    fn build_http_client(
+        &self,
+        logins: Vec<BasicCredentials>,
+        access: AccessRules,
+    ) -> Result<Client, Diagnostic> {
         let variable = |name| self.environment.non_empty(name);
         let client = Client::new(ClientOptions {
             trust_store: TrustStore::new(
@@ -310,10 +323,10 @@ impl<'e> Context<'e> {
             ),
             ca_files: self.ca_files.clone(),
             client_identity: self.client_identity.clone(),
-            logins,
+            netrc_credentials: logins,
             access: Arc::new(access),
-            request_timeout: Some(self.patience.registry_timeout),
-            stall_timeout: self.patience.stall_timeout,
+            request_timeout: Some(self.retry_settings.registry_timeout),
+            stall_timeout: self.retry_settings.stall_timeout,
             proxies: self.proxies(),
             is_offline: !self.is_online(),
             ..ClientOptions::default()
@@ -342,7 +355,7 @@ impl<'e> Context<'e> {
         Proxies {
             https: proxy(environment::HTTPS_PROXY),
             http: proxy(environment::HTTP_PROXY),
-            exceptions: NoProxy::parse(variable(environment::NO_PROXY).unwrap_or_default()),
+            no_proxy: NoProxy::parse(variable(environment::NO_PROXY).unwrap_or_default()),
         }
     }
 
@@ -358,27 +371,27 @@ impl<'e> Context<'e> {
             credentials.into(),
             config.hosts.clone(),
             tool,
-            RetryPolicy::of_discovery(self.patience.discovery_retries),
+            RetryPolicy::for_discovery(self.retry_settings.discovery_retries),
         )
     }
 
     /// Where the signers of providers are remembered. `named` is the user's list (`--keys`).
-    pub(super) fn signer_files(&self, named: Option<&Path>) -> SignerFiles {
+    pub(super) fn signer_files(&self, keys_file: Option<&Path>) -> SignerFiles {
         let dir = user_data_dir(self.environment).filter(|dir| !self.checkout.contains(dir));
         SignerFiles {
-            remembered: dir.map(|dir| SignerFile::in_dir(&dir)),
-            named: named.map(|file| SignerFile::new(self.path(file))),
+            remembered: dir.map(|dir| KnownSignersFile::in_dir(&dir)),
+            named: keys_file.map(|file| KnownSignersFile::new(self.resolve_path(file))),
         }
     }
 
     /// Remembers the signers and revocations that this run has seen.
-    pub(super) async fn remember_keys(&self) {
+    pub(super) async fn save_signing_keys(&self) {
         let Some(file) = self.signer_files(None).remembered else {
             return;
         };
-        let revoked = self.revocations.all();
+        let revoked = self.revocations.fingerprints();
         let has_revoked = !revoked.is_empty();
-        if let Err(error) = self.signers.remember(&file, revoked).await {
+        if let Err(error) = self.signers.save(&file, revoked).await {
             let text = format!("cannot remember signing keys: {error}");
             if has_revoked {
                 tracing::warn!("{text}");
@@ -390,235 +403,246 @@ impl<'e> Context<'e> {
     }
 
     /// The rules for checking the proofs in mirrors.
-    pub(super) fn proof_rules(
+    pub(super) fn trust_policy(
         &self,
         tool: Tool,
         files: &SignerFiles,
-    ) -> Result<ProofRules, Diagnostic> {
-        let read = |file: &Option<SignerFile>| match file {
+    ) -> Result<TrustPolicy, Diagnostic> {
+        let read = |file: &Option<KnownSignersFile>| match file {
             Some(file) => file.read(),
             None => Ok(KnownSigners::default()),
         };
-        Ok(ProofRules {
-            names: self.names,
+        Ok(TrustPolicy {
+            names: self.file_names,
             remembered: read(&files.remembered)?,
             named: read(&files.named)?,
-            cache: self.cache_to_read(),
+            cache: self.existing_cache(),
             expired_keys: self.expired_keys(tool),
             enforcement: self.enforcement(),
-            ..ProofRules::default()
+            ..TrustPolicy::default()
         })
     }
 
     pub(super) fn is_online(&self) -> bool {
-        self.network_use == NetworkUse::Online
+        self.network_mode == NetworkMode::Online
     }
 
     /// Reads the CLI configuration, and builds the client and the source of packages.
-    pub(super) fn network(&self, from: PackagesFrom<'_>) -> Result<Network, Diagnostic> {
-        self.network_of(self.tool, from)
+    pub(super) fn clients(&self, from: SourceSelection<'_>) -> Result<Clients, Diagnostic> {
+        self.clients_for_tool(self.tool, from)
     }
 
-    /// Like [`Self::network`], for files that leave this machine. `keys` is the file of `--keys`.
-    pub(super) fn network_for(
+    /// Like [`Self::clients`], for files that leave this machine. `keys` is the file of `--keys`.
+    pub(super) fn clients_for_purpose(
         &self,
-        purpose: Purpose,
-        from: PackagesFrom<'_>,
+        purpose: DownloadPurpose,
+        from: SourceSelection<'_>,
         keys: Option<&Path>,
-    ) -> Result<Network, Diagnostic> {
-        self.network_from(&self.package_sources_for(self.tool, from, purpose, keys)?, from)
+    ) -> Result<Clients, Diagnostic> {
+        self.build_clients(&self.package_sources_for(self.tool, from, purpose, keys)?, from)
     }
 
-    /// Like [`Self::network`], for another tool than that of `--chdir`.
-    pub(super) fn network_of(
+    /// Like [`Self::clients`], for another tool than that of `--chdir`.
+    pub(super) fn clients_for_tool(
         &self,
         tool: Tool,
-        from: PackagesFrom<'_>,
-    ) -> Result<Network, Diagnostic> {
-        self.network_from(&self.package_sources_for(tool, from, Purpose::Own, None)?, from)
+        from: SourceSelection<'_>,
+    ) -> Result<Clients, Diagnostic> {
+        self.build_clients(
+            &self.package_sources_for(tool, from, DownloadPurpose::LocalUse, None)?,
+            from,
+        )
     }
 
-    fn network_from(
+    fn build_clients(
         &self,
         sources: &PackageSources,
-        from: PackagesFrom<'_>,
-    ) -> Result<Network, Diagnostic> {
+        from: SourceSelection<'_>,
+    ) -> Result<Clients, Diagnostic> {
         // OpenTofu uses `.netrc` for modules, but for providers only to mirror them (facts/providers 2.9).
-        let is_mirroring = matches!(from, PackagesFrom::Registries | PackagesFrom::Mirror(..));
+        let is_mirroring =
+            matches!(from, SourceSelection::Registries | SourceSelection::Mirror(..));
         let uses_netrc = sources.tool == Tool::Terraform || is_mirroring;
-        Ok(Network {
-            source: Box::new(RuledSource::new(sources.source(from)?, self.project.policy())),
+        Ok(Clients {
+            source: Box::new(PolicySource::new(sources.source(from)?, self.project.policy())),
             dev_overrides: sources.dev_overrides(),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
             modules: self.module_origins(sources),
-            http: if uses_netrc { sources.http.clone() } else { sources.http.without_logins() },
-            package_retry: RetryPolicy::of(self.patience.package_retries),
+            http: if uses_netrc { sources.http.clone() } else { sources.http.without_netrc() },
+            package_retry: RetryPolicy::new(self.retry_settings.package_retries),
             expired_keys: self.expired_keys(sources.tool),
             enforcement: self.enforcement(),
             signers: self.signers.clone(),
         })
     }
 
-    fn git(&self, sources: &PackageSources) -> GitProgram {
+    fn git(&self, sources: &PackageSources) -> GitClient {
         let variable = |name| self.environment.non_empty(name);
         let proxies = environment::PROXIES.into_iter().filter_map(variable);
         let secrets = proxies.flat_map(secrets_in_address).chain(netrc_passwords(self.environment));
         let printer = self.printer.clone();
-        GitProgram {
+        GitClient {
             http: self.is_online().then(|| sources.http.clone()),
             working_dir: self.dir.clone(),
             home: home_dir(self.environment),
             ssh_command: variable(environment::GIT_SSH_COMMAND).map(str::to_owned),
             secrets: secrets.collect(),
-            terminal: is_interactive().then(|| Terminal::new(move |show| printer.show_bars(show))),
-            temporary: temp_dir(self.environment),
-            silence: self.patience.stall_timeout,
-            ..GitProgram::default()
+            terminal: is_interactive()
+                .then(|| PromptTerminal::new(move |show| printer.show_bars(show))),
+            temp_dir: temp_dir(self.environment),
+            stall_timeout: self.retry_settings.stall_timeout,
+            ..GitClient::default()
         }
     }
 
-    fn module_origins(&self, sources: &PackageSources) -> ModuleOrigins {
-        ModuleOrigins {
+    fn module_origins(&self, sources: &PackageSources) -> ModuleResolver {
+        ModuleResolver {
             is_behind_mirror: sources.is_behind_mirror(),
             registry: sources.module_registry(),
-            getter: ModuleGetter {
+            getter: ModuleFetcher {
                 http: self.is_online().then(|| sources.http.clone()),
-                oci: self.is_online().then(|| sources.trees.registry(&sources.http)),
-                retry: RetryPolicy::of(self.patience.package_retries),
+                oci: self.is_online().then(|| sources.remote_trees.registry(&sources.http)),
+                retry: RetryPolicy::new(self.retry_settings.package_retries),
                 tool: sources.tool,
                 limits: ModuleLimits::default(),
                 git: self.git(sources),
                 environment: self.environment.clone(),
             },
             policy: self.project.policy(),
-            offered: OfferedModules::default(),
+            version_cache: ModuleVersionCache::default(),
         }
     }
 
     /// Reads the CLI configuration, and builds everything that sources are made of.
     pub(super) fn package_sources(
         &self,
-        from: PackagesFrom<'_>,
+        from: SourceSelection<'_>,
     ) -> Result<PackageSources, Diagnostic> {
-        self.package_sources_for(self.tool, from, Purpose::Own, None)
+        self.package_sources_for(self.tool, from, DownloadPurpose::LocalUse, None)
     }
 
     fn package_sources_for(
         &self,
         tool: Tool,
-        from: PackagesFrom<'_>,
-        purpose: Purpose,
+        from: SourceSelection<'_>,
+        purpose: DownloadPurpose,
         keys: Option<&Path>,
     ) -> Result<PackageSources, Diagnostic> {
-        let mut config = self.cli_config_of(tool);
+        let mut config = self.cli_config_for(tool);
         if !self.trusts_checkout {
-            self.drop_hosts_of_checkout(&mut config);
+            self.remove_checkout_host_blocks(&mut config);
         }
         for warning in &config.warnings {
             tracing::warn!("{warning}");
         }
-        let needed = |it: &&NotHonoured| self.is_online() && from.needs(it.setting);
-        for setting in config.not_honoured.iter().filter(needed) {
+        let needed = |it: &&UnsupportedSetting| self.is_online() && from.uses_setting(it.setting);
+        for setting in config.unsupported.iter().filter(needed) {
             tracing::warn!("{setting} is not supported yet");
         }
-        let credentials = CredentialsPlaces::of(self).credentials(self.environment, &config);
-        let with_token = credentials.hosts().filter(|host| credentials.configured(host).is_some());
+        let credentials = CredentialsPaths::new(self).credentials(self.environment, &config);
+        let with_token =
+            credentials.hosts().filter(|host| credentials.configured_token(host).is_some());
         let access = AccessRules::new(purpose, self.allowed_hosts.clone());
         let access = access.with_tokens(with_token.map(|host| host.url("/")));
-        let http = self.http_with(self.logins(), access)?;
-        let rules = self.proof_rules(tool, &self.signer_files(keys))?.with_named_alone();
+        let http = self.build_http_client(self.netrc_logins(), access)?;
+        let rules = self.trust_policy(tool, &self.signer_files(keys))?.prefer_explicit_keys();
         // The mirror that is filled judges the providers in that file.
-        let rules = ProofRules { named: KnownSigners::default(), ..rules };
+        let rules = TrustPolicy { named: KnownSigners::default(), ..rules };
         self.revocations.extend(rules.remembered.revoked().cloned());
-        let (environment, started_in) = (self.environment, &self.started_in);
+        let (environment, working_dir) = (self.environment, &self.working_dir);
         let credentials = Arc::new(credentials);
         let discovery = self.discovery(tool, &http, &config, Arc::clone(&credentials));
         Ok(PackageSources {
             discovery: Arc::new(discovery),
             credentials,
             http,
-            retry: RetryPolicy::of(self.patience.registry_retries),
+            retry: RetryPolicy::new(self.retry_settings.registry_retries),
             tool,
             enforcement: self.enforcement(),
             revocations: self.revocations.clone(),
             rules: Arc::new(rules),
-            network_use: self.network_use,
+            network_mode: self.network_mode,
             dir: self.dir.clone(),
-            trees: self.trees.clone(),
+            remote_trees: self.remote_trees.clone(),
             checkout: self.checkout.clone(),
             plugin_dirs: plugin_dirs(environment),
-            implied_dirs: PackageSources::implied_dirs(&config, tool, environment, started_in),
+            implied_dirs: PackageSources::implied_dirs(&config, tool, environment, working_dir),
             config,
         })
     }
 
-    fn drop_hosts_of_checkout(&self, config: &mut CliConfig) {
+    fn remove_checkout_host_blocks(&self, config: &mut CliConfig) {
         config.hosts.retain(|host, block| {
-            let is_in_checkout = self.checkout.contains(&self.started_in.join(&block.place.file));
+            let is_in_checkout = self.checkout.contains(&self.working_dir.join(&block.location.file));
             if is_in_checkout {
                 tracing::warn!(
                     "ignoring the `host` block for `{host}` ({}), because a pull request could change it; move the file out of the checkout",
-                    block.place
+                    block.location
                 );
             }
             !is_in_checkout
         });
     }
 
-    fn enforcement(&self) -> Enforcement {
+    fn enforcement(&self) -> GpgEnforcement {
         let variable = environment::OPENTOFU_ENFORCE_GPG_VALIDATION;
         match self.environment.get(variable) {
-            Some("true") => Enforcement::Strict,
-            Some(_) | None => Enforcement::Usual,
+            Some("true") => GpgEnforcement::Strict,
+            Some(_) | None => GpgEnforcement::Lenient,
         }
     }
 
     /// The user's choice, or else the tool's default.
-    fn expired_keys(&self, tool: Tool) -> ExpiredKeys {
+    fn expired_keys(&self, tool: Tool) -> ExpiredKeyPolicy {
         let variable = environment::OPENTOFU_ENFORCE_GPG_EXPIRATION;
         let is_enforced = self.environment.get(variable) == Some("true");
-        self.keys.or(ExpiredKeys::of(tool, is_enforced))
+        self.keys.expired_keys_or(ExpiredKeyPolicy::for_tool(tool, is_enforced))
     }
 
     /// A relative path starts from `--chdir`, as with the tools.
     fn plugin_cache(&self, config: &CliConfig, tool: Tool) -> Option<PluginCache> {
         let unlocked = if config.plugin_cache_may_break_dependency_lock_file {
-            UnlockedEntries::Accepted
+            UnlockedEntryPolicy::Accept
         } else {
-            UnlockedEntries::Refused
+            UnlockedEntryPolicy::Reject
         };
         // Removes redundant components, because links will contain the path.
         let dir: PathBuf = self.dir.join(config.plugin_cache_dir.as_ref()?).components().collect();
         // Behind a link in the repository, entries are read but not written (promise 2).
-        let root = self.checkout.link_on_way_to(&dir).and_then(Path::parent).unwrap_or(&dir);
-        Some(PluginCache::new(RootedPath::new(root).at(&dir), tool, unlocked))
+        let root =
+            self.checkout.find_untrusted_symlink(&dir).and_then(Path::parent).unwrap_or(&dir);
+        Some(PluginCache::new(RootedPath::new(root).join_descendant(&dir), tool, unlocked))
     }
 }
 
-impl Context<'_> {
+impl Session<'_> {
     /// The logins in `.netrc`.
-    fn logins(&self) -> Vec<Login> {
+    fn netrc_logins(&self) -> Vec<BasicCredentials> {
         let entries = read_netrc(self.environment).unwrap_or_else(|error| {
             tracing::warn!("not using passwords: {error}");
             Vec::new()
         });
-        entries.into_iter().map(login).collect()
+        entries.into_iter().map(login_from_netrc).collect()
     }
 }
 
-fn login(entry: NetrcEntry) -> Login {
-    Login { place: entry.machine, name: entry.login, password: entry.password }
+fn login_from_netrc(entry: NetrcEntry) -> BasicCredentials {
+    BasicCredentials { host: entry.machine, username: entry.login, password: entry.password }
 }
 
-impl Network {
+impl Clients {
     /// A root module that gets its packages from here. `name` is its name in reports.
-    pub(super) fn sourced(&self, name: Option<String>, module: RootModule) -> SourcedRoot<'_> {
-        SourcedRoot {
+    pub(super) fn attach_sources(
+        &self,
+        name: Option<String>,
+        module: RootModule,
+    ) -> RootContext<'_> {
+        RootContext {
             name,
             module,
             source: &*self.source,
-            modules: &self.modules,
-            overridden: &self.dev_overrides,
+            module_resolver: &self.modules,
+            dev_overrides: &self.dev_overrides,
             plugin_cache: self.plugin_cache.as_ref(),
         }
     }
@@ -628,11 +652,11 @@ impl Network {
         &'r self,
         reporter: &'r dyn Reporter,
         cache: Option<&'r PackageCache>,
-    ) -> Fetcher<'r> {
-        Fetcher {
+    ) -> ProviderFetcher<'r> {
+        ProviderFetcher {
             http: &self.http,
             retry: self.package_retry,
-            signatures: SignaturePolicy::AsTheSourceRequires,
+            signatures: SignaturePolicy::SourceDefault,
             expired_keys: self.expired_keys,
             cache,
             reporter,
@@ -643,29 +667,29 @@ impl Network {
     }
 }
 
-fn file_names(args: &GlobalArgs, environment: &Environment) -> FileNames {
+fn file_names(args: &GlobalArgs, environment: &Environment) -> FilenamePolicy {
     let variable = environment.non_empty(environment::PROVENDER_TRUST_FILENAMES);
     if args.trust_filenames || matches!(variable, Some("1" | "true")) {
-        FileNames::Any
+        FilenamePolicy::Any
     } else {
-        FileNames::OfPackage
+        FilenamePolicy::MustMatch
     }
 }
 
 /// The values from `--var` and `--var-file`, with paths relative to `dir`.
-fn variables(cli: &Cli, dir: &Path) -> Result<Vec<GivenVariable>, Diagnostic> {
-    let located = |given: &GivenVariable| match given {
-        GivenVariable::File(file) => {
+fn resolve_variables(cli: &Cli, dir: &Path) -> Result<Vec<VariableArg>, Diagnostic> {
+    let resolve_path = |variable: &VariableArg| match variable {
+        VariableArg::File(file) => {
             let file = dir.join(file);
             if file.is_dir() || !file.exists() {
                 let error = format!("`{}` is not a file", file.display());
                 return Err(ExitCode::Local.error(error));
             }
-            Ok(GivenVariable::File(file))
+            Ok(VariableArg::File(file))
         }
-        GivenVariable::Value { .. } => Ok(given.clone()),
+        VariableArg::Value { .. } => Ok(variable.clone()),
     };
-    cli.command.shared().variables.iter().map(located).collect()
+    cli.command.shared_args().variables.iter().map(resolve_path).collect()
 }
 
 /// The client certificate and its key. Clap ensures that both or neither are given.
@@ -677,14 +701,14 @@ fn client_identity(args: &GlobalArgs, dir: &Path) -> Option<ClientIdentity> {
 }
 
 /// Parses platforms. Without any, returns the current one.
-pub(super) fn platforms(texts: &[String]) -> Result<BTreeSet<Platform>, Diagnostic> {
+pub(super) fn parse_platforms(texts: &[String]) -> Result<BTreeSet<Platform>, Diagnostic> {
     if texts.is_empty() {
         return Ok(BTreeSet::from([Platform::current()]));
     }
-    Ok(texts.iter().map(|text| Platform::of_argument(text)).collect::<Result<_, _>>()?)
+    Ok(texts.iter().map(|text| Platform::parse_argument(text)).collect::<Result<_, _>>()?)
 }
 
-fn tool_of_environment(environment: &Environment) -> Result<Option<Tool>, Diagnostic> {
+fn tool_from_env(environment: &Environment) -> Result<Option<Tool>, Diagnostic> {
     let text = environment.non_empty(environment::PROVENDER_TOOL);
     text.map(str::parse::<Tool>)
         .transpose()

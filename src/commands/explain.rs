@@ -4,14 +4,14 @@ use clap::Args;
 
 use crate::address::{Hostname, Platform};
 use crate::auth::Credentials;
-use crate::commands::context::Context;
-use crate::commands::package_sources::{NetworkUse, PackageSources, PackagesFrom};
+use crate::commands::context::Session;
+use crate::commands::package_sources::{NetworkMode, PackageSources, SourceSelection};
 use crate::commands::report::report_error;
-use crate::config::cli_config::MethodKind;
+use crate::config::cli_config::InstallationMethodKind;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{ExplainRequest, explain, explain_host};
 use crate::registry::mirror_host;
-use crate::source::{ChainLink, ServingRule};
+use crate::source::{ChainedSource, SourceFilter};
 use crate::ui::{ExplanationReport, HostReport, JsonReport, explanation_lines};
 
 #[derive(Debug, Args)]
@@ -26,82 +26,83 @@ pub struct ExplainArgs {
 }
 
 /// A host that an installation method asks.
-struct Asked {
+struct QueriedHost {
     host: Hostname,
     /// Whether the host is found by service discovery. Network mirrors have a URL instead.
-    is_discovered: bool,
+    uses_discovery: bool,
 }
 
 impl ExplainArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        let request = context.provider(&self.address)?;
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        let request = session.parse_provider(&self.address)?;
         let platform = match &self.platform {
             Some(text) => text.parse()?,
             None => Platform::current(),
         };
-        let sources = context.package_sources(PackagesFrom::Methods)?;
+        let sources = session.package_sources(SourceSelection::InstallationMethods)?;
         let chain = sources.chain()?;
         let request = ExplainRequest {
-            overridden: sources.dev_overrides().remove(&request.addr),
+            dev_override: sources.dev_overrides().remove(&request.addr),
             request,
             platform,
-            policy: context.project.policy(),
+            policy: session.project.policy(),
         };
         let explanation = explain(&chain, &request).await;
         let mut hosts = Vec::new();
-        for (link, method) in chain.links().iter().zip(&explanation.methods) {
-            let asked = asked(link, request.request.addr.hostname());
-            if let Some(asked) = asked.filter(|_| method.is_asked) {
-                hosts.push(host_report(&sources, asked).await);
+        for (link, method) in chain.sources().iter().zip(&explanation.methods) {
+            let queried = queried_host(link, request.request.addr.hostname());
+            if let Some(queried) = queried.filter(|_| method.is_applicable) {
+                hosts.push(host_report(&sources, queried).await);
             }
         }
         let report = ExplanationReport { explanation: &explanation, hosts };
-        if context.printer.is_json() {
-            let report = JsonReport::of_explanation("explain", &report);
-            context.printer.json(&report);
+        if session.printer.is_json() {
+            let report = JsonReport::from_explanation("explain", &report);
+            session.printer.json(&report);
         } else {
-            context.printer.answer(explanation_lines(&report));
-            report_error(context, explanation.error.as_ref());
+            session.printer.output(explanation_lines(&report));
+            report_error(session, explanation.error.as_ref());
         }
         Ok(explanation.error.as_ref().map(Diagnostic::exit_code))
     }
 }
 
 /// The host that an installation method asks over the network, if any.
-fn asked(link: &ChainLink, provider_host: &Hostname) -> Option<Asked> {
-    let registry = || Some(Asked { host: provider_host.clone(), is_discovered: true });
-    match &link.rule {
-        ServingRule::Every | ServingRule::PluginDir => None,
-        ServingRule::NotIn(_) => registry(),
-        ServingRule::Patterns(method) => match &method.kind {
-            MethodKind::Direct => registry(),
-            MethodKind::NetworkMirror { url, .. } => {
-                Some(Asked { host: mirror_host(url)?, is_discovered: false })
+fn queried_host(link: &ChainedSource, provider_host: &Hostname) -> Option<QueriedHost> {
+    let registry = || Some(QueriedHost { host: provider_host.clone(), uses_discovery: true });
+    match &link.filter {
+        SourceFilter::All | SourceFilter::PluginDir => None,
+        SourceFilter::NotInLocalMirrors(_) => registry(),
+        SourceFilter::Patterns(method) => match &method.kind {
+            InstallationMethodKind::Direct => registry(),
+            InstallationMethodKind::NetworkMirror { url, .. } => {
+                Some(QueriedHost { host: mirror_host(url)?, uses_discovery: false })
             }
-            MethodKind::FilesystemMirror { .. } | MethodKind::OciMirror { .. } => None,
+            InstallationMethodKind::FilesystemMirror { .. }
+            | InstallationMethodKind::OciMirror { .. } => None,
         },
     }
 }
 
-async fn host_report(sources: &PackageSources, asked: Asked) -> HostReport {
-    let discovered = if asked.is_discovered && sources.network_use == NetworkUse::Online {
-        Some(explain_host(&sources.discovery, &asked.host).await)
+async fn host_report(sources: &PackageSources, queried: QueriedHost) -> HostReport {
+    let discovered = if queried.uses_discovery && sources.network_mode == NetworkMode::Online {
+        Some(explain_host(&sources.discovery, &queried.host).await)
     } else {
         None
     };
-    let block = sources.config.hosts.get(&asked.host);
+    let block = sources.config.hosts.get(&queried.host);
     HostReport {
-        credentials: credentials_words(&sources.credentials, &asked.host).await,
-        block: block.filter(|_| asked.is_discovered).map(|host| host.place.to_string()),
-        host: asked.host,
+        credentials: describe_credentials(&sources.credentials, &queried.host).await,
+        block: block.filter(|_| queried.uses_discovery).map(|host| host.location.to_string()),
+        host: queried.host,
         discovered,
     }
 }
 
 /// The credentials source that would be used for a host, never the token.
-async fn credentials_words(credentials: &Credentials, host: &Hostname) -> String {
-    match (credentials.for_host(host).await, credentials.without_token(host)) {
-        (Some(found), _) => found.source.to_string(),
+async fn describe_credentials(credentials: &Credentials, host: &Hostname) -> String {
+    match (credentials.for_host(host).await, credentials.empty_source(host)) {
+        (Some(host_credentials), _) => host_credentials.source.to_string(),
         (None, Some(source)) => format!("none: {source} has no usable token"),
         (None, None) => "none".to_owned(),
     }

@@ -41,7 +41,7 @@ pub struct GlobalArgs {
     pub tool: Option<ToolName>,
 
     /// Number of packages to download at the same time [default: 24]
-    #[arg(short, long, value_name = "N", global = true, value_parser = at_least_one)]
+    #[arg(short, long, value_name = "N", global = true, value_parser = parse_positive)]
     pub jobs: Option<NonZeroUsize>,
 
     /// Do not use the network
@@ -143,7 +143,7 @@ pub enum ColorChoice {
     Never,
 }
 
-pub(super) fn at_least_one(text: &str) -> Result<NonZeroUsize, String> {
+pub(super) fn parse_positive(text: &str) -> Result<NonZeroUsize, String> {
     let number = text.parse();
     number.map_err(|_| "expected a whole number of at least 1".to_owned())
 }

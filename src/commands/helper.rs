@@ -14,17 +14,17 @@ use serde_json::Value;
 
 use crate::address::Hostname;
 use crate::auth::keyring::{self, KeyringError};
-use crate::auth::{KeyringHosts, variable_for};
+use crate::auth::{KeyringHosts, token_variable_name};
 use crate::config::{Environment, user_data_dir};
 use crate::document::CredentialsResponse;
-use crate::document::oauth::clean;
+use crate::document::oauth::sanitize_server_text;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::HELPER_PROGRAM;
 use crate::secret::Secret;
 use crate::ui::Printer;
 
 /// Far larger than any credentials object.
-const INPUT_CAP: u64 = 1 << 20;
+const MAX_INPUT_BYTES: u64 = 1 << 20;
 
 /// Whether the program was called by the name of the helper, with or without a version suffix.
 pub(super) fn is_helper_call(args: &[OsString]) -> bool {
@@ -37,22 +37,22 @@ pub(super) fn is_helper_call(args: &[OsString]) -> bool {
 
 /// Answers a call by one of the tools. Arguments from the `credentials_helper` block come before
 /// the verb and are ignored.
-pub(super) fn answer(args: &[OsString], printer: &Printer) -> process::ExitCode {
+pub(super) fn run_helper(args: &[OsString], printer: &Printer) -> process::ExitCode {
     let mut words = args.iter().skip(1).rev().map(|word| word.to_string_lossy());
     let (host, verb) = (words.next(), words.next());
-    let answered = match (verb.as_deref(), host.as_deref()) {
-        (Some(verb), Some(host)) => carry_out(verb, host),
+    let result = match (verb.as_deref(), host.as_deref()) {
+        (Some(verb), Some(host)) => execute(verb, host),
         (_, _) => Err(usage_error()),
     };
-    match answered {
-        Ok(Some(object)) => printer.reveal(&object),
+    match result {
+        Ok(Some(object)) => printer.print_secret(&object),
         Ok(None) => {}
         Err(error) => {
             printer.error(&error);
             return process::ExitCode::from(error.exit_code().number());
         }
     }
-    let is_written = printer.unwritten().is_none();
+    let is_written = printer.take_write_error().is_none();
     process::ExitCode::from(u8::from(!is_written))
 }
 
@@ -61,12 +61,12 @@ fn usage_error() -> Diagnostic {
         .error("a credentials helper expects the arguments `get`, `store` or `forget`, and a host")
 }
 
-fn carry_out(verb: &str, host: &str) -> Result<Option<Secret>, Diagnostic> {
+fn execute(verb: &str, host: &str) -> Result<Option<Secret>, Diagnostic> {
     if !matches!(verb, "get" | "store" | "forget") {
         return Err(usage_error());
     }
     let host = parse_host(host)?;
-    let data_dir = user_data_dir(&Environment::of_process()).ok_or_else(|| {
+    let data_dir = user_data_dir(&Environment::from_process()).ok_or_else(|| {
         let message = "cannot find the user's data directory without a home directory";
         ExitCode::Local.error(message).hint("set `HOME`")
     })?;
@@ -78,11 +78,11 @@ fn carry_out(verb: &str, host: &str) -> Result<Option<Secret>, Diagnostic> {
             Ok(Some(Secret::new(object)))
         }
         "store" => {
-            store(&host, &token_of(&read_input()?)?, &hosts)?;
+            store(&host, &parse_token(&read_input()?)?, &hosts)?;
             Ok(None)
         }
         _ => {
-            keyring::forget_token(&host)?;
+            keyring::delete_token(&host)?;
             hosts.remove(&host)?;
             Ok(None)
         }
@@ -92,23 +92,23 @@ fn carry_out(verb: &str, host: &str) -> Result<Option<Secret>, Diagnostic> {
 /// The tools call the helper for every host, and stop if it fails. So if the keyring is
 /// unavailable, fail only for hosts whose tokens are in it.
 fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, Diagnostic> {
-    let token = match keyring::token(host) {
+    let token = match keyring::read_token(host) {
         Ok(token) => token,
-        Err(KeyringError::Unavailable(_)) if !hosts.all()?.contains(host) => return Ok(None),
+        Err(KeyringError::Unavailable(_)) if !hosts.read()?.contains(host) => return Ok(None),
         Err(source @ KeyringError::Unavailable(_)) => {
             let error = Diagnostic::from(source)
                 .context(format!("cannot get the token for `{host}` from the keyring"));
-            let variable = variable_for(host).map(|name| format!("or set `{name}`"));
+            let variable = token_variable_name(host).map(|name| format!("or set `{name}`"));
             return Err(error.with_exit_code(ExitCode::Local).with_hints(variable));
         }
         Err(error) => return Err(error.into()),
     };
     // Other programs may also have stored or deleted the token.
-    let noted = match token {
+    let updated = match token {
         Some(_) => hosts.add(host),
         None => hosts.remove(host),
     };
-    if let Err(error) = noted {
+    if let Err(error) = updated {
         tracing::warn!("cannot update the list of hosts in the keyring: {error}");
     }
     Ok(token)
@@ -128,32 +128,35 @@ fn store(host: &Hostname, token: &Secret, hosts: &KeyringHosts) -> Result<(), Di
 /// The tools pass the host name in punycode, which `Hostname` does not accept from users.
 fn parse_host(text: &str) -> Result<Hostname, Diagnostic> {
     let parsed = Hostname::lenient_display(text).parse();
-    parsed.map_err(|_| ExitCode::Local.error(format!("`{}` is not a host name", clean(text))))
+    parsed.map_err(|_| {
+        ExitCode::Local.error(format!("`{}` is not a host name", sanitize_server_text(text)))
+    })
 }
 
 /// Reads all of the input, even if it is unusable, so that the tool does not get a broken pipe.
 fn read_input() -> Result<Vec<u8>, Diagnostic> {
     let mut bytes = Vec::new();
     let mut stdin = io::stdin().lock();
-    let read = stdin.by_ref().take(INPUT_CAP).read_to_end(&mut bytes);
+    let read = stdin.by_ref().take(MAX_INPUT_BYTES).read_to_end(&mut bytes);
     read.map_err(|error| {
         ExitCode::Local.error("cannot read the credentials to store").caused_by(&error)
     })?;
     Ok(bytes)
 }
 
-fn token_of(input: &[u8]) -> Result<Secret, Diagnostic> {
+fn parse_token(input: &[u8]) -> Result<Secret, Diagnostic> {
     let no_token = || {
         ExitCode::Local
             .error("the credentials to store are not a JSON object with a string `token`")
     };
     let value: Value = serde_json::from_slice(input).map_err(|_| no_token())?;
-    let members = value.as_object().ok_or_else(no_token)?;
-    if let Some(name) = members.keys().find(|name| *name != "token") {
-        let message = format!("cannot store the member `{}` of the credentials", clean(name));
+    let fields = value.as_object().ok_or_else(no_token)?;
+    if let Some(name) = fields.keys().find(|name| *name != "token") {
+        let message =
+            format!("cannot store the member `{}` of the credentials", sanitize_server_text(name));
         return Err(ExitCode::Local.error(message));
     }
-    let token = members.get("token").and_then(Value::as_str);
+    let token = fields.get("token").and_then(Value::as_str);
     token.map(Secret::new).ok_or_else(no_token)
 }
 
@@ -162,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_helpers_name_makes_a_helper() {
+    fn helper_mode_depends_on_the_program_name() {
         for (name, is_helper) in [
             ("/h/.terraform.d/plugins/terraform-credentials-provender", true),
             ("terraform-credentials-provender.exe", true),
@@ -177,15 +180,15 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_kept_is_refused() {
-        assert_eq!(token_of(br#"{"token":"t"}"#).unwrap(), Secret::new("t"));
+    fn credentials_that_cannot_be_stored_are_rejected() {
+        assert_eq!(parse_token(br#"{"token":"t"}"#).unwrap(), Secret::new("t"));
         for input in ["", "null", "[]", "{}", r#"{"token":1}"#, r#"{"token":"t","x":1}"#, "{} {}"] {
-            assert!(token_of(input.as_bytes()).is_err(), "{input}");
+            assert!(parse_token(input.as_bytes()).is_err(), "{input}");
         }
     }
 
     #[test]
-    fn punycode_of_the_tools_names_its_host() {
+    fn punycode_host_names_are_accepted() {
         let host = parse_host("xn--bcher-kva.example:8080").unwrap();
         assert_eq!(host, "bücher.example:8080".parse().unwrap());
     }

@@ -6,18 +6,18 @@ use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
 use crate::address::Platform;
-use crate::commands::context::{Context, platforms};
-use crate::commands::install_module::{self, is_module};
-use crate::commands::package_sources::PackagesFrom;
+use crate::commands::context::{Session, parse_platforms};
+use crate::commands::install_module::{self, is_module_address};
+use crate::commands::package_sources::SourceSelection;
 use crate::commands::report::{report, report_tree};
-use crate::commands::roots::{Purpose, Roots, refuse_directories};
+use crate::commands::roots::{RootModules, SearchMode, reject_directories};
 use crate::commands::{ExcludeArgs, KeyArgs, VariableArgs};
 use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::ops::{
-    InstallDirRequest, InstallTreeRequest, Kinds, LockMode, TreeSummary, install_into_directory,
-    install_tree,
+    DependencyScope, InstallDirRequest, InstallRequest, LockMode, RootsSummary,
+    install_into_directory, install_roots,
 };
-use crate::source::LayoutUse;
+use crate::source::AcceptedLayouts;
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
@@ -86,54 +86,60 @@ pub struct InstallArgs {
 }
 
 impl InstallArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         if self.addresses.is_empty() {
-            self.install_roots(context).await
+            self.install_roots(session).await
         } else {
-            self.install_addresses(context).await
+            self.install_addresses(session).await
         }
     }
 
-    async fn install_roots(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        let platform = self.one_platform()?;
-        let purpose = Purpose::of_check(self.locked);
-        let found =
-            Roots::find(context, self.recursive, purpose, self.source(PackagesFrom::Methods))
-                .await?;
-        let reporter = context.reporter();
-        let cache = context.cache_to_fill();
-        let network = found.any_network();
-        let fetcher = network.fetcher(&reporter, cache.as_ref());
+    async fn install_roots(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        let platform = self.single_platform()?;
+        let purpose = SearchMode::strict_if(self.locked);
+        let root_modules = RootModules::find(
+            session,
+            self.recursive,
+            purpose,
+            self.source(SourceSelection::InstallationMethods),
+        )
+        .await?;
+        let reporter = session.reporter();
+        let cache = session.writable_cache();
+        let clients = root_modules.any_clients();
+        let fetcher = clients.fetcher(&reporter, cache.as_ref());
         let (mut roots, mut results) = (Vec::new(), Vec::new());
-        for group in found.groups(context) {
-            let request = InstallTreeRequest {
+        for group in root_modules.groups(session) {
+            let request = InstallRequest {
                 roots: group,
                 platform: platform.clone(),
                 lock_mode: self.lock_mode(),
-                jobs: context.jobs,
-                kinds: Kinds::of_flags(self.providers_only, self.modules_only),
+                jobs: session.jobs,
+                scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
             };
-            results.extend(install_tree(&fetcher, &request).await);
+            results.extend(install_roots(&fetcher, &request).await);
             roots.extend(request.roots);
         }
         drop(reporter);
         if self.recursive {
-            let tree = TreeSummary::of("install", &roots, results);
-            return Ok(report_tree(context, "install", &tree));
+            let tree = RootsSummary::new("install", &roots, results);
+            return Ok(report_tree(session, "install", &tree));
         }
-        Ok(report(context, "install", &results.remove(0)?))
+        Ok(report(session, "install", &results.remove(0)?))
     }
 
-    /// The mirror of `--from`, or else the `usual` source.
-    fn source<'a>(&'a self, usual: PackagesFrom<'a>) -> PackagesFrom<'a> {
-        self.from.as_ref().map_or(usual, |from| PackagesFrom::Mirror(from, LayoutUse::Any))
+    /// The mirror of `--from`, or else the `default` source.
+    fn source<'a>(&'a self, default: SourceSelection<'a>) -> SourceSelection<'a> {
+        self.from
+            .as_ref()
+            .map_or(default, |from| SourceSelection::Mirror(from, AcceptedLayouts::Any))
     }
 
-    fn one_platform(&self) -> Result<Platform, Diagnostic> {
-        let wanted = platforms(&self.platform)?;
-        let count = wanted.len();
-        let mut wanted = wanted.into_iter();
-        match (wanted.next(), wanted.next()) {
+    fn single_platform(&self) -> Result<Platform, Diagnostic> {
+        let requested = parse_platforms(&self.platform)?;
+        let count = requested.len();
+        let mut requested = requested.into_iter();
+        match (requested.next(), requested.next()) {
             (Some(platform), None) => Ok(platform),
             (Some(_) | None, _) => Err(ExitCode::Usage
                 .error(format!("a root module can only be installed for one platform, got {count}"))
@@ -157,32 +163,32 @@ impl InstallArgs {
 
     async fn install_addresses(
         &self,
-        context: &Context<'_>,
+        session: &Session<'_>,
     ) -> Result<Option<ExitCode>, Diagnostic> {
-        let dir = self.target(context)?;
-        if let Some(text) = self.addresses.iter().find(|text| is_module(text)) {
-            return self.install_module(context, text, dir).await;
+        let dir = self.target_dir(session)?;
+        if let Some(text) = self.addresses.iter().find(|text| is_module_address(text)) {
+            return self.install_module(session, text, dir).await;
         }
-        let addresses = self.addresses.iter().map(|text| context.provider(text));
+        let addresses = self.addresses.iter().map(|text| session.parse_provider(text));
         let request = InstallDirRequest {
-            dir: context.path(dir),
+            dir: session.resolve_path(dir),
             requests: addresses.collect::<Result<_, _>>()?,
-            platforms: platforms(&self.platform)?,
-            jobs: context.jobs,
+            platforms: parse_platforms(&self.platform)?,
+            jobs: session.jobs,
         };
-        let usual = PackagesFrom::MethodsBesides(&request.dir);
-        let network = context.network(self.source(usual))?;
-        let reporter = context.reporter();
-        let cache = context.cache_to_fill();
-        let fetcher = network.fetcher(&reporter, cache.as_ref());
-        let summary = install_into_directory(&*network.source, &fetcher, &request).await;
+        let default = SourceSelection::InstallationMethodsExcept(&request.dir);
+        let clients = session.clients(self.source(default))?;
+        let reporter = session.reporter();
+        let cache = session.writable_cache();
+        let fetcher = clients.fetcher(&reporter, cache.as_ref());
+        let summary = install_into_directory(&*clients.source, &fetcher, &request).await;
         drop(reporter);
-        Ok(report(context, "install", &summary))
+        Ok(report(session, "install", &summary))
     }
 
     async fn install_module(
         &self,
-        context: &Context<'_>,
+        session: &Session<'_>,
         text: &str,
         dir: &Path,
     ) -> Result<Option<ExitCode>, Diagnostic> {
@@ -196,16 +202,16 @@ impl InstallArgs {
                 .error(format!("`{text}` is a module, and modules do not depend on the platform"))
                 .hint("remove `--platform`"));
         }
-        install_module::run(context, text, dir).await
+        install_module::run(session, text, dir).await
     }
 
     /// The target directory. It has no default, because an implied local mirror would hide the
     /// registry from every project on the machine.
-    fn target(&self, context: &Context<'_>) -> Result<&Path, Diagnostic> {
+    fn target_dir(&self, session: &Session<'_>) -> Result<&Path, Diagnostic> {
         if let Some(dir) = &self.dir {
             return Ok(dir);
         }
-        refuse_directories(context, &self.addresses)?;
+        reject_directories(session, &self.addresses)?;
         Err(ExitCode::Usage
             .error(format!("`install {}` needs a target directory", self.addresses.join(" ")))
             .hint(hint!("add `--dir DIR`").and(hint!(

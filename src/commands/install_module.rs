@@ -3,42 +3,42 @@
 use std::path::Path;
 
 use crate::address::{RegistryModule, clean_path};
-use crate::commands::context::Context;
-use crate::commands::package_sources::PackagesFrom;
+use crate::commands::context::Session;
+use crate::commands::package_sources::SourceSelection;
 use crate::commands::report::report;
 use crate::config::ModuleRequest;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{InstallModuleRequest, install_module};
 
 /// Whether an argument is a module address, with or without a subdirectory.
-pub(super) fn is_module(text: &str) -> bool {
-    ModuleRequest::is_meant(&without_subdir(text).0)
+pub(super) fn is_module_address(text: &str) -> bool {
+    ModuleRequest::looks_like_module(&split_subdir(text).0)
 }
 
 /// Installs the module `text`, e.g. `acme/vpc/aws//modules/x@~>5.0`, into `dir`.
 pub(super) async fn run(
-    context: &Context<'_>,
+    session: &Session<'_>,
     text: &str,
     dir: &Path,
 ) -> Result<Option<ExitCode>, Diagnostic> {
-    let (address, subdir) = without_subdir(text);
-    let request = context.module(&address)?;
+    let (address, subdir) = split_subdir(text);
+    let request = session.parse_module(&address)?;
     let request = InstallModuleRequest {
         module: RegistryModule { addr: request.addr, subdir },
         constraints: request.constraints,
-        dir: context.path(dir),
+        dir: session.resolve_path(dir),
     };
-    let network = context.network(PackagesFrom::Methods)?;
-    let reporter = context.reporter();
-    let cache = context.cache_to_fill();
-    let fetcher = network.fetcher(&reporter, cache.as_ref());
-    let summary = install_module(&network.modules, &fetcher, &request).await?;
+    let clients = session.clients(SourceSelection::InstallationMethods)?;
+    let reporter = session.reporter();
+    let cache = session.writable_cache();
+    let fetcher = clients.fetcher(&reporter, cache.as_ref());
+    let summary = install_module(&clients.modules, &fetcher, &request).await?;
     drop(reporter);
-    Ok(report(context, "install", &summary))
+    Ok(report(session, "install", &summary))
 }
 
 /// Splits an argument into the address with its constraint, and the subdirectory.
-fn without_subdir(text: &str) -> (String, String) {
+fn split_subdir(text: &str) -> (String, String) {
     let (address, constraint) = match text.split_once('@') {
         Some((address, constraint)) => (address, format!("@{constraint}")),
         None => (text, String::new()),
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn directories_stand_between_address_and_constraint() {
+    fn subdir_comes_between_address_and_constraint() {
         for (text, address, subdir) in [
             ("a/b/c", "a/b/c", ""),
             ("a/b/c@~> 1.0", "a/b/c@~> 1.0", ""),
@@ -67,11 +67,11 @@ mod tests {
             ("a/b/c//../x", "a/b/c", "../x"),
         ] {
             let expected = (address.to_owned(), subdir.to_owned());
-            assert_eq!(without_subdir(text), expected, "{text}");
-            assert!(is_module(text), "{text}");
+            assert_eq!(split_subdir(text), expected, "{text}");
+            assert!(is_module_address(text), "{text}");
         }
         for text in ["a", "a/b", "h.example/a/b", "a/b@1"] {
-            assert!(!is_module(text), "{text}");
+            assert!(!is_module_address(text), "{text}");
         }
     }
 }

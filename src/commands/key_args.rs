@@ -2,7 +2,7 @@
 
 use clap::{Args, ValueEnum};
 
-use crate::package::ExpiredKeys;
+use crate::package::ExpiredKeyPolicy;
 
 #[derive(Debug, Clone, Copy, Default, Args)]
 pub struct KeyArgs {
@@ -26,12 +26,12 @@ pub enum ExpiredKeysPolicy {
 
 impl KeyArgs {
     /// The user's choice, or else the tool's default.
-    pub(super) fn or(self, of_tool: ExpiredKeys) -> ExpiredKeys {
+    pub(super) fn expired_keys_or(self, tool_default: ExpiredKeyPolicy) -> ExpiredKeyPolicy {
         match self.expired_keys {
-            None => of_tool,
-            Some(ExpiredKeysPolicy::Accept) => ExpiredKeys::Accept,
-            Some(ExpiredKeysPolicy::Warn) => ExpiredKeys::Warn,
-            Some(ExpiredKeysPolicy::Reject) => ExpiredKeys::Reject,
+            None => tool_default,
+            Some(ExpiredKeysPolicy::Accept) => ExpiredKeyPolicy::Accept,
+            Some(ExpiredKeysPolicy::Warn) => ExpiredKeyPolicy::Warn,
+            Some(ExpiredKeysPolicy::Reject) => ExpiredKeyPolicy::Reject,
         }
     }
 }

@@ -9,13 +9,15 @@ use jiff::Timestamp;
 use jiff::tz::Offset;
 
 use crate::commands::ExcludeArgs;
-use crate::commands::context::Context;
-use crate::commands::roots::{Purpose, below};
+use crate::commands::context::Session;
+use crate::commands::roots::{SearchMode, find_root_modules};
 use crate::document::PackageId;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{ListedMirror, ListedPackage, PackageOutcome, list_mirror, list_root};
-use crate::store::LastWanted;
-use crate::ui::{JsonReport, Lines, ListedRow, MirroredRow, Table, bytes, listed, verdict_words};
+use crate::store::LastRequest;
+use crate::ui::{
+    JsonReport, Lines, ListedRow, MirroredRow, Table, describe_verdict, format_bytes, format_list,
+};
 
 #[derive(Debug, Args)]
 pub struct ListArgs {
@@ -34,41 +36,44 @@ pub struct ListArgs {
 }
 
 impl ListArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         if let Some(dir) = &self.mirror {
-            let store = context.mirror(dir)?;
+            let store = session.existing_mirror(dir)?;
             // As a receipt, the list must not have what clients of the mirror do not see.
-            let rules = context.proof_rules(context.tool, &context.signer_files(None))?.strict();
-            let store = store.judged_by(Arc::new(rules));
-            let listed = list_mirror(&store).await?;
-            if context.printer.is_json() {
-                context
+            let rules = session.trust_policy(session.tool, &session.signer_files(None))?.strict();
+            let store = store.with_trust_policy(Arc::new(rules));
+            let listing = list_mirror(&store).await?;
+            if session.printer.is_json() {
+                session
                     .printer
-                    .json(&JsonReport::of_mirror(&listed.summary, mirrored_rows(&listed)));
+                    .json(&JsonReport::from_mirror(&listing.summary, mirrored_rows(&listing)));
             } else {
-                context.printer.answer(mirror_lines(&listed));
+                session.printer.output(mirror_lines(&listing));
             }
             return Ok(None);
         }
-        let rows = self.rows(context).await?;
-        if context.printer.is_json() {
-            context.printer.json(&JsonReport::of_listed(rows));
+        let rows = self.rows(session).await?;
+        if session.printer.is_json() {
+            session.printer.json(&JsonReport::from_listed(rows));
         } else {
-            context.printer.answer(self.root_lines(&rows));
+            session.printer.output(self.root_lines(&rows));
         }
         Ok(None)
     }
 
-    async fn rows(&self, context: &Context<'_>) -> Result<Vec<ListedRow>, Diagnostic> {
+    async fn rows(&self, session: &Session<'_>) -> Result<Vec<ListedRow>, Diagnostic> {
         if !self.recursive {
-            let root = context.root_module(context.dir.clone(), context.choice());
-            let listed = list_root(&root).await?;
-            return Ok(listed.into_iter().map(|package| row(package, None)).collect());
+            let root = session.root_module(session.dir.clone(), session.tool_choice());
+            let listing = list_root(&root).await?;
+            return Ok(listing.into_iter().map(|package| listed_row(package, None)).collect());
         }
         let mut rows = Vec::new();
-        for found in below(context, Purpose::Work).await? {
-            let listed = list_root(&context.root_module(found.dir, found.tool)).await?;
-            rows.extend(listed.into_iter().map(|it| row(it, Some(found.name.clone()))));
+        for root_module in find_root_modules(session, SearchMode::Lenient).await? {
+            let listing =
+                list_root(&session.root_module(root_module.dir, root_module.tool)).await?;
+            rows.extend(
+                listing.into_iter().map(|it| listed_row(it, Some(root_module.name.clone()))),
+            );
         }
         Ok(rows)
     }
@@ -77,9 +82,9 @@ impl ListArgs {
         if rows.is_empty() {
             return Lines::from("nothing is locked or installed");
         }
-        let mut titles = vec!["address", "locked", "installed", "module"];
-        titles.extend(self.recursive.then_some("root"));
-        let mut table = Table::new(&titles);
+        let mut headers = vec!["address", "locked", "installed", "module"];
+        headers.extend(self.recursive.then_some("root"));
+        let mut table = Table::new(&headers);
         for row in rows {
             let installed = row.installed.join(", ");
             let mut cells = vec![
@@ -89,13 +94,13 @@ impl ListArgs {
                 row.key.clone().unwrap_or_default(),
             ];
             cells.extend(row.root.clone());
-            table.row(cells);
+            table.add_row(cells);
         }
         table.render()
     }
 }
 
-fn row(package: ListedPackage, root: Option<String>) -> ListedRow {
+fn listed_row(package: ListedPackage, root: Option<String>) -> ListedRow {
     ListedRow {
         kind: if package.key.is_some() { "module" } else { "provider" },
         address: package.address,
@@ -106,27 +111,27 @@ fn row(package: ListedPackage, root: Option<String>) -> ListedRow {
     }
 }
 
-fn date(time: Option<&Timestamp>) -> String {
-    time.map_or_else(|| "-".to_owned(), day)
+fn format_optional_date(time: Option<&Timestamp>) -> String {
+    time.map_or_else(|| "-".to_owned(), format_date)
 }
 
-/// For the cells of [`wanted_cells`].
-pub(super) const WANTED_TITLES: [&str; 2] = ["wanted", "by"];
+/// For the cells of [`last_request_cells`].
+pub(super) const LAST_REQUEST_HEADERS: [&str; 2] = ["wanted", "by"];
 
 /// When a run last wanted a version, and what needs it.
-pub(super) fn wanted_cells(last: Option<&LastWanted>) -> Vec<String> {
-    vec![date(last.map(|it| &it.date)), listed(&names(last))]
+pub(super) fn last_request_cells(last: Option<&LastRequest>) -> Vec<String> {
+    vec![format_optional_date(last.map(|it| &it.date)), format_list(&requester_names(last))]
 }
 
-fn names(last: Option<&LastWanted>) -> Vec<String> {
+fn requester_names(last: Option<&LastRequest>) -> Vec<String> {
     last.into_iter().flat_map(|it| &it.by).map(ToString::to_string).collect()
 }
 
-fn day(time: &Timestamp) -> String {
+fn format_date(time: &Timestamp) -> String {
     Offset::UTC.to_datetime(*time).date().to_string()
 }
 
-fn mirrored_rows(listed: &ListedMirror) -> Vec<MirroredRow> {
+fn mirrored_rows(listing: &ListedMirror) -> Vec<MirroredRow> {
     let mut rows = BTreeMap::new();
     let new = |address: &String, version: &String| MirroredRow {
         address: address.clone(),
@@ -136,18 +141,18 @@ fn mirrored_rows(listed: &ListedMirror) -> Vec<MirroredRow> {
         wanted_by: Vec::new(),
         withheld: None,
     };
-    for PackageId { addr, version, .. } in listed.summary.packages.iter().map(|it| &it.id) {
+    for PackageId { addr, version, .. } in listing.summary.packages.iter().map(|it| &it.id) {
         let key = (addr.clone(), version.clone());
         let (address, version) = (addr.to_string(), version.to_string());
         let row = MirroredRow {
-            signed: listed.signed.get(&key).copied(),
-            wanted: listed.wanted.get(&key).map(|last| day(&last.date)),
-            wanted_by: names(listed.wanted.get(&key)),
+            signed: listing.signed.get(&key).copied(),
+            wanted: listing.last_requested.get(&key).map(|last| format_date(&last.date)),
+            wanted_by: requester_names(listing.last_requested.get(&key)),
             ..new(&address, &version)
         };
         rows.insert((address, version), row);
     }
-    for (address, version, reason) in &listed.withheld {
+    for (address, version, reason) in &listing.withheld {
         let row = rows.entry((address.clone(), version.clone()));
         row.or_insert_with(|| new(address, version)).withheld = Some(reason.clone());
     }
@@ -155,14 +160,14 @@ fn mirrored_rows(listed: &ListedMirror) -> Vec<MirroredRow> {
 }
 
 /// One line for each version.
-fn mirror_lines(listed: &ListedMirror) -> Lines {
-    let summary = &listed.summary;
+fn mirror_lines(listing: &ListedMirror) -> Lines {
+    let summary = &listing.summary;
     let mut versions: BTreeMap<_, Vec<&PackageOutcome>> = BTreeMap::new();
     for package in &summary.packages {
         versions.entry((&package.id.addr, &package.id.version)).or_default().push(package);
     }
-    let titles = ["address", "version", "platforms", "size", "verified as", "signed"];
-    let mut table = Table::new(&[&titles[..], &WANTED_TITLES].concat());
+    let headers = ["address", "version", "platforms", "size", "verified as", "signed"];
+    let mut table = Table::new(&[&headers[..], &LAST_REQUEST_HEADERS].concat());
     for ((addr, version), packages) in versions {
         let platforms = packages.iter().map(|package| package.id.platform.to_string());
         let sizes: Option<Vec<u64>> = packages.iter().map(|package| package.size).collect();
@@ -172,17 +177,17 @@ fn mirror_lines(listed: &ListedMirror) -> Lines {
             addr.to_string(),
             version.to_string(),
             platforms.collect::<Vec<_>>().join(", "),
-            sizes.map_or_else(|| "?".to_owned(), |sizes| bytes(sizes.iter().sum())),
-            verdict.map_or_else(|| "?".to_owned(), verdict_words),
-            date(listed.signed.get(&key)),
+            sizes.map_or_else(|| "?".to_owned(), |sizes| format_bytes(sizes.iter().sum())),
+            verdict.map_or_else(|| "?".to_owned(), describe_verdict),
+            format_optional_date(listing.signed.get(&key)),
         ];
-        table.row([cells, wanted_cells(listed.wanted.get(&key))].concat());
+        table.add_row([cells, last_request_cells(listing.last_requested.get(&key))].concat());
     }
-    for (addr, version, reason) in &listed.withheld {
-        table.row(vec![addr.clone(), version.clone(), reason.to_string()]);
+    for (addr, version, reason) in &listing.withheld {
+        table.add_row(vec![addr.clone(), version.clone(), reason.to_string()]);
     }
     for module in &summary.modules {
-        table.row(vec![module.source.clone(), module.version.clone().unwrap_or_default()]);
+        table.add_row(vec![module.source.clone(), module.version.clone().unwrap_or_default()]);
     }
     table.render()
 }

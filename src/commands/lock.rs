@@ -6,16 +6,18 @@ use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
 use crate::address::ProviderAddr;
-use crate::commands::context::Context;
+use crate::commands::context::Session;
 use crate::commands::mirror::MissingPlatform;
-use crate::commands::package_sources::PackagesFrom;
+use crate::commands::package_sources::SourceSelection;
 use crate::commands::report::{report, report_tree};
-use crate::commands::roots::{Purpose, Roots, refuse_directories};
+use crate::commands::roots::{RootModules, SearchMode, reject_directories};
 use crate::commands::{ExcludeArgs, KeyArgs, VariableArgs};
 use crate::config::{ModuleRequest, temp_dir};
 use crate::failure::{Diagnostic, ExitCode, hint};
-use crate::ops::{Effect, Kinds, LockTreeRequest, LockedVersions, ModuleName, lock_tree};
-use crate::source::LayoutUse;
+use crate::ops::{
+    DependencyScope, LockRequest, ModuleSelector, UpgradePolicy, WriteMode, lock_roots,
+};
+use crate::source::AcceptedLayouts;
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
@@ -76,69 +78,71 @@ pub struct LockArgs {
 }
 
 impl LockArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        refuse_directories(context, &self.addresses)?;
-        let platforms = context.platforms(&self.platform)?;
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        reject_directories(session, &self.addresses)?;
+        let platforms = session.platforms(&self.platform)?;
         let from = match &self.from {
-            Some(from) => PackagesFrom::Mirror(from, LayoutUse::Any),
-            None => PackagesFrom::Registries,
+            Some(from) => SourceSelection::Mirror(from, AcceptedLayouts::Any),
+            None => SourceSelection::Registries,
         };
-        let purpose = Purpose::of_check(self.check);
-        let roots = Roots::find(context, self.recursive, purpose, from).await?;
-        let tool = roots.tool().unwrap_or(context.choice());
-        let Named { providers, modules } = self.named(&context.of_tool(tool))?;
-        let request = LockTreeRequest {
-            roots: roots.sourced(context),
+        let purpose = SearchMode::strict_if(self.check);
+        let roots = RootModules::find(session, self.recursive, purpose, from).await?;
+        let tool = roots.tool().unwrap_or(session.tool_choice());
+        let LockTargets { providers, modules } = self.parse_targets(&session.with_tool(tool))?;
+        let request = LockRequest {
+            roots: roots.with_sources(session),
             platforms,
-            only: providers,
+            only_providers: providers,
             only_modules: modules,
-            kinds: Kinds::of_flags(self.providers_only, self.modules_only),
-            versions: if self.upgrade { LockedVersions::Newest } else { LockedVersions::Stay },
-            effect: if self.check { Effect::Preview } else { Effect::Write },
+            scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
+            versions: if self.upgrade { UpgradePolicy::Upgrade } else { UpgradePolicy::KeepLocked },
+            write_mode: if self.check { WriteMode::DryRun } else { WriteMode::Write },
             missing_platform: self.missing_platform.policy(),
-            jobs: context.jobs,
-            temporary: temp_dir(context.environment),
+            jobs: session.jobs,
+            temp_dir: temp_dir(session.environment),
         };
-        let reporter = context.reporter();
-        let cache = context.cache_to_fill();
-        let network = roots.any_network();
-        let fetcher = network.fetcher(&reporter, cache.as_ref());
-        let tree = lock_tree(&fetcher, &request).await;
+        let reporter = session.reporter();
+        let cache = session.writable_cache();
+        let clients = roots.any_clients();
+        let fetcher = clients.fetcher(&reporter, cache.as_ref());
+        let tree = lock_roots(&fetcher, &request).await;
         drop(reporter);
-        if self.check && tree.exit_code().is_none() && !context.printer.is_json() {
-            context.printer.summary("lock files are up to date");
+        if self.check && tree.exit_code().is_none() && !session.printer.is_json() {
+            session.printer.summary("lock files are up to date");
             return Ok(None);
         }
         Ok(match tree.roots.as_slice() {
-            [only] if !self.recursive => report(context, "lock", &only.summary),
-            _ => report_tree(context, "lock", &tree),
+            [only] if !self.recursive => report(session, "lock", &only.summary),
+            _ => report_tree(session, "lock", &tree),
         })
     }
 
     /// Parses the given names. Versions are refused because they come from the configuration.
-    fn named(&self, context: &Context<'_>) -> Result<Named, Diagnostic> {
-        let mut named = Named::default();
+    fn parse_targets(&self, session: &Session<'_>) -> Result<LockTargets, Diagnostic> {
+        let mut targets = LockTargets::default();
         for text in &self.addresses {
             if text.contains('@') {
                 return Err(ExitCode::Usage.error(format!(
                         "`{text}` has a version, but `lock` takes versions from the configuration"
                     )).hint(hint!("remove the version").and(hint!("to change it, edit the constraint in the configuration and run ", retry["lock", "--upgrade"]))));
             }
-            if let Some(call) = ModuleName::of_call(text).filter(|_| self.upgrade) {
-                named.modules.push(call);
-            } else if self.upgrade && ModuleRequest::is_meant(text) {
-                named.modules.push(ModuleName::Address(context.module(text)?.addr.to_string()));
+            if let Some(call) = ModuleSelector::parse_call(text).filter(|_| self.upgrade) {
+                targets.modules.push(call);
+            } else if self.upgrade && ModuleRequest::looks_like_module(text) {
+                targets
+                    .modules
+                    .push(ModuleSelector::Address(session.parse_module(text)?.addr.to_string()));
             } else {
-                named.providers.insert(context.provider(text)?.addr);
+                targets.providers.insert(session.parse_provider(text)?.addr);
             }
         }
-        Ok(named)
+        Ok(targets)
     }
 }
 
 /// What the user named.
 #[derive(Default)]
-struct Named {
+struct LockTargets {
     providers: BTreeSet<ProviderAddr>,
-    modules: Vec<ModuleName>,
+    modules: Vec<ModuleSelector>,
 }

@@ -7,10 +7,10 @@ use clap::Args;
 use clap::builder::RangedU64ValueParser;
 
 use crate::address::Hostname;
-use crate::commands::auth_parts::AuthParts;
-use crate::commands::context::Context;
+use crate::commands::auth_parts::AuthSession;
+use crate::commands::context::Session;
 use crate::failure::{Diagnostic, ExitCode};
-use crate::ops::{BrowserUse, LoginRequest, TokenFrom, log_in};
+use crate::ops::{BrowserMode, LoginRequest, TokenSource, log_in};
 use crate::ui::{CredentialsRow, JsonReport, TerminalDialog, login_lines};
 
 #[derive(Debug, Args)]
@@ -40,26 +40,26 @@ pub(super) fn parse_host(text: &str) -> Result<Hostname, String> {
 }
 
 impl LoginArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        let parts = AuthParts::of(context)?;
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        let auth = AuthSession::new(session)?;
         let from = if self.token_stdin {
-            TokenFrom::StandardInput
+            TokenSource::StandardInput
         } else {
-            TokenFrom::Host {
-                browser: if self.no_browser { BrowserUse::Leave } else { BrowserUse::Open },
+            TokenSource::Host {
+                browser: if self.no_browser { BrowserMode::Manual } else { BrowserMode::Open },
                 timeout: Duration::from_secs(self.timeout.unwrap_or(300)),
             }
         };
-        let request = LoginRequest { host: self.host.clone(), from };
-        let dialog = Arc::new(TerminalDialog::new(context.printer.clone()));
-        let login = parts.login_parts(context);
-        let outcome = log_in(&request, &login, parts.helper(), dialog).await?;
-        if context.printer.is_json() {
-            let rows = vec![CredentialsRow::of_login(&outcome)];
-            let report = JsonReport::of_credentials("login", rows);
-            context.printer.json(&report);
+        let request = LoginRequest { host: self.host.clone(), token_source: from };
+        let dialog = Arc::new(TerminalDialog::new(session.printer.clone()));
+        let login = auth.login_context(session);
+        let outcome = log_in(&request, &login, auth.helper(), dialog).await?;
+        if session.printer.is_json() {
+            let rows = vec![CredentialsRow::from_login(&outcome)];
+            let report = JsonReport::from_credentials("login", rows);
+            session.printer.json(&report);
         } else {
-            context.printer.answer(login_lines(&outcome));
+            session.printer.output(login_lines(&outcome));
         }
         Ok(None)
     }

@@ -3,8 +3,8 @@
 use clap::Args;
 
 use crate::address::Hostname;
-use crate::commands::auth_parts::{AuthParts, CredentialsPlaces};
-use crate::commands::context::Context;
+use crate::commands::auth_parts::{AuthSession, CredentialsPaths};
+use crate::commands::context::Session;
 use crate::commands::login::parse_host;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::log_out;
@@ -18,19 +18,19 @@ pub struct LogoutArgs {
 }
 
 impl LogoutArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        let parts = AuthParts::of(context)?;
-        let login = parts.login_parts(context);
-        let reread = || {
-            CredentialsPlaces::of(context).credentials(context.environment, &context.cli_config())
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        let auth = AuthSession::new(session)?;
+        let login = auth.login_context(session);
+        let reload_credentials = || {
+            CredentialsPaths::new(session).credentials(session.environment, &session.cli_config())
         };
-        let outcome = log_out(&self.host, &login, parts.helper(), reread).await?;
-        if context.printer.is_json() {
-            let rows = vec![CredentialsRow::of_logout(&outcome)];
-            let report = JsonReport::of_credentials("logout", rows);
-            context.printer.json(&report);
+        let outcome = log_out(&self.host, &login, auth.helper(), reload_credentials).await?;
+        if session.printer.is_json() {
+            let rows = vec![CredentialsRow::from_logout(&outcome)];
+            let report = JsonReport::from_credentials("logout", rows);
+            session.printer.json(&report);
         } else {
-            context.printer.answer(logout_lines(&outcome));
+            session.printer.output(logout_lines(&outcome));
         }
         Ok(None)
     }

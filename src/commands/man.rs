@@ -9,7 +9,7 @@ use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
 use crate::commands::Cli;
-use crate::commands::context::Context;
+use crate::commands::context::Session;
 use crate::commands::manual::{Section, sections};
 use crate::commands::report::unwritten;
 use crate::disk::{self, RootedPath};
@@ -30,16 +30,16 @@ pub struct ManPage {
 }
 
 impl ManArgs {
-    pub(super) fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+    pub(super) fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let pages = man_pages().map_err(|error| unwritten(&error))?;
         match &self.dir {
             Some(dir) => {
-                let dir = RootedPath::new(context.path(dir));
+                let dir = RootedPath::new(session.resolve_path(dir));
                 for page in &pages {
                     disk::write_atomically(&dir.join(&page.name), page.text.as_bytes())?;
                 }
             }
-            None => pages.iter().take(1).for_each(|page| context.printer.document(&page.text)),
+            None => pages.iter().take(1).for_each(|page| session.printer.document(&page.text)),
         }
         Ok(None)
     }
@@ -51,52 +51,53 @@ pub fn man_pages() -> io::Result<Vec<ManPage>> {
     command.build();
     let page = |command: &Command, name: Option<&str>| {
         let suffix = name.map(|name| format!("-{name}")).unwrap_or_default();
-        Ok(ManPage { name: format!("provender{suffix}.1"), text: text(command, name)? })
+        Ok(ManPage { name: format!("provender{suffix}.1"), text: render_page(command, name)? })
     };
     let mut pages = vec![page(&command, None)];
-    for verb in shown_commands(&command) {
-        pages.push(page(verb, Some(verb.get_name())));
-        for part in shown_commands(verb) {
-            let name = format!("{}-{}", verb.get_name(), part.get_name());
-            pages.push(page(part, Some(&name)));
+    for subcommand in visible_subcommands(&command) {
+        pages.push(page(subcommand, Some(subcommand.get_name())));
+        for nested in visible_subcommands(subcommand) {
+            let name = format!("{}-{}", subcommand.get_name(), nested.get_name());
+            pages.push(page(nested, Some(&name)));
         }
     }
     pages.into_iter().collect()
 }
 
 /// The commands that users see, without `help`.
-pub fn shown_commands(command: &Command) -> impl Iterator<Item = &Command> {
-    let is_shown = |verb: &&Command| !verb.is_hide_set() && verb.get_name() != "help";
-    command.get_subcommands().filter(is_shown)
+pub fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> {
+    let is_visible =
+        |subcommand: &&Command| !subcommand.is_hide_set() && subcommand.get_name() != "help";
+    command.get_subcommands().filter(is_visible)
 }
 
 /// The page of a built `command`: the program itself, or the verb `name`.
-fn text(command: &Command, name: Option<&str>) -> io::Result<String> {
+fn render_page(command: &Command, name: Option<&str>) -> io::Result<String> {
     let source = format!("provender {}", env!("CARGO_PKG_VERSION"));
     let man = Man::new(command.clone()).source(source);
     let mut page = Vec::new();
     man.render_title(&mut page)?;
     man.render_name_section(&mut page)?;
-    part(&mut page, |roff| synopsis(roff, command))?;
+    write_roff(&mut page, |roff| append_synopsis(roff, command))?;
     man.render_description_section(&mut page)?;
     man.render_options_section(&mut page)?;
     if command.has_subcommands() {
-        part(&mut page, |roff| append(roff, &commands(command, name)))?;
+        write_roff(&mut page, |roff| append_section(roff, &commands_section(command, name)))?;
     }
     for section in sections(name) {
-        part(&mut page, |roff| append(roff, &section))?;
+        write_roff(&mut page, |roff| append_section(roff, &section))?;
     }
-    part(&mut page, |roff| see_also(roff, command, name))?;
-    Ok(with_one_preamble(&String::from_utf8_lossy(&page)))
+    write_roff(&mut page, |roff| append_see_also(roff, command, name))?;
+    Ok(dedup_preamble(&String::from_utf8_lossy(&page)))
 }
 
-fn part(page: &mut Vec<u8>, write: impl Fn(&mut Roff)) -> io::Result<()> {
+fn write_roff(page: &mut Vec<u8>, write: impl Fn(&mut Roff)) -> io::Result<()> {
     let mut roff = Roff::new();
     write(&mut roff);
     roff.to_writer(page)
 }
 
-fn append(roff: &mut Roff, section: &Section) {
+fn append_section(roff: &mut Roff, section: &Section) {
     roff.control("SH", [section.title]);
     if !section.introduction.is_empty() {
         roff.text([roman(&section.introduction)]);
@@ -109,24 +110,24 @@ fn append(roff: &mut Roff, section: &Section) {
 }
 
 /// The commands with pages of their own; `help` has none.
-fn commands(command: &Command, name: Option<&str>) -> Section {
+fn commands_section(command: &Command, name: Option<&str>) -> Section {
     let prefix = name.map(|name| format!("{name}-")).unwrap_or_default();
-    let entry = |verb: &Command| {
-        let about = verb.get_about().map(ToString::to_string);
-        (format!("provender-{prefix}{}(1)", verb.get_name()), about.unwrap_or_default())
+    let entry = |subcommand: &Command| {
+        let about = subcommand.get_about().map(ToString::to_string);
+        (format!("provender-{prefix}{}(1)", subcommand.get_name()), about.unwrap_or_default())
     };
     Section {
         title: "COMMANDS",
         introduction: String::new(),
-        entries: shown_commands(command).map(entry).collect(),
+        entries: visible_subcommands(command).map(entry).collect(),
     }
 }
 
-fn see_also(roff: &mut Roff, command: &Command, name: Option<&str>) {
+fn append_see_also(roff: &mut Roff, command: &Command, name: Option<&str>) {
     let pages: Vec<String> = match name {
         Some(_) => vec!["provender(1)".to_owned()],
-        None => shown_commands(command)
-            .map(|verb| format!("provender-{}(1)", verb.get_name()))
+        None => visible_subcommands(command)
+            .map(|subcommand| format!("provender-{}(1)", subcommand.get_name()))
             .collect(),
     };
     roff.control("SH", ["SEE ALSO"]);
@@ -134,7 +135,7 @@ fn see_also(roff: &mut Roff, command: &Command, name: Option<&str>) {
 }
 
 /// The command as clap's usage line shows it; the generator's own mixes up the options' order.
-fn synopsis(roff: &mut Roff, command: &Command) {
+fn append_synopsis(roff: &mut Roff, command: &Command) {
     let usage = command.clone().render_usage().to_string();
     roff.control("SH", ["SYNOPSIS"]);
     roff.text([roman(usage.trim_start_matches("Usage: "))]);
@@ -153,7 +154,7 @@ fn with_bold_literals(line: &str) -> String {
 }
 
 /// Each rendered part begins with the same definitions; the first suffices.
-fn with_one_preamble(page: &str) -> String {
+fn dedup_preamble(page: &str) -> String {
     let mut lines = page.lines();
     let preamble: Vec<&str> = lines.by_ref().take_while(|line| !line.starts_with(".TH")).collect();
     let rest = page.lines().skip(preamble.len()).filter(|line| !preamble.contains(line));

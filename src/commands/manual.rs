@@ -6,7 +6,7 @@ use clap::CommandFactory;
 
 use crate::commands::Cli;
 use crate::failure::ExitCode;
-use crate::ops::{FindingKind, Remedy};
+use crate::ops::{FindingKind, Fixability};
 
 /// A section of a manual page. Literals in the texts are in backticks.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -66,28 +66,32 @@ fn files(command: Option<&str>) -> Section {
         Some("mirror") => [CONFIGURATION_FILES, CACHE_FILES].concat(),
         Some("verify") => [CONFIGURATION_FILES, VERIFY_FILES, CACHE_FILES].concat(),
         Some(name) if name.starts_with("cache") => CACHE_FILES.to_vec(),
-        Some(name) if is_about_logins(name) => [CONFIGURATION_FILES, LOGIN_FILES].concat(),
+        Some(name) if is_auth_command(name) => [CONFIGURATION_FILES, LOGIN_FILES].concat(),
         Some(_) => CONFIGURATION_FILES.to_vec(),
         None => [CONFIGURATION_FILES, INSTALL_FILES, CACHE_FILES, LOGIN_FILES].concat(),
     };
     section("FILES", "", &entries)
 }
 
-fn is_about_logins(command: &str) -> bool {
+fn is_auth_command(command: &str) -> bool {
     command.starts_with("auth") || matches!(command, "login" | "logout")
 }
 
 fn problems() -> Section {
     let entry = |kind: FindingKind| {
-        let (name, meaning) = (kind.name(), kind.meaning());
+        let (name, meaning) = (kind.name(), kind.description());
         let code = kind.exit_code().number();
-        let mendable = match kind.remedy() {
-            Remedy::Mend => ", `--fix` may repair it",
-            Remedy::None => "",
+        let fix_note = match kind.fixability() {
+            Fixability::Automatic => ", `--fix` may repair it",
+            Fixability::Manual => "",
         };
         (
             name.to_owned(),
-            format!("{}{} (exit code {code}{mendable}).", name_case(meaning), &meaning[1..]),
+            format!(
+                "{}{} (exit code {code}{fix_note}).",
+                uppercase_initial(meaning),
+                &meaning[1..]
+            ),
         )
     };
     Section {
@@ -100,7 +104,7 @@ fn problems() -> Section {
 }
 
 /// The first letter, in upper case.
-fn name_case(text: &str) -> String {
+fn uppercase_initial(text: &str) -> String {
     text.chars().take(1).flat_map(char::to_uppercase).collect()
 }
 

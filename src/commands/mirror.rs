@@ -8,35 +8,37 @@ use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 
 use crate::address::Tool;
-use crate::commands::context::{Context, not_a_directory};
-use crate::commands::global::at_least_one;
-use crate::commands::mirror_place::has_files;
-use crate::commands::package_sources::PackagesFrom;
+use crate::commands::context::{Session, not_a_directory};
+use crate::commands::global::parse_positive;
+use crate::commands::mirror_place::has_file_access;
+use crate::commands::package_sources::SourceSelection;
 use crate::commands::report::report;
-use crate::commands::roots::{self, below};
+use crate::commands::roots::{self, find_root_modules};
 use crate::commands::{ExcludeArgs, KeyArgs, VariableArgs};
 use crate::config::{
     ModuleRequest, ProviderRequest, RootModule, RootModulesError, ToolChoice, temp_dir,
 };
 use crate::disk::RootedPath;
-use crate::document::far_side::FarSideSettings;
+use crate::document::far_side::ClientSettings;
 use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME, PROJECT_FILE_NAME, ProjectFile, Receipt};
 use crate::failure::{Diagnostic, ExitCode, hint};
-use crate::http::{Purpose, SpecifiedBy};
+use crate::http::{DownloadPurpose, SpecifiedBy};
 use crate::ops::module_mirror::{
-    Dependencies, ImportRequest, MirrorModulesRequest, ModuleWish, import_modules, mirror_modules,
-    wishes_in_mirror, wishes_of_modules, write_far_side,
+    Dependencies, ImportRequest, MirrorModulesRequest, ModuleMirrorRequirement, import_modules,
+    mirror_modules, requirements_from_mirrored_modules, requirements_from_modules,
+    write_client_config,
 };
 use crate::ops::{
-    Effect, Exceptions, Fetcher, LockedHosts, MirrorNotes, MirrorRequest, MissingPlatformPolicy,
-    NewKeys, PlatformChoice, SignaturePolicy, SignerFiles, Summary, Wish, WishOptions, mirror,
-    notes_of_mirror, plan_mirror, platforms_of_mirror, wishes_of_lock_file, wishes_of_mirror,
-    wishes_of_requests, wishes_of_root,
+    AlreadyPresent, LockedHosts, MirrorRequest, MirrorRequirement, MirrorStatus,
+    MissingPlatformPolicy, NewKeyPolicy, PlatformChoice, ProviderFetcher, SignaturePolicy,
+    SignerFiles, Summary, VersionLimit, WriteMode, mirror, mirrored_platforms, plan_mirror,
+    read_mirror_status, requirements_from_lock_file, requirements_from_mirror,
+    requirements_from_requests, requirements_from_root,
 };
-use crate::source::LayoutUse;
+use crate::source::AcceptedLayouts;
 use crate::store::{MirrorStore, PresentCheck, read_document};
 use crate::ui::plan_lines;
-use crate::version::{Latest, Prereleases};
+use crate::version::{LatestVersions, Prereleases};
 
 #[derive(Debug, Default, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
@@ -73,14 +75,14 @@ pub struct MirrorArgs {
     #[arg(long, value_name = "FILE", num_args = 1..)]
     pub lock: Vec<PathBuf>,
 
-    /// Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable
+    /// Platforms, e.g. `linux_amd64,darwin_arm64`, or `full_group` for every published one; repeatable
     /// [default: those of the project file, or else those that the mirror already has, or else the
     /// current one]
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
     pub platform: Vec<String>,
 
     /// Mirror the N newest matching versions of each address [default: 1]
-    #[arg(long, value_name = "N", conflicts_with = "all_versions", value_parser = at_least_one)]
+    #[arg(long, value_name = "N", conflicts_with = "all_versions", value_parser = parse_positive)]
     pub latest: Option<NonZeroUsize>,
 
     /// Mirror every matching version
@@ -169,34 +171,43 @@ pub struct MirrorArgs {
 }
 
 #[derive(Default)]
-struct Asked {
-    wishes: Vec<Wish>,
-    modules: Vec<ModuleWish>,
+struct MirrorTargets {
+    requirements: Vec<MirrorRequirement>,
+    modules: Vec<ModuleMirrorRequirement>,
     roots: Vec<RootModule>,
     /// Failures that do not stop the rest from being mirrored.
     failures: Vec<Diagnostic>,
 }
 
-impl Asked {
-    /// Adds the packages that the project file names. `given` are the options for all of them.
-    fn add_project(&mut self, project: &ProjectFile, context: &Context<'_>, given: WishOptions) {
-        let options = |latest| match given {
-            WishOptions::Default => WishOptions::Latest(latest),
-            WishOptions::Latest(_) => given,
+impl MirrorTargets {
+    /// Adds the packages that the project file names. `global_options` are the options for all of them.
+    fn add_project(
+        &mut self,
+        project: &ProjectFile,
+        session: &Session<'_>,
+        global_options: VersionLimit,
+    ) {
+        let options = |latest| match global_options {
+            VersionLimit::Default => VersionLimit::Latest(latest),
+            VersionLimit::Latest(_) => global_options,
         };
-        for (addr, wish) in project.providers(context.tool) {
-            context.warn_of_assumption(addr.hostname());
-            let (addr, constraints) = (addr.clone(), wish.constraints.clone());
+        for (addr, requirement) in project.providers(session.tool) {
+            session.warn_if_tool_is_assumed(addr.hostname());
+            let (addr, constraints) = (addr.clone(), requirement.constraints.clone());
             let request = ProviderRequest { addr, constraints };
-            let wishes =
-                wishes_of_requests(vec![request], options(wish.latest), context.project.path());
-            self.wishes.extend(wishes);
+            let requirements = requirements_from_requests(
+                vec![request],
+                options(requirement.latest),
+                session.project.path(),
+            );
+            self.requirements.extend(requirements);
         }
-        for (addr, wish) in project.modules(context.tool) {
-            context.warn_of_assumption(addr.hostname());
-            let (addr, constraints) = (addr.clone(), Some(wish.constraints.clone()));
+        for (addr, requirement) in project.modules(session.tool) {
+            session.warn_if_tool_is_assumed(addr.hostname());
+            let (addr, constraints) = (addr.clone(), Some(requirement.constraints.clone()));
             let request = ModuleRequest { addr, constraints };
-            self.modules.push(ModuleWish { request, options: options(wish.latest) });
+            self.modules
+                .push(ModuleMirrorRequirement { request, options: options(requirement.latest) });
         }
     }
 }
@@ -218,14 +229,14 @@ impl MissingPlatform {
     }
 }
 
-struct Platforms {
+struct PlatformSelection {
     choice: PlatformChoice,
     /// What to do about packages that are not published for one of them.
     if_missing: MissingPlatformPolicy,
 }
 
 /// What to mirror for one tool.
-struct Share<'a> {
+struct ToolGroup<'a> {
     tool: ToolChoice,
     addresses: &'a [String],
     /// The project file, if it says what to mirror.
@@ -236,60 +247,64 @@ struct Share<'a> {
 }
 
 impl MirrorArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        self.check_names(context)?;
-        let receipt = self.receipt(context)?;
-        let far_side = self.far_side()?;
-        self.check_paths(context)?;
-        self.note_modules(context);
-        let platforms = self.platform_choice(context).await?;
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        self.check_has_targets(session)?;
+        let receipt = self.read_receipt(session)?;
+        let client_settings = self.client_settings()?;
+        self.check_paths(session)?;
+        self.warn_if_lock_omits_modules(session);
+        let platforms = self.platform_choice(session).await?;
         let mut summary = Summary::default();
         // As long as it exists, other processes see that a run is changing the mirror.
-        let store = context.new_mirror(&self.to)?;
-        for share in self.shares(context).await? {
-            let context = context.of_tool(share.tool);
-            let filled = self.fill(&context, &share, &platforms, &receipt, store.clone());
-            summary.absorb(Box::pin(filled).await?);
+        let store = session.open_or_new_mirror(&self.to)?;
+        for group in self.group_by_tool(session).await? {
+            let session = session.with_tool(group.tool);
+            let mirrored = self.mirror_group(&session, &group, &platforms, &receipt, store.clone());
+            summary.merge(Box::pin(mirrored).await?);
         }
         if self.dry_run {
-            if !context.printer.is_json() {
-                context.printer.answer(plan_lines(&summary));
+            if !session.printer.is_json() {
+                session.printer.output(plan_lines(&summary));
             }
         } else {
-            let reporter = context.reporter();
-            let written = write_far_side(&store, far_side, &reporter).await;
+            let reporter = session.reporter();
+            let written = write_client_config(&store, client_settings, &reporter).await;
             summary.failures.extend(written.err().map(Diagnostic::from));
         }
-        Ok(report(context, "mirror", &summary))
+        Ok(report(session, "mirror", &summary))
     }
 
     /// The wishes for providers, if any argument or the project file has some. Modules are read in the
     /// mirror `store`, or where they are installed. Lock files beside root modules count like those of
     /// `--lock`, so modules may be missing where there is one. Fails if anything else is unknown.
-    pub(super) async fn provider_wishes(
+    pub(super) async fn provider_requirements(
         &self,
-        context: &Context<'_>,
+        session: &Session<'_>,
         store: &MirrorStore,
-    ) -> Result<Vec<Wish>, Diagnostic> {
-        if self.names_nothing() && context.project.file().is_none() {
+    ) -> Result<Vec<MirrorRequirement>, Diagnostic> {
+        if self.has_no_targets() && session.project.file().is_none() {
             return Ok(Vec::new());
         }
-        let mut wishes = Vec::new();
-        for mut share in self.shares(context).await? {
-            let context = context.of_tool(share.tool);
-            for (dir, tool) in std::mem::take(&mut share.roots) {
-                let root = context.root_module(dir, tool);
+        let mut requirements = Vec::new();
+        for mut group in self.group_by_tool(session).await? {
+            let session = session.with_tool(group.tool);
+            for (dir, tool) in std::mem::take(&mut group.roots) {
+                let root = session.root_module(dir, tool);
                 let mut failures = Vec::new();
-                let mut asked = Asked { roots: vec![root.clone()], ..Asked::default() };
-                let request = self.modules_request(&context, &mut asked);
-                wishes.extend(match wishes_in_mirror(store, &request).await {
-                    Some(wishes) => wishes,
-                    None => wishes_of_root(&root, self.options(), &mut failures)?,
-                });
+                let mut targets =
+                    MirrorTargets { roots: vec![root.clone()], ..MirrorTargets::default() };
+                let request = self.modules_request(&session, &mut targets);
+                requirements.extend(
+                    match requirements_from_mirrored_modules(store, &request).await {
+                        Some(requirements) => requirements,
+                        None => requirements_from_root(&root, self.options(), &mut failures)?,
+                    },
+                );
                 let lock = root.dir.join(LOCK_FILE_NAME);
                 if lock.exists() {
-                    let locked = wishes_of_lock_file(&lock, root.tool, LockedHosts::AsLocked)?;
-                    wishes.extend(locked);
+                    let locked =
+                        requirements_from_lock_file(&lock, root.tool, LockedHosts::AsLocked)?;
+                    requirements.extend(locked);
                     // They are all about module calls, whose providers the lock file has.
                     failures.clear();
                 }
@@ -297,62 +312,66 @@ impl MirrorArgs {
                     return Err(failure);
                 }
             }
-            let asked = self.asked(&context, &share)?;
-            if let Some(failure) = asked.failures.into_iter().next() {
+            let targets = self.collect_targets(&session, &group)?;
+            if let Some(failure) = targets.failures.into_iter().next() {
                 return Err(failure);
             }
-            wishes.extend(asked.wishes);
-            for module in asked.modules {
+            requirements.extend(targets.requirements);
+            for module in targets.modules {
                 // The mirror need not have all that the project file names.
-                let mut asked = Asked { modules: vec![module], ..Asked::default() };
-                let request = self.modules_request(&context, &mut asked);
-                let found = wishes_in_mirror(store, &request).await;
-                wishes.extend(found.into_iter().flatten());
+                let mut targets =
+                    MirrorTargets { modules: vec![module], ..MirrorTargets::default() };
+                let request = self.modules_request(&session, &mut targets);
+                let from_mirror = requirements_from_mirrored_modules(store, &request).await;
+                requirements.extend(from_mirror.into_iter().flatten());
             }
         }
-        Ok(wishes)
+        Ok(requirements)
     }
 
     /// Splits the work by tool, because each tool has its own registry. A root module goes to its
     /// own tool.
-    async fn shares<'a>(&'a self, context: &'a Context<'_>) -> Result<Vec<Share<'a>>, Diagnostic> {
+    async fn group_by_tool<'a>(
+        &'a self,
+        session: &'a Session<'_>,
+    ) -> Result<Vec<ToolGroup<'a>>, Diagnostic> {
         let project =
-            context.project.file().filter(|_| self.is_recursive() && self.names_nothing());
+            session.project.file().filter(|_| self.is_recursive() && self.has_no_targets());
         let roots: Vec<(PathBuf, ToolChoice)> = if self.is_recursive() {
-            let found = match below(context, roots::Purpose::Work).await {
-                Err(RootModulesError::None { .. })
-                    if project.is_some_and(ProjectFile::has_wishes) =>
+            let result = match find_root_modules(session, roots::SearchMode::Lenient).await {
+                Err(RootModulesError::NotFound { .. })
+                    if project.is_some_and(ProjectFile::has_mirror_entries) =>
                 {
                     Vec::new()
                 }
-                found => found?,
+                result => result?,
             };
-            found.into_iter().map(|root| (root.dir, root.tool)).collect()
+            result.into_iter().map(|root| (root.dir, root.tool)).collect()
         } else {
-            let dirs = self.root.iter().map(|root| context.path(root));
-            let tool_of = |dir: &PathBuf| context.usual_tool.in_root_module(dir);
-            dirs.map(|dir| (dir.clone(), tool_of(&dir))).collect()
+            let dirs = self.root.iter().map(|root| session.resolve_path(root));
+            let detect_tool = |dir: &PathBuf| session.default_tool.for_root_module(dir);
+            dirs.map(|dir| (dir.clone(), detect_tool(&dir))).collect()
         };
-        let all = |tool| Share {
+        let full_group = |tool| ToolGroup {
             tool,
             addresses: &self.addresses,
             project,
             roots: Vec::new(),
             lock_files: &self.lock,
         };
-        let mut shares = vec![all(context.choice())];
-        if let Some(tool) = context.second_tool {
-            shares.push(all(ToolChoice::named(tool)));
-            for share in &mut shares {
-                share.roots = roots.iter().map(|(dir, _)| (dir.clone(), share.tool)).collect();
+        let mut groups = vec![full_group(session.tool_choice())];
+        if let Some(tool) = session.second_tool {
+            groups.push(full_group(ToolChoice::explicit(tool)));
+            for group in &mut groups {
+                group.roots = roots.iter().map(|(dir, _)| (dir.clone(), group.tool)).collect();
             }
-            return Ok(shares);
+            return Ok(groups);
         }
         for (root, tool) in roots {
-            let (mut others, roots) = (shares.iter_mut(), vec![(root, tool)]);
-            match others.find(|share| share.tool.tool == tool.tool) {
-                Some(share) => share.roots.extend(roots),
-                None => shares.push(Share {
+            let (mut others, roots) = (groups.iter_mut(), vec![(root, tool)]);
+            match others.find(|group| group.tool.tool == tool.tool) {
+                Some(group) => group.roots.extend(roots),
+                None => groups.push(ToolGroup {
                     tool,
                     addresses: &[],
                     project: None,
@@ -361,127 +380,144 @@ impl MirrorArgs {
                 }),
             }
         }
-        Ok(shares)
+        Ok(groups)
     }
 
-    async fn fill(
+    async fn mirror_group(
         &self,
-        context: &Context<'_>,
-        share: &Share<'_>,
-        platforms: &Platforms,
+        session: &Session<'_>,
+        group: &ToolGroup<'_>,
+        platforms: &PlatformSelection,
         receipt: &Receipt,
         store: MirrorStore,
     ) -> Result<Summary, Diagnostic> {
-        let reporter = context.reporter();
-        let mut asked = self.asked(context, share)?;
+        let reporter = session.reporter();
+        let mut targets = self.collect_targets(session, group)?;
         let signatures = if self.require_signature {
             SignaturePolicy::Required
         } else {
-            SignaturePolicy::AsTheSourceRequires
+            SignaturePolicy::SourceDefault
         };
         let from = match &self.from {
-            Some(from) => PackagesFrom::Mirror(from, LayoutUse::Archives),
-            None => PackagesFrom::Registries,
+            Some(from) => SourceSelection::Mirror(from, AcceptedLayouts::Archives),
+            None => SourceSelection::Registries,
         };
-        let network = context.network_for(Purpose::Published, from, self.known_keys.as_deref())?;
-        let cache = context.cache_to_read();
-        let fetcher = Fetcher { signatures, ..network.fetcher(&reporter, cache.as_ref()) };
-        let signers = context.signer_files(self.known_keys.as_deref());
+        let clients = session.clients_for_purpose(
+            DownloadPurpose::Publish,
+            from,
+            self.known_keys.as_deref(),
+        )?;
+        let cache = session.existing_cache();
+        let fetcher = ProviderFetcher { signatures, ..clients.fetcher(&reporter, cache.as_ref()) };
+        let signers = session.signer_files(self.known_keys.as_deref());
         if let (Some(file), Some(_)) = (&signers.named, &self.from) {
             // Only registries add keys, so a missing file is a mistake.
-            file.existing()?;
+            file.read_existing()?;
         }
-        let rules = context.proof_rules(context.tool, &signers)?.with_named_alone();
+        let rules = session.trust_policy(session.tool, &signers)?.prefer_explicit_keys();
         let rules = match self.from {
             // Other mirrors may lack signatures: those made by the tools have none.
             Some(_) => rules,
             None => rules.strict(),
         };
-        let store = store.judged_by(Arc::new(rules));
+        let store = store.with_trust_policy(Arc::new(rules));
         let defaults = [Tool::Terraform, Tool::Tofu].map(|tool| tool.default_host().parse().ok());
-        let own = asked.wishes.iter().filter(|wish| wish.host_by == SpecifiedBy::User);
-        let hosts = own.map(|wish| wish.addr.hostname());
-        let hosts = hosts.chain(asked.modules.iter().map(|module| module.request.addr.hostname()));
-        network.modules.note_own_hosts(hosts.chain(defaults.iter().flatten()));
-        let request = self.modules_request(context, &mut asked);
-        let modules = mirror_modules(&network.modules, &store, &reporter, &request).await;
-        let (of_modules, mut outcomes, mut failures) = wishes_of_modules(modules, &request);
-        asked.wishes.extend(of_modules);
-        let whole = self.whole_mirror(context)?;
+        let explicit = targets
+            .requirements
+            .iter()
+            .filter(|requirement| requirement.host_by == SpecifiedBy::User);
+        let hosts = explicit.map(|requirement| requirement.addr.hostname());
+        let hosts =
+            hosts.chain(targets.modules.iter().map(|module| module.request.addr.hostname()));
+        clients.modules.trust_hosts(hosts.chain(defaults.iter().flatten()));
+        let request = self.modules_request(session, &mut targets);
+        let modules = mirror_modules(&clients.modules, &store, &reporter, &request).await;
+        let (module_requirements, mut outcomes, mut failures) =
+            requirements_from_modules(modules, &request);
+        targets.requirements.extend(module_requirements);
+        let source_mirror = self.mirror_to_copy(session)?;
         if let Some(from) =
-            whole.as_ref().filter(|_| !self.providers_only).map(MirrorStore::modules)
+            source_mirror.as_ref().filter(|_| !self.providers_only).map(MirrorStore::modules)
         {
-            let wanted = ImportRequest {
+            let import = ImportRequest {
                 from,
                 except: &receipt.modules,
-                allowed_hosts: &context.allowed_hosts,
+                allowed_hosts: &session.allowed_hosts,
             };
             let imported =
-                import_modules(&network.modules, &store, &reporter, &request, wanted).await;
+                import_modules(&clients.modules, &store, &reporter, &request, import).await;
             outcomes.extend(imported.0);
             failures.extend(imported.1);
         }
-        let request = self.request(context, asked.wishes, platforms, signers);
+        let request = self.providers_request(session, targets.requirements, platforms, signers);
         let request = MirrorRequest {
-            except: Exceptions::of(receipt, whole.as_ref())?,
-            notes: whole.as_ref().map(notes_of_mirror).transpose()?.unwrap_or_default(),
+            except: AlreadyPresent::from_receipt(receipt, source_mirror.as_ref())?,
+            notes: source_mirror.as_ref().map(read_mirror_status).transpose()?.unwrap_or_default(),
             ..request
         };
         let mut summary = if self.dry_run {
-            plan_mirror(&*network.source, &fetcher, &store, &request).await
+            plan_mirror(&*clients.source, &fetcher, &store, &request).await
         } else {
-            mirror(&*network.source, &fetcher, &store, &request).await
+            mirror(&*clients.source, &fetcher, &store, &request).await
         };
-        if !self.has_platforms(context) {
-            let absent = summary.absent_versions();
+        if !self.has_platforms(session) {
+            let absent = summary.skipped_version_errors();
             summary.failures.extend(absent);
         }
         summary.modules = outcomes;
-        summary.failures.extend(asked.failures);
+        summary.failures.extend(targets.failures);
         summary.failures.extend(failures);
         Ok(summary)
     }
 
-    fn request(
+    fn providers_request(
         &self,
-        context: &Context<'_>,
-        wishes: Vec<Wish>,
-        platforms: &Platforms,
+        session: &Session<'_>,
+        requirements: Vec<MirrorRequirement>,
+        platforms: &PlatformSelection,
         signers: SignerFiles,
     ) -> MirrorRequest {
         MirrorRequest {
-            wishes,
+            requirements,
             platforms: platforms.choice.clone(),
-            except: Exceptions::default(),
-            notes: MirrorNotes::default(),
+            except: AlreadyPresent::default(),
+            notes: MirrorStatus::default(),
             prereleases: self.prereleases(),
             missing_platform: self
                 .missing_platform
                 .map_or(platforms.if_missing, MissingPlatform::policy),
             present: self.present_check(),
-            jobs: context.jobs,
-            new_keys: if self.accept_new_keys { NewKeys::Accept } else { NewKeys::Refuse },
-            tool: context.tool,
+            jobs: session.jobs,
+            new_keys: if self.accept_new_keys {
+                NewKeyPolicy::Accept
+            } else {
+                NewKeyPolicy::Refuse
+            },
+            tool: session.tool,
             signers,
         }
     }
 
-    fn modules_request(&self, context: &Context<'_>, asked: &mut Asked) -> MirrorModulesRequest {
+    fn modules_request(
+        &self,
+        session: &Session<'_>,
+        targets: &mut MirrorTargets,
+    ) -> MirrorModulesRequest {
         MirrorModulesRequest {
-            modules: std::mem::take(&mut asked.modules),
-            roots: std::mem::take(&mut asked.roots),
+            modules: std::mem::take(&mut targets.modules),
+            roots: std::mem::take(&mut targets.roots),
             options: self.options(),
             prereleases: self.prereleases(),
             dependencies: if self.no_dependencies {
-                Dependencies::LeftOut
+                Dependencies::Exclude
             } else {
-                Dependencies::Followed
+                Dependencies::Include
             },
             present: self.present_check(),
-            jobs: context.jobs,
-            tool: context.tool,
-            temporary: temp_dir(context.environment),
-            effect: if self.dry_run { Effect::Preview } else { Effect::Write },
+            jobs: session.jobs,
+            tool: session.tool,
+            temporary: temp_dir(session.environment),
+            effect: if self.dry_run { WriteMode::DryRun } else { WriteMode::Write },
         }
     }
 
@@ -493,42 +529,42 @@ impl MirrorArgs {
         if self.check { PresentCheck::Bytes } else { PresentCheck::Size }
     }
 
-    fn options(&self) -> WishOptions {
+    fn options(&self) -> VersionLimit {
         match (self.all_versions, self.latest) {
-            (true, _) => WishOptions::Latest(Latest::ALL),
-            (false, Some(count)) => WishOptions::Latest(Latest::of(count)),
-            (false, None) => WishOptions::Default,
+            (true, _) => VersionLimit::Latest(LatestVersions::ALL),
+            (false, Some(count)) => VersionLimit::Latest(LatestVersions::new(count)),
+            (false, None) => VersionLimit::Default,
         }
     }
 
     /// Whether no argument says what to mirror, so that the project file does.
-    fn names_nothing(&self) -> bool {
+    fn has_no_targets(&self) -> bool {
         let has_paths = !(self.root.is_empty() && self.lock.is_empty());
         !(self.recursive || has_paths) && self.addresses.is_empty()
     }
 
     /// Whether to mirror what all root modules require.
     pub(super) fn is_recursive(&self) -> bool {
-        self.recursive || (self.names_nothing() && self.from.is_none())
+        self.recursive || (self.has_no_targets() && self.from.is_none())
     }
 
     /// The mirror of `--from`, if everything in it is wanted.
-    fn whole_mirror(&self, context: &Context<'_>) -> Result<Option<MirrorStore>, Diagnostic> {
-        let from = self.whole_mirror_name();
-        from.map(|from| context.mirror(Path::new(from))).transpose()
+    fn mirror_to_copy(&self, session: &Session<'_>) -> Result<Option<MirrorStore>, Diagnostic> {
+        let from = self.mirror_to_copy_location();
+        from.map(|from| session.existing_mirror(Path::new(from))).transpose()
     }
 
-    fn whole_mirror_name(&self) -> Option<&str> {
-        let from = self.from.as_deref().filter(|_| self.names_nothing())?;
-        has_files(from).then_some(from)
+    fn mirror_to_copy_location(&self) -> Option<&str> {
+        let from = self.from.as_deref().filter(|_| self.has_no_targets())?;
+        has_file_access(from).then_some(from)
     }
 
     /// What `--except` names.
-    fn receipt(&self, context: &Context<'_>) -> Result<Receipt, Diagnostic> {
+    fn read_receipt(&self, session: &Session<'_>) -> Result<Receipt, Diagnostic> {
         let Some(path) = &self.except else {
             return Ok(Receipt::default());
         };
-        let path = RootedPath::of_file(&context.path(path));
+        let path = RootedPath::from_file(&session.resolve_path(path));
         let name = path.file_name().unwrap_or_default().as_ref();
         let receipt = read_document(&RootedPath::new(path.root()), name, Receipt::parse);
         let receipt = receipt?;
@@ -539,104 +575,115 @@ impl MirrorArgs {
         receipt.ok_or_else(missing)
     }
 
-    fn check_names(&self, context: &Context<'_>) -> Result<(), Diagnostic> {
-        let is_known = context.project.file().is_some() || self.whole_mirror_name().is_some();
-        if !self.names_nothing() || is_known {
+    fn check_has_targets(&self, session: &Session<'_>) -> Result<(), Diagnostic> {
+        let is_known = session.project.file().is_some() || self.mirror_to_copy_location().is_some();
+        if !self.has_no_targets() || is_known {
             return Ok(());
         }
         Err(ExitCode::Usage.error("the following required arguments were not provided: <ADDRESS|--root <DIR>...|--recursive|--lock <FILE>...>").hint(format!("name what to mirror, or describe it in `{PROJECT_FILE_NAME}`")))
     }
 
-    fn far_side(&self) -> Result<Option<FarSideSettings>, Diagnostic> {
+    fn client_settings(&self) -> Result<Option<ClientSettings>, Diagnostic> {
         let Some(url) = &self.served_at else {
             return Ok(None);
         };
-        let settings = FarSideSettings::of(url, self.served_ca.clone());
-        let bad = || {
+        let settings = ClientSettings::new(url, self.served_ca.clone());
+        let invalid_url = || {
             ExitCode::Usage.error(format!(
                     "`{url}` cannot be the URL of a mirror; expected the https URL of a directory"
                 )).hint("use the URL that clients will use, e.g. `https://mirror.example.com/`; `terraform` and `tofu` accept network mirrors only over https")
         };
-        settings.ok_or_else(bad).map(Some)
+        settings.ok_or_else(invalid_url).map(Some)
     }
 
     /// Sorts the arguments into providers, modules and root modules. `--from` supports only
     /// providers.
-    fn asked(&self, context: &Context<'_>, share: &Share<'_>) -> Result<Asked, Diagnostic> {
-        let mut asked = Asked::default();
+    fn collect_targets(
+        &self,
+        session: &Session<'_>,
+        group: &ToolGroup<'_>,
+    ) -> Result<MirrorTargets, Diagnostic> {
+        let mut targets = MirrorTargets::default();
         let options = self.options();
         let mut requests = Vec::new();
-        for text in share.addresses {
-            if ModuleRequest::is_meant(text) {
-                let request = context.module(text)?;
-                asked.modules.push(ModuleWish { request, options });
+        for text in group.addresses {
+            if ModuleRequest::looks_like_module(text) {
+                let request = session.parse_module(text)?;
+                targets.modules.push(ModuleMirrorRequirement { request, options });
             } else {
-                requests.push(context.provider(text)?);
+                requests.push(session.parse_provider(text)?);
             }
         }
-        asked.wishes = wishes_of_requests(requests, options, None);
-        if let Some(whole) = self.whole_mirror(context)? {
-            asked.wishes.extend(wishes_of_mirror(&whole)?);
+        targets.requirements = requirements_from_requests(requests, options, None);
+        if let Some(source_mirror) = self.mirror_to_copy(session)? {
+            targets.requirements.extend(requirements_from_mirror(&source_mirror)?);
         }
-        if let Some(project) = share.project {
-            asked.add_project(project, context, options);
+        if let Some(project) = group.project {
+            targets.add_project(project, session, options);
         }
-        if let Some(module) = asked.modules.first().filter(|_| self.from.is_some()) {
-            let addr = module.request.addr.for_display(context.tool);
+        if let Some(module) = targets.modules.first().filter(|_| self.from.is_some()) {
+            let addr = module.request.addr.for_display(session.tool);
             return Err(ExitCode::Usage.error(format!("`--from` works only for providers, and `{addr}` is a module")).hint("remove `--from` to get modules from their registries, or copy `modules`, `git` and `archives` from the other mirror"));
         }
-        for (dir, tool) in &share.roots {
+        for (dir, tool) in &group.roots {
             if !dir.is_dir() {
                 return Err(not_a_directory(dir));
             }
-            let root = context.root_module(dir.clone(), *tool);
+            let root = session.root_module(dir.clone(), *tool);
             if self.from.is_some() || self.providers_only {
-                let wishes = wishes_of_root(&root, options, &mut asked.failures)?;
-                asked.wishes.extend(wishes);
+                let requirements = requirements_from_root(&root, options, &mut targets.failures)?;
+                targets.requirements.extend(requirements);
             } else {
-                asked.roots.push(root);
+                targets.roots.push(root);
             }
         }
-        let hosts = match context.second_tool {
-            Some(_) => LockedHosts::OfTool,
+        let hosts = match session.second_tool {
+            Some(_) => LockedHosts::ToolDefault,
             None => LockedHosts::AsLocked,
         };
-        for file in share.lock_files {
-            let wishes = wishes_of_lock_file(&context.path(file), context.tool, hosts)?;
-            asked.wishes.extend(wishes);
+        for file in group.lock_files {
+            let requirements =
+                requirements_from_lock_file(&session.resolve_path(file), session.tool, hosts)?;
+            targets.requirements.extend(requirements);
         }
-        Ok(asked)
+        Ok(targets)
     }
 
-    async fn platform_choice(&self, context: &Context<'_>) -> Result<Platforms, Diagnostic> {
+    async fn platform_choice(
+        &self,
+        session: &Session<'_>,
+    ) -> Result<PlatformSelection, Diagnostic> {
         let if_missing = MissingPlatformPolicy::Error;
-        let is_whole = self.platform.is_empty() && self.whole_mirror_name().is_some();
-        if is_whole || self.platform.iter().any(|text| text == "all") {
-            return Ok(Platforms { choice: PlatformChoice::All, if_missing });
+        let is_full_copy = self.platform.is_empty() && self.mirror_to_copy_location().is_some();
+        if is_full_copy || self.platform.iter().any(|text| text == "all") {
+            return Ok(PlatformSelection { choice: PlatformChoice::All, if_missing });
         }
-        if !self.has_platforms(context) {
-            let present = platforms_of_mirror(&context.new_mirror(&self.to)?).await?;
+        if !self.has_platforms(session) {
+            let present = mirrored_platforms(&session.open_or_new_mirror(&self.to)?).await?;
             if !present.is_empty() {
                 let if_missing = MissingPlatformPolicy::Skip;
-                return Ok(Platforms { choice: PlatformChoice::Listed(present), if_missing });
+                return Ok(PlatformSelection {
+                    choice: PlatformChoice::Listed(present),
+                    if_missing,
+                });
             }
         }
-        let choice = PlatformChoice::Listed(context.platforms(&self.platform)?);
-        Ok(Platforms { choice, if_missing })
+        let choice = PlatformChoice::Listed(session.platforms(&self.platform)?);
+        Ok(PlatformSelection { choice, if_missing })
     }
 
     /// Whether an option or the project file names platforms.
-    fn has_platforms(&self, context: &Context<'_>) -> bool {
-        !(self.platform.is_empty() && context.project.platforms().is_empty())
+    fn has_platforms(&self, session: &Session<'_>) -> bool {
+        !(self.platform.is_empty() && session.project.platforms().is_empty())
     }
 
     /// With several values, `--root` and `--lock` may have swallowed an address.
-    fn check_paths(&self, context: &Context<'_>) -> Result<(), Diagnostic> {
+    fn check_paths(&self, session: &Session<'_>) -> Result<(), Diagnostic> {
         let mut paths = self.root.iter().chain(&self.lock);
         if self.root.len() + self.lock.len() < 2 {
             return Ok(());
         }
-        match paths.find(|path| !context.path(path).exists()) {
+        match paths.find(|path| !session.resolve_path(path).exists()) {
             Some(path) => {
                 let error = ExitCode::Local.error(format!("`{}` does not exist", path.display()));
                 Err(error.hint("write addresses before `--root` and `--lock`, or after `--`"))
@@ -646,16 +693,16 @@ impl MirrorArgs {
     }
 
     /// Lock files of the tools do not list modules.
-    fn note_modules(&self, context: &Context<'_>) {
+    fn warn_if_lock_omits_modules(&self, session: &Session<'_>) {
         let dirs = self.lock.iter().filter_map(|file| file.parent());
         let has_modules = |dir: &&Path| {
-            let signs = [MODULE_LOCK_NAME, ".terraform/modules/modules.json"];
-            signs.iter().any(|sign| context.path(dir).join(sign).exists())
+            let markers = [MODULE_LOCK_NAME, ".terraform/modules/modules.json"];
+            markers.iter().any(|marker| session.resolve_path(dir).join(marker).exists())
         };
         if self.root.is_empty() && !self.recursive && dirs.into_iter().any(|dir| has_modules(&dir))
         {
             let note = "note: `--lock` mirrors no modules; use `--root DIR` for those as well";
-            context.printer.note(note);
+            session.printer.note(note);
         }
     }
 }

@@ -8,23 +8,26 @@ use std::sync::{Arc, OnceLock};
 use parking_lot::Mutex;
 
 use crate::address::{OciNameError, Tool};
-use crate::auth::OciLogins;
-use crate::bucket::{Bucket, BucketPlace, BucketPlaceError};
-use crate::commands::context::{Context, not_a_directory};
+use crate::auth::OciCredentialStore;
+use crate::bucket::{Bucket, BucketLocation, BucketLocationError};
+use crate::commands::context::{Session, not_a_directory};
 use crate::config::{
-    CliConfig, Environment, Patience, home_dir, temp_dir, variables_of_aws_profile,
+    CliConfig, Environment, RetrySettings, aws_profile_variables, home_dir, temp_dir,
 };
-use crate::disk::{DiskError, FileTree, RootedPath, Way};
+use crate::disk::{DiskError, FileTree, ResolvedPath, RootedPath};
 use crate::failure::{Diagnostic, ExitCode};
 use crate::http::{Client, RetryPolicy};
-use crate::registry::OciRegistry;
-use crate::store::{MirrorStore, OciMirrorPlace, OciTree};
+use crate::registry::OciClient;
+use crate::store::{MirrorStore, OciMirrorLocation, OciTree};
 
 /// Whether the files of a mirror can be read and written from here.
-pub(super) fn has_files(place: &str) -> bool {
-    !place.contains("://")
-        || OciMirrorPlace::is_meant(place)
-        || !matches!(place.parse::<BucketPlace>(), Err(BucketPlaceError::OtherScheme(_)))
+pub(super) fn has_file_access(location: &str) -> bool {
+    !location.contains("://")
+        || OciMirrorLocation::has_oci_scheme(location)
+        || !matches!(
+            location.parse::<BucketLocation>(),
+            Err(BucketLocationError::UnsupportedScheme(_))
+        )
 }
 
 /// The buckets and OCI registries that this run has opened. Clones share them, so that each is listed only
@@ -33,38 +36,38 @@ pub(super) fn has_files(place: &str) -> bool {
 pub(super) struct RemoteTrees {
     environment: Environment,
     tool: Tool,
-    started_in: PathBuf,
-    logins: Arc<OnceLock<Arc<OciLogins>>>,
-    open: Arc<Mutex<BTreeMap<String, Arc<dyn FileTree>>>>,
+    working_dir: PathBuf,
+    logins: Arc<OnceLock<Arc<OciCredentialStore>>>,
+    open_trees: Arc<Mutex<BTreeMap<String, Arc<dyn FileTree>>>>,
 }
 
 impl RemoteTrees {
     /// The CLI configuration of `tool` has logins for registries.
-    pub(super) fn new(environment: &Environment, tool: Tool, started_in: &Path) -> Self {
-        let (environment, started_in) = (environment.clone(), started_in.to_owned());
-        Self { environment, tool, started_in, logins: Arc::default(), open: Arc::default() }
+    pub(super) fn new(environment: &Environment, tool: Tool, working_dir: &Path) -> Self {
+        let (environment, working_dir) = (environment.clone(), working_dir.to_owned());
+        Self { environment, tool, working_dir, logins: Arc::default(), open_trees: Arc::default() }
     }
 
     /// The tree at a URL.
     pub(super) fn tree(&self, url: &str, http: &Client) -> Result<Arc<dyn FileTree>, Diagnostic> {
-        if OciMirrorPlace::is_meant(url) {
-            let place = url.parse().map_err(|error: OciNameError| {
+        if OciMirrorLocation::has_oci_scheme(url) {
+            let location = url.parse().map_err(|error: OciNameError| {
                 ExitCode::Usage.error(error.to_string()).hint("use a URL such as `oci://REGISTRY/PREFIX`, and write templates in single quotes")
             })?;
-            return self.opened(url, |temporary| {
-                let tree = OciTree::open(place, self.registry(http), temporary)?;
+            return self.get_or_open(url, |temporary| {
+                let tree = OciTree::open(location, self.registry(http), temporary)?;
                 tree.entries(Path::new(""))?;
                 Ok(Arc::new(tree))
             });
         }
-        let place: BucketPlace = url.parse().map_err(|error: BucketPlaceError| {
+        let location: BucketLocation = url.parse().map_err(|error: BucketLocationError| {
             ExitCode::Usage.error(error.to_string()).hint("use a URL such as `s3://BUCKET/PREFIX`")
         })?;
-        self.opened(url, |temporary| {
-            let profile = variables_of_aws_profile(&self.environment);
+        self.get_or_open(url, |temporary| {
+            let profile = aws_profile_variables(&self.environment);
             let profile = profile.iter().map(|(name, value)| (*name, value.as_str()));
             let variables = self.environment.iter().chain(profile);
-            let tree = Bucket::open(place, variables, http, temporary)?;
+            let tree = Bucket::open(location, variables, http, temporary)?;
             // If the bucket cannot be listed, nothing else will work.
             tree.entries(Path::new(""))?;
             Ok(Arc::new(tree))
@@ -74,31 +77,32 @@ impl RemoteTrees {
     /// The providers of an `oci_mirror` block, which need not be listed.
     pub(super) fn oci_mirror(
         &self,
-        place: OciMirrorPlace,
+        location: OciMirrorLocation,
         http: &Client,
     ) -> Result<Arc<dyn FileTree>, Diagnostic> {
-        self.opened(&format!("oci_mirror {place}"), |temporary| {
-            Ok(Arc::new(OciTree::open(place, self.registry(http), temporary)?))
+        self.get_or_open(&format!("oci_mirror {location}"), |temporary| {
+            Ok(Arc::new(OciTree::open(location, self.registry(http), temporary)?))
         })
     }
 
-    pub(super) fn registry(&self, http: &Client) -> OciRegistry {
-        let retry = RetryPolicy::of(Patience::from_environment(&self.environment).package_retries);
+    pub(super) fn registry(&self, http: &Client) -> OciClient {
+        let retry =
+            RetryPolicy::new(RetrySettings::from_environment(&self.environment).package_retries);
         let logins = self.logins.get_or_init(|| {
             let home = home_dir(&self.environment);
             let config =
-                CliConfig::load(self.tool, &self.environment, home.as_deref(), &self.started_in);
-            Arc::new(OciLogins::new(config.oci, &self.environment))
+                CliConfig::load(self.tool, &self.environment, home.as_deref(), &self.working_dir);
+            Arc::new(OciCredentialStore::new(config.oci, &self.environment))
         });
-        OciRegistry::new(http.clone(), retry, Arc::clone(logins))
+        OciClient::new(http.clone(), retry, Arc::clone(logins))
     }
 
-    fn opened(
+    fn get_or_open(
         &self,
         name: &str,
         open: impl FnOnce(&RootedPath) -> Result<Arc<dyn FileTree>, DiskError>,
     ) -> Result<Arc<dyn FileTree>, Diagnostic> {
-        let mut trees = self.open.lock();
+        let mut trees = self.open_trees.lock();
         if let Some(tree) = trees.get(name) {
             return Ok(Arc::clone(tree));
         }
@@ -109,19 +113,23 @@ impl RemoteTrees {
     }
 }
 
-impl Context<'_> {
+impl Session<'_> {
     /// The mirror that an argument names, which need not exist.
-    pub(super) fn new_mirror(&self, place: &Path) -> Result<MirrorStore, Diagnostic> {
-        let text = place.to_string_lossy();
-        if !has_files(&text) {
+    pub(super) fn open_or_new_mirror(&self, location: &Path) -> Result<MirrorStore, Diagnostic> {
+        let text = location.to_string_lossy();
+        if !has_file_access(&text) {
             return Err(ExitCode::Usage.error(format!("this command cannot use a mirror at `{}`", start_of(&text))).hint("use a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`"));
         }
         if text.contains("://") {
-            return Ok(MirrorStore::in_tree(self.trees.tree(&text, &self.http()?)?));
+            return Ok(MirrorStore::from_tree(
+                self.remote_trees.tree(&text, &self.http_client()?)?,
+            ));
         }
-        let (dir, temporary) = (self.path(place), temp_dir(self.environment));
-        let real = |path: &Path| Way::of(path).map_or_else(|_| path.to_owned(), |way| way.target);
-        if real(&temporary).starts_with(real(&dir)) {
+        let (dir, temporary) = (self.resolve_path(location), temp_dir(self.environment));
+        let resolve = |path: &Path| {
+            ResolvedPath::resolve(path).map_or_else(|_| path.to_owned(), |resolved| resolved.target)
+        };
+        if resolve(&temporary).starts_with(resolve(&dir)) {
             let error =
                 format!("the temporary directory `{}` is in the mirror", temporary.display());
             let hint = "temporary files can contain secrets; set `TMPDIR` to another directory";
@@ -131,12 +139,12 @@ impl Context<'_> {
     }
 
     /// The mirror that an argument names. Fails if it does not exist.
-    pub(super) fn mirror(&self, place: &Path) -> Result<MirrorStore, Diagnostic> {
-        let dir: PathBuf = self.path(place);
-        if !place.to_string_lossy().contains("://") && !dir.is_dir() {
+    pub(super) fn existing_mirror(&self, location: &Path) -> Result<MirrorStore, Diagnostic> {
+        let dir: PathBuf = self.resolve_path(location);
+        if !location.to_string_lossy().contains("://") && !dir.is_dir() {
             return Err(not_a_directory(&dir));
         }
-        self.new_mirror(place)
+        self.open_or_new_mirror(location)
     }
 }
 

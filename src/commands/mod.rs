@@ -55,7 +55,7 @@ pub use list::ListArgs;
 pub use lock::LockArgs;
 pub use login::LoginArgs;
 pub use logout::LogoutArgs;
-pub use man::{ManArgs, ManPage, man_pages, shown_commands};
+pub use man::{ManArgs, ManPage, man_pages, visible_subcommands};
 pub use mirror::MirrorArgs;
 pub use outdated::OutdatedArgs;
 pub use prune::PruneArgs;

@@ -10,16 +10,18 @@ use crate::commands::{Cli, GlobalArgs};
 use crate::failure::{Hint, hint};
 
 /// The command line in the words of this program.
-pub(super) fn translated(args: Vec<OsString>) -> Vec<OsString> {
-    let args = with_chdir(args);
+pub(super) fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
+    let args = translate_chdir(args);
     let Some(start) = command_index(&args) else {
         return args;
     };
     let (before, words) = args.split_at(start);
     let command = match words {
-        [providers, verb, rest @ ..] if providers == "providers" && verb == "lock" => lock(rest),
+        [providers, verb, rest @ ..] if providers == "providers" && verb == "lock" => {
+            translate_lock(rest)
+        }
         [providers, verb, rest @ ..] if providers == "providers" && verb == "mirror" => {
-            mirror(rest)
+            translate_mirror(rest)
         }
         _ => return args,
     };
@@ -27,10 +29,10 @@ pub(super) fn translated(args: Vec<OsString>) -> Vec<OsString> {
 }
 
 /// Replaces `-chdir=DIR`, which `terraform` accepts before the command.
-fn with_chdir(mut args: Vec<OsString>) -> Vec<OsString> {
-    let options = args.iter_mut().skip(1).take_while(|arg| text(arg).starts_with('-'));
+fn translate_chdir(mut args: Vec<OsString>) -> Vec<OsString> {
+    let options = args.iter_mut().skip(1).take_while(|arg| arg_to_string(arg).starts_with('-'));
     for arg in options {
-        if text(arg).starts_with("-chdir=") {
+        if arg_to_string(arg).starts_with("-chdir=") {
             let mut long = OsString::from("-");
             long.push(&*arg);
             *arg = long;
@@ -48,25 +50,27 @@ fn command_index(args: &[OsString]) -> Option<usize> {
     args.len().checked_sub(rest + 1)
 }
 
-fn lock(rest: &[OsString]) -> Vec<OsString> {
+fn translate_lock(rest: &[OsString]) -> Vec<OsString> {
     let command = ["lock", "--providers-only"].map(OsString::from);
-    command.into_iter().chain(rest.iter().filter_map(option)).collect()
+    command.into_iter().chain(rest.iter().filter_map(translate_option)).collect()
 }
 
 /// The last argument is the target directory.
-fn mirror(rest: &[OsString]) -> Vec<OsString> {
+fn translate_mirror(rest: &[OsString]) -> Vec<OsString> {
     let command = ["mirror", "--root=.", "--providers-only"].map(OsString::from);
     let (target, options) = match rest.split_last() {
-        Some((target, options)) if !text(target).starts_with('-') => (Some(target), options),
+        Some((target, options)) if !arg_to_string(target).starts_with('-') => {
+            (Some(target), options)
+        }
         _ => (None, rest),
     };
     let target = target.into_iter().flat_map(|target| [OsString::from("--to"), target.clone()]);
-    command.into_iter().chain(options.iter().filter_map(option)).chain(target).collect()
+    command.into_iter().chain(options.iter().filter_map(translate_option)).chain(target).collect()
 }
 
 /// An option of `terraform providers` as one of ours. `None` if there is nothing to choose here.
-fn option(arg: &OsString) -> Option<OsString> {
-    let text = text(arg);
+fn translate_option(arg: &OsString) -> Option<OsString> {
+    let text = arg_to_string(arg);
     let Some(option) = text.strip_prefix('-') else {
         return Some(arg.clone());
     };
@@ -85,9 +89,9 @@ fn option(arg: &OsString) -> Option<OsString> {
 }
 
 /// What to type instead of the words of another tool.
-pub(super) fn hint(args: &[OsString]) -> Option<Hint> {
+pub(super) fn compat_hint(args: &[OsString]) -> Option<Hint> {
     let words = command_index(args).map(|start| &args[start..]).unwrap_or_default();
-    let words: Vec<String> = words.iter().map(text).collect();
+    let words: Vec<String> = words.iter().map(arg_to_string).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let hint = match words.as_slice() {
         ["init", rest @ ..] if rest.contains(&"-backend=false") => {
@@ -150,13 +154,16 @@ pub(super) fn hint(args: &[OsString]) -> Option<Hint> {
                 " are supported"
             )
         }
-        _ => return foreign_option(&words).or_else(|| long_option(args).map(Hint::from)),
+        _ => {
+            return renamed_option_hint(&words)
+                .or_else(|| single_hyphen_hint(args).map(Hint::from));
+        }
     };
     Some(hint)
 }
 
 /// The hint for an option that other tools have, and that has another name here.
-fn foreign_option(words: &[&str]) -> Option<Hint> {
+fn renamed_option_hint(words: &[&str]) -> Option<Hint> {
     let (command, rest) = words.split_first()?;
     let mut options = rest.iter().take_while(|word| **word != "--");
     options.find_map(|option| match (*command, option.split('=').next()?) {
@@ -178,10 +185,10 @@ fn foreign_option(words: &[&str]) -> Option<Hint> {
 }
 
 /// The hint for a long option with one hyphen, e.g. `-upgrade`.
-fn long_option(args: &[OsString]) -> Option<String> {
+fn single_hyphen_hint(args: &[OsString]) -> Option<String> {
     let mut command = Cli::command();
     command.build();
-    let options = args.iter().skip(1).map(text).take_while(|arg| arg != "--");
+    let options = args.iter().skip(1).map(arg_to_string).take_while(|arg| arg != "--");
     let mut options = options.filter(|arg| {
         let name = arg.strip_prefix('-').unwrap_or_default();
         let name = name.split('=').next().unwrap_or_default();
@@ -198,7 +205,7 @@ fn has_option(command: &Command, name: &str) -> bool {
         || command.get_subcommands().any(|command| has_option(command, name))
 }
 
-fn text(arg: &OsString) -> String {
+fn arg_to_string(arg: &OsString) -> String {
     arg.to_string_lossy().into_owned()
 }
 
@@ -206,7 +213,7 @@ fn text(arg: &OsString) -> String {
 mod tests {
     use super::*;
 
-    fn words(line: &str) -> Vec<OsString> {
+    fn split_args(line: &str) -> Vec<OsString> {
         line.split(' ').map(OsString::from).collect()
     }
 
@@ -235,12 +242,12 @@ mod tests {
             ("p install -chdir=a", "p install -chdir=a"),
             ("p", "p"),
         ] {
-            assert_eq!(translated(words(theirs)), words(ours), "{theirs}");
+            assert_eq!(translate_args(split_args(theirs)), split_args(ours), "{theirs}");
         }
     }
 
     #[test]
-    fn words_of_other_tools_get_a_hint() {
+    fn commands_of_other_tools_get_a_hint() {
         for (line, expected) in [
             ("p init", "provender install"),
             ("p -C a init -backend=false", "--mode=always-regenerate-lockfile"),
@@ -268,13 +275,13 @@ mod tests {
             ("p lock -platform=linux_amd64", "`--platform=linux_amd64`"),
             ("p install -chdir=a", "`--chdir=a`"),
         ] {
-            let hint = hint(&words(line)).unwrap_or_default().to_string();
+            let hint = compat_hint(&split_args(line)).unwrap_or_default().to_string();
             assert!(hint.contains(expected), "{line}: {hint}");
         }
         for line in
             ["p", "p instal", "p lock -x", "p lock --upgrad", "p lock -- -upgrade", "p lock -- -U"]
         {
-            assert_eq!(hint(&words(line)), None, "{line}");
+            assert_eq!(compat_hint(&split_args(line)), None, "{line}");
         }
     }
 }

@@ -2,14 +2,14 @@
 
 use clap::Args;
 
-use crate::commands::context::Context;
+use crate::commands::context::Session;
 use crate::commands::outdated_text::OutdatedTable;
-use crate::commands::package_sources::PackagesFrom;
-use crate::commands::roots::{Purpose, Roots};
+use crate::commands::package_sources::SourceSelection;
+use crate::commands::roots::{RootModules, SearchMode};
 use crate::commands::{ExcludeArgs, VariableArgs};
 use crate::failure::{Diagnostic, ExitCode, RootOption, Scope, hint};
-use crate::ops::{HeldBack, OutdatedModule, OutdatedReport, OutdatedRow, outdated};
-use crate::ui::{HeldBackJson, JsonReport, OutdatedJsonRow, counted};
+use crate::ops::{HeldBack, OutdatedModule, OutdatedProvider, OutdatedReport, find_outdated};
+use crate::ui::{HeldBackJson, JsonReport, OutdatedJsonRow, pluralize};
 use crate::version::{ModuleVersion, Version};
 
 #[derive(Debug, Args)]
@@ -40,14 +40,20 @@ pub struct OutdatedArgs {
 }
 
 impl OutdatedArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        let roots =
-            Roots::find(context, self.recursive, Purpose::Work, PackagesFrom::Methods).await?;
-        let mut report = outdated(&roots.sourced(context), context.jobs).await;
-        self.warn_of_modules(report.not_installed);
-        let (providers, modules) = (report.providers_behind(), report.modules_behind());
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        let roots = RootModules::find(
+            session,
+            self.recursive,
+            SearchMode::Lenient,
+            SourceSelection::InstallationMethods,
+        )
+        .await?;
+        let mut report = find_outdated(&roots.with_sources(session), session.jobs).await;
+        self.warn_about_missing_modules(report.not_installed);
+        let (providers, modules) =
+            (report.outdated_provider_count(), report.outdated_module_count());
         if self.check && providers + modules > 0 {
-            let locked_modules = report.locked_modules_behind();
+            let locked_modules = report.outdated_locked_module_count();
             let error = behind(providers, locked_modules, modules - locked_modules);
             report.failures.push(if self.recursive {
                 error.with_scope(Scope::AllRoots)
@@ -55,89 +61,89 @@ impl OutdatedArgs {
                 error
             });
         }
-        self.show(context, &report);
+        self.print_report(session, &report);
         Ok(report.exit_code())
     }
 
-    fn warn_of_modules(&self, not_installed: usize) {
+    fn warn_about_missing_modules(&self, not_installed: usize) {
         if not_installed == 0 {
             return;
         }
-        let modules = counted(not_installed, "module");
+        let modules = pluralize(not_installed, "module");
         let hint = hint!("run ", ["install", "--modules-only"], " first");
         let hint = if self.recursive { hint.for_roots(&RootOption::Recursive) } else { hint };
         tracing::warn!("left out the requirements of {modules} not installed yet; {hint}");
     }
 
-    fn show(&self, context: &Context<'_>, report: &OutdatedReport) {
-        let printer = &context.printer;
-        let lines = Line::all_of(report);
+    fn print_report(&self, session: &Session<'_>, report: &OutdatedReport) {
+        let printer = &session.printer;
+        let entries = OutdatedEntry::from_report(report);
         if printer.is_json() {
-            let rows = lines.into_iter().map(Line::into_json).collect();
-            printer.json(&JsonReport::of_outdated(rows, &report.failures));
+            let rows = entries.into_iter().map(OutdatedEntry::into_json).collect();
+            printer.json(&JsonReport::from_outdated(rows, &report.failures));
             return;
         }
         printer.errors(&report.failures);
         // If an error left nothing to compare, the error message is enough.
-        if !lines.is_empty() || report.failures.is_empty() {
+        if !entries.is_empty() || report.failures.is_empty() {
             let table = OutdatedTable {
                 shows_all: self.all,
-                is_tree: self.recursive,
-                default_host: context.tool.default_host(),
+                is_recursive: self.recursive,
+                default_host: session.tool.default_host(),
             };
-            printer.answer(table.render(&lines));
+            printer.output(table.render(&entries));
         }
     }
 }
 
 /// The versions of a provider or a module call in one root module.
-pub(super) struct Line {
+pub(super) struct OutdatedEntry {
     pub(super) address: String,
     /// For a module, the names of its calls.
     pub(super) key: Option<String>,
     pub(super) root: Option<String>,
     constraints: String,
     /// The locked version, or else the installed one of a module.
-    pub(super) current: Option<Shown>,
-    locked: Option<Shown>,
+    pub(super) current: Option<DisplayVersion>,
+    locked: Option<DisplayVersion>,
     /// Only for modules.
-    installed: Option<Shown>,
-    pub(super) allowed: Option<Shown>,
-    newest: Option<Shown>,
-    newer_prerelease: Option<Shown>,
+    installed: Option<DisplayVersion>,
+    pub(super) allowed: Option<DisplayVersion>,
+    newest: Option<DisplayVersion>,
+    newer_prerelease: Option<DisplayVersion>,
     held_back: Option<HeldBack>,
-    pub(super) is_behind: bool,
+    pub(super) is_outdated: bool,
 }
 
-pub(super) struct Shown {
+pub(super) struct DisplayVersion {
     text: String,
     is_prerelease: bool,
 }
 
-impl Line {
+impl OutdatedEntry {
     /// Sorted by address, then root module, then key.
-    fn all_of(report: &OutdatedReport) -> Vec<Self> {
-        let providers = report.rows.iter().map(Self::from);
+    fn from_report(report: &OutdatedReport) -> Vec<Self> {
+        let providers = report.providers.iter().map(Self::from);
         let modules = report.modules.iter().map(Self::from);
-        let mut lines: Vec<Self> = providers.chain(modules).collect();
-        lines.sort_by(|a, b| a.order().cmp(&b.order()));
-        lines
+        let mut entries: Vec<Self> = providers.chain(modules).collect();
+        entries.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
+        entries
     }
 
-    fn order(&self) -> impl Ord + '_ {
+    fn sort_key(&self) -> impl Ord + '_ {
         (&self.address, &self.root, &self.key)
     }
 
     /// Whether the newest version has a higher major number than the current one.
     pub(super) fn has_new_major(&self) -> bool {
-        let current = self.current.as_ref().and_then(Shown::major);
-        let newest = self.newest.as_ref().and_then(Shown::major);
+        let current = self.current.as_ref().and_then(DisplayVersion::major);
+        let newest = self.newest.as_ref().and_then(DisplayVersion::major);
         current.is_some() && newest > current
     }
 
-    pub(super) fn newest(&self) -> String {
+    pub(super) fn newest_cell(&self) -> String {
         let versions = [&self.newest, &self.newer_prerelease].into_iter().flatten();
-        let texts: Vec<String> = versions.map(Shown::marked).collect();
+        let texts: Vec<String> = versions.map(DisplayVersion::label).collect();
         if texts.is_empty() {
             return "-".to_owned();
         }
@@ -145,7 +151,7 @@ impl Line {
     }
 
     fn into_json(self) -> OutdatedJsonRow {
-        let text = |version: Option<Shown>| version.map(|it| it.text);
+        let text = |version: Option<DisplayVersion>| version.map(|it| it.text);
         let (kind, installed) = match &self.key {
             None => ("provider", None),
             Some(_) => ("module", Some(text(self.installed))),
@@ -165,68 +171,68 @@ impl Line {
                 version: it.version,
                 until: it.until.map(|until| until.to_string()),
             }),
-            behind: self.is_behind,
+            behind: self.is_outdated,
         }
     }
 }
 
-impl From<&OutdatedRow> for Line {
-    fn from(row: &OutdatedRow) -> Self {
-        let shown = |version: &Option<Version>| version.as_ref().map(Shown::from);
+impl From<&OutdatedProvider> for OutdatedEntry {
+    fn from(row: &OutdatedProvider) -> Self {
+        let display = |version: &Option<Version>| version.as_ref().map(DisplayVersion::from);
         Self {
             address: row.addr.to_string(),
             key: None,
             root: row.root.clone(),
             constraints: row.constraints.clone(),
-            current: shown(&row.locked),
-            locked: shown(&row.locked),
+            current: display(&row.locked),
+            locked: display(&row.locked),
             installed: None,
-            allowed: shown(&row.allowed),
-            newest: shown(&row.newest),
-            newer_prerelease: shown(&row.newer_prerelease),
+            allowed: display(&row.allowed),
+            newest: display(&row.newest),
+            newer_prerelease: display(&row.newer_prerelease),
             held_back: row.held_back.clone(),
-            is_behind: row.is_behind(),
+            is_outdated: row.is_outdated(),
         }
     }
 }
 
-impl From<&OutdatedModule> for Line {
+impl From<&OutdatedModule> for OutdatedEntry {
     fn from(row: &OutdatedModule) -> Self {
-        let shown = |version: &Option<ModuleVersion>| version.as_ref().map(Shown::from);
+        let display = |version: &Option<ModuleVersion>| version.as_ref().map(DisplayVersion::from);
         Self {
             address: row.source.clone(),
             key: Some(row.key.clone()),
             root: row.root.clone(),
             constraints: row.constraints.clone(),
-            current: row.current().map(Shown::from),
-            locked: shown(&row.locked),
-            installed: shown(&row.installed),
-            allowed: shown(&row.allowed),
-            newest: shown(&row.newest),
-            newer_prerelease: shown(&row.newer_prerelease),
+            current: row.current().map(DisplayVersion::from),
+            locked: display(&row.locked),
+            installed: display(&row.installed),
+            allowed: display(&row.allowed),
+            newest: display(&row.newest),
+            newer_prerelease: display(&row.newer_prerelease),
             held_back: row.held_back.clone(),
-            is_behind: row.is_behind(),
+            is_outdated: row.is_outdated(),
         }
     }
 }
 
-impl Shown {
+impl DisplayVersion {
     fn major(&self) -> Option<u64> {
         self.text.split('.').next()?.parse().ok()
     }
 
-    pub(super) fn marked(&self) -> String {
+    pub(super) fn label(&self) -> String {
         if self.is_prerelease { format!("{} (prerelease)", self.text) } else { self.text.clone() }
     }
 }
 
-impl From<&Version> for Shown {
+impl From<&Version> for DisplayVersion {
     fn from(version: &Version) -> Self {
         Self { text: version.to_string(), is_prerelease: version.is_prerelease() }
     }
 }
 
-impl From<&ModuleVersion> for Shown {
+impl From<&ModuleVersion> for DisplayVersion {
     fn from(version: &ModuleVersion) -> Self {
         Self { text: version.to_string(), is_prerelease: version.is_prerelease() }
     }

@@ -3,14 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::commands::outdated::{Line, Shown};
-use crate::ui::{Lines, Table, counted};
+use crate::commands::outdated::{DisplayVersion, OutdatedEntry};
+use crate::ui::{Lines, Table, pluralize};
 
 /// The lines with the same address and versions.
 struct Row<'l> {
-    lines: &'l [&'l Line],
+    entries: &'l [&'l OutdatedEntry],
     cells: [String; 4],
-    is_behind: bool,
+    is_outdated: bool,
     has_new_major: bool,
 }
 
@@ -19,81 +19,81 @@ pub(super) struct OutdatedTable<'t> {
     /// Whether to show what is up to date, too.
     pub(super) shows_all: bool,
     /// Whether the run may have several root modules, which are then counted.
-    pub(super) is_tree: bool,
+    pub(super) is_recursive: bool,
     /// The registry host that is left out.
     pub(super) default_host: &'t str,
 }
 
 impl OutdatedTable<'_> {
-    /// The table and the summary line of `lines`.
-    pub(super) fn render(&self, lines: &[Line]) -> Lines {
-        let mut lines: Vec<&Line> = lines.iter().collect();
-        lines.sort_by_cached_key(|line| (cells(line), line.root.clone()));
-        let rows = lines.chunk_by(|a, b| cells(a) == cells(b)).map(Row::new);
+    /// The table and the summary line of `entries`.
+    pub(super) fn render(&self, entries: &[OutdatedEntry]) -> Lines {
+        let mut entries: Vec<&OutdatedEntry> = entries.iter().collect();
+        entries.sort_by_cached_key(|entry| (cells(entry), entry.root.clone()));
+        let rows = entries.chunk_by(|a, b| cells(a) == cells(b)).map(Row::new);
         let rows: Vec<Row<'_>> = rows.collect();
-        let is_shown = |row: &&Row<'_>| self.shows_all || row.is_behind || row.has_new_major;
-        let shown: Vec<&Row<'_>> = rows.iter().filter(is_shown).collect();
-        let mut text = if shown.is_empty() { Lines::default() } else { self.table(&shown) };
-        text.push(total(&rows));
+        let is_visible = |row: &&Row<'_>| self.shows_all || row.is_outdated || row.has_new_major;
+        let visible: Vec<&Row<'_>> = rows.iter().filter(is_visible).collect();
+        let mut text = if visible.is_empty() { Lines::default() } else { self.table(&visible) };
+        text.push(summary_line(&rows));
         text
     }
 
     fn table(&self, rows: &[&Row<'_>]) -> Lines {
         let has_modules = rows.iter().any(|row| row.is_module());
-        let mut titles = vec!["address", "current", "allowed", "newest"];
-        titles.extend(has_modules.then_some("module"));
-        titles.extend(self.is_tree.then_some("roots"));
-        let mut table = Table::new(&titles);
+        let mut headers = vec!["address", "current", "allowed", "newest"];
+        headers.extend(has_modules.then_some("module"));
+        headers.extend(self.is_recursive.then_some("roots"));
+        let mut table = Table::new(&headers);
         for row in rows {
             let [address, versions @ ..] = &row.cells;
             let short = address.strip_prefix(self.default_host).and_then(|it| it.strip_prefix('/'));
             let mut cells = vec![short.unwrap_or(address).to_owned()];
             cells.extend_from_slice(versions);
             if has_modules {
-                cells.push(row.calls());
+                cells.push(row.call_names());
             }
-            if self.is_tree {
-                cells.push(row.roots().to_string());
+            if self.is_recursive {
+                cells.push(row.root_count().to_string());
             }
-            table.row(cells);
+            table.add_row(cells);
         }
         table.render()
     }
 }
 
 impl<'l> Row<'l> {
-    fn new(lines: &'l [&'l Line]) -> Self {
-        let is_behind = lines.iter().any(|line| line.is_behind);
-        let has_new_major = lines.iter().any(|line| line.has_new_major());
-        Self { lines, cells: cells(lines[0]), is_behind, has_new_major }
+    fn new(entries: &'l [&'l OutdatedEntry]) -> Self {
+        let is_outdated = entries.iter().any(|entry| entry.is_outdated);
+        let has_new_major = entries.iter().any(|entry| entry.has_new_major());
+        Self { entries, cells: cells(entries[0]), is_outdated, has_new_major }
     }
 
     fn is_module(&self) -> bool {
-        self.lines.iter().any(|line| line.key.is_some())
+        self.entries.iter().any(|entry| entry.key.is_some())
     }
 
-    fn roots(&self) -> usize {
+    fn root_count(&self) -> usize {
         // They are sorted by root module.
-        self.lines.chunk_by(|a, b| a.root == b.root).count()
+        self.entries.chunk_by(|a, b| a.root == b.root).count()
     }
 
     /// The names of module calls.
-    fn calls(&self) -> String {
+    fn call_names(&self) -> String {
         let keys: BTreeSet<&str> =
-            self.lines.iter().filter_map(|line| line.key.as_deref()).collect();
+            self.entries.iter().filter_map(|entry| entry.key.as_deref()).collect();
         keys.into_iter().collect::<Vec<_>>().join(", ")
     }
 }
 
 /// The address, and the current, allowed and newest version.
-fn cells(line: &Line) -> [String; 4] {
-    let [current, allowed] = [&line.current, &line.allowed]
-        .map(|version| version.as_ref().map_or_else(|| "-".to_owned(), Shown::marked));
-    [line.address.clone(), current, allowed, line.newest()]
+fn cells(entry: &OutdatedEntry) -> [String; 4] {
+    let [current, allowed] = [&entry.current, &entry.allowed]
+        .map(|version| version.as_ref().map_or_else(|| "-".to_owned(), DisplayVersion::label));
+    [entry.address.clone(), current, allowed, entry.newest_cell()]
 }
 
 /// The summary line.
-fn total(rows: &[Row<'_>]) -> String {
+fn summary_line(rows: &[Row<'_>]) -> String {
     let packages: Vec<&[Row<'_>]> = rows.chunk_by(|a, b| a.cells[0] == b.cells[0]).collect();
     let (modules, providers): (Vec<&[Row<'_>]>, Vec<_>) =
         packages.iter().partition(|rows| rows[0].is_module());
@@ -101,8 +101,8 @@ fn total(rows: &[Row<'_>]) -> String {
         packages.iter().filter(|rows| rows.iter().any(is_counted)).count()
     };
     let part = |packages: &[&[Row<'_>]], noun| {
-        let behind = count(packages, |row| row.is_behind);
-        format!("{behind} of {}", counted(packages.len(), noun))
+        let behind = count(packages, |row| row.is_outdated);
+        format!("{behind} of {}", pluralize(packages.len(), noun))
     };
     let mut parts = Vec::new();
     if !providers.is_empty() || modules.is_empty() {

@@ -9,44 +9,44 @@ use url::Url;
 use crate::address::{ProviderAddr, RepositoryTemplate, Tool};
 use crate::auth::Credentials;
 use crate::commands::context::not_a_directory;
-use crate::commands::mirror_place::{RemoteTrees, has_files, start_of};
+use crate::commands::mirror_place::{RemoteTrees, has_file_access, start_of};
 use crate::config::cli_config::{
-    InstallationMethod, MethodKind, ProviderInstallation, TofuSetting,
+    InstallationMethod, InstallationMethodKind, ProviderInstallation, TofuSetting,
 };
 use crate::config::{Checkout, CliConfig, Environment, implied_mirror_dirs};
 use crate::failure::{Diagnostic, ExitCode};
 use crate::http::{Client, RetryPolicy};
-use crate::ops::ProvedMirrorSource;
-use crate::package::{Enforcement, Revocations};
+use crate::ops::VerifiedMirrorSource;
+use crate::package::{GpgEnforcement, RevokedKeys};
 use crate::registry::{
     DiscoveryClient, ModuleRegistryClient, NetworkMirrorClient, ProviderRegistryClient,
 };
 use crate::source::{
-    ChainLink, HashTrust, LayoutUse, NetworkMirrorSource, OfflineSource, OriginRules, OriginSource,
-    Owner, ServingRule, Source, SourceChain,
+    AcceptedLayouts, ChainedSource, HashTrust, NetworkMirrorSource, OfflineSource, OriginPolicy,
+    OriginSource, PackageSource, SourceChain, SourceFilter, SourceTrust,
 };
-use crate::store::{MirrorStore, OciMirrorPlace, ProofRules};
+use crate::store::{MirrorStore, OciMirrorLocation, TrustPolicy};
 
 /// Where a command takes packages from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum PackagesFrom<'a> {
+pub(super) enum SourceSelection<'a> {
     /// The directories of `-plugin-dir`, or else the methods of `provider_installation`, or else implied
     /// local mirrors and registries.
-    Methods,
-    /// Like `Methods`, for packages to be placed in this directory. Leaves out the directory itself
+    InstallationMethods,
+    /// Like `InstallationMethods`, for packages to be placed in this directory. Leaves out the directory itself
     /// and all implied mirrors.
-    MethodsBesides(&'a Path),
+    InstallationMethodsExcept(&'a Path),
     /// Only origin registries.
     Registries,
     /// One mirror: a directory, read in these layouts, or an https URL.
-    Mirror(&'a str, LayoutUse),
+    Mirror(&'a str, AcceptedLayouts),
 }
 
-impl PackagesFrom<'_> {
+impl SourceSelection<'_> {
     /// Whether the setting matters for the requests made here.
-    pub(super) fn needs(self, setting: TofuSetting) -> bool {
+    pub(super) fn uses_setting(self, setting: TofuSetting) -> bool {
         match (self, setting) {
-            (Self::Methods | Self::MethodsBesides(_), _)
+            (Self::InstallationMethods | Self::InstallationMethodsExcept(_), _)
             | (Self::Registries, TofuSetting::RegistryProtocols) => true,
             (Self::Registries, TofuSetting::DownloadRetryCount) | (Self::Mirror(..), _) => false,
         }
@@ -54,7 +54,7 @@ impl PackagesFrom<'_> {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum NetworkUse {
+pub(super) enum NetworkMode {
     Online,
     /// Set by `--offline`.
     Offline,
@@ -69,17 +69,17 @@ pub(super) struct PackageSources {
     /// Shared by all sources, so that each host is asked only once.
     pub(super) discovery: Arc<DiscoveryClient>,
     pub(super) tool: Tool,
-    pub(super) enforcement: Enforcement,
+    pub(super) enforcement: GpgEnforcement,
     /// How to check packages from directories and registries.
-    pub(super) rules: Arc<ProofRules>,
-    pub(super) revocations: Revocations,
-    pub(super) network_use: NetworkUse,
+    pub(super) rules: Arc<TrustPolicy>,
+    pub(super) revocations: RevokedKeys,
+    pub(super) network_mode: NetworkMode,
     /// Base of the relative paths in installation methods: the directory of the root module.
     pub(super) dir: PathBuf,
     pub(super) implied_dirs: Vec<PathBuf>,
     /// The directories of `-plugin-dir`, or the variable in which they cannot be read.
     pub(super) plugin_dirs: Result<Vec<PathBuf>, &'static str>,
-    pub(super) trees: RemoteTrees,
+    pub(super) remote_trees: RemoteTrees,
     pub(super) checkout: Checkout,
 }
 
@@ -89,23 +89,25 @@ impl PackageSources {
         config: &CliConfig,
         tool: Tool,
         environment: &Environment,
-        started_in: &Path,
+        working_dir: &Path,
     ) -> Vec<PathBuf> {
         if config.provider_installations.is_empty() {
-            implied_mirror_dirs(tool, environment, started_in)
+            implied_mirror_dirs(tool, environment, working_dir)
         } else {
             Vec::new()
         }
     }
 
-    pub(super) fn source(&self, from: PackagesFrom<'_>) -> Result<Box<dyn Source>, Diagnostic> {
+    pub(super) fn source(
+        &self,
+        from: SourceSelection<'_>,
+    ) -> Result<Box<dyn PackageSource>, Diagnostic> {
         Ok(match (from, self.installation()) {
-            (PackagesFrom::Registries, _) | (PackagesFrom::MethodsBesides(_), None) => {
-                self.registries()
-            }
-            (PackagesFrom::Mirror(text, layouts), _) => self.mirror(text, layouts)?,
-            (PackagesFrom::Methods, _) => Box::new(self.chain()?),
-            (PackagesFrom::MethodsBesides(target), Some(block)) => {
+            (SourceSelection::Registries, _)
+            | (SourceSelection::InstallationMethodsExcept(_), None) => self.registries(),
+            (SourceSelection::Mirror(text, layouts), _) => self.mirror(text, layouts)?,
+            (SourceSelection::InstallationMethods, _) => Box::new(self.chain()?),
+            (SourceSelection::InstallationMethodsExcept(target), Some(block)) => {
                 Box::new(self.configured_chain(block, Some(target))?)
             }
         })
@@ -136,7 +138,7 @@ impl PackageSources {
     /// Whether the CLI configuration names mirrors and no registry.
     pub(super) fn is_behind_mirror(&self) -> bool {
         let methods = self.installation().map_or(&[][..], |block| &block.methods);
-        let is_mirror = |method: &InstallationMethod| method.kind != MethodKind::Direct;
+        let is_mirror = |method: &InstallationMethod| method.kind != InstallationMethodKind::Direct;
         !methods.is_empty() && methods.iter().all(is_mirror)
     }
 
@@ -150,27 +152,27 @@ impl PackageSources {
     pub(super) fn module_registry(&self) -> Option<ModuleRegistryClient> {
         let discovery = Arc::clone(&self.discovery);
         let client = || ModuleRegistryClient::new(self.http.clone(), discovery, self.retry);
-        (self.network_use == NetworkUse::Online).then(client)
+        (self.network_mode == NetworkMode::Online).then(client)
     }
 
-    fn registries(&self) -> Box<dyn Source> {
-        if self.network_use == NetworkUse::Offline {
-            return Box::new(OfflineSource::of_origin(self.tool, self.enforcement));
+    fn registries(&self) -> Box<dyn PackageSource> {
+        if self.network_mode == NetworkMode::Offline {
+            return Box::new(OfflineSource::for_origin(self.tool, self.enforcement));
         }
         let discovery = Arc::clone(&self.discovery);
         let registry = ProviderRegistryClient::new(self.http.clone(), discovery, self.retry);
-        let rules = OriginRules {
+        let rules = OriginPolicy {
             tool: self.tool,
             enforcement: self.enforcement,
-            names: self.rules.names,
-            revocations: self.revocations.clone(),
+            file_names: self.rules.names,
+            revoked_keys: self.revocations.clone(),
         };
         Box::new(OriginSource::new(registry, rules))
     }
 
-    fn network_mirror(&self, url: Url, trust: HashTrust) -> Box<dyn Source> {
-        if self.network_use == NetworkUse::Offline {
-            return Box::new(OfflineSource::of_network_mirror());
+    fn network_mirror(&self, url: Url, trust: HashTrust) -> Box<dyn PackageSource> {
+        if self.network_mode == NetworkMode::Offline {
+            return Box::new(OfflineSource::for_network_mirror());
         }
         let credentials = Arc::clone(&self.credentials);
         let client = NetworkMirrorClient::new(self.http.clone(), url, credentials, self.retry);
@@ -178,39 +180,49 @@ impl PackageSources {
     }
 
     /// A mirror directory. If it has records, packages must match them.
-    fn directory(&self, dir: PathBuf, layouts: LayoutUse) -> Box<dyn Source> {
-        self.files(MirrorStore::new(dir), layouts)
+    fn directory_source(&self, dir: PathBuf, layouts: AcceptedLayouts) -> Box<dyn PackageSource> {
+        self.store_source(MirrorStore::new(dir), layouts)
     }
 
-    fn files(&self, store: MirrorStore, layouts: LayoutUse) -> Box<dyn Source> {
-        Box::new(ProvedMirrorSource::new(store.judged_by(Arc::clone(&self.rules)), layouts))
+    fn store_source(&self, store: MirrorStore, layouts: AcceptedLayouts) -> Box<dyn PackageSource> {
+        Box::new(VerifiedMirrorSource::new(
+            store.with_trust_policy(Arc::clone(&self.rules)),
+            layouts,
+        ))
     }
 
-    fn oci_mirror(&self, template: &RepositoryTemplate) -> Result<Box<dyn Source>, Diagnostic> {
-        if self.network_use == NetworkUse::Offline {
-            return Ok(Box::new(OfflineSource::of_network_mirror()));
+    fn oci_mirror(
+        &self,
+        template: &RepositoryTemplate,
+    ) -> Result<Box<dyn PackageSource>, Diagnostic> {
+        if self.network_mode == NetworkMode::Offline {
+            return Ok(Box::new(OfflineSource::for_network_mirror()));
         }
-        let place = OciMirrorPlace::of_clients(template).map_err(|error| {
+        let location = OciMirrorLocation::from_client_template(template).map_err(|error| {
             ExitCode::Usage
                 .error(error.to_string())
                 .hint("correct `repository_template` in the CLI configuration")
         })?;
-        let tree = self.trees.oci_mirror(place, &self.http)?;
-        Ok(self.files(MirrorStore::in_tree(tree), LayoutUse::Any))
+        let tree = self.remote_trees.oci_mirror(location, &self.http)?;
+        Ok(self.store_source(MirrorStore::from_tree(tree), AcceptedLayouts::Any))
     }
 
     /// The mirror of `--from`, or of `verify --mirror`.
-    fn mirror(&self, text: &str, layouts: LayoutUse) -> Result<Box<dyn Source>, Diagnostic> {
+    fn mirror(
+        &self,
+        text: &str,
+        layouts: AcceptedLayouts,
+    ) -> Result<Box<dyn PackageSource>, Diagnostic> {
         if !text.is_empty() && !text.contains("://") {
             let dir = self.dir.join(text);
             if !dir.is_dir() {
                 return Err(not_a_directory(&dir));
             }
-            return Ok(self.directory(dir, layouts));
+            return Ok(self.directory_source(dir, layouts));
         }
-        if has_files(text) {
-            let tree = self.trees.tree(text, &self.http)?;
-            return Ok(self.files(MirrorStore::in_tree(tree), layouts));
+        if has_file_access(text) {
+            let tree = self.remote_trees.tree(text, &self.http)?;
+            return Ok(self.store_source(MirrorStore::from_tree(tree), layouts));
         }
         let url = text.parse::<Url>().ok();
         let url = url.filter(|url| url.scheme() == "https" && url.has_host());
@@ -232,52 +244,57 @@ impl PackageSources {
     fn configured_chain(
         &self,
         block: &ProviderInstallation,
-        besides: Option<&Path>,
+        excluded_dir: Option<&Path>,
     ) -> Result<SourceChain, Diagnostic> {
-        let is_target = |method: &&InstallationMethod| match (&method.kind, besides) {
-            (MethodKind::FilesystemMirror { path }, Some(target)) => {
+        let is_target = |method: &&InstallationMethod| match (&method.kind, excluded_dir) {
+            (InstallationMethodKind::FilesystemMirror { path }, Some(target)) => {
                 is_same_dir(&self.dir.join(path), target)
             }
             _ => false,
         };
         let methods = block.methods.iter().filter(|method| !is_target(method));
-        let links = methods.map(|method| self.link(method)).collect::<Result<_, _>>()?;
-        Ok(SourceChain::new(links, format!("`{}`", block.place)))
+        let links = methods.map(|method| self.chain_link(method)).collect::<Result<_, _>>()?;
+        Ok(SourceChain::new(links, format!("`{}`", block.location)))
     }
 
-    fn link(&self, method: &InstallationMethod) -> Result<ChainLink, Diagnostic> {
-        let name = format!("{} ({})", method.kind, method.place);
-        let source: Box<dyn Source> = match &method.kind {
-            MethodKind::Direct => self.registries(),
-            MethodKind::FilesystemMirror { path } => {
-                self.directory(self.dir.join(path), LayoutUse::Any)
+    fn chain_link(&self, method: &InstallationMethod) -> Result<ChainedSource, Diagnostic> {
+        let name = format!("{} ({})", method.kind, method.location);
+        let source: Box<dyn PackageSource> = match &method.kind {
+            InstallationMethodKind::Direct => self.registries(),
+            InstallationMethodKind::FilesystemMirror { path } => {
+                self.directory_source(self.dir.join(path), AcceptedLayouts::Any)
             }
-            MethodKind::NetworkMirror { url, trust_all_hashes } => {
+            InstallationMethodKind::NetworkMirror { url, trust_all_hashes } => {
                 let trust = if *trust_all_hashes { HashTrust::All } else { HashTrust::Matching };
                 self.network_mirror(url.clone(), trust)
             }
-            MethodKind::OciMirror { template } => self.oci_mirror(template)?,
+            InstallationMethodKind::OciMirror { template } => self.oci_mirror(template)?,
         };
-        let owner = if let MethodKind::FilesystemMirror { path } = &method.kind {
-            self.owner_of(&self.dir.join(path))
+        let owner = if let InstallationMethodKind::FilesystemMirror { path } = &method.kind {
+            self.dir_owner(&self.dir.join(path))
         } else {
-            Owner::Chosen
+            SourceTrust::Trusted
         };
-        Ok(ChainLink { name, rule: ServingRule::Patterns(method.clone()), source, owner })
+        Ok(ChainedSource {
+            name,
+            filter: SourceFilter::Patterns(method.clone()),
+            source,
+            trust: owner,
+        })
     }
 
-    fn owner_of(&self, dir: &Path) -> Owner {
-        if self.checkout.contains(dir) { Owner::Repository } else { Owner::Chosen }
+    fn dir_owner(&self, dir: &Path) -> SourceTrust {
+        if self.checkout.contains(dir) { SourceTrust::Checkout } else { SourceTrust::Trusted }
     }
 
     /// `-plugin-dir` replaces all other methods (facts/providers 6.10).
     fn plugin_dir_chain(&self, dirs: &[PathBuf]) -> SourceChain {
         const VARIABLES: &str = "`TF_CLI_ARGS` or `TF_CLI_ARGS_init`";
-        let link = |dir: &PathBuf| ChainLink {
+        let link = |dir: &PathBuf| ChainedSource {
             name: format!("`-plugin-dir={}` in {VARIABLES}", dir.display()),
-            rule: ServingRule::PluginDir,
-            source: self.directory(self.dir.join(dir), LayoutUse::Any),
-            owner: self.owner_of(&self.dir.join(dir)),
+            filter: SourceFilter::PluginDir,
+            source: self.directory_source(self.dir.join(dir), AcceptedLayouts::Any),
+            trust: self.dir_owner(&self.dir.join(dir)),
         };
         SourceChain::new(dirs.iter().map(link).collect(), VARIABLES.to_owned())
     }
@@ -285,18 +302,18 @@ impl PackageSources {
     /// Without configured methods: the implied local mirrors, then the registry for providers that
     /// are in none of these mirrors (facts/providers 6.7).
     fn implied_chain(&self) -> SourceChain {
-        let mirror = |dir: &PathBuf| ChainLink {
+        let mirror = |dir: &PathBuf| ChainedSource {
             name: format!("the implied local mirror `{}`", dir.display()),
-            rule: ServingRule::Every,
-            source: self.directory(dir.clone(), LayoutUse::Any),
-            owner: self.owner_of(dir),
+            filter: SourceFilter::All,
+            source: self.directory_source(dir.clone(), AcceptedLayouts::Any),
+            trust: self.dir_owner(dir),
         };
-        let mut links: Vec<ChainLink> = self.implied_dirs.iter().map(mirror).collect();
-        links.push(ChainLink {
+        let mut links: Vec<ChainedSource> = self.implied_dirs.iter().map(mirror).collect();
+        links.push(ChainedSource {
             name: "the provider's registry".to_owned(),
-            rule: ServingRule::NotIn(self.implied_dirs.clone()),
+            filter: SourceFilter::NotInLocalMirrors(self.implied_dirs.clone()),
             source: self.registries(),
-            owner: Owner::Chosen,
+            trust: SourceTrust::Trusted,
         });
         SourceChain::new(links, "the CLI configuration".to_owned())
     }

@@ -8,29 +8,31 @@ use parking_lot::Mutex;
 use crate::failure::{Diagnostic, ExitCode};
 
 /// The message of the first panic in this process, on any thread.
-static FIRST: Mutex<Option<String>> = Mutex::new(None);
+static FIRST_PANIC: Mutex<Option<String>> = Mutex::new(None);
 
 /// Runs `work`. Returns an error if any thread panicked in the meantime.
-pub(super) fn caught<T>(work: impl FnOnce() -> Result<T, Diagnostic>) -> Result<T, Diagnostic> {
-    set_hook(Box::new(note));
+pub(super) fn catch_panics<T>(
+    work: impl FnOnce() -> Result<T, Diagnostic>,
+) -> Result<T, Diagnostic> {
+    set_hook(Box::new(record_panic));
     let result = catch_unwind(AssertUnwindSafe(work));
-    let first = FIRST.lock().take();
+    let first = FIRST_PANIC.lock().take();
     match (first, result) {
         (None, Ok(result)) => result,
         (Some(panic), _) => Err(bug(&panic)),
-        (None, Err(payload)) => Err(bug(text(&*payload))),
+        (None, Err(payload)) => Err(bug(payload_message(&*payload))),
     }
 }
 
-fn note(panic: &PanicHookInfo<'_>) {
-    let place = panic.location().map(ToString::to_string);
-    let shown = format!("{}: {}", place.unwrap_or_default(), text(panic.payload()));
-    tracing::info!("panic at {shown}");
-    let mut first = FIRST.lock();
-    first.get_or_insert(shown);
+fn record_panic(panic: &PanicHookInfo<'_>) {
+    let location = panic.location().map(ToString::to_string);
+    let message = format!("{}: {}", location.unwrap_or_default(), payload_message(panic.payload()));
+    tracing::info!("panic at {message}");
+    let mut first = FIRST_PANIC.lock();
+    first.get_or_insert(message);
 }
 
-fn text(payload: &(dyn Any + Send)) -> &str {
+fn payload_message(payload: &(dyn Any + Send)) -> &str {
     let owned = payload.downcast_ref::<String>().map(String::as_str);
     let text = owned.or(payload.downcast_ref::<&str>().copied());
     text.unwrap_or_default()
@@ -49,18 +51,18 @@ mod tests {
     #[test]
     fn a_panic_on_any_thread_is_an_error() {
         // Restored at the end, so that other tests can report their failures.
-        let usual = std::panic::take_hook();
+        let previous_hook = std::panic::take_hook();
         let on_thread = || {
             let _ = std::thread::spawn(|| panic!("no such {}", "luck")).join();
             Ok(())
         };
-        let error = caught(on_thread).unwrap_err();
+        let error = catch_panics(on_thread).unwrap_err();
         assert_eq!(error.exit_code(), ExitCode::Local);
         let message = error.to_string();
         assert!(message.starts_with("this is a bug in `provender`: src"), "{message}");
         assert!(message.ends_with(": no such luck"), "{message}");
-        assert!(caught(|| -> Result<(), _> { panic!("here") }).is_err());
-        assert!(caught(|| Ok(())).is_ok());
-        std::panic::set_hook(usual);
+        assert!(catch_panics(|| -> Result<(), _> { panic!("here") }).is_err());
+        assert!(catch_panics(|| Ok(())).is_ok());
+        std::panic::set_hook(previous_hook);
     }
 }

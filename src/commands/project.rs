@@ -7,53 +7,53 @@ use std::time::Duration;
 
 use crate::address::{DirPattern, Platform};
 use crate::commands::GlobalArgs;
-use crate::config::{Environment, FoundProjectFile, ToolChoice, environment, home_dir};
+use crate::config::{Environment, LoadedProjectFile, ToolChoice, environment, home_dir};
 use crate::document::{ProjectFile, parse_age};
 use crate::failure::{Diagnostic, ExitCode};
 use crate::source::ReleasePolicy;
 
 #[derive(Clone, Default)]
-pub(super) struct Project {
-    found: Option<Arc<FoundProjectFile>>,
+pub(super) struct ProjectSettings {
+    project_file: Option<Arc<LoadedProjectFile>>,
     /// Whether an option or variable names the file. Otherwise it came with the checkout.
-    pub(super) is_named: bool,
+    pub(super) is_explicit: bool,
     policy: Arc<ReleasePolicy>,
 }
 
-impl Project {
+impl ProjectSettings {
     /// Reads the file of `--config`, then `PROVENDER_CONFIG`, then the one in `dir` or above.
     pub(super) fn read(
         args: &GlobalArgs,
         environment: &Environment,
         dir: &Path,
-        started_in: &Path,
+        working_dir: &Path,
     ) -> Result<Self, Diagnostic> {
-        let of_option = args.config.as_ref().map(|named| dir.join(named));
+        let from_option = args.config.as_ref().map(|path| dir.join(path));
         let variable = environment.non_empty(environment::PROVENDER_CONFIG);
-        let named = of_option.or_else(|| variable.map(|named| started_in.join(named)));
-        let is_named = named.is_some();
-        let found = match named {
-            Some(path) => Some(FoundProjectFile::named(path, home_dir(environment).as_deref())?),
-            None => FoundProjectFile::around(dir, home_dir(environment).as_deref())?,
+        let path = from_option.or_else(|| variable.map(|path| working_dir.join(path)));
+        let is_explicit = path.is_some();
+        let project_file = match path {
+            Some(path) => Some(LoadedProjectFile::read(path, home_dir(environment).as_deref())?),
+            None => LoadedProjectFile::discover(dir, home_dir(environment).as_deref())?,
         };
-        let rules = found.as_ref().map(|found| found.file.rules.clone());
+        let rules = project_file.as_ref().map(|project_file| project_file.file.rules.clone());
         let mut rules = rules.unwrap_or_default();
         rules.age.min_age = min_age(args, environment)?.or(rules.age.min_age);
         let policy = Arc::new(ReleasePolicy::new(rules));
-        Ok(Self { found: found.map(Arc::new), is_named, policy })
+        Ok(Self { project_file: project_file.map(Arc::new), is_explicit, policy })
     }
 
     pub(super) fn file(&self) -> Option<&ProjectFile> {
-        self.found.as_ref().map(|found| &found.file)
+        self.project_file.as_ref().map(|project_file| &project_file.file)
     }
 
     pub(super) fn path(&self) -> Option<&Path> {
-        self.found.as_ref().map(|found| &*found.path)
+        self.project_file.as_ref().map(|project_file| &*project_file.path)
     }
 
     pub(super) fn tool(&self) -> Option<ToolChoice> {
-        let found = self.found.as_ref()?;
-        found.file.tool.map(|tool| ToolChoice::of_project_file(tool, &found.path))
+        let project_file = self.project_file.as_ref()?;
+        project_file.file.tool.map(|tool| ToolChoice::from_project_file(tool, &project_file.path))
     }
 
     /// Empty if the file names none.
@@ -68,15 +68,16 @@ impl Project {
 
     /// What `--recursive` skips in `dir`.
     pub(super) fn excluded(&self, dir: &Path) -> Vec<DirPattern> {
-        let Some(found) = &self.found else {
+        let Some(project_file) = &self.project_file else {
             return Vec::new();
         };
-        let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
-        let (dir, top) = (real(dir), found.path.parent().map(real).unwrap_or_default());
+        let canonical = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        let (dir, project_dir) =
+            (canonical(dir), project_file.path.parent().map(canonical).unwrap_or_default());
         // A file that the user named may be anywhere.
-        let searched = dir.strip_prefix(top).unwrap_or(Path::new(""));
-        let patterns = found.file.exclude.iter().cloned();
-        patterns.filter_map(|pattern| pattern.for_search_in(searched)).collect()
+        let search_dir = dir.strip_prefix(project_dir).unwrap_or(Path::new(""));
+        let patterns = project_file.file.exclude.iter().cloned();
+        patterns.filter_map(|pattern| pattern.for_search_in(search_dir)).collect()
     }
 }
 

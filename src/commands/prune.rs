@@ -7,14 +7,14 @@ use std::time::Duration;
 use clap::Args;
 use jiff::SignedDuration;
 
-use crate::commands::context::Context;
-use crate::commands::list::{WANTED_TITLES, wanted_cells};
+use crate::commands::context::Session;
+use crate::commands::list::{LAST_REQUEST_HEADERS, last_request_cells};
 use crate::commands::report::report;
 use crate::commands::{ExcludeArgs, MirrorArgs, VariableArgs};
 use crate::document::{PackageId, parse_age};
 use crate::failure::{Diagnostic, ExitCode};
-use crate::ops::{Effect, PruneRequest, prune};
-use crate::ui::{counted, plan_lines_with};
+use crate::ops::{PruneRequest, WriteMode, prune};
+use crate::ui::{plan_lines_with, pluralize};
 
 #[derive(Debug, Args)]
 pub struct PruneArgs {
@@ -57,41 +57,47 @@ pub struct PruneArgs {
 }
 
 impl PruneArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        let store = context.mirror(&self.mirror)?;
-        let reporter = context.reporter();
-        let rules = context.proof_rules(context.tool, &context.signer_files(None))?.strict();
-        let store = store.judged_by(Arc::new(rules));
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        let store = session.existing_mirror(&self.mirror)?;
+        let reporter = session.reporter();
+        let rules = session.trust_policy(session.tool, &session.signer_files(None))?.strict();
+        let store = store.with_trust_policy(Arc::new(rules));
         let request = PruneRequest {
-            wishes: self.as_mirror_args().provider_wishes(context, &store).await?,
+            requirements: self.as_mirror_args().provider_requirements(session, &store).await?,
             store,
-            wanted_within: signed(self.wanted_within),
-            grace: signed(self.grace),
-            effect: if self.apply { Effect::Write } else { Effect::Preview },
+            retention_period: to_signed_duration(self.wanted_within),
+            grace: to_signed_duration(self.grace),
+            effect: if self.apply { WriteMode::Write } else { WriteMode::DryRun },
             may_empty: self.all,
-            policy: context.project.policy(),
-            jobs: context.jobs,
+            policy: session.project.policy(),
+            jobs: session.jobs,
         };
         let outcome = prune(&request, &reporter).await?;
-        if !self.apply && !context.printer.is_json() && !outcome.summary.packages.is_empty() {
-            let wanted = |id: &PackageId| {
-                wanted_cells(outcome.wanted.get(&(id.addr.clone(), id.version.clone())))
+        if !self.apply && !session.printer.is_json() && !outcome.summary.packages.is_empty() {
+            let extra_cells = |id: &PackageId| {
+                last_request_cells(
+                    outcome.last_requested.get(&(id.addr.clone(), id.version.clone())),
+                )
             };
-            context.printer.answer(plan_lines_with(&outcome.summary, &WANTED_TITLES, wanted));
+            session.printer.output(plan_lines_with(
+                &outcome.summary,
+                &LAST_REQUEST_HEADERS,
+                extra_cells,
+            ));
         }
-        let code = report(context, "prune", &outcome.summary);
+        let code = report(session, "prune", &outcome.summary);
         if !self.apply && !outcome.summary.packages.is_empty() {
-            context
+            session
                 .printer
                 .note("nothing was changed; run the command with `--apply` to remove them");
         }
         if outcome.deleted > 0 {
-            let versions = counted(outcome.deleted, "version");
+            let versions = pluralize(outcome.deleted, "version");
             let verb = if self.apply { "deleted" } else { "would delete" };
-            context.printer.note(&format!("{verb} the files of {versions} pruned earlier"));
+            session.printer.note(&format!("{verb} the files of {versions} pruned earlier"));
         }
         if outcome.left == 0 && !self.apply {
-            context
+            session
                 .printer
                 .note("no provider would remain in the mirror; that needs `--apply --all`");
         }
@@ -113,6 +119,6 @@ impl PruneArgs {
     }
 }
 
-fn signed(age: Duration) -> SignedDuration {
+fn to_signed_duration(age: Duration) -> SignedDuration {
     SignedDuration::try_from(age).unwrap_or(SignedDuration::MAX)
 }

@@ -2,39 +2,39 @@
 
 use std::io;
 
-use crate::commands::context::Context;
+use crate::commands::context::Session;
 use crate::failure::{Diagnostic, ExitCode};
-use crate::ops::{Summary, TreeSummary, Verification};
-use crate::ui::{JsonReport, answer_width, finding_lines, verification_line};
+use crate::ops::{RootsSummary, Summary, VerifyReport};
+use crate::ui::{JsonReport, finding_lines, stdout_width, verification_line};
 
 /// Prints errors and the summary, or the JSON document. Returns the exit code.
 pub(super) fn report(
-    context: &Context<'_>,
+    session: &Session<'_>,
     command: &'static str,
     summary: &Summary,
 ) -> Option<ExitCode> {
-    if context.printer.is_json() {
-        context.printer.json(&JsonReport::of_summary(command, summary));
+    if session.printer.is_json() {
+        session.printer.json(&JsonReport::from_summary(command, summary));
     } else {
-        context.printer.errors(summary.errors());
-        context.printer.summary(context.totals.lines(summary));
+        session.printer.errors(summary.errors());
+        session.printer.summary(session.totals.lines(summary));
     }
     summary.exit_code()
 }
 
 /// Prints findings and errors, or the JSON document. Returns the exit code.
 pub(super) fn report_verification(
-    context: &Context<'_>,
+    session: &Session<'_>,
     command: &'static str,
-    verification: &Verification,
+    verification: &VerifyReport,
 ) -> Option<ExitCode> {
-    let printer = &context.printer;
+    let printer = &session.printer;
     if printer.is_json() {
-        printer.json(&JsonReport::of_verification(command, verification));
+        printer.json(&JsonReport::from_verification(command, verification));
     } else {
-        let mut lines = finding_lines(&verification.findings, answer_width());
+        let mut lines = finding_lines(&verification.findings, stdout_width());
         lines.push(verification_line(verification));
-        printer.answer(lines);
+        printer.output(lines);
         let failure = verification.failure();
         printer.errors(failure.iter().chain(verification.summary.errors()));
     }
@@ -42,24 +42,24 @@ pub(super) fn report_verification(
 }
 
 /// Prints the error of a command that also has a result.
-pub(super) fn report_error(context: &Context<'_>, error: Option<&Diagnostic>) {
+pub(super) fn report_error(session: &Session<'_>, error: Option<&Diagnostic>) {
     if let Some(error) = error {
-        context.printer.error(error);
+        session.printer.error(error);
     }
 }
 
 /// Like [`report`], for several root modules.
 pub(super) fn report_tree(
-    context: &Context<'_>,
+    session: &Session<'_>,
     command: &'static str,
-    tree: &TreeSummary,
+    tree: &RootsSummary,
 ) -> Option<ExitCode> {
-    let printer = &context.printer;
+    let printer = &session.printer;
     if printer.is_json() {
-        printer.json(&JsonReport::of_tree(command, tree));
+        printer.json(&JsonReport::from_tree(command, tree));
     } else {
         printer.errors(tree.summaries().flat_map(Summary::errors));
-        printer.summary(context.totals.tree_lines(tree, printer.verbosity()));
+        printer.summary(session.totals.tree_lines(tree, printer.verbosity()));
     }
     tree.exit_code()
 }

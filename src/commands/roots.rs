@@ -6,52 +6,53 @@ use std::collections::btree_map::Entry;
 use std::path::{Path, PathBuf};
 
 use crate::address::Tool;
-use crate::commands::context::{Context, Network};
-use crate::commands::package_sources::PackagesFrom;
-use crate::config::{FoundRootModule, RootModulesError, ToolChoice, plugin_dirs};
+use crate::commands::context::{Clients, Session};
+use crate::commands::package_sources::SourceSelection;
+use crate::config::{DiscoveredRootModule, RootModulesError, ToolChoice, plugin_dirs};
 use crate::failure::{Diagnostic, ExitCode};
-use crate::ops::{SourcedRoot, root_modules_below};
+use crate::ops::{RootContext, discover_root_modules};
 
-pub(super) struct Roots {
-    found: Vec<FoundRootModule>,
-    networks: BTreeMap<Tool, Network>,
+pub(super) struct RootModules {
+    roots: Vec<DiscoveredRootModule>,
+    clients: BTreeMap<Tool, Clients>,
     /// One for each root module, if a relative `-plugin-dir` gives each its own source.
-    own_networks: Vec<Network>,
-    is_tree: bool,
+    per_root_clients: Vec<Clients>,
+    is_recursive: bool,
 }
 
-impl Roots {
+impl RootModules {
     /// Finds the root module in `--chdir`, or with `--recursive`, all root modules there and below.
     pub(super) async fn find(
-        context: &Context<'_>,
-        is_tree: bool,
-        purpose: Purpose,
-        from: PackagesFrom<'_>,
+        session: &Session<'_>,
+        is_recursive: bool,
+        mode: SearchMode,
+        from: SourceSelection<'_>,
     ) -> Result<Self, Diagnostic> {
-        let found = if is_tree {
-            below(context, purpose).await?
+        let roots = if is_recursive {
+            find_root_modules(session, mode).await?
         } else {
-            vec![FoundRootModule {
+            vec![DiscoveredRootModule {
                 name: String::new(),
-                dir: context.dir.clone(),
-                tool: context.choice(),
+                dir: session.dir.clone(),
+                tool: session.tool_choice(),
             }]
         };
-        let tools = found.iter().map(|root| root.tool.tool);
-        let networks = networks(context, tools, from)?;
+        let tools = roots.iter().map(|root| root.tool.tool);
+        let clients = clients_by_tool(session, tools, from)?;
         let is_relative = |dirs: Vec<PathBuf>| dirs.iter().any(|dir| dir.is_relative());
-        let have_own = is_tree
-            && from == PackagesFrom::Methods
-            && plugin_dirs(context.environment).is_ok_and(is_relative);
-        let own = found.iter().filter(|_| have_own);
-        let own = own.map(|root| context.in_dir(&root.dir).network_of(root.tool.tool, from));
-        Ok(Self { own_networks: own.collect::<Result<_, _>>()?, networks, found, is_tree })
+        let needs_own_clients = is_recursive
+            && from == SourceSelection::InstallationMethods
+            && plugin_dirs(session.environment).is_ok_and(is_relative);
+        let own = roots.iter().filter(|_| needs_own_clients);
+        let own =
+            own.map(|root| session.with_dir(&root.dir).clients_for_tool(root.tool.tool, from));
+        Ok(Self { per_root_clients: own.collect::<Result<_, _>>()?, clients, roots, is_recursive })
     }
 
     /// The root modules in groups that can share the packages of their sources.
-    pub(super) fn groups(&self, context: &Context<'_>) -> Vec<Vec<SourcedRoot<'_>>> {
-        let all = self.sourced(context);
-        if self.own_networks.is_empty() {
+    pub(super) fn groups(&self, session: &Session<'_>) -> Vec<Vec<RootContext<'_>>> {
+        let all = self.with_sources(session);
+        if self.per_root_clients.is_empty() {
             return vec![all];
         }
         all.into_iter().map(|root| vec![root]).collect()
@@ -59,26 +60,28 @@ impl Roots {
 
     /// The tool for addresses without a host: that of the root modules, if they agree.
     pub(super) fn tool(&self) -> Option<ToolChoice> {
-        let first = self.found.first()?.tool;
-        self.found.iter().all(|root| root.tool.tool == first.tool).then_some(first)
+        let first = self.roots.first()?.tool;
+        self.roots.iter().all(|root| root.tool.tool == first.tool).then_some(first)
     }
 
     /// Any of the networks, for fetching packages, which works the same in all of them.
-    pub(super) fn any_network(&self) -> &Network {
-        self.networks.values().next().expect("there is a root module")
+    pub(super) fn any_clients(&self) -> &Clients {
+        self.clients.values().next().expect("there is a root module")
     }
 
-    pub(super) fn with_networks(&self) -> impl Iterator<Item = (&FoundRootModule, &Network)> {
-        self.found.iter().enumerate().filter_map(|(number, root)| {
-            Some((root, self.own_networks.get(number).or(self.networks.get(&root.tool.tool))?))
+    pub(super) fn iter_with_clients(
+        &self,
+    ) -> impl Iterator<Item = (&DiscoveredRootModule, &Clients)> {
+        self.roots.iter().enumerate().filter_map(|(number, root)| {
+            Some((root, self.per_root_clients.get(number).or(self.clients.get(&root.tool.tool))?))
         })
     }
 
-    pub(super) fn sourced(&self, context: &Context<'_>) -> Vec<SourcedRoot<'_>> {
-        let roots = self.with_networks();
-        let sourced = roots.map(|(root, network)| {
-            let name = self.is_tree.then(|| root.name.clone());
-            network.sourced(name, context.root_module(root.dir.clone(), root.tool))
+    pub(super) fn with_sources(&self, session: &Session<'_>) -> Vec<RootContext<'_>> {
+        let roots = self.iter_with_clients();
+        let sourced = roots.map(|(root, root_clients)| {
+            let name = self.is_recursive.then(|| root.name.clone());
+            root_clients.attach_sources(name, session.root_module(root.dir.clone(), root.tool))
         });
         sourced.collect()
     }
@@ -86,11 +89,11 @@ impl Roots {
 
 /// Fails if an address is a directory, which the user probably takes for a way to choose a root
 /// module.
-pub(super) fn refuse_directories(
-    context: &Context<'_>,
+pub(super) fn reject_directories(
+    session: &Session<'_>,
     addresses: &[String],
 ) -> Result<(), Diagnostic> {
-    let is_directory = |text: &&String| context.path(Path::new(text)).is_dir();
+    let is_directory = |text: &&String| session.resolve_path(Path::new(text)).is_dir();
     let Some(text) = addresses.iter().find(is_directory) else {
         return Ok(());
     };
@@ -99,56 +102,56 @@ pub(super) fn refuse_directories(
     )))
 }
 
-pub(super) fn networks(
-    context: &Context<'_>,
+pub(super) fn clients_by_tool(
+    session: &Session<'_>,
     tools: impl Iterator<Item = Tool>,
-    from: PackagesFrom<'_>,
-) -> Result<BTreeMap<Tool, Network>, Diagnostic> {
-    let mut networks = BTreeMap::new();
+    from: SourceSelection<'_>,
+) -> Result<BTreeMap<Tool, Clients>, Diagnostic> {
+    let mut clients = BTreeMap::new();
     for tool in tools {
-        if let Entry::Vacant(place) = networks.entry(tool) {
-            place.insert(context.network_of(tool, from)?);
+        if let Entry::Vacant(entry) = clients.entry(tool) {
+            entry.insert(session.clients_for_tool(tool, from)?);
         }
     }
-    Ok(networks)
+    Ok(clients)
 }
 
 /// Why root modules are searched for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Purpose {
+pub(super) enum SearchMode {
     /// To check them: an unreadable directory is an error.
-    Check,
+    Strict,
     /// To work on them: an unreadable directory is a warning.
-    Work,
+    Lenient,
 }
 
-impl Purpose {
-    pub(super) fn of_check(is_check: bool) -> Self {
-        if is_check { Self::Check } else { Self::Work }
+impl SearchMode {
+    pub(super) fn strict_if(is_strict: bool) -> Self {
+        if is_strict { Self::Strict } else { Self::Lenient }
     }
 }
 
-pub(super) async fn below(
-    context: &Context<'_>,
-    purpose: Purpose,
-) -> Result<Vec<FoundRootModule>, RootModulesError> {
-    let found = root_modules_below(
-        &context.dir,
-        context.usual_tool,
-        context.environment,
-        &context.excluded,
+pub(super) async fn find_root_modules(
+    session: &Session<'_>,
+    mode: SearchMode,
+) -> Result<Vec<DiscoveredRootModule>, RootModulesError> {
+    let discovered = discover_root_modules(
+        &session.dir,
+        session.default_tool,
+        session.environment,
+        &session.excluded,
     )
     .await?;
-    for pattern in &found.unmatched {
-        context.printer.note(&format!("note: `--exclude {pattern}` matches no directory"));
+    for pattern in &discovered.unmatched {
+        session.printer.note(&format!("note: `--exclude {pattern}` matches no directory"));
     }
-    let found = match purpose {
-        Purpose::Check => found.complete()?,
-        Purpose::Work => found,
+    let discovered = match mode {
+        SearchMode::Strict => discovered.require_complete()?,
+        SearchMode::Lenient => discovered,
     };
-    for skipped in &found.skipped {
+    for skipped in &discovered.skipped {
         let text = format!("skipping root modules: {skipped}");
         tracing::warn!("{text}");
     }
-    Ok(found.roots)
+    Ok(discovered.roots)
 }

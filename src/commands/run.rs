@@ -10,20 +10,20 @@ use clap::error::ErrorKind;
 use clap::{Arg, CommandFactory as _, Parser};
 use tokio::runtime::{Builder, Runtime};
 
-use crate::commands::context::Context;
+use crate::commands::context::Session;
 use crate::commands::global::ColorChoice;
-use crate::commands::helper::{answer, is_helper_call};
-use crate::commands::interrupt::{Interruption, WIND_DOWN, outlive_file_size_limit};
-use crate::commands::other_tools::{self, translated};
-use crate::commands::panics::caught;
+use crate::commands::helper::{is_helper_call, run_helper};
+use crate::commands::interrupt::{InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal};
+use crate::commands::other_tools::{self, translate_args};
+use crate::commands::panics::catch_panics;
 use crate::commands::report::unwritten;
 use crate::commands::{Cli, Command, GlobalArgs};
-use crate::config::{Environment, environment, invalid_number};
+use crate::config::{Environment, environment, find_invalid_numeric_variable};
 use crate::failure::{Diagnostic, ExitCode, Hint, hint};
-use crate::process::end_all;
+use crate::process::kill_all;
 use crate::ui::{
     Colour, JsonReport, Printer, PrinterOptions, RunningCommand, Verbosity, install_logger,
-    is_one_line,
+    is_safe_line,
 };
 
 /// Runs the program. The first argument is its name.
@@ -35,24 +35,24 @@ pub fn run(
     if is_helper_call(&args) {
         let printer = plain_printer(false);
         install_logger(&printer);
-        return answer(&args, &printer);
+        return run_helper(&args, &printer);
     }
-    let args = translated(args);
+    let args = translate_args(args);
     let cli = match Cli::try_parse_from(&args) {
         Ok(cli) => cli,
-        Err(error) => return usage(&args, &error),
+        Err(error) => return report_usage(&args, &error),
     };
     let printer = Printer::new(printer_options(&cli.global, environment));
     install_logger(&printer);
     running_command(&args).install();
-    let code = match caught(|| carry_out(&cli, environment, &printer)) {
+    let code = match catch_panics(|| execute(&cli, environment, &printer)) {
         Ok(code) => code,
         Err(error) => {
             report_failure(&printer, cli.command.name(), &error);
             Some(error.exit_code())
         }
     };
-    if let Some(source) = printer.unwritten() {
+    if let Some(source) = printer.take_write_error() {
         let error = unwritten(&source);
         printer.error(&error);
         return process::ExitCode::from(error.exit_code().number());
@@ -64,32 +64,38 @@ pub fn run(
 fn running_command(args: &[OsString]) -> RunningCommand {
     let cli = Cli::command();
     let mut words = args.iter().skip(1).map(|arg| arg.to_string_lossy());
-    let mut own = Vec::new();
+    let mut command_args = Vec::new();
     while let Some(word) = words.next() {
         let name = word.split('=').next().unwrap_or_default();
-        let is_named = |option: &&Arg| {
+        let matches_name = |option: &&Arg| {
             option.get_long().is_some_and(|long| name == format!("--{long}"))
                 || option.get_short().is_some_and(|short| name.starts_with(&format!("-{short}")))
         };
         let is_bare = name == word && (name.starts_with("--") || name.len() == 2);
-        match cli.get_arguments().find(is_named) {
+        match cli.get_arguments().find(matches_name) {
             Some(option) if is_bare && option.get_action().takes_values() => drop(words.next()),
             Some(_) => {}
-            None if word.starts_with("--") => own.extend(word.splitn(2, '=').map(str::to_owned)),
-            None => own.push(word.to_string()),
+            None if word.starts_with("--") => {
+                command_args.extend(word.splitn(2, '=').map(str::to_owned))
+            }
+            None => command_args.push(word.to_string()),
         }
     }
-    RunningCommand(own)
+    RunningCommand(command_args)
 }
 
 /// Tokio's usual runtime, but without its variable `TOKIO_WORKER_THREADS`, which panics if it is not a
 /// number.
-fn runtime() -> io::Result<Runtime> {
+fn build_runtime() -> io::Result<Runtime> {
     /// The allocator keeps what each thread has freed for that thread, so few should be left over.
-    const IDLE: Duration = Duration::from_millis(20);
+    const THREAD_KEEP_ALIVE: Duration = Duration::from_millis(20);
 
     let threads = std::thread::available_parallelism()?.get();
-    Builder::new_multi_thread().worker_threads(threads).thread_keep_alive(IDLE).enable_all().build()
+    Builder::new_multi_thread()
+        .worker_threads(threads)
+        .thread_keep_alive(THREAD_KEEP_ALIVE)
+        .enable_all()
+        .build()
 }
 
 fn no_threads(cause: &io::Error) -> Diagnostic {
@@ -97,77 +103,77 @@ fn no_threads(cause: &io::Error) -> Diagnostic {
     ExitCode::Local.error("cannot start the worker threads").caused_by(cause).hint(hint)
 }
 
-fn carry_out(
+fn execute(
     cli: &Cli,
     environment: &Environment,
     printer: &Printer,
 ) -> Result<Option<ExitCode>, Diagnostic> {
-    if let Some(name) = environment.unreadable() {
+    if let Some(name) = environment.non_unicode_variable() {
         let error = format!("the environment variable `{name}` is not valid UTF-8");
         return Err(ExitCode::Usage.error(error).hint("change its value, or unset it"));
     }
-    if let Some(name) = invalid_number(environment) {
+    if let Some(name) = find_invalid_numeric_variable(environment) {
         let error = format!("the environment variable `{name}` is not a whole number above 0");
         return Err(ExitCode::Usage
             .error(error)
             .hint("write the number without a unit, or unset it"));
     }
-    let (command, last_printer) = (cli.command.name(), printer.clone());
-    let interruption = Interruption::watch(move |error| {
-        last_printer.show_bars(false);
-        report_failure(&last_printer, command, &error);
+    let (command, interrupt_printer) = (cli.command.name(), printer.clone());
+    let interrupt = InterruptListener::spawn(move |error| {
+        interrupt_printer.show_bars(false);
+        report_failure(&interrupt_printer, command, &error);
     });
-    let interruption = interruption.map_err(|error| no_threads(&error))?;
-    let context = Context::new(cli, environment, printer.clone())?;
-    let runtime = runtime().map_err(|error| no_threads(&error))?;
+    let interrupt = interrupt.map_err(|error| no_threads(&error))?;
+    let session = Session::new(cli, environment, printer.clone())?;
+    let runtime = build_runtime().map_err(|error| no_threads(&error))?;
     let result = runtime.block_on(async {
-        outlive_file_size_limit();
+        ignore_file_size_signal();
         tokio::select! {
             result = async {
-                let result = dispatch(&context, &cli.command).await;
-                context.project.policy().notice().iter().for_each(|it| context.printer.note(it));
-                context.remember_keys().await;
-                context.cache.trim().await;
+                let result = dispatch(&session, &cli.command).await;
+                session.project.policy().undated_warning().iter().for_each(|it| session.printer.note(it));
+                session.save_signing_keys().await;
+                session.cache.trim().await;
                 result
             } => result,
-            error = interruption.happened() => {
+            error = interrupt.wait() => {
                 printer.show_bars(false);
                 Err(error)
             }
         }
     });
     // Gives blocking work time to remove its temporary files.
-    runtime.shutdown_timeout(WIND_DOWN);
-    end_all();
+    runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
+    kill_all();
     result
 }
 
 async fn dispatch(
-    context: &Context<'_>,
+    session: &Session<'_>,
     command: &Command,
 ) -> Result<Option<ExitCode>, Diagnostic> {
     match command {
-        Command::Install(args) => args.run(context).await,
-        Command::Mirror(args) => Box::pin(args.run(context)).await,
-        Command::Prune(args) => args.run(context).await,
-        Command::Lock(args) => args.run(context).await,
-        Command::Outdated(args) => args.run(context).await,
-        Command::List(args) => args.run(context).await,
-        Command::Verify(args) => args.run(context).await,
-        Command::Versions(args) => args.run(context).await,
-        Command::Explain(args) => args.run(context).await,
-        Command::Cache(args) => args.run(context).await,
-        Command::Login(args) => args.run(context).await,
-        Command::Logout(args) => args.run(context).await,
-        Command::Auth(args) => args.run(context).await,
-        Command::Completions(args) => Ok(args.run(context)),
-        Command::Man(args) => args.run(context),
+        Command::Install(args) => args.run(session).await,
+        Command::Mirror(args) => Box::pin(args.run(session)).await,
+        Command::Prune(args) => args.run(session).await,
+        Command::Lock(args) => args.run(session).await,
+        Command::Outdated(args) => args.run(session).await,
+        Command::List(args) => args.run(session).await,
+        Command::Verify(args) => args.run(session).await,
+        Command::Versions(args) => args.run(session).await,
+        Command::Explain(args) => args.run(session).await,
+        Command::Cache(args) => args.run(session).await,
+        Command::Login(args) => args.run(session).await,
+        Command::Logout(args) => args.run(session).await,
+        Command::Auth(args) => args.run(session).await,
+        Command::Completions(args) => Ok(args.run(session)),
+        Command::Man(args) => args.run(session),
     }
 }
 
 fn report_failure(printer: &Printer, command: &'static str, error: &Diagnostic) {
     if printer.is_json() {
-        printer.json(&JsonReport::of_error(command, error, printer.take_finished()));
+        printer.json(&JsonReport::from_error(command, error, printer.take_finished()));
     } else {
         printer.error(error);
     }
@@ -175,12 +181,12 @@ fn report_failure(printer: &Printer, command: &'static str, error: &Diagnostic) 
 
 /// Prints help, the version or a usage error. Uses clap's own output, which repeats arguments
 /// unchanged, unless that could break the layout, `--json` is given or there is a better hint.
-fn usage(args: &[OsString], error: &clap::Error) -> process::ExitCode {
+fn report_usage(args: &[OsString], error: &clap::Error) -> process::ExitCode {
     let json = wants_json(args);
-    let is_plain = |arg: &OsString| is_one_line(&arg.to_string_lossy());
-    let hint = other_tools::hint(args).filter(|_| !is_answer(error));
-    if is_answer(error) || (!json && hint.is_none() && args.iter().all(is_plain)) {
-        return rendered_usage(error);
+    let is_plain = |arg: &OsString| is_safe_line(&arg.to_string_lossy());
+    let hint = other_tools::compat_hint(args).filter(|_| !is_help_or_version(error));
+    if is_help_or_version(error) || (!json && hint.is_none() && args.iter().all(is_plain)) {
+        return print_clap_message(error);
     }
     let failure = usage_failure(error, hint);
     report_failure(&plain_printer(json), "provender", &failure);
@@ -190,14 +196,14 @@ fn usage(args: &[OsString], error: &clap::Error) -> process::ExitCode {
 /// Help and version go to stdout with exit code 0; anything else is a usage error. A closed pipe is
 /// not an error.
 #[expect(clippy::print_stderr, reason = "clap renders its own messages, before there is a printer")]
-fn rendered_usage(error: &clap::Error) -> process::ExitCode {
-    let is_answer = is_answer(error);
+fn print_clap_message(error: &clap::Error) -> process::ExitCode {
+    let is_help_or_version = is_help_or_version(error);
     let code = match error.print() {
         Err(cause) if cause.kind() != io::ErrorKind::BrokenPipe => {
             eprintln!("error: cannot write to standard output: {cause}");
             ExitCode::Local.number()
         }
-        Ok(()) | Err(_) if is_answer => 0,
+        Ok(()) | Err(_) if is_help_or_version => 0,
         Ok(()) | Err(_) => ExitCode::Usage.number(),
     };
     process::ExitCode::from(code)
@@ -209,7 +215,7 @@ fn wants_json(args: &[OsString]) -> bool {
     options.into_iter().any(|arg| arg == "--json")
 }
 
-fn is_answer(error: &clap::Error) -> bool {
+fn is_help_or_version(error: &clap::Error) -> bool {
     matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion)
 }
 

@@ -2,7 +2,7 @@
 
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, Error, FromArgMatches, value_parser};
 
-use crate::config::GivenVariable;
+use crate::config::VariableArg;
 
 const VALUE: &str = "var";
 const FILE: &str = "var_file";
@@ -11,7 +11,7 @@ const FILE: &str = "var_file";
 #[derive(Debug, Clone, Default)]
 pub struct VariableArgs {
     /// The values. Paths are relative to `--chdir`.
-    pub given: Vec<GivenVariable>,
+    pub variables: Vec<VariableArg>,
 }
 
 impl Args for VariableArgs {
@@ -21,7 +21,7 @@ impl Args for VariableArgs {
             .value_name("NAME=VALUE")
             .action(ArgAction::Append)
             .value_parser(|text: &str| {
-                GivenVariable::parse(text).ok_or_else(|| "expected NAME=VALUE".to_owned())
+                VariableArg::parse(text).ok_or_else(|| "expected NAME=VALUE".to_owned())
             })
             .help("Set a variable that is used in module sources; repeatable");
         let file = Arg::new(FILE)
@@ -40,14 +40,15 @@ impl Args for VariableArgs {
 
 impl FromArgMatches for VariableArgs {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, Error> {
-        let values = matches.get_many::<GivenVariable>(VALUE).unwrap_or_default();
+        let values = matches.get_many::<VariableArg>(VALUE).unwrap_or_default();
         let files = matches.get_many::<std::path::PathBuf>(FILE).unwrap_or_default();
-        let files = files.map(|file| GivenVariable::File(file.clone()));
-        let places = |name| matches.indices_of(name).into_iter().flatten();
-        let mut given: Vec<(usize, GivenVariable)> = places(VALUE).zip(values.cloned()).collect();
-        given.extend(places(FILE).zip(files));
-        given.sort_by_key(|(place, _)| *place);
-        Ok(Self { given: given.into_iter().map(|(_, given)| given).collect() })
+        let files = files.map(|file| VariableArg::File(file.clone()));
+        let indices = |name| matches.indices_of(name).into_iter().flatten();
+        let mut variables: Vec<(usize, VariableArg)> =
+            indices(VALUE).zip(values.cloned()).collect();
+        variables.extend(indices(FILE).zip(files));
+        variables.sort_by_key(|(index, _)| *index);
+        Ok(Self { variables: variables.into_iter().map(|(_, variable)| variable).collect() })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {

@@ -10,26 +10,26 @@ use clap::builder::NonEmptyStringValueParser;
 use clap::{ArgGroup, Args};
 
 use crate::address::Tool;
-use crate::commands::context::{Context, Network, platforms};
-use crate::commands::mirror_place::{has_files, start_of};
-use crate::commands::package_sources::PackagesFrom;
+use crate::commands::context::{Clients, Session, parse_platforms};
+use crate::commands::mirror_place::{has_file_access, start_of};
+use crate::commands::package_sources::SourceSelection;
 use crate::commands::report::report_verification;
-use crate::commands::roots::{Purpose, below, networks};
-use crate::commands::verify_fix::Fixing;
+use crate::commands::roots::{SearchMode, clients_by_tool, find_root_modules};
+use crate::commands::verify_fix::Fixer;
 use crate::commands::{ExcludeArgs, KeyArgs, VariableArgs};
 use crate::config::{RootModule, temp_dir};
 use crate::disk::real_path;
 use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::ops::{
-    Fetcher, FixState, KnownArchives, LockSite, MirrorDepth, MirrorPlace, MissingPackages,
-    SignaturePolicy, SourcedRoot, Verification, VerifyInstalledRequest, VerifyLocksRequest,
-    VerifyMirrorError, VerifyMirrorRequest, VerifyPublishedRequest, pause_of_mirror,
-    requires_providers, root_modules_below, verify_installed, verify_mirror, verify_mirrored,
-    verify_published,
+    ArchiveHashCache, FixState, LockFileLocation, MirrorToVerify, MissingPackages, ProviderFetcher,
+    RootContext, SignaturePolicy, VerifyDepth, VerifyInstalledRequest, VerifyLocksRequest,
+    VerifyMirrorError, VerifyMirrorRequest, VerifyPublishedRequest, VerifyReport,
+    discover_root_modules, pause_mirror, requires_providers, verify_installed, verify_mirror,
+    verify_mirrored, verify_published,
 };
-use crate::source::LayoutUse;
-use crate::store::{MirrorStore, ProofRules};
+use crate::source::AcceptedLayouts;
+use crate::store::{MirrorStore, TrustPolicy};
 use crate::ui::ProgressReporter;
 
 #[derive(Debug, Args)]
@@ -111,18 +111,18 @@ pub struct VerifyArgs {
 /// A root module, with its name in reports.
 type NamedRoot = (Option<String>, RootModule);
 
-enum Form<'a> {
+enum VerifyTarget<'a> {
     /// Root modules, each with its lock file and installed packages.
     Installed(Vec<NamedRoot>),
     /// A mirror, checked for consistency.
     Mirror(MirrorStore),
     /// Lock files, compared with a mirror.
-    Locks(Vec<LockSite>, &'a str),
+    Locks(Vec<LockFileLocation>, &'a str),
     /// Lock files and the root modules with a module lock, compared with what is published.
-    Published(Vec<LockSite>, Vec<NamedRoot>),
+    Published(Vec<LockFileLocation>, Vec<NamedRoot>),
 }
 
-impl Form<'_> {
+impl VerifyTarget<'_> {
     fn has_signatures(&self) -> bool {
         match self {
             Self::Mirror(_) | Self::Published(..) => true,
@@ -131,32 +131,34 @@ impl Form<'_> {
     }
 
     /// The mirror, if its files can be read from here.
-    fn store(&self, context: &Context<'_>) -> Option<MirrorStore> {
+    fn store(&self, session: &Session<'_>) -> Option<MirrorStore> {
         match self {
             Self::Mirror(store) => Some(store.clone()),
-            Self::Locks(_, mirror) if has_files(mirror) => context.mirror(Path::new(mirror)).ok(),
+            Self::Locks(_, mirror) if has_file_access(mirror) => {
+                session.existing_mirror(Path::new(mirror)).ok()
+            }
             Self::Installed(_) | Self::Locks(..) | Self::Published(..) => None,
         }
     }
 
     /// Whether `--fix` can change anything: mirrors and registries on other servers cannot be
     /// repaired from here.
-    fn is_mendable(&self) -> bool {
+    fn is_repairable(&self) -> bool {
         match self {
             Self::Installed(_) | Self::Mirror(_) => true,
-            Self::Locks(_, mirror) => has_files(mirror),
+            Self::Locks(_, mirror) => has_file_access(mirror),
             Self::Published(..) => false,
         }
     }
 }
 
 impl VerifyArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        if let Some(mirror) = self.mirror.as_ref().filter(|it| self.fix && !has_files(it)) {
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        if let Some(mirror) = self.mirror.as_ref().filter(|it| self.fix && !has_file_access(it)) {
             return Err(ExitCode::Usage.error(format!("`--fix` cannot repair `{}`, because it is a URL", start_of(mirror))).hint(hint!("on the server, run ", retry["verify", "--mirror", "DIR", "--fix"], " with the directory that it serves")));
         }
-        let form = self.form(context).await?;
-        if self.keys.expired_keys.is_some() && !self.fix && !form.has_signatures() {
+        let target = self.resolve_target(session).await?;
+        if self.keys.expired_keys.is_some() && !self.fix && !target.has_signatures() {
             return Err(ExitCode::Usage
                 .error("`--expired-keys` has no effect here, because no signatures are checked")
                 .hint(hint!(
@@ -166,320 +168,339 @@ impl VerifyArgs {
                     ["verify", "--registry"]
                 )));
         }
-        let reporter = context.reporter();
-        let mut verification = self.verified(context, &form, &reporter).await?;
-        if self.fix && verification.is_mendable() {
-            let fixing = Fixing { context, rules: self.rules(context)?, reporter: &reporter };
-            let failures = self.mend(&fixing, &form, &verification).await?;
-            let after = self.verified(context, &form, &reporter).await?;
+        let reporter = session.reporter();
+        let mut verification = self.verify_consistently(session, &target, &reporter).await?;
+        if self.fix && verification.is_fixable() {
+            let fixer = Fixer { session, rules: self.trust_policy(session)?, reporter: &reporter };
+            let failures = self.repair(&fixer, &target, &verification).await?;
+            let after = self.verify_consistently(session, &target, &reporter).await?;
             verification = after.after_fix(&verification);
             verification.summary.failures.extend(failures);
         }
-        if !form.is_mendable() {
-            verification.fix_state = FixState::Over;
+        if !target.is_repairable() {
+            verification.fix_state = FixState::Unavailable;
         }
         verification.is_recursive = self.recursive;
         drop(reporter);
-        Ok(report_verification(context, "verify", &verification))
+        Ok(report_verification(session, "verify", &verification))
     }
 
-    async fn form<'a>(&'a self, context: &Context<'_>) -> Result<Form<'a>, Diagnostic> {
+    async fn resolve_target<'a>(
+        &'a self,
+        session: &Session<'_>,
+    ) -> Result<VerifyTarget<'a>, Diagnostic> {
         Ok(match &self.mirror {
-            Some(mirror) if self.names_locks() => {
-                let roots = self.root_modules(context, Purpose::Check).await?;
-                Form::Locks(self.lock_sites(context, &roots), mirror)
+            Some(mirror) if self.has_lock_targets() => {
+                let roots = self.root_modules(session, SearchMode::Strict).await?;
+                VerifyTarget::Locks(self.lock_file_locations(session, &roots), mirror)
             }
-            Some(mirror) => Form::Mirror(whole_mirror(context, mirror)?),
+            Some(mirror) => VerifyTarget::Mirror(open_mirror(session, mirror)?),
             None if self.registry => {
-                let mut roots = self.root_modules(context, Purpose::Check).await?;
-                roots.extend(self.hidden_by_checkout(context, &roots).await?);
-                let sites = self.lock_sites(context, &roots);
+                let mut roots = self.root_modules(session, SearchMode::Strict).await?;
+                roots.extend(self.find_hidden_roots(session, &roots).await?);
+                let lock_files = self.lock_file_locations(session, &roots);
                 roots.retain(|(_, root)| root.dir.join(MODULE_LOCK_NAME).exists());
-                Form::Published(sites, roots)
+                VerifyTarget::Published(lock_files, roots)
             }
             None if !self.lock.is_empty() => {
                 return Err(ExitCode::Usage.error("`--lock` needs something to compare the lock file with").hint("add `--mirror DIR` or `--registry`; to check installed packages, use `--chdir DIR` instead of `--lock`"));
             }
-            None => Form::Installed(self.root_modules(context, Purpose::Work).await?),
+            None => VerifyTarget::Installed(self.root_modules(session, SearchMode::Lenient).await?),
         })
     }
 
     /// Verifies everything. Where another process is changing a mirror, problems only count if they are
     /// still there when it has finished.
-    async fn verified(
+    async fn verify_consistently(
         &self,
-        context: &Context<'_>,
-        form: &Form<'_>,
+        session: &Session<'_>,
+        target: &VerifyTarget<'_>,
         reporter: &ProgressReporter,
-    ) -> Result<Verification, Diagnostic> {
-        let known = KnownArchives::default();
-        let found = self.look(context, form, reporter, &known).await;
-        let is_sound = match &found {
-            Ok(found) => found.exit_code().is_none(),
+    ) -> Result<VerifyReport, Diagnostic> {
+        let known = ArchiveHashCache::default();
+        let verification = self.verify_once(session, target, reporter, &known).await;
+        let is_ok = match &verification {
+            Ok(verification) => verification.exit_code().is_none(),
             Err(error) => !matches!(error, VerifyMirrorError::NoMirror(_)),
         };
-        let Some(store) = form.store(context).filter(|_| !is_sound) else {
-            return Ok(found?);
+        let Some(store) = target.store(session).filter(|_| !is_ok) else {
+            return Ok(verification?);
         };
-        match pause_of_mirror(&store, reporter).await {
-            Some(_pause) => Ok(self.look(context, form, reporter, &known).await?),
-            None => Ok(found?),
+        match pause_mirror(&store, reporter).await {
+            Some(_pause) => Ok(self.verify_once(session, target, reporter, &known).await?),
+            None => Ok(verification?),
         }
     }
 
-    async fn look(
+    async fn verify_once(
         &self,
-        context: &Context<'_>,
-        form: &Form<'_>,
+        session: &Session<'_>,
+        target: &VerifyTarget<'_>,
         reporter: &ProgressReporter,
-        known: &KnownArchives,
-    ) -> Result<Verification, VerifyMirrorError> {
-        match form {
-            Form::Installed(modules) => Ok(self.installed(context, modules, reporter).await?),
-            Form::Mirror(store) => self.mirror(context, store, reporter, known).await,
-            Form::Locks(locks, mirror) => {
-                Ok(self.mirrored(context, locks, mirror, reporter).await?)
+        known: &ArchiveHashCache,
+    ) -> Result<VerifyReport, VerifyMirrorError> {
+        match target {
+            VerifyTarget::Installed(modules) => {
+                Ok(self.check_installed(session, modules, reporter).await?)
             }
-            Form::Published(locks, roots) => {
-                Ok(self.published(context, locks, roots, reporter).await?)
+            VerifyTarget::Mirror(store) => self.check_mirror(session, store, reporter, known).await,
+            VerifyTarget::Locks(locks, mirror) => {
+                Ok(self.check_locks_against_mirror(session, locks, mirror, reporter).await?)
+            }
+            VerifyTarget::Published(locks, roots) => {
+                Ok(self.check_locks_against_registries(session, locks, roots, reporter).await?)
             }
         }
     }
 
-    async fn mend(
+    async fn repair(
         &self,
-        fixing: &Fixing<'_>,
-        form: &Form<'_>,
-        found: &Verification,
+        fixer: &Fixer<'_>,
+        target: &VerifyTarget<'_>,
+        verification: &VerifyReport,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        match form {
-            Form::Installed(modules) => {
-                let platforms = platforms(&self.platform)?;
-                fixing.install(modules, &platforms, found).await
+        match target {
+            VerifyTarget::Installed(modules) => {
+                let platforms = parse_platforms(&self.platform)?;
+                fixer.reinstall(modules, &platforms, verification).await
             }
-            Form::Mirror(store) => fixing.mirror(store, MissingPackages::Recorded, found).await,
-            Form::Locks(_, mirror) if has_files(mirror) => {
-                let store = fixing.context.mirror(Path::new(mirror))?;
-                fixing.mirror(&store, MissingPackages::All, found).await
+            VerifyTarget::Mirror(store) => {
+                fixer.repair_mirror(store, MissingPackages::Recorded, verification).await
+            }
+            VerifyTarget::Locks(_, mirror) if has_file_access(mirror) => {
+                let store = fixer.session.existing_mirror(Path::new(mirror))?;
+                fixer.repair_mirror(&store, MissingPackages::All, verification).await
             }
             // Mirrors and registries on other servers cannot be repaired from here.
-            Form::Locks(..) | Form::Published(..) => Ok(Vec::new()),
+            VerifyTarget::Locks(..) | VerifyTarget::Published(..) => Ok(Vec::new()),
         }
     }
 
-    fn names_locks(&self) -> bool {
+    fn has_lock_targets(&self) -> bool {
         self.recursive || !self.lock.is_empty()
     }
 
-    async fn installed(
+    async fn check_installed(
         &self,
-        context: &Context<'_>,
+        session: &Session<'_>,
         roots: &[NamedRoot],
         reporter: &ProgressReporter,
-    ) -> Result<Verification, Diagnostic> {
+    ) -> Result<VerifyReport, Diagnostic> {
         let tools = roots.iter().map(|(_, root)| root.tool);
-        let networks = networks(context, tools, PackagesFrom::Methods)?;
+        let tool_clients = clients_by_tool(session, tools, SourceSelection::InstallationMethods)?;
         let request = VerifyInstalledRequest {
-            roots: sourced(&networks, roots),
-            platforms: platforms(&self.platform)?,
-            jobs: readers(context),
-            temporary: temp_dir(context.environment),
+            roots: attach_sources(&tool_clients, roots),
+            platforms: parse_platforms(&self.platform)?,
+            jobs: hashing_jobs(session),
+            temp_dir: temp_dir(session.environment),
         };
-        let Some(network) = networks.values().next() else {
-            return Ok(Verification::default());
+        let Some(clients) = tool_clients.values().next() else {
+            return Ok(VerifyReport::default());
         };
-        let cache = context.cache_to_read();
-        Ok(verify_installed(&network.fetcher(reporter, cache.as_ref()), &request).await)
+        let cache = session.existing_cache();
+        Ok(verify_installed(&clients.fetcher(reporter, cache.as_ref()), &request).await)
     }
 
-    async fn mirrored(
+    async fn check_locks_against_mirror(
         &self,
-        context: &Context<'_>,
-        locks: &[LockSite],
+        session: &Session<'_>,
+        locks: &[LockFileLocation],
         mirror: &str,
         reporter: &ProgressReporter,
-    ) -> Result<Verification, Diagnostic> {
-        let network = context.network(PackagesFrom::Mirror(mirror, LayoutUse::Any))?;
-        let signatures = self.signatures();
-        let fetcher = Fetcher { signatures, ..network.fetcher(reporter, None) };
+    ) -> Result<VerifyReport, Diagnostic> {
+        let clients = session.clients(SourceSelection::Mirror(mirror, AcceptedLayouts::Any))?;
+        let signatures = self.signature_policy();
+        let fetcher = ProviderFetcher { signatures, ..clients.fetcher(reporter, None) };
         let request = VerifyLocksRequest {
             locks: locks.to_vec(),
-            platforms: context.platforms(&self.platform)?,
-            jobs: if has_files(mirror) { readers(context) } else { context.jobs },
+            platforms: session.platforms(&self.platform)?,
+            jobs: if has_file_access(mirror) { hashing_jobs(session) } else { session.jobs },
         };
-        let place = if has_files(mirror) {
-            let store = context.mirror(Path::new(mirror))?;
-            MirrorPlace::Directory(store.judged_by(self.rules(context)?))
+        let location = if has_file_access(mirror) {
+            let store = session.existing_mirror(Path::new(mirror))?;
+            MirrorToVerify::Directory(store.with_trust_policy(self.trust_policy(session)?))
         } else {
-            MirrorPlace::Network { scratch: temp_dir(context.environment) }
+            MirrorToVerify::Network { temp_dir: temp_dir(session.environment) }
         };
-        Ok(verify_mirrored(&*network.source, &fetcher, &request, &place).await)
+        Ok(verify_mirrored(&*clients.source, &fetcher, &request, &location).await)
     }
 
-    async fn published(
+    async fn check_locks_against_registries(
         &self,
-        context: &Context<'_>,
-        locks: &[LockSite],
+        session: &Session<'_>,
+        locks: &[LockFileLocation],
         roots: &[NamedRoot],
         reporter: &ProgressReporter,
-    ) -> Result<Verification, Diagnostic> {
-        let context = &context.distrusting_checkout();
-        let tools = roots.iter().map(|(_, root)| root.tool).chain([context.tool]);
-        let networks = networks(context, tools, PackagesFrom::Registries)?;
+    ) -> Result<VerifyReport, Diagnostic> {
+        let session = &session.with_untrusted_checkout();
+        let tools = roots.iter().map(|(_, root)| root.tool).chain([session.tool]);
+        let tool_clients = clients_by_tool(session, tools, SourceSelection::Registries)?;
         let request = VerifyPublishedRequest {
             providers: VerifyLocksRequest {
                 locks: locks.to_vec(),
-                platforms: context.platforms(&self.platform)?,
-                jobs: context.jobs,
+                platforms: session.platforms(&self.platform)?,
+                jobs: session.jobs,
             },
-            modules: sourced(&networks, roots),
-            temporary: temp_dir(context.environment),
+            modules: attach_sources(&tool_clients, roots),
+            temp_dir: temp_dir(session.environment),
         };
-        let (network, cache) = (&networks[&context.tool], context.cache_to_fill());
-        let fetcher = network.fetcher(reporter, cache.as_ref());
-        Ok(verify_published(&*network.source, &fetcher, request).await)
+        let (clients, cache) = (&tool_clients[&session.tool], session.writable_cache());
+        let fetcher = clients.fetcher(reporter, cache.as_ref());
+        Ok(verify_published(&*clients.source, &fetcher, request).await)
     }
 
-    async fn mirror(
+    async fn check_mirror(
         &self,
-        context: &Context<'_>,
+        session: &Session<'_>,
         store: &MirrorStore,
         reporter: &ProgressReporter,
-        known: &KnownArchives,
-    ) -> Result<Verification, VerifyMirrorError> {
+        known: &ArchiveHashCache,
+    ) -> Result<VerifyReport, VerifyMirrorError> {
         let request = VerifyMirrorRequest {
-            store: store.clone().judged_by(self.rules(context)?),
+            store: store.clone().with_trust_policy(self.trust_policy(session)?),
             known: known.clone(),
-            depth: if self.quick { MirrorDepth::Digests } else { MirrorDepth::Contents },
-            signatures: self.signatures(),
-            jobs: readers(context),
+            depth: if self.quick { VerifyDepth::Digests } else { VerifyDepth::Contents },
+            signatures: self.signature_policy(),
+            jobs: hashing_jobs(session),
         };
         verify_mirror(&request, reporter).await
     }
 
-    fn rules(&self, context: &Context<'_>) -> Result<Arc<ProofRules>, Diagnostic> {
-        let signers = context.signer_files(self.known_keys.as_deref());
+    fn trust_policy(&self, session: &Session<'_>) -> Result<Arc<TrustPolicy>, Diagnostic> {
+        let signers = session.signer_files(self.known_keys.as_deref());
         if let Some(file) = &signers.named {
-            file.existing()?;
+            file.read_existing()?;
         }
         // Other commands accept mirrors without signatures, as the tools do, but a check must
         // report what cannot be verified.
-        let rules = context.proof_rules(context.tool, &signers)?;
-        Ok(Arc::new(rules.with_named_alone().strict()))
+        let rules = session.trust_policy(session.tool, &signers)?;
+        Ok(Arc::new(rules.prefer_explicit_keys().strict()))
     }
 
-    fn signatures(&self) -> SignaturePolicy {
+    fn signature_policy(&self) -> SignaturePolicy {
         if self.require_signature {
             SignaturePolicy::Required
         } else {
-            SignaturePolicy::AsTheSourceRequires
+            SignaturePolicy::SourceDefault
         }
     }
 
     /// The providers' lock files: those of `--lock`, or else those that the root modules have or
     /// should have.
-    fn lock_sites(&self, context: &Context<'_>, roots: &[NamedRoot]) -> Vec<LockSite> {
+    fn lock_file_locations(
+        &self,
+        session: &Session<'_>,
+        roots: &[NamedRoot],
+    ) -> Vec<LockFileLocation> {
         if self.lock.is_empty() {
-            let is_due = |root: &RootModule| {
+            let needs_lock_file = |root: &RootModule| {
                 root.dir.join(LOCK_FILE_NAME).exists() || requires_providers(root).unwrap_or(true)
             };
-            let due = roots.iter().filter(|(_, root)| is_due(root));
-            return due.map(|(name, root)| LockSite::of_root(name.clone(), root)).collect();
+            let expected = roots.iter().filter(|(_, root)| needs_lock_file(root));
+            return expected
+                .map(|(name, root)| LockFileLocation::for_root(name.clone(), root))
+                .collect();
         }
-        let site = |file: &PathBuf| LockSite {
-            name: self.name_of(file),
-            path: context.path(file),
-            tool: context.tool,
+        let location = |file: &PathBuf| LockFileLocation {
+            name: self.lock_file_label(file),
+            path: session.resolve_path(file),
+            tool: session.tool,
             root: None,
             // Promise 5: the checkout may have put a link to any file there.
-            within: context
-                .checkout
-                .link_on_way_to(&context.path(file))
-                .map(|_| context.root_module(context.dir.clone(), context.choice()).repository),
+            read_root: session.checkout.find_untrusted_symlink(&session.resolve_path(file)).map(
+                |_| session.root_module(session.dir.clone(), session.tool_choice()).repository,
+            ),
         };
         let is_module_lock = |file: &Path| {
-            self.registry && file.ends_with(MODULE_LOCK_NAME) && context.path(file).exists()
+            self.registry && file.ends_with(MODULE_LOCK_NAME) && session.resolve_path(file).exists()
         };
-        self.lock.iter().filter(|file| !is_module_lock(file)).map(site).collect()
+        self.lock.iter().filter(|file| !is_module_lock(file)).map(location).collect()
     }
 
     /// The name of a file of `--lock` in reports.
-    fn name_of(&self, file: &Path) -> Option<String> {
+    fn lock_file_label(&self, file: &Path) -> Option<String> {
         (self.lock.len() > 1).then(|| file.display().to_string())
     }
 
     /// The root modules with a lock file that the checkout keeps out of `found`, by its project file or
     /// by a link. A pull request could hide a lock file that way (promise 3).
-    async fn hidden_by_checkout(
+    async fn find_hidden_roots(
         &self,
-        context: &Context<'_>,
-        found: &[NamedRoot],
+        session: &Session<'_>,
+        discovered: &[NamedRoot],
     ) -> Result<Vec<NamedRoot>, Diagnostic> {
         if !self.recursive {
             return Ok(Vec::new());
         }
         let excluded =
-            if context.project.is_named { &context.excluded } else { &self.exclude.exclude };
-        let all =
-            root_modules_below(&context.dir, context.usual_tool, context.environment, excluded)
-                .await?;
+            if session.project.is_explicit { &session.excluded } else { &self.exclude.exclude };
+        let all = discover_root_modules(
+            &session.dir,
+            session.default_tool,
+            session.environment,
+            excluded,
+        )
+        .await?;
         let is_inside =
-            |dir: &Path| real_path(dir).is_ok_and(|dir| context.checkout.contains(&dir));
+            |dir: &Path| real_path(dir).is_ok_and(|dir| session.checkout.contains(&dir));
         let linked = all.linked.into_iter().filter(|root| is_inside(&root.dir));
         let hidden = all.roots.into_iter().chain(linked).filter(|root| {
             [LOCK_FILE_NAME, MODULE_LOCK_NAME].iter().any(|lock| root.dir.join(lock).exists())
-                && found.iter().all(|(name, _)| name.as_ref() != Some(&root.name))
+                && discovered.iter().all(|(name, _)| name.as_ref() != Some(&root.name))
         });
-        Ok(hidden.map(|it| (Some(it.name), context.root_module(it.dir, it.tool))).collect())
+        Ok(hidden.map(|it| (Some(it.name), session.root_module(it.dir, it.tool))).collect())
     }
 
     /// The root modules of `--recursive`, those with the files of `--lock`, or else the one in
     /// `--chdir`.
     async fn root_modules(
         &self,
-        context: &Context<'_>,
-        purpose: Purpose,
+        session: &Session<'_>,
+        purpose: SearchMode,
     ) -> Result<Vec<NamedRoot>, Diagnostic> {
         if self.recursive {
-            let roots = below(context, purpose).await?.into_iter();
+            let roots = find_root_modules(session, purpose).await?.into_iter();
             return Ok(roots
-                .map(|it| (Some(it.name), context.root_module(it.dir, it.tool)))
+                .map(|it| (Some(it.name), session.root_module(it.dir, it.tool)))
                 .collect());
         }
         let mut dirs = BTreeMap::new();
         for file in &self.lock {
-            let dir = context.path(file.parent().unwrap_or(file));
-            dirs.entry(dir).or_insert_with(|| self.name_of(file));
+            let dir = session.resolve_path(file.parent().unwrap_or(file));
+            dirs.entry(dir).or_insert_with(|| self.lock_file_label(file));
         }
         if dirs.is_empty() {
-            dirs.insert(context.dir.clone(), None);
+            dirs.insert(session.dir.clone(), None);
         }
-        let root = |(dir, name)| (name, context.root_module(dir, context.choice()));
+        let root = |(dir, name)| (name, session.root_module(dir, session.tool_choice()));
         Ok(dirs.into_iter().map(root).collect())
     }
 }
 
-fn sourced<'n>(networks: &'n BTreeMap<Tool, Network>, roots: &[NamedRoot]) -> Vec<SourcedRoot<'n>> {
-    let sourced = |(name, root): &NamedRoot| {
-        Some(networks.get(&root.tool)?.sourced(name.clone(), root.clone()))
+fn attach_sources<'n>(
+    tool_clients: &'n BTreeMap<Tool, Clients>,
+    roots: &[NamedRoot],
+) -> Vec<RootContext<'n>> {
+    let attach = |(name, root): &NamedRoot| {
+        Some(tool_clients.get(&root.tool)?.attach_sources(name.clone(), root.clone()))
     };
-    roots.iter().filter_map(sourced).collect()
+    roots.iter().filter_map(attach).collect()
 }
 
 /// The mirror to verify without a lock file.
-fn whole_mirror(context: &Context<'_>, mirror: &str) -> Result<MirrorStore, Diagnostic> {
-    if !has_files(mirror) {
+fn open_mirror(session: &Session<'_>, mirror: &str) -> Result<MirrorStore, Diagnostic> {
+    if !has_file_access(mirror) {
         let mirror = start_of(mirror);
         return Err(ExitCode::Usage
             .error(format!("`{mirror}` is a URL, which can only be verified against a lock file"))
             .hint("add the lock file: `--lock .terraform.lock.hcl`"));
     }
-    context.mirror(Path::new(mirror))
+    session.existing_mirror(Path::new(mirror))
 }
 
 /// How many files to read and hash at once: `--jobs`, or else the number of processors, because
 /// more would only wait for each other.
-fn readers(context: &Context<'_>) -> usize {
+fn hashing_jobs(session: &Session<'_>) -> usize {
     let processors = || thread::available_parallelism().map_or(1, NonZeroUsize::get);
-    context.jobs_named.unwrap_or_else(processors)
+    session.explicit_jobs.unwrap_or_else(processors)
 }

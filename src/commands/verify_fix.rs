@@ -4,131 +4,150 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::address::Platform;
-use crate::commands::context::Context;
-use crate::commands::package_sources::PackagesFrom;
-use crate::commands::roots::networks;
+use crate::commands::context::Session;
+use crate::commands::package_sources::SourceSelection;
+use crate::commands::roots::clients_by_tool;
 use crate::config::{RootModule, temp_dir};
 use crate::document::LOCK_FILE_NAME;
 use crate::failure::Diagnostic;
-use crate::http::Purpose;
+use crate::http::DownloadPurpose;
 use crate::ops::module_mirror::{MirrorModulesRequest, fix_modules};
 use crate::ops::{
-    Finding, FixMirrorRequest, InstallTreeRequest, Kinds, LockMode, MissingPackages, Remedy,
-    Summary, TreeSummary, Verification, fix_mirror, install_tree,
+    DependencyScope, Finding, FixMirrorRequest, Fixability, InstallRequest, LockMode,
+    MissingPackages, RootsSummary, Summary, VerifyReport, fix_mirror, install_roots,
 };
-use crate::store::{MirrorStore, ProofRules};
+use crate::store::{MirrorStore, TrustPolicy};
 use crate::ui::ProgressReporter;
 
-pub(super) struct Fixing<'a> {
-    pub(super) context: &'a Context<'a>,
-    pub(super) rules: Arc<ProofRules>,
+pub(super) struct Fixer<'a> {
+    pub(super) session: &'a Session<'a>,
+    pub(super) rules: Arc<TrustPolicy>,
     pub(super) reporter: &'a ProgressReporter,
 }
 
-impl Fixing<'_> {
+impl Fixer<'_> {
     /// Repairs a mirror.
-    pub(super) async fn mirror(
+    pub(super) async fn repair_mirror(
         &self,
         store: &MirrorStore,
         missing: MissingPackages,
-        found: &Verification,
+        verification: &VerifyReport,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
         let purpose = match missing {
-            MissingPackages::Recorded => Purpose::Mended,
+            MissingPackages::Recorded => DownloadPurpose::Repair,
             // The packages to download are named by the user's lock files.
-            MissingPackages::All => Purpose::Published,
+            MissingPackages::All => DownloadPurpose::Publish,
         };
-        let network = self.context.network_for(purpose, PackagesFrom::Registries, None)?;
-        let cache = self.context.cache_to_read();
-        let fetcher = network.fetcher(self.reporter, cache.as_ref());
+        let clients =
+            self.session.clients_for_purpose(purpose, SourceSelection::Registries, None)?;
+        let cache = self.session.existing_cache();
+        let fetcher = clients.fetcher(self.reporter, cache.as_ref());
         let request = FixMirrorRequest {
             // A clone would show until the end of the program that this run is changing the mirror.
-            store: MirrorStore::in_tree(Arc::clone(store.tree()))
-                .judged_by(Arc::clone(&self.rules)),
-            signers: self.context.signer_files(None),
+            store: MirrorStore::from_tree(Arc::clone(store.tree()))
+                .with_trust_policy(Arc::clone(&self.rules)),
+            signers: self.session.signer_files(None),
             missing,
-            tool: self.context.tool,
-            jobs: self.context.jobs,
+            tool: self.session.tool,
+            jobs: self.session.jobs,
         };
-        let mut failures = fix_mirror(&*network.source, &fetcher, &request, found).await;
-        let temporary = temp_dir(self.context.environment);
-        let of_modules =
-            MirrorModulesRequest::of_nothing(self.context.tool, self.context.jobs, temporary);
-        let (origins, store) = (&network.modules, &request.store);
-        failures.extend(fix_modules(origins, store, self.reporter, &of_modules, found).await);
+        let mut failures = fix_mirror(&*clients.source, &fetcher, &request, verification).await;
+        let temporary = temp_dir(self.session.environment);
+        let modules_request =
+            MirrorModulesRequest::empty(self.session.tool, self.session.jobs, temporary);
+        let (origins, store) = (&clients.modules, &request.store);
+        failures.extend(
+            fix_modules(origins, store, self.reporter, &modules_request, verification).await,
+        );
         Ok(failures)
     }
 
     /// Reinstalls the providers and modules with findings, as locked, without changing the lock
     /// files.
-    pub(super) async fn install(
+    pub(super) async fn reinstall(
         &self,
         modules: &[(Option<String>, RootModule)],
         platforms: &BTreeSet<Platform>,
-        found: &Verification,
+        verification: &VerifyReport,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let is_to_install = |finding: &Finding| finding.remedy() == Remedy::Mend;
-        let is_found = |of_modules: bool| {
-            let mut to_install = found.findings.iter().filter(|it| is_to_install(it));
-            to_install.any(|it| it.subject.module.is_some() == of_modules)
+        let needs_reinstall = |finding: &Finding| finding.fixability() == Fixability::Automatic;
+        let any_needs_reinstall = |for_modules: bool| {
+            let mut to_install = verification.findings.iter().filter(|it| needs_reinstall(it));
+            to_install.any(|it| it.subject.module.is_some() == for_modules)
         };
         let mut failures = Vec::new();
-        if is_found(true) {
+        if any_needs_reinstall(true) {
             // Modules without a lock entry are already reported, and must not stop the others.
             // Modules are the same on all platforms, so one platform is enough.
-            let one = platforms.iter().take(1).cloned().collect();
+            let one_platform = platforms.iter().take(1).cloned().collect();
             let has_findings = |name: &Option<String>| {
-                found.findings.iter().any(|it| it.subject.module.is_some() && it.lock == *name)
+                verification
+                    .findings
+                    .iter()
+                    .any(|it| it.subject.module.is_some() && it.lock_name == *name)
             };
             let roots: Vec<_> = modules.iter().filter(|(name, _)| has_findings(name)).collect();
-            failures.extend(self.install_kind(&roots, &one, Kinds::Modules, LockMode::Keep).await?);
+            failures.extend(
+                self.reinstall_kind(
+                    &roots,
+                    &one_platform,
+                    DependencyScope::Modules,
+                    LockMode::Keep,
+                )
+                .await?,
+            );
         }
-        if is_found(false) {
+        if any_needs_reinstall(false) {
             let is_locked = |module: &RootModule| module.dir.join(LOCK_FILE_NAME).is_file();
             let roots: Vec<_> = modules.iter().filter(|(_, module)| is_locked(module)).collect();
-            let installed =
-                self.install_kind(&roots, platforms, Kinds::Providers, LockMode::Locked);
+            let installed = self.reinstall_kind(
+                &roots,
+                platforms,
+                DependencyScope::Providers,
+                LockMode::Locked,
+            );
             failures.extend(installed.await?);
         }
         Ok(failures)
     }
 
-    async fn install_kind(
+    async fn reinstall_kind(
         &self,
         modules: &[&(Option<String>, RootModule)],
         platforms: &BTreeSet<Platform>,
-        kinds: Kinds,
+        kinds: DependencyScope,
         lock_mode: LockMode,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
         let mut failures = Vec::new();
         let tools = modules.iter().map(|(_, module)| module.tool);
-        let networks = networks(self.context, tools, PackagesFrom::Methods)?;
-        let cache = self.context.cache_to_fill();
+        let tool_clients =
+            clients_by_tool(self.session, tools, SourceSelection::InstallationMethods)?;
+        let cache = self.session.writable_cache();
         for platform in platforms {
             let roots = modules.iter().filter_map(|(name, module)| {
-                Some(networks.get(&module.tool)?.sourced(name.clone(), module.clone()))
+                Some(tool_clients.get(&module.tool)?.attach_sources(name.clone(), module.clone()))
             });
-            let request = InstallTreeRequest {
+            let request = InstallRequest {
                 roots: roots.collect(),
                 platform: platform.clone(),
                 lock_mode,
-                jobs: self.context.jobs,
-                kinds,
+                jobs: self.session.jobs,
+                scope: kinds,
             };
-            let Some(network) = networks.values().next() else {
+            let Some(clients) = tool_clients.values().next() else {
                 continue;
             };
-            let fetcher = network.fetcher(self.reporter, cache.as_ref());
-            let results = install_tree(&fetcher, &request).await;
-            let tree = TreeSummary::of("install", &request.roots, results);
-            failures.extend(tree.roots.into_iter().flat_map(|root| errors(root.summary)));
+            let fetcher = clients.fetcher(self.reporter, cache.as_ref());
+            let results = install_roots(&fetcher, &request).await;
+            let tree = RootsSummary::new("install", &request.roots, results);
+            failures.extend(tree.roots.into_iter().flat_map(|root| collect_errors(root.summary)));
         }
         Ok(failures)
     }
 }
 
-fn errors(summary: Summary) -> Vec<Diagnostic> {
-    let of_packages = summary.packages.into_iter().filter_map(|it| it.error);
-    let of_modules = summary.modules.into_iter().filter_map(|it| it.error);
-    of_packages.chain(of_modules).chain(summary.failures).collect()
+fn collect_errors(summary: Summary) -> Vec<Diagnostic> {
+    let package_errors = summary.packages.into_iter().filter_map(|it| it.error);
+    let module_errors = summary.modules.into_iter().filter_map(|it| it.error);
+    package_errors.chain(module_errors).chain(summary.failures).collect()
 }

@@ -2,10 +2,10 @@
 
 use clap::Args;
 
-use crate::commands::context::Context;
-use crate::commands::package_sources::PackagesFrom;
+use crate::commands::context::Session;
+use crate::commands::package_sources::SourceSelection;
 use crate::config::ModuleRequest;
-use crate::document::OfferedVersion;
+use crate::document::AvailableVersion;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{ListedVersions, list_module_versions, list_versions};
 use crate::ui::{JsonReport, Lines, Table, VersionRow};
@@ -19,60 +19,60 @@ pub struct VersionsArgs {
 }
 
 impl VersionsArgs {
-    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        if ModuleRequest::is_meant(&self.address) {
-            return self.list_modules(context).await;
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        if ModuleRequest::looks_like_module(&self.address) {
+            return self.list_modules(session).await;
         }
-        let request = context.provider(&self.address)?;
-        let network = context.network(PackagesFrom::Methods)?;
-        let listed = list_versions(&*network.source, &request).await?;
-        let rows = listed.versions.iter().map(|offer| row(&listed, offer));
-        if context.printer.is_json() {
-            let report = JsonReport::of_versions("versions", rows.collect());
-            context.printer.json(&report);
+        let request = session.parse_provider(&self.address)?;
+        let clients = session.clients(SourceSelection::InstallationMethods)?;
+        let listing = list_versions(&*clients.source, &request).await?;
+        let rows = listing.versions.iter().map(|available| version_row(&listing, available));
+        if session.printer.is_json() {
+            let report = JsonReport::from_versions("versions", rows.collect());
+            session.printer.json(&report);
         } else {
-            context.printer.answer(table(rows));
+            session.printer.output(render_table(rows));
         }
         Ok(None)
     }
 }
 
 impl VersionsArgs {
-    async fn list_modules(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        let request = context.module(&self.address)?;
-        let network = context.network(PackagesFrom::Registries)?;
-        let listed = list_module_versions(&network.modules, &request, context.tool).await?;
-        let rows = listed.versions.iter().map(|version| VersionRow {
-            address: listed.addr.to_string(),
+    async fn list_modules(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        let request = session.parse_module(&self.address)?;
+        let clients = session.clients(SourceSelection::Registries)?;
+        let listing = list_module_versions(&clients.modules, &request, session.tool).await?;
+        let rows = listing.versions.iter().map(|version| VersionRow {
+            address: listing.addr.to_string(),
             version: version.to_string(),
             protocols: Vec::new(),
             platforms: Vec::new(),
         });
-        if context.printer.is_json() {
-            let report = JsonReport::of_versions("versions", rows.collect());
-            context.printer.json(&report);
+        if session.printer.is_json() {
+            let report = JsonReport::from_versions("versions", rows.collect());
+            session.printer.json(&report);
         } else {
             let mut table = Table::new(&["version"]);
-            rows.for_each(|row| table.row(vec![row.version]));
-            context.printer.answer(table.render());
+            rows.for_each(|row| table.add_row(vec![row.version]));
+            session.printer.output(table.render());
         }
         Ok(None)
     }
 }
 
-fn row(listed: &ListedVersions, offer: &OfferedVersion) -> VersionRow {
+fn version_row(listing: &ListedVersions, available: &AvailableVersion) -> VersionRow {
     VersionRow {
-        address: listed.addr.to_string(),
-        version: offer.version.to_string(),
-        protocols: offer.protocols.clone(),
-        platforms: offer.platforms.iter().map(ToString::to_string).collect(),
+        address: listing.addr.to_string(),
+        version: available.version.to_string(),
+        protocols: available.protocols.clone(),
+        platforms: available.platforms.iter().map(ToString::to_string).collect(),
     }
 }
 
-fn table(rows: impl Iterator<Item = VersionRow>) -> Lines {
+fn render_table(rows: impl Iterator<Item = VersionRow>) -> Lines {
     let mut table = Table::new(&["version", "protocols", "platforms"]);
     for row in rows {
-        table.row(vec![row.version, row.protocols.join(", "), row.platforms.join(", ")]);
+        table.add_row(vec![row.version, row.protocols.join(", "), row.platforms.join(", ")]);
     }
     table.render()
 }

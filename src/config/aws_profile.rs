@@ -9,7 +9,7 @@ use crate::config::{Environment, environment, home_dir};
 use crate::disk;
 
 /// The files are short.
-const CAP: u64 = 1 << 20;
+const MAX_FILE_BYTES: u64 = 1 << 20;
 
 /// In a profile, and the variable with the same meaning.
 const SETTINGS: [(&str, &str); 5] = [
@@ -21,16 +21,16 @@ const SETTINGS: [(&str, &str); 5] = [
 ];
 
 /// The variables that the profile of this environment stands for, as far as the environment lacks them.
-pub fn variables_of_aws_profile(environment: &Environment) -> Vec<(&'static str, String)> {
+pub fn aws_profile_variables(environment: &Environment) -> Vec<(&'static str, String)> {
     let profile = environment.non_empty(environment::AWS_PROFILE).unwrap_or("default");
-    let file = |name, usual: &str| {
-        let named = environment.non_empty(name).map(PathBuf::from);
-        named.or_else(|| Some(home_dir(environment)?.join(usual)))
+    let file = |name, default_path: &str| {
+        let from_env = environment.non_empty(name).map(PathBuf::from);
+        from_env.or_else(|| Some(home_dir(environment)?.join(default_path)))
     };
     let credentials = file(environment::AWS_SHARED_CREDENTIALS_FILE, ".aws/credentials");
     let config = file(environment::AWS_CONFIG_FILE, ".aws/config");
     let texts = [credentials, config].map(|file| file.map(|file| read(&file)).unwrap_or_default());
-    let found = texts.iter().flat_map(|text| settings(text, profile));
+    let entries = texts.iter().flat_map(|text| parse_profile(text, profile));
     // What the environment has of a group replaces all of it.
     let groups = [
         &[environment::AWS_ACCESS_KEY_ID, environment::AWS_WEB_IDENTITY_TOKEN_FILE][..],
@@ -41,15 +41,15 @@ pub fn variables_of_aws_profile(environment: &Environment) -> Vec<(&'static str,
         let group = groups.iter().find(|group| group.contains(&name)).unwrap_or(&groups[0]);
         group.iter().any(|name| environment.non_empty(name).is_some())
     };
-    let found: Vec<_> = found.collect();
-    if found.iter().any(|(key, _)| *key == "services") && !is_set(environment::AWS_ENDPOINT_URL) {
+    let entries: Vec<_> = entries.collect();
+    if entries.iter().any(|(key, _)| *key == "services") && !is_set(environment::AWS_ENDPOINT_URL) {
         tracing::info!("the profile `{profile}` is not used, because it has `services`");
         return Vec::new();
     }
     let mut variables = Vec::new();
-    for (key, value) in found {
+    for (key, value) in entries {
         let name = SETTINGS.into_iter().find(|(setting, _)| *setting == key).map(|(_, name)| name);
-        let is_usable = key != "region" || is_region(value);
+        let is_usable = key != "region" || is_valid_aws_region(value);
         variables.extend(
             name.filter(|name| is_usable && !is_set(name)).map(|name| (name, value.to_owned())),
         );
@@ -59,43 +59,43 @@ pub fn variables_of_aws_profile(environment: &Environment) -> Vec<(&'static str,
 
 /// Whether the name of a region may become part of that of the server, which gets the credentials. With a
 /// region `s3`, that of the login server would be a bucket.
-pub fn is_region(text: &str) -> bool {
+pub fn is_valid_aws_region(text: &str) -> bool {
     let is_plain = text.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'-');
     is_plain && !text.to_ascii_lowercase().starts_with("s3")
 }
 
 /// The variables that the profile `name` stands for, whatever the environment says.
-pub fn variables_of_named_profile(
+pub fn named_aws_profile_variables(
     environment: &Environment,
     name: &str,
 ) -> Vec<(&'static str, String)> {
-    let is_login = |name: &str| SETTINGS.iter().any(|(_, variable)| *variable == name);
+    let is_profile_variable = |name: &str| SETTINGS.iter().any(|(_, variable)| *variable == name);
     let others = environment.iter().filter(|(name, _)| {
-        !is_login(name)
+        !is_profile_variable(name)
             && !environment::AWS_ENDPOINTS.contains(name)
             && *name != environment::AWS_WEB_IDENTITY_TOKEN_FILE
             && *name != environment::AWS_DEFAULT_REGION
     });
     let others = others.chain([(environment::AWS_PROFILE, name)]);
     let others = others.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    variables_of_aws_profile(&others.collect())
+    aws_profile_variables(&others.collect())
 }
 
 /// Without the file, the environment decides alone.
 fn read(file: &Path) -> String {
-    let bytes = disk::read_capped(file, CAP);
+    let bytes = disk::read_capped(file, MAX_FILE_BYTES);
     let bytes = bytes.inspect_err(|error| tracing::debug!("{error}")).unwrap_or_default();
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
 /// The settings of a profile. In the configuration, its section has a prefix.
-fn settings<'t>(text: &'t str, profile: &str) -> Vec<(&'t str, &'t str)> {
-    let (mut is_inside, mut settings) = (false, Vec::new());
+fn parse_profile<'t>(text: &'t str, profile: &str) -> Vec<(&'t str, &'t str)> {
+    let (mut in_section, mut settings) = (false, Vec::new());
     for line in text.lines().map(str::trim) {
         if let Some(section) = line.strip_prefix('[').and_then(|line| line.strip_suffix(']')) {
             let section = section.trim();
-            is_inside = section.strip_prefix("profile ").unwrap_or(section).trim() == profile;
-        } else if let Some((key, value)) = line.split_once('=').filter(|_| is_inside) {
+            in_section = section.strip_prefix("profile ").unwrap_or(section).trim() == profile;
+        } else if let Some((key, value)) = line.split_once('=').filter(|_| in_section) {
             settings.push((key.trim(), value.trim()));
         }
     }
@@ -106,7 +106,7 @@ fn settings<'t>(text: &'t str, profile: &str) -> Vec<(&'t str, &'t str)> {
 mod tests {
     use super::*;
 
-    fn variables(given: &[(&str, &str)]) -> Vec<String> {
+    fn variables(overrides: &[(&str, &str)]) -> Vec<String> {
         let home = tempfile::tempdir().unwrap();
         std::fs::create_dir(home.path().join(".aws")).unwrap();
         let credentials = "[default]\naws_access_key_id = one\naws_secret_access_key=1=\n\n[ work ]\n# comment\naws_access_key_id = two\naws_session_token = t\n";
@@ -114,10 +114,10 @@ mod tests {
         let config = "[default]\nregion = eu-west-1\n[profile work]\nregion=us-west-2\nendpoint_url = https://s3.example\noutput = json\n[profile odd]\nregion = @evil.example/x\n[profile bucket]\nregion = S3\n[profile other]\nregion = x\nservices = own\n";
         std::fs::write(home.path().join(".aws/config"), config).unwrap();
         let home = ("HOME", home.path().to_str().unwrap());
-        let given = given.iter().chain([&home]);
-        let environment = given.map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        let found = variables_of_aws_profile(&environment.collect());
-        found.into_iter().map(|(name, value)| format!("{name}={value}")).collect()
+        let overrides = overrides.iter().chain([&home]);
+        let environment = overrides.map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+        let result = aws_profile_variables(&environment.collect());
+        result.into_iter().map(|(name, value)| format!("{name}={value}")).collect()
     }
 
     #[test]

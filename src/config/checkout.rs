@@ -8,66 +8,66 @@
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use crate::config::clean_dir::clean_dir;
+use crate::config::clean_dir::normalize_path;
 use crate::disk;
 
 /// The maximum size of a file `.git`, which contains one path.
-const LINK_CAP: u64 = 16 << 10;
+const MAX_GIT_FILE_BYTES: u64 = 16 << 10;
 
 /// The places whose files somebody else may have written.
 #[derive(Debug, Clone, Default)]
 pub struct Checkout {
     home: Option<PathBuf>,
     /// Whether the command works in a home directory that is a repository itself.
-    is_at_home: bool,
+    is_home_a_checkout: bool,
     /// Where the command works outside of a repository, for example in a container image.
-    unpacked: Vec<PathBuf>,
+    non_git_roots: Vec<PathBuf>,
 }
 
 impl Checkout {
     /// For a command that works in these directories. `home` is the user's home directory.
-    pub fn around(dirs: &[&Path], home: Option<&Path>) -> Self {
+    pub fn from_working_dirs(dirs: &[&Path], home: Option<&Path>) -> Self {
         let home = home.and_then(|home| home.canonicalize().ok());
         let dirs = dirs.iter().filter_map(|dir| dir.canonicalize().ok());
-        let mut checkout = Self { home, is_at_home: false, unpacked: Vec::new() };
+        let mut checkout = Self { home, is_home_a_checkout: false, non_git_roots: Vec::new() };
         for dir in dirs {
-            match repository(&dir, None) {
-                Some(top) => {
+            match find_repository_root(&dir, None) {
+                Some(root) => {
                     let home = checkout.home.as_deref();
-                    checkout.is_at_home |=
-                        home.is_some_and(|home| top == home || is_submodule(&top, home));
+                    checkout.is_home_a_checkout |=
+                        home.is_some_and(|home| root == home || is_submodule(&root, home));
                 }
-                None => checkout.unpacked.extend(top_of_unpacked(&dir, checkout.home.as_deref())),
+                None => checkout.non_git_roots.extend(non_git_root(&dir, checkout.home.as_deref())),
             }
         }
         checkout
     }
 
     /// A link on the way to `path` that the author of a repository may have made.
-    pub fn link_on_way_to<'p>(&self, path: &'p Path) -> Option<&'p Path> {
+    pub fn find_untrusted_symlink<'p>(&self, path: &'p Path) -> Option<&'p Path> {
         path.ancestors()
             .find(|it| it.is_symlink() && it.parent().is_some_and(|dir| self.contains(dir)))
     }
 
     /// Whether `path` is in any repository, even if it is a link to another place.
     pub fn contains(&self, path: &Path) -> bool {
-        let home = self.home.as_deref().filter(|_| !self.is_at_home);
+        let home = self.home.as_deref().filter(|_| !self.is_home_a_checkout);
         let is_inside = |real: &Path| {
-            nearest_repository(real, home).is_some()
-                || self.unpacked.iter().any(|top| real.starts_with(top))
+            nearest_repository_root(real, home).is_some()
+                || self.non_git_roots.iter().any(|root| real.starts_with(root))
         };
         // With a final separator, a link would look like its target.
-        for above in path.components().collect::<PathBuf>().ancestors() {
-            let real = match above.canonicalize() {
+        for ancestor in path.components().collect::<PathBuf>().ancestors() {
+            let real = match ancestor.canonicalize() {
                 Ok(real) => real,
                 // Once the missing directory is created, the rest of the path can lead anywhere.
-                Err(_) if above.ends_with("..") => return true,
+                Err(_) if ancestor.ends_with("..") => return true,
                 Err(_) => continue,
             };
             if is_inside(&real) {
                 return true;
             }
-            if real == above || !above.ancestors().any(Path::is_symlink) {
+            if real == ancestor || !ancestor.ancestors().any(Path::is_symlink) {
                 // Without links, a repository cannot change where the path leads, even if `..` leaves one.
                 return false;
             }
@@ -78,45 +78,47 @@ impl Checkout {
 
 /// The nearest repository around a directory. Some users keep their `home` directory in git, which
 /// says nothing about what else is in it.
-pub(super) fn repository(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
+pub(super) fn find_repository_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
     let home = home.and_then(|home| home.canonicalize().ok());
-    nearest_repository(&dir.canonicalize().ok()?, home.as_deref()).map(Path::to_owned)
+    nearest_repository_root(&dir.canonicalize().ok()?, home.as_deref()).map(Path::to_owned)
 }
 
-/// Like [`repository`], for paths without links.
-fn nearest_repository<'a>(dir: &'a Path, home: Option<&Path>) -> Option<&'a Path> {
+/// Like [`find_repository_root`], for paths without links.
+fn nearest_repository_root<'a>(dir: &'a Path, home: Option<&Path>) -> Option<&'a Path> {
     dir.ancestors().find(|dir| Some(*dir) != home && dir.join(".git").exists())
 }
 
 /// The name of a file or directory for people who work elsewhere: its path from the directory of its
 /// repository, with the name of that directory.
-pub fn place_in_repository(path: &Path) -> String {
+pub fn display_path_in_repository(path: &Path) -> String {
     let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let dir = if path.is_dir() { &path } else { path.parent().unwrap_or(&path) };
-    let top = repository(dir, None).unwrap_or_else(|| dir.to_owned());
-    let place = path.strip_prefix(top.parent().unwrap_or(&top));
-    place.unwrap_or(&path).display().to_string()
+    let root = find_repository_root(dir, None).unwrap_or_else(|| dir.to_owned());
+    let relative = path.strip_prefix(root.parent().unwrap_or(&root));
+    relative.unwrap_or(&path).display().to_string()
 }
 
-/// Whether the repository in `top` is a submodule of the one in `above`.
-fn is_submodule(top: &Path, above: &Path) -> bool {
-    let file = disk::read_capped(&top.join(".git"), LINK_CAP).unwrap_or_default();
+/// Whether the repository in `root` is a submodule of the one in `above`.
+fn is_submodule(root: &Path, superproject: &Path) -> bool {
+    let file = disk::read_capped(&root.join(".git"), MAX_GIT_FILE_BYTES).unwrap_or_default();
     let text = String::from_utf8_lossy(&file);
-    let target = text.strip_prefix("gitdir:").map(|target| clean_dir(&top.join(target.trim())));
-    target.is_some_and(|target| target.starts_with(above.join(".git")))
+    let target =
+        text.strip_prefix("gitdir:").map(|target| normalize_path(&root.join(target.trim())));
+    target.is_some_and(|target| target.starts_with(superproject.join(".git")))
 }
 
 /// The topmost directory that may have been unpacked together with `dir`: not one with the user's home,
 /// and not one of the system, such as `/usr`, unless the command works there.
-fn top_of_unpacked(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
+fn non_git_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
     let has_home = |dir: &Path| home.is_some_and(|home| home.starts_with(dir));
-    let above = dir.ancestors().take_while(|it| !has_home(it) && (*it == dir || !is_of_system(it)));
-    above.last().map(Path::to_owned)
+    let ancestors =
+        dir.ancestors().take_while(|it| !has_home(it) && (*it == dir || !is_system_dir(it)));
+    ancestors.last().map(Path::to_owned)
 }
 
 /// Whether a directory is the top of a file system, or one below it that unrelated programs share.
-fn is_of_system(dir: &Path) -> bool {
-    const SHARED: [&str; 16] = [
+fn is_system_dir(dir: &Path) -> bool {
+    const SYSTEM_DIRS: [&str; 16] = [
         "etc",
         "home",
         "media",
@@ -134,10 +136,11 @@ fn is_of_system(dir: &Path) -> bool {
         "Volumes",
         "Program Files",
     ];
-    let Some(above) = dir.parent() else {
+    let Some(parent) = dir.parent() else {
         return true;
     };
-    above.parent().is_none() && SHARED.iter().any(|name| dir.file_name() == Some(OsStr::new(name)))
+    parent.parent().is_none()
+        && SYSTEM_DIRS.iter().any(|name| dir.file_name() == Some(OsStr::new(name)))
 }
 
 #[cfg(test)]
@@ -149,12 +152,12 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn path_leaves_a_repository_only_without_links() {
-        let top = tempfile::tempdir().unwrap();
-        let top = top.path().canonicalize().unwrap();
+        let root = tempfile::tempdir().unwrap();
+        let root = root.path().canonicalize().unwrap();
         for dir in ["repository/.git", "repository/app", "cache/inner"] {
-            std::fs::create_dir_all(top.join(dir)).unwrap();
+            std::fs::create_dir_all(root.join(dir)).unwrap();
         }
-        std::os::unix::fs::symlink("../cache/inner", top.join("repository/link")).unwrap();
+        std::os::unix::fs::symlink("../cache/inner", root.join("repository/link")).unwrap();
         for (path, is_inside) in [
             ("../cache", false),
             ("app/../../new/cache", false),
@@ -165,13 +168,13 @@ mod tests {
             ("missing/../../cache", true),
             ("../missing/../repository/cache", true),
         ] {
-            let full = top.join("repository").join(path);
+            let full = root.join("repository").join(path);
             assert_eq!(Checkout::default().contains(&full), is_inside, "{path}");
         }
     }
 
     #[test]
-    fn files_are_judged_by_the_repository_that_they_are_in() {
+    fn files_are_checked_against_their_own_repository() {
         let root = tempfile::tempdir().unwrap();
         let root = root.path().canonicalize().unwrap();
         for dir in
@@ -193,13 +196,13 @@ mod tests {
             ("plain/infra", "plain", "plain/.cache", false),
             ("plain/infra", "plain", "plain/infra/.cache", true),
         ] {
-            let checkout = Checkout::around(&[&root.join(dir)], Some(&root.join(home)));
+            let checkout = Checkout::from_working_dirs(&[&root.join(dir)], Some(&root.join(home)));
             assert_eq!(checkout.contains(&root.join(path)), expected, "{dir} {home} {path}");
         }
     }
 
     #[test]
-    fn directories_of_the_system_were_not_unpacked_with_a_root_module() {
+    fn system_directories_are_not_part_of_a_checkout_without_git() {
         for (dir, expected) in [
             ("/usr/src/app", Some("/usr/src")),
             ("/builds/acme/infra/prod", Some("/builds")),
@@ -210,8 +213,8 @@ mod tests {
             ("/home/me", None),
             ("/", None),
         ] {
-            let top = top_of_unpacked(Path::new(dir), Some(Path::new("/home/me")));
-            assert_eq!(top.as_deref(), expected.map(Path::new), "{dir}");
+            let root = non_git_root(Path::new(dir), Some(Path::new("/home/me")));
+            assert_eq!(root.as_deref(), expected.map(Path::new), "{dir}");
         }
     }
 }

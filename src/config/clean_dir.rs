@@ -3,27 +3,27 @@
 use std::path::{Component, Path, PathBuf};
 
 /// The shortest equivalent path, without looking at the disk.
-pub(super) fn clean_dir(path: &Path) -> PathBuf {
-    let mut cleaned = PathBuf::new();
+pub(super) fn normalize_path(path: &Path) -> PathBuf {
+    let mut normalized = PathBuf::new();
     for component in path.components() {
         match component {
             Component::CurDir => {}
             Component::ParentDir
-                if matches!(cleaned.components().next_back(), Some(Component::Normal(_))) =>
+                if matches!(normalized.components().next_back(), Some(Component::Normal(_))) =>
             {
-                cleaned.pop();
+                normalized.pop();
             }
-            Component::ParentDir if cleaned.has_root() => {}
+            Component::ParentDir if normalized.has_root() => {}
             Component::ParentDir
             | Component::Normal(_)
             | Component::RootDir
-            | Component::Prefix(_) => cleaned.push(component),
+            | Component::Prefix(_) => normalized.push(component),
         }
     }
-    if cleaned.as_os_str().is_empty() {
-        cleaned.push(".");
+    if normalized.as_os_str().is_empty() {
+        normalized.push(".");
     }
-    cleaned
+    normalized
 }
 
 #[cfg(test)]
@@ -31,11 +31,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_are_cleaned_without_the_disk() {
-        for (given, expected) in
+    fn paths_are_normalized_lexically() {
+        for (input, expected) in
             [("/opt/x/../y/./z/", "/opt/y/z"), ("/../x", "/x"), ("../x/..", ".."), ("x/..", ".")]
         {
-            assert_eq!(clean_dir(Path::new(given)), Path::new(expected), "{given}");
+            assert_eq!(normalize_path(Path::new(input)), Path::new(expected), "{input}");
         }
     }
 }

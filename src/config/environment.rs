@@ -218,9 +218,9 @@ pub const CLICOLOR_FORCE: &str = "CLICOLOR_FORCE";
 
 /// Whether a variable decides what the tools load, or where requests go. Ignoring one would make a check
 /// look elsewhere, or bypass a proxy.
-fn is_decisive(name: &str) -> bool {
-    let starts = ["TF_", "TERRAFORM_", "OPENTOFU_", "PROVENDER_", "XDG_", "AWS_", HOME];
-    starts.iter().chain(&PROXIES).any(|start| name.starts_with(start))
+fn is_significant(name: &str) -> bool {
+    let prefixes = ["TF_", "TERRAFORM_", "OPENTOFU_", "PROVENDER_", "XDG_", "AWS_", HOME];
+    prefixes.iter().chain(&PROXIES).any(|start| name.starts_with(start))
 }
 
 /// A snapshot of the environment variables, without values that are not Unicode.
@@ -228,28 +228,28 @@ fn is_decisive(name: &str) -> bool {
 pub struct Environment {
     variables: BTreeMap<String, String>,
     order: Vec<String>,
-    unreadable: Option<String>,
+    non_unicode_variable: Option<String>,
 }
 
 impl Environment {
     /// Takes a snapshot of this process's environment.
     #[expect(clippy::disallowed_methods, reason = "the environment is read here, once")]
-    pub fn of_process() -> Self {
-        let mut unreadable = None;
+    pub fn from_process() -> Self {
+        let mut non_unicode_variable = None;
         let text = |(name, value): (OsString, OsString)| {
             let (name, value) = (name.into_string().ok()?, value.into_string().ok());
-            if value.is_none() && is_decisive(&name) {
-                unreadable = Some(name.clone());
+            if value.is_none() && is_significant(&name) {
+                non_unicode_variable = Some(name.clone());
             }
             Some((name, value?))
         };
         let environment: Self = std::env::vars_os().filter_map(text).collect();
-        Self { unreadable, ..environment }
+        Self { non_unicode_variable, ..environment }
     }
 
     /// A variable that must not be ignored, but whose value is not Unicode.
-    pub fn unreadable(&self) -> Option<&str> {
-        self.unreadable.as_deref()
+    pub fn non_unicode_variable(&self) -> Option<&str> {
+        self.non_unicode_variable.as_deref()
     }
 
     /// The value of `name`, even if it is empty.
@@ -263,7 +263,7 @@ impl Environment {
     }
 
     /// The program `name` in the first directory of [`PATH`] that has it.
-    pub fn program(&self, name: &str) -> Option<PathBuf> {
+    pub fn find_program(&self, name: &str) -> Option<PathBuf> {
         let name = format!("{name}{}", std::env::consts::EXE_SUFFIX);
         let mut files = std::env::split_paths(self.get(PATH)?).map(|dir| dir.join(&name));
         files.find(|file| file.is_file())

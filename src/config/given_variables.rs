@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use crate::config::{Environment, environment};
 
 /// The variables with arguments for `init`. The tools add them in this order, and later values win.
-const VARIABLES: [&str; 2] = [environment::TF_CLI_ARGS_INIT, environment::TF_CLI_ARGS];
+const CLI_ARGS_VARIABLES: [&str; 2] = [environment::TF_CLI_ARGS_INIT, environment::TF_CLI_ARGS];
 
 /// The next word after one of these flags of `init` is its value, even if it looks like a flag.
 const FLAGS_WITH_VALUES: [&str; 9] = [
@@ -23,14 +23,14 @@ const FLAGS_WITH_VALUES: [&str; 9] = [
 
 /// An occurrence of `-var` or `-var-file`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum GivenVariable {
+pub enum VariableArg {
     /// A value for the variable `name`. The type of the variable decides how `text` is parsed.
     Value { name: String, text: String },
     /// A file with values.
     File(PathBuf),
 }
 
-impl GivenVariable {
+impl VariableArg {
     /// Parses the argument of `-var`: `NAME=VALUE`.
     pub fn parse(text: &str) -> Option<Self> {
         let (name, text) = text.split_once('=')?;
@@ -40,13 +40,13 @@ impl GivenVariable {
 
     /// The values in the arguments that the environment adds to the tools' `init`. Their other
     /// flags are ignored. Fails with the name of a variable that cannot be split into words.
-    pub(super) fn of_environment(environment: &Environment) -> Result<Vec<Self>, &'static str> {
-        let given = |(flag, value): (&str, String)| match flag {
+    pub(super) fn from_environment(environment: &Environment) -> Result<Vec<Self>, &'static str> {
+        let parse_flag = |(flag, value): (&str, String)| match flag {
             "var" => Self::parse(&value),
             "var-file" => Some(Self::File(value.into())),
             _ => None,
         };
-        Ok(flags_of_init(environment)?.into_iter().filter_map(given).collect())
+        Ok(parse_init_flags(environment)?.into_iter().filter_map(parse_flag).collect())
     }
 }
 
@@ -55,17 +55,19 @@ impl GivenVariable {
 /// that cannot be split into words, if it hides such a flag.
 pub fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'static str> {
     let has_flag = |name: &&str| environment.get(name).is_some_and(|it| it.contains("-plugin-dir"));
-    if !VARIABLES.iter().any(has_flag) {
+    if !CLI_ARGS_VARIABLES.iter().any(has_flag) {
         return Ok(Vec::new());
     }
-    let flags = flags_of_init(environment)?.into_iter();
+    let flags = parse_init_flags(environment)?.into_iter();
     Ok(flags.filter(|(flag, _)| *flag == "plugin-dir").map(|(_, dir)| dir.into()).collect())
 }
 
-/// The flags with values in [`VARIABLES`]: `-FLAG VALUE` or `-FLAG=VALUE`, with one or two dashes.
-fn flags_of_init(environment: &Environment) -> Result<Vec<(&'static str, String)>, &'static str> {
+/// The flags with values in [`CLI_ARGS_VARIABLES`]: `-FLAG VALUE` or `-FLAG=VALUE`, with one or two dashes.
+fn parse_init_flags(
+    environment: &Environment,
+) -> Result<Vec<(&'static str, String)>, &'static str> {
     let mut words = Vec::new();
-    for name in VARIABLES {
+    for name in CLI_ARGS_VARIABLES {
         words.extend(split_words(environment.get(name).unwrap_or_default()).ok_or(name)?);
     }
     let (mut words, mut flags) = (words.into_iter(), Vec::new());
@@ -125,20 +127,20 @@ mod tests {
     }
 
     #[test]
-    fn plugin_directories_have_all_spellings_of_a_flag() {
-        let dirs = |general: &str, of_init: &str| {
-            let pairs = [("TF_CLI_ARGS", general), ("TF_CLI_ARGS_init", of_init)];
+    fn plugin_dir_flag_is_parsed_in_all_spellings() {
+        let dirs = |general: &str, init_args: &str| {
+            let pairs = [("TF_CLI_ARGS", general), ("TF_CLI_ARGS_init", init_args)];
             plugin_dirs(&pairs.into_iter().map(|(a, b)| (a.to_owned(), b.to_owned())).collect())
         };
-        let found = dirs("--plugin-dir c -var -plugin-dir=x", "-plugin-dir=a -plugin-dir 'b b'");
-        assert_eq!(found, Ok(["a", "b b", "c"].map(PathBuf::from).to_vec()));
+        let result = dirs("--plugin-dir c -var -plugin-dir=x", "-plugin-dir=a -plugin-dir 'b b'");
+        assert_eq!(result, Ok(["a", "b b", "c"].map(PathBuf::from).to_vec()));
         assert_eq!(dirs("-var 'a", ""), Ok(Vec::new()));
         assert_eq!(dirs("", "-plugin-dir 'a"), Err("TF_CLI_ARGS_init"));
     }
 
     #[test]
-    fn arguments_for_the_tools_give_values() {
-        let value = |name: &str, text: &str| GivenVariable::Value {
+    fn variables_are_read_from_tf_cli_args() {
+        let value = |name: &str, text: &str| VariableArg::Value {
             name: name.to_owned(),
             text: text.to_owned(),
         };
@@ -149,9 +151,9 @@ mod tests {
         ];
         let pairs = pairs.map(|(name, value)| (name.to_owned(), value.to_owned()));
         assert_eq!(
-            GivenVariable::of_environment(&pairs.into_iter().collect()).unwrap(),
+            VariableArg::from_environment(&pairs.into_iter().collect()).unwrap(),
             [
-                GivenVariable::File("x.tfvars".into()),
+                VariableArg::File("x.tfvars".into()),
                 value("c", "[\"=\"]"),
                 value("a", "1"),
                 value("b", "x y"),

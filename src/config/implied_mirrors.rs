@@ -10,19 +10,15 @@ use crate::config::{Environment, environment, home_dir};
 const VENDOR_DIR: &str = "terraform.d/plugins";
 
 /// The implied local mirrors of `tool` that exist, in the order in which they are searched.
-/// `started_in` is the directory before `--chdir`.
-pub fn implied_mirror_dirs(
-    tool: Tool,
-    environment: &Environment,
-    started_in: &Path,
-) -> Vec<PathBuf> {
-    let mut dirs = candidates(tool, environment, started_in);
+/// `cwd` is the directory before `--chdir`.
+pub fn implied_mirror_dirs(tool: Tool, environment: &Environment, cwd: &Path) -> Vec<PathBuf> {
+    let mut dirs = candidates(tool, environment, cwd);
     dirs.retain(|dir| dir.is_dir());
     dirs
 }
 
-fn candidates(tool: Tool, environment: &Environment, started_in: &Path) -> Vec<PathBuf> {
-    let mut dirs = vec![started_in.join(VENDOR_DIR)];
+fn candidates(tool: Tool, environment: &Environment, cwd: &Path) -> Vec<PathBuf> {
+    let mut dirs = vec![cwd.join(VENDOR_DIR)];
     dirs.extend(configuration_dir(environment).map(|dir| dir.join("plugins")));
     if tool == Tool::Tofu && cfg!(unix) {
         let data_home = environment.non_empty(environment::XDG_DATA_HOME);
@@ -50,9 +46,9 @@ fn configuration_dir(environment: &Environment) -> Option<PathBuf> {
 
 /// The system-wide directories. Relative entries are dropped.
 fn system_dirs(environment: &Environment) -> Vec<PathBuf> {
-    let listed = environment.non_empty(environment::XDG_DATA_DIRS);
-    let listed = listed.unwrap_or("/usr/local/share:/usr/share");
-    let dirs = listed.split(':').map(Path::new);
+    let data_dirs = environment.non_empty(environment::XDG_DATA_DIRS);
+    let data_dirs = data_dirs.unwrap_or("/usr/local/share:/usr/share");
+    let dirs = data_dirs.split(':').map(Path::new);
     let absolute = dirs.filter(|dir| dir.is_absolute());
     absolute.map(|dir| dir.join("terraform/plugins")).collect()
 }
@@ -61,7 +57,7 @@ fn system_dirs(environment: &Environment) -> Vec<PathBuf> {
 mod tests {
     use super::*;
 
-    fn texts(tool: Tool, pairs: &[(&str, &str)]) -> Vec<String> {
+    fn candidate_paths(tool: Tool, pairs: &[(&str, &str)]) -> Vec<String> {
         let pairs = pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned()));
         let dirs = candidates(tool, &pairs.collect(), Path::new("/w"));
         dirs.iter().map(|dir| dir.display().to_string()).collect()
@@ -70,26 +66,26 @@ mod tests {
     #[test]
     fn directories_come_in_the_order_of_the_tools() {
         let home = ("HOME", "/h");
-        let usual = [
+        let defaults = [
             "/w/terraform.d/plugins",
             "/h/.terraform.d/plugins",
             "/h/.local/share/terraform/plugins",
             "/usr/local/share/terraform/plugins",
             "/usr/share/terraform/plugins",
         ];
-        assert_eq!(texts(Tool::Terraform, &[home]), usual);
-        assert_eq!(texts(Tool::Tofu, &[home]), usual);
+        assert_eq!(candidate_paths(Tool::Terraform, &[home]), defaults);
+        assert_eq!(candidate_paths(Tool::Tofu, &[home]), defaults);
         let xdg = [home, ("XDG_DATA_HOME", "/d"), ("XDG_DATA_DIRS", "relative:/one:/two")];
-        let mut named = vec![
+        let mut expected = vec![
             "/w/terraform.d/plugins",
             "/h/.terraform.d/plugins",
             "/d/terraform/plugins",
             "/one/terraform/plugins",
             "/two/terraform/plugins",
         ];
-        assert_eq!(texts(Tool::Terraform, &xdg), named);
-        named.insert(2, "/d/opentofu/plugins");
-        assert_eq!(texts(Tool::Tofu, &xdg), named);
+        assert_eq!(candidate_paths(Tool::Terraform, &xdg), expected);
+        expected.insert(2, "/d/opentofu/plugins");
+        assert_eq!(candidate_paths(Tool::Tofu, &xdg), expected);
     }
 
     #[test]

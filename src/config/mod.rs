@@ -23,24 +23,28 @@ mod tool_choice;
 mod user_dirs;
 mod values;
 
-pub use aws_profile::{is_region, variables_of_aws_profile, variables_of_named_profile};
-pub use checkout::{Checkout, place_in_repository};
+pub use aws_profile::{aws_profile_variables, is_valid_aws_region, named_aws_profile_variables};
+pub use checkout::{Checkout, display_path_in_repository};
 pub use cli_config::{CliConfig, HostServices, ServiceValue};
 pub use environment::Environment;
-pub use given_variables::{GivenVariable, plugin_dirs};
+pub use given_variables::{VariableArg, plugin_dirs};
 pub use implied_mirrors::implied_mirror_dirs;
-pub use module_problem::{ModuleFailure, ModuleProblem};
+pub use module_problem::{ModuleCallError, ModuleCallErrorKind};
 pub use module_request::ModuleRequest;
-pub use module_walk::{MAX_DEPTH, MAX_MODULES, ModuleWalk, OpenCall, PlacedModule, TreeModule};
+pub use module_walk::{
+    MAX_DEPTH, MAX_MODULES, ModuleWalk, ResolvedModuleDir, TreeModule, UnresolvedCall,
+};
 pub use netrc::{NetrcEntry, netrc_passwords, read_netrc};
-pub use project_file::FoundProjectFile;
+pub use project_file::LoadedProjectFile;
 pub use request::ProviderRequest;
 pub use root_module::{RootModule, data_dir};
-pub use root_modules::{FoundRootModule, FoundRootModules, RootModuleSearch, find_root_modules};
+pub use root_modules::{
+    DiscoveredRootModule, DiscoveredRootModules, RootModuleSearch, find_root_modules,
+};
 pub use root_modules_error::{RootModulesError, SkippedDirectory};
 pub use scan::{CallSource, ModuleCall, ModuleKind, ModuleScan, ScanError, scan_module};
-pub use settings::{Patience, invalid_number};
-pub use state::{StateAddresses, StateProviders, providers_in_state, state_files};
+pub use settings::{RetrySettings, find_invalid_numeric_variable};
+pub use state::{StateAddressMode, StateProviders, read_state_providers, state_files};
 pub use tool_choice::{ChosenBy, ToolChoice};
 pub use user_dirs::{default_cache_dir, home_dir, temp_dir, user_data_dir};
-pub use values::{Inputs, ValueProblem, Withheld};
+pub use values::{EvalError, ModuleInputs, ValueRestriction};

@@ -4,25 +4,25 @@ use std::path::{Path, PathBuf};
 
 use crate::address::{ModuleSourceError, Tool};
 use crate::config::ScanError;
-use crate::config::values::ValueProblem;
+use crate::config::values::EvalError;
 use crate::failure::{Citation, Classification, Classify, Diagnostic, ExitCode, Location, hint};
 
 /// A call whose module is not part of the tree, with the reason.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot use module `{key}` ({place})")]
-pub struct ModuleFailure {
+#[error("cannot use module `{key}` ({location})")]
+pub struct ModuleCallError {
     pub key: String,
-    pub place: Location,
+    pub location: Location,
     #[source]
-    pub problem: ModuleProblem,
+    pub problem: ModuleCallErrorKind,
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum ModuleProblem {
+pub enum ModuleCallErrorKind {
     #[error("its source or version cannot be computed")]
-    Value {
+    Evaluation {
         #[source]
-        problem: ValueProblem,
+        problem: EvalError,
         /// The tool for which the configuration was read.
         tool: Tool,
     },
@@ -41,7 +41,7 @@ pub enum ModuleProblem {
     Other(#[from] Diagnostic),
 }
 
-impl ModuleProblem {
+impl ModuleCallErrorKind {
     /// The problem of a module that is not installed. Only installed modules are read.
     pub fn not_installed() -> Self {
         ExitCode::Local
@@ -52,31 +52,31 @@ impl ModuleProblem {
 
     /// Whether the source or version has no known value. The call could then lead to any module, so
     /// everything recorded for it is kept.
-    pub fn is_of_value(&self) -> bool {
-        matches!(self, Self::Value { .. })
+    pub fn is_evaluation_error(&self) -> bool {
+        matches!(self, Self::Evaluation { .. })
     }
 }
 
-impl ModuleFailure {
+impl ModuleCallError {
     /// Changes the paths that the message shows.
-    pub fn rename_paths(&mut self, shown: impl Fn(&Path) -> PathBuf) {
-        self.place.file = shown(&self.place.file).into();
-        if let ModuleProblem::NoDirectory { dir } | ModuleProblem::OutsidePackage { dir } =
-            &mut self.problem
+    pub fn map_paths(&mut self, display_path: impl Fn(&Path) -> PathBuf) {
+        self.location.file = display_path(&self.location.file).into();
+        if let ModuleCallErrorKind::NoDirectory { dir }
+        | ModuleCallErrorKind::OutsidePackage { dir } = &mut self.problem
         {
-            *dir = shown(dir);
-        } else if let ModuleProblem::Cycle(name) = &mut self.problem {
-            *name = shown(Path::new(name)).display().to_string();
-        } else if let ModuleProblem::Scan(error) = &mut self.problem {
-            error.rename_paths(shown);
+            *dir = display_path(dir);
+        } else if let ModuleCallErrorKind::Cycle(name) = &mut self.problem {
+            *name = display_path(Path::new(name)).display().to_string();
+        } else if let ModuleCallErrorKind::Scan(error) = &mut self.problem {
+            error.map_paths(display_path);
         }
     }
 }
 
-impl Classify for ModuleProblem {
+impl Classify for ModuleCallErrorKind {
     fn classify(&self) -> Classification {
         match self {
-            Self::Value { problem, tool } => ExitCode::NotFound.hints(problem.hints(*tool)),
+            Self::Evaluation { problem, tool } => ExitCode::NotFound.hints(problem.hints(*tool)),
             Self::Source(source) => ExitCode::Local.hints(source.hints()),
             Self::Scan(source) => source.classify(),
             Self::Other(error) => error.classify(),
@@ -87,7 +87,7 @@ impl Classify for ModuleProblem {
     }
 }
 
-impl Classify for ModuleFailure {
+impl Classify for ModuleCallError {
     fn classify(&self) -> Classification {
         self.problem.classify()
     }
@@ -95,6 +95,8 @@ impl Classify for ModuleFailure {
     fn to_diagnostic(&self) -> Diagnostic {
         let error =
             self.problem.to_diagnostic().context(format!("cannot use module `{}`", self.key));
-        error.citing(&self.place, Citation::Parentheses).with_snippet(self.place.snippet.clone())
+        error
+            .citing(&self.location, Citation::Parentheses)
+            .with_snippet(self.location.snippet.clone())
     }
 }

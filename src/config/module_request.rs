@@ -14,8 +14,8 @@ pub struct ModuleRequest {
 
 impl ModuleRequest {
     /// Whether an argument is the address of a module, with or without a constraint.
-    pub fn is_meant(text: &str) -> bool {
-        ModuleAddr::is_meant(text.split_once('@').map_or(text, |(address, _)| address))
+    pub fn looks_like_module(text: &str) -> bool {
+        ModuleAddr::resembles(text.split_once('@').map_or(text, |(address, _)| address))
     }
 
     /// Parses `ADDRESS[@CONSTRAINT]` with the default host of `tool`.
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_of_modules_are_told_by_their_parts() {
+    fn module_addresses_are_recognized_by_their_parts() {
         for (text, expected) in [
             ("a/b/c", true),
             ("a/b/c@~>1.0", true),
@@ -51,12 +51,12 @@ mod tests {
             ("localhost/a/b", false),
             ("a/b@1.0/2", false),
         ] {
-            assert_eq!(ModuleRequest::is_meant(text), expected, "{text}");
+            assert_eq!(ModuleRequest::looks_like_module(text), expected, "{text}");
         }
     }
 
     #[test]
-    fn constraints_are_those_of_modules() {
+    fn constraints_use_the_module_grammar() {
         let parse = |text: &str| ModuleRequest::parse(text, Tool::Terraform);
         let request = parse("a/b/c@v1.0").unwrap();
         assert_eq!(request.constraints.unwrap().to_string(), "v1.0");

@@ -2,7 +2,7 @@
 //!
 //! The walk only reads directories. [`ModuleWalk::advance`] reads all modules on disk and returns
 //! the calls whose directories are not known yet. The caller obtains those modules and passes each
-//! directory to [`ModuleWalk::place`]. [`ModuleWalk::run`] does both with a callback. A call that
+//! directory to [`ModuleWalk::resolve_call`]. [`ModuleWalk::run`] does both with a callback. A call that
 //! cannot be followed is reported as a failure and does not stop the others.
 //!
 //! The configurations are untrusted. Known attacks, and the answer to each:
@@ -14,7 +14,7 @@
 //!   beyond [`MAX_DEPTH`] levels and [`MAX_MODULES`] modules. Each directory is read
 //!   only once, however often it is called.
 //! - *A downloaded module that calls directories beside its package*, by name or through a link, to
-//!   have them read: refused if the package is known ([`ModuleWalk::place`]).
+//!   have them read: refused if the package is known ([`ModuleWalk::resolve_call`]).
 //! - *A call with the whole disk as its package, `/.//DIR`, whose module can then read every file*:
 //!   modules on the user's disk can only read files in the repository.
 //! - *A link that leaves a package on the disk*, and so leads elsewhere in the tools' copy: refused.
@@ -33,20 +33,22 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::address::{
-    CallKey, Hostname, ModuleSource, ProviderAddr, RegistryModule, Tool, clean_path, passes_git,
+    CallKey, Hostname, ModuleSource, ProviderAddr, RegistryModule, Tool, clean_path,
+    contains_git_dir,
 };
 use crate::config::RootModule;
-use crate::config::module_problem::{ModuleFailure, ModuleProblem};
+use crate::config::module_problem::{ModuleCallError, ModuleCallErrorKind};
 use crate::config::scan::{
-    CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError, VALIDATE,
+    CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError,
+    VALIDATE_HINT,
 };
-use crate::config::values::{Files, Given, Inputs, Withheld};
-use crate::disk::{self, Boundary, BoundaryError, SafePath};
+use crate::config::values::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
+use crate::disk::{self, ReadRoot, ReadRootError, SafePath};
 use crate::failure::{Diagnostic, ExitCode, Location};
 use crate::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
 use ancestor::Ancestor;
-use reader::{ModuleReader, Wanted, in_parallel};
+use reader::{ModuleReader, ReadRequest, parallel_map};
 
 /// The maximum number of callers above a module.
 pub const MAX_DEPTH: usize = 64;
@@ -55,22 +57,22 @@ pub const MAX_DEPTH: usize = 64;
 pub const MAX_MODULES: usize = 20_000;
 
 /// The number of modules that are read before the limits are checked again.
-const AT_ONCE: usize = 32;
+const BATCH_SIZE: usize = 32;
 
 /// A call whose module has no known directory yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OpenCall {
+pub struct UnresolvedCall {
     /// Also the name of the package's directory.
     pub key: CallKey,
     /// A registry or remote source.
     pub source: ModuleSource,
     /// `None` if the call has no `version`.
     pub constraints: Option<ModuleConstraints>,
-    pub place: Location,
+    pub location: Location,
     /// Whether the calling module is on the user's disk and was not downloaded.
-    pub is_own: bool,
+    pub is_first_party: bool,
     /// Whether the user's own module makes the call, or a named source of the same organisation.
-    pub is_named: bool,
+    pub is_user_named: bool,
 }
 
 /// A module in the tree that has been read.
@@ -85,11 +87,11 @@ pub struct TreeModule {
     pub dir: String,
     pub scan: ModuleScan,
     /// Whether the module is on the user's disk and was not downloaded.
-    pub is_own: bool,
+    pub is_first_party: bool,
 }
 
 /// The package, directory and version of a module.
-pub type PlacedModule = (Option<PathBuf>, String, Option<ModuleVersion>);
+pub type ResolvedModuleDir = (Option<PathBuf>, String, Option<ModuleVersion>);
 
 /// A tree of modules that grows as they are read.
 #[derive(Debug)]
@@ -98,106 +100,110 @@ pub struct ModuleWalk {
     /// The same directory, as expressions see it.
     working_dir: PathBuf,
     tool: Tool,
-    workspace: Result<String, Withheld>,
+    workspace: Result<String, ValueRestriction>,
     /// The repository of the user's own modules.
-    repository: Option<Boundary>,
+    repository: Option<ReadRoot>,
     reader: ModuleReader,
-    ready: Vec<Ready>,
-    waiting: BTreeMap<CallKey, Waiting>,
+    ready: Vec<ReadyModule>,
+    waiting: BTreeMap<CallKey, WaitingCall>,
     /// Whether the file system ignores case in directory names.
     ignores_case: bool,
     /// The keys of all calls, in a form that differs exactly if their directories differ.
-    places: BTreeMap<String, CallKey>,
+    keys_by_dir: BTreeMap<String, CallKey>,
     /// The number of calls in the modules read so far.
-    calls: usize,
+    call_count: usize,
     /// The modules read so far.
     pub modules: BTreeMap<CallKey, TreeModule>,
     /// The calls that could not be followed.
-    pub failures: Vec<ModuleFailure>,
+    pub failures: Vec<ModuleCallError>,
 }
 
 /// A module whose directory is known.
 #[derive(Debug)]
-struct Ready {
+struct ReadyModule {
     key: CallKey,
     source: Option<ModuleSource>,
     version: Option<ModuleVersion>,
     /// The package that it was downloaded with. Nothing in it may lead out of the package.
-    package: Option<Boundary>,
+    package: Option<ReadRoot>,
     dir: String,
-    /// See [`Ancestor::is_outside`].
-    is_outside: bool,
+    /// See [`Ancestor::is_external`].
+    is_external: bool,
     /// The source and constraint as written, or `None` for a local module.
-    call: Option<String>,
-    place: Location,
-    arguments: BTreeMap<String, Given>,
-    above: Arc<Ancestor>,
+    call_id: Option<String>,
+    location: Location,
+    arguments: BTreeMap<String, InputValue>,
+    parent: Arc<Ancestor>,
 }
 
 /// The data of a call that is kept until its directory is known.
 #[derive(Debug)]
-struct Waiting {
-    call: OpenCall,
-    arguments: BTreeMap<String, Given>,
-    above: Arc<Ancestor>,
+struct WaitingCall {
+    call: UnresolvedCall,
+    arguments: BTreeMap<String, InputValue>,
+    parent: Arc<Ancestor>,
 }
 
 impl ModuleWalk {
     /// Starts from a root module with its own `inputs`.
-    pub fn start(root: &RootModule, inputs: &Inputs) -> Result<Self, ScanError> {
+    pub fn start(root: &RootModule, inputs: &ModuleInputs) -> Result<Self, ScanError> {
         let mut walk = Self {
             root_dir: root.dir.clone(),
             working_dir: inputs.files.base.clone(),
             workspace: inputs.workspace.clone(),
             repository: Some(root.repository.clone()),
-            ignores_case: disk::ignores_case(&root.dir),
-            ..Self::of_calls(root.tool)
+            ignores_case: disk::is_case_insensitive(&root.dir),
+            ..Self::without_root(root.tool)
         };
-        let within = walk.own_boundary(".");
-        let parsed = ParsedModule::read(&root.dir, within.as_ref(), root.tool, ModuleKind::Root)?;
+        let boundary = walk.first_party_boundary(".");
+        let parsed = ParsedModule::read(&root.dir, boundary.as_ref(), root.tool, ModuleKind::Root)?;
         let scan = parsed.scan(inputs)?;
-        walk.calls = parsed.call_count();
-        let is_own = root.is_own;
-        let package = within.filter(|_| !is_own);
+        walk.call_count = parsed.call_count();
+        let is_first_party = root.is_first_party;
+        let package = boundary.filter(|_| !is_first_party);
         walk.follow_calls(&CallKey::root(), &scan, &Arc::new(Ancestor::root(package)));
-        let root = TreeModule { source: None, version: None, dir: ".".to_owned(), scan, is_own };
+        let root =
+            TreeModule { source: None, version: None, dir: ".".to_owned(), scan, is_first_party };
         walk.modules.insert(CallKey::root(), root);
         Ok(walk)
     }
 
     /// A walk without a root module, which starts from the calls added with [`Self::open`].
-    pub fn of_calls(tool: Tool) -> Self {
+    pub fn without_root(tool: Tool) -> Self {
         Self {
             root_dir: PathBuf::new(),
             working_dir: PathBuf::new(),
             tool,
-            workspace: Inputs::of_root().workspace,
+            workspace: ModuleInputs::for_root().workspace,
             repository: None,
             reader: ModuleReader::default(),
             ready: Vec::new(),
             waiting: BTreeMap::new(),
             ignores_case: false,
-            places: BTreeMap::new(),
-            calls: 0,
+            keys_by_dir: BTreeMap::new(),
+            call_count: 0,
             modules: BTreeMap::new(),
             failures: Vec::new(),
         }
     }
 
     /// Adds a call that is not in any module. Its module gets no arguments.
-    pub fn open(&mut self, call: OpenCall) {
-        let waiting =
-            Waiting { call, arguments: BTreeMap::new(), above: Arc::new(Ancestor::root(None)) };
+    pub fn add_unresolved(&mut self, call: UnresolvedCall) {
+        let waiting = WaitingCall {
+            call,
+            arguments: BTreeMap::new(),
+            parent: Arc::new(Ancestor::root(None)),
+        };
         self.waiting.insert(waiting.call.key.clone(), waiting);
     }
 
     /// Reads every module whose directory is known, including the local modules that they call.
     /// Returns the calls whose directories are unknown, ordered by key. Blocks.
-    pub fn advance(&mut self) -> Vec<OpenCall> {
+    pub fn advance(&mut self) -> Vec<UnresolvedCall> {
         while !self.ready.is_empty() {
-            let later = self.ready.split_off(self.ready.len().min(AT_ONCE));
+            let later = self.ready.split_off(self.ready.len().min(BATCH_SIZE));
             let next = std::mem::replace(&mut self.ready, later);
-            self.read(next);
+            self.read_batch(next);
         }
         self.waiting.values().map(|it| it.call.clone()).collect()
     }
@@ -206,49 +212,51 @@ impl ModuleWalk {
     /// directory is in the package that was downloaded to `package`, or in the repository if
     /// something else put it there. Nothing outside of these is read, whatever local calls and
     /// links say.
-    pub fn place(
+    pub fn resolve_call(
         &mut self,
         key: &str,
         package: Option<PathBuf>,
         dir: impl Into<String>,
         version: Option<ModuleVersion>,
     ) {
-        let package = package.map(|package| Boundary::of_package(&self.root_dir.join(package)));
-        let package = package.or_else(|| self.repository.clone().map(Boundary::confined));
-        let Some(Waiting { call, arguments, above }) = self.waiting.remove(key) else {
+        let package = package.map(|package| ReadRoot::for_package(&self.root_dir.join(package)));
+        let package = package.or_else(|| self.repository.clone().map(ReadRoot::into_confined));
+        let Some(WaitingCall { call, arguments, parent }) = self.waiting.remove(key) else {
             return;
         };
-        self.ready.push(Ready {
-            call: Some(call.text()),
+        self.ready.push(ReadyModule {
+            call_id: Some(call.call_id()),
             key: call.key,
             source: Some(call.source),
             version,
             package,
             dir: dir.into(),
-            is_outside: false,
-            place: call.place,
+            is_external: false,
+            location: call.location,
             arguments,
-            above,
+            parent,
         });
     }
 
     /// Drops an open call whose module cannot be obtained. The caller reports the reason.
-    pub fn give_up(&mut self, key: &str) {
+    pub fn skip_call(&mut self, key: &str) {
         self.waiting.remove(key);
     }
 
-    /// Walks the whole tree. `obtain` returns the package, directory and version of an open call,
+    /// Walks the whole tree. `fetch` returns the package, directory and version of an open call,
     /// as for [`Self::place`], or `None` to drop the call. Blocks.
-    pub fn run(&mut self, mut obtain: impl FnMut(&OpenCall) -> Option<PlacedModule>) {
+    pub fn run(&mut self, mut fetch: impl FnMut(&UnresolvedCall) -> Option<ResolvedModuleDir>) {
         loop {
-            let open = self.advance();
-            if open.is_empty() {
+            let unresolved = self.advance();
+            if unresolved.is_empty() {
                 return;
             }
-            for call in open {
-                match obtain(&call) {
-                    Some((package, dir, version)) => self.place(&call.key, package, dir, version),
-                    None => self.give_up(&call.key),
+            for call in unresolved {
+                match fetch(&call) {
+                    Some((package, dir, version)) => {
+                        self.resolve_call(&call.key, package, dir, version)
+                    }
+                    None => self.skip_call(&call.key),
                 }
             }
         }
@@ -257,84 +265,99 @@ impl ModuleWalk {
     /// Every provider required by the modules read so far, with their combined constraints.
     pub fn requirements(&self) -> BTreeMap<ProviderAddr, VersionConstraints> {
         let mut all: BTreeMap<ProviderAddr, VersionConstraints> = BTreeMap::new();
-        for (addr, constraints) in self.declared(|_| true).flat_map(|it| &it.requirements) {
+        for (addr, constraints) in self.all(|_| true).flat_map(|it| &it.requirements) {
             all.entry(addr.clone()).or_default().add(constraints);
         }
         all
     }
 
-    /// What the modules that `is_meant` matches declare. Some are called thousands of times, but each is
+    /// What the modules that `predicate` matches declare. Some are called thousands of times, but each is
     /// listed once.
-    fn declared(&self, is_meant: fn(&TreeModule) -> bool) -> impl Iterator<Item = &Declarations> {
+    fn all(&self, predicate: fn(&TreeModule) -> bool) -> impl Iterator<Item = &Declarations> {
         let mut seen = BTreeSet::new();
-        let modules = self.modules.values().filter(move |module| is_meant(module));
-        let declared = modules.map(|module| &module.scan.declared);
-        declared.filter(move |it| seen.insert(Arc::as_ptr(it))).map(|it| &**it)
+        let modules = self.modules.values().filter(move |module| predicate(module));
+        let all = modules.map(|module| &module.scan.declarations);
+        all.filter(move |it| seen.insert(Arc::as_ptr(it))).map(|it| &**it)
     }
 
     /// Where the providers are required: for each, the first place.
-    pub fn places(&self) -> BTreeMap<ProviderAddr, Location> {
-        let mut places = BTreeMap::new();
-        for (addr, at) in self.declared(|_| true).flat_map(|it| &it.places) {
-            let place = || Location::new(&at.file, at.line);
-            places.entry(addr.clone()).or_insert_with(place);
+    pub fn locations(&self) -> BTreeMap<ProviderAddr, Location> {
+        let mut locations = BTreeMap::new();
+        for (addr, declared_at) in self.all(|_| true).flat_map(|it| &it.locations) {
+            let location = || Location::new(&declared_at.file, declared_at.line);
+            locations.entry(addr.clone()).or_insert_with(location);
         }
-        places
+        locations
     }
 
     /// The registry hosts of the providers that the user's own modules require.
-    pub fn own_hosts(&self) -> BTreeSet<&Hostname> {
-        let own = self.declared(|module| module.is_own);
-        own.flat_map(|it| it.requirements.keys()).map(ProviderAddr::hostname).collect()
+    pub fn first_party_hosts(&self) -> BTreeSet<&Hostname> {
+        let first_party = self.all(|module| module.is_first_party);
+        first_party.flat_map(|it| it.requirements.keys()).map(ProviderAddr::hostname).collect()
     }
 
     /// The registry hosts of the providers that only modules of others require.
-    pub fn hosts_of_others(&self) -> BTreeSet<Hostname> {
-        let own = self.own_hosts();
-        let others = self.declared(|module| !module.is_own);
-        let required = others.flat_map(|it| it.requirements.keys());
-        required.map(ProviderAddr::hostname).filter(|host| !own.contains(host)).cloned().collect()
+    pub fn third_party_hosts(&self) -> BTreeSet<Hostname> {
+        let first_party = self.first_party_hosts();
+        let third_party = self.all(|module| !module.is_first_party);
+        let required = third_party.flat_map(|it| it.requirements.keys());
+        required
+            .map(ProviderAddr::hostname)
+            .filter(|host| !first_party.contains(host))
+            .cloned()
+            .collect()
     }
 
-    fn fail(&mut self, key: &str, place: &Location, problem: ModuleProblem) {
-        self.failures.push(ModuleFailure { key: key.to_owned(), place: place.clone(), problem });
+    fn record_failure(&mut self, key: &str, location: &Location, problem: ModuleCallErrorKind) {
+        self.failures.push(ModuleCallError {
+            key: key.to_owned(),
+            location: location.clone(),
+            problem,
+        });
     }
 
     /// Reads modules that do not depend on each other, and follows their calls.
-    fn read(&mut self, ready: Vec<Ready>) {
+    fn read_batch(&mut self, ready: Vec<ReadyModule>) {
         let mut next = Vec::new();
         for ready in ready {
-            match self.check_limits().and_then(|()| ready.ancestor()) {
-                Ok(above) => next.push((self.wanted(&ready, &above), ready, Arc::new(above))),
-                Err(problem) => self.fail(&ready.key, &ready.place, problem),
+            match self.check_limits().and_then(|()| ready.to_ancestor()) {
+                Ok(parent) => {
+                    next.push((self.read_request(&ready, &parent), ready, Arc::new(parent)))
+                }
+                Err(problem) => self.record_failure(&ready.key, &ready.location, problem),
             }
         }
-        let modules = self.reader.read(next.iter().map(|(wanted, ..)| wanted), self.tool);
-        let mut admitted = Vec::new();
-        for ((_, ready, above), module) in next.into_iter().zip(modules) {
-            match module.and_then(|module| self.admit(module)) {
-                Ok(module) => admitted.push((module, self.inputs_of(&ready, &above), ready, above)),
-                Err(problem) => self.fail(&ready.key, &ready.place, problem),
+        let modules = self.reader.read(next.iter().map(|(request, ..)| request), self.tool);
+        let mut accepted = Vec::new();
+        for ((_, ready, parent), module) in next.into_iter().zip(modules) {
+            match module.and_then(|module| self.count_calls(module)) {
+                Ok(module) => {
+                    accepted.push((module, self.module_inputs(&ready, &parent), ready, parent))
+                }
+                Err(problem) => self.record_failure(&ready.key, &ready.location, problem),
             }
         }
-        let scans = in_parallel(&admitted, |(module, inputs, ..)| module.scan(inputs));
-        for ((_, _, ready, above), scan) in admitted.into_iter().zip(scans) {
+        let scans = parallel_map(&accepted, |(module, inputs, ..)| module.scan(inputs));
+        for ((_, _, ready, parent), scan) in accepted.into_iter().zip(scans) {
             match scan {
-                Ok(scan) => self.enter(ready, &above, scan),
-                Err(error) => self.fail(&ready.key, &ready.place, error.into()),
+                Ok(scan) => self.add_module(ready, &parent, scan),
+                Err(error) => self.record_failure(&ready.key, &ready.location, error.into()),
             }
         }
     }
 
     /// Adds a module's calls to the total before they are evaluated.
-    fn admit(&mut self, module: Arc<ParsedModule>) -> Result<Arc<ParsedModule>, ModuleProblem> {
-        self.calls = self.calls.saturating_add(module.call_count());
+    fn count_calls(
+        &mut self,
+        module: Arc<ParsedModule>,
+    ) -> Result<Arc<ParsedModule>, ModuleCallErrorKind> {
+        self.call_count = self.call_count.saturating_add(module.call_count());
         self.check_limits().map(|()| module)
     }
 
     /// Once a limit is exceeded, no more files are read.
-    fn check_limits(&self) -> Result<(), ModuleProblem> {
-        if self.calls > MAX_MODULES {
+    fn check_limits(&self) -> Result<(), ModuleCallErrorKind> {
+        if self.call_count > MAX_MODULES {
             return Err(ExitCode::Local
                 .error(format!("there are more than {MAX_MODULES} modules"))
                 .into());
@@ -344,46 +367,52 @@ impl ModuleWalk {
 
     /// The boundary for reading a module: its package, or the repository if the module is on the
     /// user's disk, where any directory can be declared a package.
-    fn boundary(&self, ready: &Ready, above: &Ancestor) -> Option<Boundary> {
-        if above.is_outside {
+    fn boundary(&self, ready: &ReadyModule, parent: &Ancestor) -> Option<ReadRoot> {
+        if parent.is_external {
             return self.repository.clone();
         }
-        if above.is_own {
-            return Some(self.own_boundary(&ready.dir)?.in_package_of(ready.package.as_ref()));
+        if parent.is_first_party {
+            return Some(
+                self.first_party_boundary(&ready.dir)?.with_package_from(ready.package.as_ref()),
+            );
         }
         ready.package.clone()
     }
 
-    fn wanted(&self, ready: &Ready, above: &Ancestor) -> Wanted {
-        Wanted {
+    fn read_request(&self, ready: &ReadyModule, parent: &Ancestor) -> ReadRequest {
+        ReadRequest {
             key: ready.key.clone(),
             dir: self.root_dir.join(&ready.dir),
-            within: self.boundary(ready, above),
+            boundary: self.boundary(ready, parent),
         }
     }
 
     /// The boundary for reading a directory of the user: the repository, or the directory itself if a
     /// local call leads out of the repository.
-    fn own_boundary(&self, dir: &str) -> Option<Boundary> {
+    fn first_party_boundary(&self, dir: &str) -> Option<ReadRoot> {
         let repository = self.repository.as_ref()?;
         let dir = self.root_dir.join(dir);
-        let is_inside = !matches!(repository.resolve(&dir), Err(BoundaryError::Outside { .. }));
-        let elsewhere = || Boundary::of_checkout(&dir).external().like(repository.clone());
-        Some(if is_inside { repository.clone() } else { elsewhere() })
+        let is_inside = !matches!(repository.resolve(&dir), Err(ReadRootError::Outside { .. }));
+        let outside_boundary =
+            || ReadRoot::for_checkout(&dir).external().with_denied_from(repository.clone());
+        Some(if is_inside { repository.clone() } else { outside_boundary() })
     }
 
-    fn inputs_of(&self, ready: &Ready, above: &Ancestor) -> Inputs {
-        Inputs {
+    fn module_inputs(&self, ready: &ReadyModule, parent: &Ancestor) -> ModuleInputs {
+        ModuleInputs {
             variables: ready.arguments.clone(),
-            unread: None,
+            unknown_reason: None,
             module_path: ready.dir.clone(),
             workspace: self.workspace.clone(),
-            files: Files { base: self.working_dir.clone(), within: self.boundary(ready, above) },
+            files: FileAccess {
+                base: self.working_dir.clone(),
+                boundary: self.boundary(ready, parent),
+            },
         }
     }
 
-    fn enter(&mut self, ready: Ready, above: &Arc<Ancestor>, mut scan: ModuleScan) {
-        self.follow_calls(&ready.key, &scan, above);
+    fn add_module(&mut self, ready: ReadyModule, parent: &Arc<Ancestor>, mut scan: ModuleScan) {
+        self.follow_calls(&ready.key, &scan, parent);
         for call in &mut scan.module_calls {
             // They have been passed on already.
             call.arguments.clear();
@@ -393,35 +422,40 @@ impl ModuleWalk {
             version: ready.version,
             dir: ready.dir,
             scan,
-            is_own: above.is_own,
+            is_first_party: parent.is_first_party,
         };
         self.modules.insert(ready.key, module);
     }
 
-    fn follow_calls(&mut self, caller: &CallKey, scan: &ModuleScan, above: &Arc<Ancestor>) {
-        let above_tests = Arc::new(above.of_its_tests());
+    fn follow_calls(&mut self, caller: &CallKey, scan: &ModuleScan, parent: &Arc<Ancestor>) {
+        let test_parent = Arc::new(parent.for_tests());
         for call in &scan.module_calls {
-            let above = if call.test_file.is_some() { &above_tests } else { above };
-            let place =
+            let parent = if call.test_file.is_some() { &test_parent } else { parent };
+            let location =
                 Location { snippet: call.snippet.clone(), ..Location::new(&call.file, call.line) };
-            let followed =
-                self.key_of(caller, call).and_then(|key| self.follow(&key, &place, call, above));
+            let followed = self
+                .register_key(caller, call)
+                .and_then(|key| self.follow_call(&key, &location, call, parent));
             if let Err(problem) = followed {
                 let separator = if caller.is_empty() { "" } else { "." };
                 let key = format!("{caller}{separator}{}", call.key());
-                self.fail(&key, &place, problem);
+                self.record_failure(&key, &location, problem);
             }
         }
     }
 
     /// The key of a call. Each key gets its own package directory.
-    fn key_of(&mut self, caller: &CallKey, call: &ModuleCall) -> Result<CallKey, ModuleProblem> {
+    fn register_key(
+        &mut self,
+        caller: &CallKey,
+        call: &ModuleCall,
+    ) -> Result<CallKey, ModuleCallErrorKind> {
         let bad_name =
             |message: String| ExitCode::Local.error(message).hint("rename the module call");
         let key = caller.call(&call.key()).map_err(|error| bad_name(error.to_string()))?;
         key.parse::<SafePath>().map_err(|error| bad_name(error.to_string()))?;
-        let place = if self.ignores_case { key.folded() } else { key.composed() };
-        match self.places.entry(place) {
+        let dir_name = if self.ignores_case { key.to_case_folded() } else { key.to_nfc() };
+        match self.keys_by_dir.entry(dir_name) {
             Entry::Occupied(other) => {
                 let other = other.get();
                 Err(bad_name(format!(
@@ -429,64 +463,67 @@ impl ModuleWalk {
                 ))
                 .into())
             }
-            Entry::Vacant(free) => Ok(free.insert(key).clone()),
+            Entry::Vacant(vacant) => Ok(vacant.insert(key).clone()),
         }
     }
 
-    fn follow(
+    fn follow_call(
         &mut self,
         key: &CallKey,
-        place: &Location,
+        location: &Location,
         call: &ModuleCall,
-        above: &Arc<Ancestor>,
-    ) -> Result<(), ModuleProblem> {
+        parent: &Arc<Ancestor>,
+    ) -> Result<(), ModuleCallErrorKind> {
         let (source, constraints) = parse_call(call, self.tool)?;
         if let ModuleSource::Local(path) = &source {
-            let joined = clean_path(&format!("{}/{path}", above.dir));
-            self.ready.push(Ready {
+            let joined = clean_path(&format!("{}/{path}", parent.dir));
+            self.ready.push(ReadyModule {
                 key: key.clone(),
                 source: Some(source),
                 version: None,
-                package: above.package.clone(),
-                dir: self.local_dir(above, &joined)?,
-                is_outside: above.is_outside || self.is_linked_outside(above, &joined),
-                call: None,
-                place: place.clone(),
+                package: parent.package.clone(),
+                dir: self.local_dir(parent, &joined)?,
+                is_external: parent.is_external || self.is_linked_outside(parent, &joined),
+                call_id: None,
+                location: location.clone(),
                 arguments: call.arguments.clone(),
-                above: Arc::clone(above),
+                parent: Arc::clone(parent),
             });
             return Ok(());
         }
-        let open = OpenCall {
+        let unresolved = UnresolvedCall {
             key: key.clone(),
-            is_named: above.names(&source),
+            is_user_named: parent.is_user_named(&source),
             source,
             constraints,
-            place: place.clone(),
-            is_own: above.is_own,
+            location: location.clone(),
+            is_first_party: parent.is_first_party,
         };
-        above.refuse_cycle(Some(&open.text()), None)?;
-        let waiting =
-            Waiting { call: open, arguments: call.arguments.clone(), above: Arc::clone(above) };
+        parent.check_cycle(Some(&unresolved.call_id()), None)?;
+        let waiting = WaitingCall {
+            call: unresolved,
+            arguments: call.arguments.clone(),
+            parent: Arc::clone(parent),
+        };
         self.waiting.insert(key.clone(), waiting);
         Ok(())
     }
 
     /// The directory of a local module with links resolved, as the tools record it.
-    fn local_dir(&self, caller: &Ancestor, joined: &str) -> Result<String, ModuleProblem> {
+    fn local_dir(&self, caller: &Ancestor, joined: &str) -> Result<String, ModuleCallErrorKind> {
         let dir = self.root_dir.join(joined);
         let real = disk::real_path(&dir).ok().filter(|it| it.is_dir());
         let (Some(real), Ok(resolved)) = (real, disk::resolve_links(&self.root_dir, joined)) else {
-            return Err(ModuleProblem::NoDirectory { dir });
+            return Err(ModuleCallErrorKind::NoDirectory { dir });
         };
         if let Some(package) = &caller.package {
             return match package.resolve(&dir) {
-                Ok(_) if passes_git(&resolved) => Err(ExitCode::Local
+                Ok(_) if contains_git_dir(&resolved) => Err(ExitCode::Local
                     .error("it is in a directory `.git` of its package, which no hash covers")
                     .hint("ask the module's author to move it out of `.git`")
                     .into()),
                 Ok(_) => Ok(resolved),
-                Err(_) => Err(ModuleProblem::OutsidePackage { dir }),
+                Err(_) => Err(ModuleCallErrorKind::OutsidePackage { dir }),
             };
         }
         if self.repository.as_ref().is_some_and(|it| it.is_replaceable(&real)) {
@@ -504,14 +541,15 @@ impl ModuleWalk {
     fn is_linked_outside(&self, caller: &Ancestor, joined: &str) -> bool {
         let repository = self.repository.as_ref().filter(|_| caller.package.is_none());
         repository.is_some_and(|it| {
-            it.names(&self.root_dir, joined) && it.resolve(&self.root_dir.join(joined)).is_err()
+            it.contains_lexically(&self.root_dir, joined)
+                && it.resolve(&self.root_dir.join(joined)).is_err()
         })
     }
 }
 
-impl OpenCall {
+impl UnresolvedCall {
     /// A module that the user names on the command line, as if a configuration called it.
-    pub fn of_command_line(
+    pub fn from_command_line(
         number: usize,
         module: RegistryModule,
         constraints: Option<ModuleConstraints>,
@@ -520,15 +558,15 @@ impl OpenCall {
             key: CallKey::numbered(number),
             source: ModuleSource::Registry(module),
             constraints,
-            place: Location::new("command line", 1),
-            is_own: true,
-            is_named: true,
+            location: Location::new("command line", 1),
+            is_first_party: true,
+            is_user_named: true,
         }
     }
 
     /// Identifies the called module together with its constraint, because a module may call another
     /// version of itself. It can contain secrets.
-    fn text(&self) -> String {
+    fn call_id(&self) -> String {
         match &self.constraints {
             Some(constraints) => format!("{} {constraints}", self.source),
             None => self.source.to_string(),
@@ -539,12 +577,12 @@ impl OpenCall {
 fn parse_call(
     call: &ModuleCall,
     tool: Tool,
-) -> Result<(ModuleSource, Option<ModuleConstraints>), ModuleProblem> {
+) -> Result<(ModuleSource, Option<ModuleConstraints>), ModuleCallErrorKind> {
     let text = match &call.source {
         CallSource::Literal(text) => text,
         CallSource::Unknown(problem) => {
             let problem = problem.clone();
-            return Err(ModuleProblem::Value { problem, tool });
+            return Err(ModuleCallErrorKind::Evaluation { problem, tool });
         }
     };
     let source = match call.version {
@@ -552,12 +590,12 @@ fn parse_call(
         None => ModuleSource::parse(text, tool),
     };
     let invalid = |error| {
-        if !call.is_outside {
-            return ModuleProblem::Source(error);
+        if !call.is_external {
+            return ModuleCallErrorKind::Source(error);
         }
         // The error would quote the source (promise 5).
         let message = "its source is invalid, and in a linked file outside the repository";
-        ExitCode::Local.error(message).hint(VALIDATE).into()
+        ExitCode::Local.error(message).hint(VALIDATE_HINT).into()
     };
     let source = source.map_err(invalid)?;
     let constraints = call.version.as_deref().map(str::parse).transpose();

@@ -11,7 +11,7 @@ use crate::failure::{Diagnostic, ExitCode};
 use crate::secret::Secret;
 
 /// Far more than any real file has.
-const CAP: u64 = 1 << 20;
+const MAX_FILE_BYTES: u64 = 1 << 20;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NetrcEntry {
@@ -25,26 +25,26 @@ pub struct NetrcEntry {
 
 /// Reads the file in `NETRC`, or `~/.netrc` (`_netrc` on Windows). A missing file has no entries.
 pub fn read_netrc(environment: &Environment) -> Result<Vec<NetrcEntry>, Diagnostic> {
-    let named = environment.non_empty(environment::NETRC);
-    read(named.map(PathBuf::from).or_else(|| home_file(environment)))
+    let explicit = environment.non_empty(environment::NETRC);
+    read(explicit.map(PathBuf::from).or_else(|| default_netrc_path(environment)))
 }
 
 /// The passwords that `git` may send, from the file in the home directory.
 pub fn netrc_passwords(environment: &Environment) -> Vec<Secret> {
     // Git accepts files that the tools refuse, so this does not parse entries.
-    let text = text_of(home_file(environment).as_deref()).unwrap_or_default();
+    let text = read_text(default_netrc_path(environment).as_deref()).unwrap_or_default();
     let words = || text.split_whitespace();
     let passwords = words().zip(words().skip(1)).filter(|(keyword, _)| *keyword == "password");
     passwords.map(|(_, password)| Secret::new(password.trim_matches('"'))).collect()
 }
 
-fn home_file(environment: &Environment) -> Option<PathBuf> {
+fn default_netrc_path(environment: &Environment) -> Option<PathBuf> {
     let name = if cfg!(windows) { "_netrc" } else { ".netrc" };
     Some(home_dir(environment)?.join(name))
 }
 
 fn read(path: Option<PathBuf>) -> Result<Vec<NetrcEntry>, Diagnostic> {
-    let text = text_of(path.as_deref())?;
+    let text = read_text(path.as_deref())?;
     parse(&text).map_err(|line| {
         // The tools refuse such files too.
         let path = path.unwrap_or_default();
@@ -54,8 +54,9 @@ fn read(path: Option<PathBuf>) -> Result<Vec<NetrcEntry>, Diagnostic> {
     })
 }
 
-fn text_of(path: Option<&Path>) -> Result<String, DiskError> {
-    let bytes = path.filter(|path| path.is_file()).map(|path| disk::read_capped(path, CAP));
+fn read_text(path: Option<&Path>) -> Result<String, DiskError> {
+    let bytes =
+        path.filter(|path| path.is_file()).map(|path| disk::read_capped(path, MAX_FILE_BYTES));
     Ok(String::from_utf8_lossy(&bytes.transpose()?.unwrap_or_default()).into_owned())
 }
 
@@ -67,8 +68,8 @@ fn parse(text: &str) -> Result<Vec<NetrcEntry>, usize> {
     while let Some((line, word)) = words.next() {
         let mut value = || words.next().map(|(_, word)| word);
         match (word, entries.last_mut()) {
-            ("machine", _) => entries.push(entry(value())),
-            ("default", _) => entries.push(entry(None)),
+            ("machine", _) => entries.push(new_entry(value())),
+            ("default", _) => entries.push(new_entry(None)),
             ("login", Some(entry)) => value().unwrap_or_default().clone_into(&mut entry.login),
             ("password", Some(entry)) => entry.password = Secret::new(value().unwrap_or_default()),
             ("account", Some(_)) => drop(value()),
@@ -100,7 +101,7 @@ fn words(text: &str) -> Vec<(usize, &str)> {
     words
 }
 
-fn entry(machine: Option<&str>) -> NetrcEntry {
+fn new_entry(machine: Option<&str>) -> NetrcEntry {
     NetrcEntry {
         machine: machine.map(str::to_owned),
         login: String::new(),
@@ -115,20 +116,20 @@ mod tests {
     #[test]
     fn entries_are_read_in_any_layout() {
         let text = "# machine x\nmachine a.example login u password p\nmachine b.example:8443\n  login\n v\n  account z\n  password hunter2\nmacdef init\nmachine no.example login x\n\ndefault login anonymous password me@\n";
-        let found: Vec<_> = parse(text)
+        let entries: Vec<_> = parse(text)
             .unwrap()
             .into_iter()
             .map(|entry| (entry.machine, entry.login, entry.password.expose().to_owned()))
             .collect();
-        let named = |machine: Option<&str>, login: &str, password: &str| {
+        let row = |machine: Option<&str>, login: &str, password: &str| {
             (machine.map(str::to_owned), login.to_owned(), password.to_owned())
         };
         let expected = [
-            named(Some("a.example"), "u", "p"),
-            named(Some("b.example:8443"), "v", "hunter2"),
-            named(None, "anonymous", "me@"),
+            row(Some("a.example"), "u", "p"),
+            row(Some("b.example:8443"), "v", "hunter2"),
+            row(None, "anonymous", "me@"),
         ];
-        assert_eq!(found, expected);
+        assert_eq!(entries, expected);
         let commented = parse("machine a password #p # of the CI\ndefault macdef m\nx").unwrap();
         assert_eq!((commented.len(), commented[0].password.expose()), (2, "#p"));
         assert_eq!(parse("\nlogin x password y"), Err(2));
@@ -137,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn variable_names_another_file_and_a_missing_one_has_no_entries() {
+    fn netrc_variable_selects_the_file_which_may_be_missing() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("mine");
         let environment = |path: &Path| {

@@ -13,51 +13,53 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::config::checkout::repository;
-use crate::disk::{self, Boundary, LinkedFile};
+use crate::config::checkout::find_repository_root;
+use crate::disk::{self, LinkedFile, ReadRoot};
 use crate::document::{PROJECT_FILE_NAME, ProjectFile};
 use crate::failure::{Diagnostic, ExitCode};
 
 /// Enough for more than a thousand rules.
-const MOST_BYTES: u64 = 128 << 10;
+const MAX_BYTES: u64 = 128 << 10;
 
 /// A project file and its place.
 #[derive(Debug)]
-pub struct FoundProjectFile {
+pub struct LoadedProjectFile {
     pub path: PathBuf,
     pub file: ProjectFile,
 }
 
-impl FoundProjectFile {
+impl LoadedProjectFile {
     /// Reads the file that the user named.
-    pub fn named(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
+    pub fn read(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
         let mut links = path.ancestors().filter(|it| it.is_symlink());
-        if let Some(top) = links.find_map(|link| repository(link.parent()?, home)) {
-            return Self::in_repository(&path, &top);
+        if let Some(repository_root) =
+            links.find_map(|link| find_repository_root(link.parent()?, home))
+        {
+            return Self::read_in_repository(&path, &repository_root);
         }
-        let bytes = disk::read_capped(&path, MOST_BYTES)?;
+        let bytes = disk::read_capped(&path, MAX_BYTES)?;
         Self::parse(path, &bytes)
     }
 
     /// Reads the nearest file in `dir` or above, up to the top of the repository. Outside of a
     /// repository, only `dir` counts. `home` is the user's home directory.
-    pub fn around(dir: &Path, home: Option<&Path>) -> Result<Option<Self>, Diagnostic> {
+    pub fn discover(dir: &Path, home: Option<&Path>) -> Result<Option<Self>, Diagnostic> {
         let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
-        let top = repository(&dir, home).unwrap_or_else(|| dir.clone());
-        let above = dir.ancestors().take_while(|dir| dir.starts_with(&top));
-        let mut files = above.map(|dir| dir.join(PROJECT_FILE_NAME));
+        let repository_root = find_repository_root(&dir, home).unwrap_or_else(|| dir.clone());
+        let ancestors = dir.ancestors().take_while(|dir| dir.starts_with(&repository_root));
+        let mut files = ancestors.map(|dir| dir.join(PROJECT_FILE_NAME));
         let Some(path) = files.find(|file| file.symlink_metadata().is_ok()) else {
             return Ok(None);
         };
-        Self::in_repository(&path, &top).map(Some)
+        Self::read_in_repository(&path, &repository_root).map(Some)
     }
 
-    fn in_repository(path: &Path, top: &Path) -> Result<Self, Diagnostic> {
+    fn read_in_repository(path: &Path, repository_root: &Path) -> Result<Self, Diagnostic> {
         let unreadable = |cause| {
             let message = format!("cannot read the project file `{}`", path.display());
             ExitCode::Local.error(message).caused_by(&cause)
         };
-        let file = Boundary::of_checkout(top).read_linked(path, MOST_BYTES);
+        let file = ReadRoot::for_checkout(repository_root).read_following_links(path, MAX_BYTES);
         let LinkedFile { bytes, outside } = file.map_err(unreadable)?;
         match (Self::parse(path.to_owned(), &bytes), outside) {
             // The problems would quote the file (promise 5).
@@ -89,7 +91,7 @@ mod tests {
     use super::*;
 
     /// The project file that is found from `dir`, relative to a directory with these files.
-    fn found(dir: &str, files: &[&str]) -> Option<String> {
+    fn discovered_path(dir: &str, files: &[&str]) -> Option<String> {
         let root = tempfile::tempdir().unwrap();
         let root = root.path().canonicalize().unwrap();
         fs::create_dir_all(root.join(dir)).unwrap();
@@ -98,12 +100,13 @@ mod tests {
             fs::create_dir_all(file.parent().unwrap()).unwrap();
             fs::write(file, "").unwrap();
         }
-        let found = FoundProjectFile::around(&root.join(dir), Some(&root.join("home"))).unwrap()?;
-        Some(found.path.strip_prefix(&root).unwrap().display().to_string())
+        let loaded =
+            LoadedProjectFile::discover(&root.join(dir), Some(&root.join("home"))).unwrap()?;
+        Some(loaded.path.strip_prefix(&root).unwrap().display().to_string())
     }
 
     #[test]
-    fn the_nearest_file_up_to_the_top_of_the_repository_counts() {
+    fn nearest_file_up_to_the_repository_root_is_used() {
         for (dir, files, expected) in [
             ("a/b", &["a/.git/HEAD", "a/provender.hcl"][..], Some("a/provender.hcl")),
             (
@@ -117,18 +120,18 @@ mod tests {
             // Some users keep their home directory in git.
             ("home/b", &["home/.git/HEAD", "home/provender.hcl"], None),
         ] {
-            assert_eq!(found(dir, files).as_deref(), expected, "{dir} {files:?}");
+            assert_eq!(discovered_path(dir, files).as_deref(), expected, "{dir} {files:?}");
         }
     }
 
     #[test]
-    fn a_file_with_any_number_of_patterns_is_refused() {
+    fn oversized_file_is_rejected() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join(PROJECT_FILE_NAME);
         for (count, is_read) in [(1000, true), (100_000, false)] {
             fs::write(&path, format!("exclude = [{}]", "\"a/**\",".repeat(count))).unwrap();
-            assert_eq!(FoundProjectFile::around(root.path(), None).is_ok(), is_read, "{count}");
-            assert_eq!(FoundProjectFile::named(path.clone(), None).is_ok(), is_read, "{count}");
+            assert_eq!(LoadedProjectFile::discover(root.path(), None).is_ok(), is_read, "{count}");
+            assert_eq!(LoadedProjectFile::read(path.clone(), None).is_ok(), is_read, "{count}");
         }
     }
 
@@ -140,10 +143,10 @@ mod tests {
         fs::create_dir_all(repository.join(".git")).unwrap();
         fs::write(root.path().join("secret"), "password = 1\n").unwrap();
         std::os::unix::fs::symlink("../secret", repository.join("provender.hcl")).unwrap();
-        let error = FoundProjectFile::around(&repository, None).unwrap_err();
+        let error = LoadedProjectFile::discover(&repository, None).unwrap_err();
         assert!(error.to_string().ends_with("is invalid"), "{error}");
         assert!(!format!("{error:?}").contains("password"), "{error:?}");
         fs::write(root.path().join("secret"), "tool = \"tofu\"\n").unwrap();
-        assert!(FoundProjectFile::around(&repository, None).unwrap().is_some());
+        assert!(LoadedProjectFile::discover(&repository, None).unwrap().is_some());
     }
 }

@@ -22,7 +22,7 @@ impl ProviderRequest {
         let refused = |problem: &str, hint: &str| {
             Err(ExitCode::Usage.error(format!("`{text}` {problem}")).hint(hint))
         };
-        if ModuleRequest::is_meant(address) {
+        if ModuleRequest::looks_like_module(address) {
             return refused(
                 "is a module address, but this command only accepts providers",
                 "the host name in a provider address must contain a dot, e.g. `example.com/acme/net`",
@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_follow_the_contract() {
+    fn addresses_and_constraints_are_parsed() {
         for (text, addr, constraints) in [
             ("random", "registry.terraform.io/hashicorp/random", ""),
             ("hashicorp/random@~>5.0", "registry.terraform.io/hashicorp/random", "~> 5.0"),
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn other_arguments_are_refused_by_kind() {
+    fn invalid_arguments_have_specific_errors() {
         for (text, problem) in [
             ("terraform-aws-modules/vpc/aws", "is a module address"),
             ("example.com/acme/vpc/aws", "is a module address"),

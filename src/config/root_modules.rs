@@ -27,7 +27,7 @@ use crate::failure::{Diagnostic, ExitCode};
 
 mod call_graph;
 
-use call_graph::{CallGraph, Standing};
+use call_graph::{CallGraph, DirectoryRole};
 
 /// The maximum depth of directories.
 const MAX_DEPTH: usize = 128;
@@ -50,20 +50,20 @@ pub struct RootModuleSearch {
 
 /// The result of the search, with at least one root module.
 #[derive(Debug)]
-pub struct FoundRootModules {
+pub struct DiscoveredRootModules {
     /// The root modules, ordered by path.
-    pub roots: Vec<FoundRootModule>,
+    pub roots: Vec<DiscoveredRootModule>,
     /// The root modules that only a link leads to. [`Self::skipped`] names these links.
-    pub linked: Vec<FoundRootModule>,
+    pub linked: Vec<DiscoveredRootModule>,
     /// Directories that the tools would read, but that are neither root modules nor called by one.
     pub skipped: Vec<SkippedDirectory>,
     /// The patterns for excluded directories that match none.
     pub unmatched: Vec<DirPattern>,
 }
 
-impl FoundRootModules {
+impl DiscoveredRootModules {
     /// Fails if a directory cannot be read. For checks, which must cover everything.
-    pub fn complete(mut self) -> Result<Self, Diagnostic> {
+    pub fn require_complete(mut self) -> Result<Self, Diagnostic> {
         let is_unreadable =
             |it: &mut SkippedDirectory| matches!(it, SkippedDirectory::Unreadable(_));
         let skipped: Vec<_> =
@@ -78,7 +78,7 @@ impl FoundRootModules {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FoundRootModule {
+pub struct DiscoveredRootModule {
     /// The path from the top, separated by `/` on every system. `.` is the top itself.
     pub name: String,
     /// The directory, below the top as given.
@@ -90,28 +90,30 @@ pub struct FoundRootModule {
 /// Finds the root modules at and below the top. Hidden directories (whose names begin with a dot)
 /// and links to directories are left out. Configuration that is only reachable through a link and
 /// directories that cannot be read are reported. Blocks.
-pub fn find_root_modules(search: &RootModuleSearch) -> Result<FoundRootModules, RootModulesError> {
-    find_among(search, MAX_DIRECTORIES)
+pub fn find_root_modules(
+    search: &RootModuleSearch,
+) -> Result<DiscoveredRootModules, RootModulesError> {
+    find_with_limit(search, MAX_DIRECTORIES)
 }
 
-fn find_among(
+fn find_with_limit(
     search: &RootModuleSearch,
     limit: usize,
-) -> Result<FoundRootModules, RootModulesError> {
+) -> Result<DiscoveredRootModules, RootModulesError> {
     let mut walk = Walk::new(search, limit);
-    while let Some(place) = walk.next() {
-        walk.visit(place)?;
+    while let Some(queued) = walk.pop_dir() {
+        walk.visit(queued)?;
     }
-    let found = walk.found();
-    if found.roots.is_empty() {
+    let discovered = walk.finish();
+    if discovered.roots.is_empty() {
         let top = search.top.clone();
-        return Err(RootModulesError::None { top });
+        return Err(RootModulesError::NotFound { top });
     }
-    Ok(found)
+    Ok(discovered)
 }
 
 /// A directory to search.
-struct Place {
+struct QueuedDir {
     /// Relative to the top, possibly through a link.
     relative: PathBuf,
     /// With links resolved.
@@ -129,10 +131,10 @@ struct Link {
 
 /// A directory with configuration or a lock file.
 struct Candidate {
-    root: FoundRootModule,
+    root: DiscoveredRootModule,
     real: PathBuf,
     /// Whether it has a lock file or a backend, so that it is a root module even if others call it.
-    is_marked: bool,
+    has_root_marker: bool,
     link: Option<Link>,
     calls: LocalCalls,
 }
@@ -141,10 +143,10 @@ struct Walk<'s> {
     search: &'s RootModuleSearch,
     /// The top with links resolved.
     real_top: PathBuf,
-    to_visit: Vec<Place>,
+    to_visit: Vec<QueuedDir>,
     /// With links resolved.
     visited: BTreeSet<PathBuf>,
-    links: Vec<Place>,
+    links: Vec<QueuedDir>,
     /// The maximum number of visited directories.
     limit: usize,
     /// Data directories that are not hidden and would otherwise be visited.
@@ -160,7 +162,7 @@ impl<'s> Walk<'s> {
     fn new(search: &'s RootModuleSearch, limit: usize) -> Self {
         let real = search.top.canonicalize();
         let real_top = real.unwrap_or_else(|_| search.top.clone());
-        let top = Place { relative: PathBuf::new(), real: real_top.clone(), link: None };
+        let top = QueuedDir { relative: PathBuf::new(), real: real_top.clone(), link: None };
         Self {
             search,
             real_top,
@@ -177,16 +179,16 @@ impl<'s> Walk<'s> {
 
     /// The next directory. Links come last, so that directories that are also reachable without a
     /// link are found by their real path.
-    fn next(&mut self) -> Option<Place> {
+    fn pop_dir(&mut self) -> Option<QueuedDir> {
         self.to_visit.pop().or_else(|| self.links.pop())
     }
 
-    fn visit(&mut self, place: Place) -> Result<(), Diagnostic> {
+    fn visit(&mut self, queued: QueuedDir) -> Result<(), Diagnostic> {
         let top = &self.search.top;
         // Joining an empty path would add a trailing separator.
-        let is_top = place.relative.as_os_str().is_empty();
-        let dir = if is_top { top.clone() } else { top.join(&place.relative) };
-        if !self.visited.insert(place.real.clone()) {
+        let is_top = queued.relative.as_os_str().is_empty();
+        let dir = if is_top { top.clone() } else { top.join(&queued.relative) };
+        if !self.visited.insert(queued.real.clone()) {
             return Ok(());
         }
         let too_large = |message: String| {
@@ -197,37 +199,37 @@ impl<'s> Walk<'s> {
             let (top, limit) = (top.display(), self.limit);
             return too_large(format!("there are more than {limit} directories below `{top}`"));
         }
-        if place.relative.components().count() > MAX_DEPTH {
+        if queued.relative.components().count() > MAX_DEPTH {
             return too_large(format!("`{}` is more than {MAX_DEPTH} levels deep", dir.display()));
         }
-        match list(&dir) {
-            Ok(names) => self.take(place, dir, names),
+        match list_dir(&dir) {
+            Ok(entries) => self.visit_entries(queued, dir, entries),
             Err(error) if is_top => return Err(error.into()),
             Err(error) => self.skipped.push(SkippedDirectory::Unreadable(error)),
         }
         Ok(())
     }
 
-    fn take(&mut self, place: Place, dir: PathBuf, mut names: Names) {
-        self.data_dirs.extend(self.visible_data_dir(&dir, &names));
-        names.dirs.retain(|name| !self.data_dirs.contains(&dir.join(name)));
-        names.dirs.retain(|name| !self.excludes(&place.relative.join(name)));
-        names.links.retain(|name| !self.excludes(&place.relative.join(name)));
+    fn visit_entries(&mut self, queued: QueuedDir, dir: PathBuf, mut entries: DirEntries) {
+        self.data_dirs.extend(self.visible_data_dir(&dir, &entries));
+        entries.dirs.retain(|name| !self.data_dirs.contains(&dir.join(name)));
+        entries.dirs.retain(|name| !self.excludes(&queued.relative.join(name)));
+        entries.links.retain(|name| !self.excludes(&queued.relative.join(name)));
         // The last one is visited first.
-        names.dirs.sort_by(|a, b| b.cmp(a));
+        entries.dirs.sort_by(|a, b| b.cmp(a));
         // A link does not extend the search to directories outside the top.
-        if place.real.starts_with(&self.real_top) {
-            let below = |name: &OsString| Place {
-                relative: place.relative.join(name),
-                real: place.real.join(name),
-                link: place.link.clone(),
+        if queued.real.starts_with(&self.real_top) {
+            let child = |name: &OsString| QueuedDir {
+                relative: queued.relative.join(name),
+                real: queued.real.join(name),
+                link: queued.link.clone(),
             };
-            self.to_visit.extend(names.dirs.iter().map(below));
-            let linked = |name| linked(&dir.join(name), place.relative.join(name));
-            self.links.extend(names.links.iter().filter_map(linked));
+            self.to_visit.extend(entries.dirs.iter().map(child));
+            let resolve = |name| resolve_symlink(&dir.join(name), queued.relative.join(name));
+            self.links.extend(entries.links.iter().filter_map(resolve));
         }
-        if names.has_lock_file || names.may_be_configuration {
-            self.consider(place, dir, names.has_lock_file);
+        if entries.has_lock_file || entries.has_config_files {
+            self.add_candidate(queued, dir, entries.has_lock_file);
         }
     }
 
@@ -241,31 +243,35 @@ impl<'s> Walk<'s> {
         is_excluded
     }
 
-    fn consider(&mut self, place: Place, dir: PathBuf, has_lock_file: bool) {
-        let tool = match self.search.tool.by {
+    fn add_candidate(&mut self, queued: QueuedDir, dir: PathBuf, has_lock_file: bool) {
+        let tool = match self.search.tool.chosen_by {
             ChosenBy::User | ChosenBy::ProjectFile => self.search.tool.tool,
             // OpenTofu reads all files that Terraform reads.
-            ChosenBy::Signs | ChosenBy::Default => Tool::Tofu,
+            ChosenBy::Hints | ChosenBy::Default => Tool::Tofu,
         };
         // Errors in a root module are reported when it is installed.
-        let calls = LocalCalls::of(&dir, tool).unwrap_or_else(|_| Some(LocalCalls::default()));
+        let calls = LocalCalls::read(&dir, tool).unwrap_or_else(|_| Some(LocalCalls::default()));
         if calls.is_none() && !has_lock_file {
             return;
         }
         let calls = calls.unwrap_or_default();
         let candidate = Candidate {
-            root: FoundRootModule { name: name(&place.relative), dir, tool: self.search.tool },
-            real: place.real,
-            is_marked: has_lock_file || calls.has_backend,
-            link: place.link,
+            root: DiscoveredRootModule {
+                name: display_name(&queued.relative),
+                dir,
+                tool: self.search.tool,
+            },
+            real: queued.real,
+            has_root_marker: has_lock_file || calls.has_backend,
+            link: queued.link,
             calls,
         };
-        self.candidates.insert(place.relative, candidate);
+        self.candidates.insert(queued.relative, candidate);
     }
 
     /// The data directory of a root module in `dir`, if the search would visit it. A directory with
     /// that name may also be a root module. If it contains configuration, it is searched.
-    fn visible_data_dir(&self, dir: &Path, names: &Names) -> Option<PathBuf> {
+    fn visible_data_dir(&self, dir: &Path, entries: &DirEntries) -> Option<PathBuf> {
         let data_dir = &self.search.data_dir;
         let is_hidden_part = |part: Component<'_>| match part {
             Component::Normal(name) => is_hidden(name),
@@ -275,96 +281,96 @@ impl<'s> Walk<'s> {
             | Component::ParentDir => false,
         };
         let is_visible = !data_dir.components().any(is_hidden_part);
-        let may_be_there = data_dir.is_absolute() || names.may_be_configuration;
-        let found = (is_visible && may_be_there).then(|| dir.join(data_dir))?;
-        let has_configuration = list(&found).is_ok_and(|names| names.may_be_configuration);
-        (!has_configuration).then_some(found)
+        let may_exist = data_dir.is_absolute() || entries.has_config_files;
+        let path = (is_visible && may_exist).then(|| dir.join(data_dir))?;
+        let has_configuration = list_dir(&path).is_ok_and(|entries| entries.has_config_files);
+        (!has_configuration).then_some(path)
     }
 
-    fn found(self) -> FoundRootModules {
+    fn finish(self) -> DiscoveredRootModules {
         let candidates: Vec<&Candidate> = self.candidates.values().collect();
-        let standings = CallGraph::of(&candidates).standings();
+        let roles = CallGraph::new(&candidates).roles();
         let (mut roots, mut linked, mut links) = (Vec::new(), Vec::new(), BTreeMap::new());
-        for (candidate, standing) in self.candidates.into_values().zip(standings) {
-            match (standing, candidate.link) {
-                (Standing::Root, _) => roots.push(candidate.root),
-                (Standing::Unreached, Some(link)) => {
+        for (candidate, role) in self.candidates.into_values().zip(roles) {
+            match (role, candidate.link) {
+                (DirectoryRole::Root, _) => roots.push(candidate.root),
+                (DirectoryRole::Unreachable, Some(link)) => {
                     links.insert(link.relative, link.target);
                     linked.push(candidate.root);
                 }
-                (Standing::Unreached, None) | (Standing::Called, _) => {}
+                (DirectoryRole::Unreachable, None) | (DirectoryRole::Called, _) => {}
             }
         }
         let links = links
             .into_iter()
-            .map(|(link, target)| SkippedDirectory::Linked { link: name(&link), target });
+            .map(|(link, target)| SkippedDirectory::Linked { link: display_name(&link), target });
         choose_tools(&mut roots);
         let skipped = self.skipped.into_iter().chain(links).collect();
         let patterns = self.search.excluded.iter().zip(self.matched);
         let unmatched = patterns.filter(|(_, has_matched)| !has_matched).map(|(it, _)| it.clone());
-        FoundRootModules { roots, linked, skipped, unmatched: unmatched.collect() }
+        DiscoveredRootModules { roots, linked, skipped, unmatched: unmatched.collect() }
     }
 }
 
 /// Chooses the tool of each root module. Those without signs of a tool use that of the others, if
 /// these agree.
-fn choose_tools(roots: &mut [FoundRootModule]) {
-    let own = |root: &FoundRootModule| match root.tool.by {
+fn choose_tools(roots: &mut [DiscoveredRootModule]) {
+    let detect = |root: &DiscoveredRootModule| match root.tool.chosen_by {
         ChosenBy::User | ChosenBy::ProjectFile => Some(root.tool),
-        ChosenBy::Signs | ChosenBy::Default => ToolChoice::of_repository(&root.dir),
+        ChosenBy::Hints | ChosenBy::Default => ToolChoice::detect_in_repository(&root.dir),
     };
-    let own: Vec<_> = roots.iter().map(own).collect();
-    let mut said = own.iter().flatten();
-    let common = said.next().copied();
-    let common = common.filter(|first| said.all(|other| other == first));
-    for (root, own) in roots.iter_mut().zip(own) {
-        root.tool = own.or(common).unwrap_or(root.tool);
+    let detected: Vec<_> = roots.iter().map(detect).collect();
+    let mut known = detected.iter().flatten();
+    let common = known.next().copied();
+    let common = common.filter(|first| known.all(|other| other == first));
+    for (root, detected) in roots.iter_mut().zip(detected) {
+        root.tool = detected.or(common).unwrap_or(root.tool);
     }
 }
 
 /// The directory behind `link`, if it leads to one.
-fn linked(link: &Path, relative: PathBuf) -> Option<Place> {
+fn resolve_symlink(link: &Path, relative: PathBuf) -> Option<QueuedDir> {
     let real = disk::real_path(link).ok().filter(|real| real.is_dir())?;
     let link = Link { relative: relative.clone(), target: real.clone() };
-    Some(Place { relative, real, link: Some(link) })
+    Some(QueuedDir { relative, real, link: Some(link) })
 }
 
 /// The relevant names in a directory.
 #[derive(Default)]
-struct Names {
+struct DirEntries {
     /// Directories that are neither hidden nor links.
     dirs: Vec<OsString>,
     /// Links to files and directories that are not hidden.
     links: Vec<OsString>,
     has_lock_file: bool,
-    may_be_configuration: bool,
+    has_config_files: bool,
 }
 
-fn list(dir: &Path) -> Result<Names, DiskError> {
-    let unreadable = || DiskError::on("read the directory", dir);
-    let mut names = Names::default();
+fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
+    let unreadable = || DiskError::wrap("read the directory", dir);
+    let mut entries = DirEntries::default();
     for entry in fs::read_dir(dir).map_err(unreadable())? {
         let entry = entry.map_err(unreadable())?;
         let name = entry.file_name();
         let kind = entry.file_type().map_err(unreadable())?;
         if name == LOCK_FILE_NAME || name == MODULE_LOCK_NAME {
-            names.has_lock_file |= entry.path().is_file();
+            entries.has_lock_file |= entry.path().is_file();
         }
         if is_hidden(&name) {
             continue;
         }
         if kind.is_dir() {
-            names.dirs.push(name);
+            entries.dirs.push(name);
         } else {
             if kind.is_symlink() {
-                names.links.push(name.clone());
+                entries.links.push(name.clone());
             }
             let name = name.to_string_lossy();
             let suffixes = [".tf", ".tf.json", ".tofu", ".tofu.json"];
-            names.may_be_configuration |= suffixes.iter().any(|suffix| name.ends_with(suffix));
+            entries.has_config_files |= suffixes.iter().any(|suffix| name.ends_with(suffix));
         }
     }
-    Ok(names)
+    Ok(entries)
 }
 
 fn is_hidden(name: &OsStr) -> bool {
@@ -372,7 +378,7 @@ fn is_hidden(name: &OsStr) -> bool {
 }
 
 /// A path below the top, for reports.
-fn name(relative: &Path) -> String {
+fn display_name(relative: &Path) -> String {
     let parts: Vec<_> = relative.iter().map(OsStr::to_string_lossy).collect();
     if parts.is_empty() { ".".to_owned() } else { parts.join("/") }
 }

@@ -22,7 +22,7 @@ pub enum SkippedDirectory {
 #[derive(Debug, thiserror::Error)]
 pub enum RootModulesError {
     #[error("there is no root module in or below `{}`", top.display())]
-    None { top: PathBuf },
+    NotFound { top: PathBuf },
     #[error(transparent)]
     Other(#[from] Diagnostic),
 }
@@ -30,7 +30,7 @@ pub enum RootModulesError {
 impl Classify for RootModulesError {
     fn classify(&self) -> Classification {
         match self {
-            Self::None { .. } => ExitCode::Local
+            Self::NotFound { .. } => ExitCode::Local
                 .hint("choose a directory that contains `*.tf` files or a lock file, at any depth, with `--chdir DIR`"),
             Self::Other(error) => error.classify(),
         }

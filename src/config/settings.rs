@@ -7,7 +7,7 @@ use crate::config::{Environment, environment};
 
 /// Retries and timeouts of requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Patience {
+pub struct RetrySettings {
     /// Retries of service discovery.
     pub discovery_retries: u32,
     /// Retries of a registry request.
@@ -20,10 +20,10 @@ pub struct Patience {
     pub stall_timeout: Duration,
 }
 
-impl Patience {
+impl RetrySettings {
     /// Reads the variables. As in the tools, only positive integers are accepted.
     pub fn from_environment(environment: &Environment) -> Self {
-        let positive = |name, default| positive(environment, name).unwrap_or(default);
+        let positive = |name, default| positive_integer(environment, name).unwrap_or(default);
         let seconds = |name, default| Duration::from_secs(positive(name, default).into());
         Self {
             // As in Terraform since 1.15.0, which accepts no other numbers (facts/providers 1.19).
@@ -37,13 +37,14 @@ impl Patience {
 }
 
 /// A variable of our own that is set to something else than a positive integer.
-pub fn invalid_number(environment: &Environment) -> Option<&'static str> {
+pub fn find_invalid_numeric_variable(environment: &Environment) -> Option<&'static str> {
     let name = environment::PROVENDER_STALL_TIMEOUT;
-    let is_invalid = environment.non_empty(name).is_some() && positive(environment, name).is_none();
+    let is_invalid =
+        environment.non_empty(name).is_some() && positive_integer(environment, name).is_none();
     is_invalid.then_some(name)
 }
 
-fn positive(environment: &Environment, name: &str) -> Option<u32> {
+fn positive_integer(environment: &Environment, name: &str) -> Option<u32> {
     environment.get(name)?.trim().parse().ok().filter(|&number| number > 0)
 }
 
@@ -52,22 +53,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_whole_numbers_above_zero_count() {
-        let patience = |pairs: &[(&str, &str)]| {
+    fn only_positive_integers_are_accepted() {
+        let settings = |pairs: &[(&str, &str)]| {
             let pairs = pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned()));
-            Patience::from_environment(&pairs.collect())
+            RetrySettings::from_environment(&pairs.collect())
         };
-        let default = patience(&[]);
+        let default = settings(&[]);
         assert_eq!((default.discovery_retries, default.registry_retries), (3, 2));
         for text in ["0", "-1", "x", ""] {
-            assert_eq!(patience(&[("TF_REGISTRY_DISCOVERY_RETRY", text)]), default, "{text}");
+            assert_eq!(settings(&[("TF_REGISTRY_DISCOVERY_RETRY", text)]), default, "{text}");
         }
-        let asked = patience(&[("TF_REGISTRY_DISCOVERY_RETRY", "5")]);
-        assert_eq!((asked.discovery_retries, asked.registry_retries), (5, 5));
-        let slow = patience(&[("TF_REGISTRY_CLIENT_TIMEOUT", "30")]);
+        let configured = settings(&[("TF_REGISTRY_DISCOVERY_RETRY", "5")]);
+        assert_eq!((configured.discovery_retries, configured.registry_retries), (5, 5));
+        let slow = settings(&[("TF_REGISTRY_CLIENT_TIMEOUT", "30")]);
         assert_eq!(slow.registry_timeout, Duration::from_secs(30));
         assert_eq!(default.stall_timeout, Duration::from_secs(30));
-        let hasty = patience(&[("PROVENDER_STALL_TIMEOUT", "1")]);
-        assert_eq!(hasty.stall_timeout, Duration::from_secs(1));
+        let short = settings(&[("PROVENDER_STALL_TIMEOUT", "1")]);
+        assert_eq!(short.stall_timeout, Duration::from_secs(1));
     }
 }

@@ -25,9 +25,9 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use crate::address::{ProviderAddr, ProviderSource, Tool, clean_path};
 use crate::config::root_module::DEFAULT_WORKSPACE;
-use crate::config::scan::StatePlace;
+use crate::config::scan::StateLocation;
 use crate::config::{Environment, RootModule, environment};
-use crate::disk::{self, Boundary, BoundaryError, RootedPath};
+use crate::disk::{self, ReadRoot, ReadRootError, RootedPath};
 use crate::document::json::{self, JsonError};
 use crate::failure::{Diagnostic, ExitCode};
 
@@ -51,7 +51,7 @@ pub struct StateProviders {
 
 /// How provider addresses in a state are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum StateAddresses {
+pub enum StateAddressMode {
     /// As they are.
     Literal,
     /// As OpenTofu reads a state written by Terraform: a provider from Terraform's registry that
@@ -60,8 +60,8 @@ pub enum StateAddresses {
     Translated,
 }
 
-impl StateAddresses {
-    pub fn of(tool: Tool, environment: &Environment) -> Self {
+impl StateAddressMode {
+    pub fn from_environment(tool: Tool, environment: &Environment) -> Self {
         let variable = environment::OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION;
         match (tool, environment.get(variable)) {
             (Tool::Terraform, _) | (Tool::Tofu, Some("0")) => Self::Literal,
@@ -71,10 +71,10 @@ impl StateAddresses {
 
     /// The provider that `addr` in a state stands for, if the configuration does not require `addr`
     /// itself.
-    pub fn meaning(self, addr: ProviderAddr) -> ProviderAddr {
+    pub fn translate(self, addr: ProviderAddr) -> ProviderAddr {
         match self {
             Self::Literal => addr,
-            Self::Translated => addr.on_registry_of(Tool::Tofu).unwrap_or(addr),
+            Self::Translated => addr.with_default_registry(Tool::Tofu).unwrap_or(addr),
         }
     }
 }
@@ -132,10 +132,10 @@ const BUILT_IN: &str = "terraform";
 const CURRENT_VERSION: i64 = 4;
 
 /// How many characters of an invalid address are printed.
-const SHOWN: usize = 200;
+const MAX_QUOTED_CHARS: usize = 200;
 
 /// A stranger's state can have any number of legacy addresses, and each warning names the file.
-const MOST_WARNINGS: usize = 100;
+const MAX_WARNINGS: usize = 100;
 
 /// The error for a state file whose content has this `problem`.
 fn damaged(path: &Path, problem: &str) -> Diagnostic {
@@ -146,17 +146,17 @@ fn damaged(path: &Path, problem: &str) -> Diagnostic {
 }
 
 /// Reads the providers of the resources in the state file at `path`, which must not be outside of
-/// `within`. A missing or empty file has none.
+/// `boundary`. A missing or empty file has none.
 ///
 /// An old format, encryption and legacy provider addresses only cause warnings.
-pub fn providers_in_state(
+pub fn read_state_providers(
     path: &Path,
-    within: &Boundary,
+    boundary: &ReadRoot,
     tool: Tool,
 ) -> Result<StateProviders, Diagnostic> {
-    let bytes = match within.read_capped(path, MAX_BYTES) {
+    let bytes = match boundary.read_capped(path, MAX_BYTES) {
         Ok(bytes) => bytes,
-        Err(BoundaryError::Unreadable(error)) if error.kind() == io::ErrorKind::NotFound => {
+        Err(ReadRootError::Unreadable(error)) if error.kind() == io::ErrorKind::NotFound => {
             return Ok(StateProviders::default());
         }
         Err(cause) => {
@@ -167,8 +167,8 @@ pub fn providers_in_state(
     if bytes.trim_ascii().is_empty() {
         return Ok(StateProviders::default());
     }
-    let broken = |cause| damaged(path, "is invalid").caused_by(&cause);
-    let header: StateHeader = json::from_slice(&bytes).map_err(broken)?;
+    let malformed = |cause| damaged(path, "is invalid").caused_by(&cause);
+    let header: StateHeader = json::from_slice(&bytes).map_err(malformed)?;
     let Some(version) = header.version else {
         return Ok(only_warning(format!("`{}` has no format version", path.display())));
     };
@@ -184,42 +184,42 @@ pub fn providers_in_state(
             path.display()
         )));
     }
-    let State { resources } = json::from_slice(&bytes).map_err(broken)?;
+    let State { resources } = json::from_slice(&bytes).map_err(malformed)?;
     let mut providers = BTreeSet::new();
     for Resource { provider, instances } in resources {
         let texts = instances.into_iter().filter_map(|it| it.provider).chain(provider);
         providers.extend(texts.filter(|text| !text.is_empty()));
     }
-    collect(path, tool, &providers)
+    parse_provider_addresses(path, tool, &providers)
 }
 
 /// The state files that the tools may read with this `backend`, or with the one that `init` has saved.
 /// `None` stands for a state that is not in the repository.
 pub fn state_files(
     root: &RootModule,
-    backend: Option<&StatePlace>,
+    backend: Option<&StateLocation>,
 ) -> Result<BTreeSet<Option<PathBuf>>, Diagnostic> {
-    let mut files = files_of_backend(root, backend)?;
-    if let Some(saved) = saved_state_place(&root.data_dir)? {
-        files.extend(files_of_backend(root, Some(&saved))?);
+    let mut files = backend_state_files(root, backend)?;
+    if let Some(saved) = saved_state_location(&root.data_dir)? {
+        files.extend(backend_state_files(root, Some(&saved))?);
     }
     Ok(files)
 }
 
 /// The workspace `..` leads to the state of the default one.
-fn files_of_backend(
+fn backend_state_files(
     root: &RootModule,
-    backend: Option<&StatePlace>,
+    backend: Option<&StateLocation>,
 ) -> Result<BTreeSet<Option<PathBuf>>, Diagnostic> {
-    let usual = StatePlace::default();
-    let StatePlace::Local { path, workspace_dir } = backend.unwrap_or(&usual) else {
+    let default = StateLocation::default();
+    let StateLocation::Local { path, workspace_dir } = backend.unwrap_or(&default) else {
         return Ok([None].into());
     };
     // The tools normalise all strings in a configuration.
-    let named = |text: &Option<String>, usual: &str| -> String {
-        text.as_deref().filter(|it| !it.is_empty()).unwrap_or(usual).nfc().collect()
+    let or_default = |text: &Option<String>, default: &str| -> String {
+        text.as_deref().filter(|it| !it.is_empty()).unwrap_or(default).nfc().collect()
     };
-    let dir = named(workspace_dir, WORKSPACES_DIR);
+    let dir = or_default(workspace_dir, WORKSPACES_DIR);
     let unknown = |_| {
         let file = root.workspace_file();
         let message = format!(
@@ -231,11 +231,11 @@ fn files_of_backend(
     let selected = root.workspace().map_err(unknown)?;
     // With a backend, `init` replaces a selected workspace that does not exist.
     let is_replaced = backend.is_some()
-        && root.named_workspace.is_none()
+        && root.env_workspace.is_none()
         && !has_workspace(&root.dir.join(&dir), &selected);
     let file = |name: &str| match name {
-        DEFAULT_WORKSPACE => in_repository(root, &named(path, STATE_FILE)),
-        name => in_repository(root, &clean_path(&format!("{dir}/{name}/{STATE_FILE}"))),
+        DEFAULT_WORKSPACE => path_in_repository(root, &or_default(path, STATE_FILE)),
+        name => path_in_repository(root, &clean_path(&format!("{dir}/{name}/{STATE_FILE}"))),
     };
     Ok([&*selected].into_iter().chain(is_replaced.then_some(DEFAULT_WORKSPACE)).map(file).collect())
 }
@@ -246,41 +246,42 @@ fn has_workspace(dir: &Path, name: &String) -> bool {
 }
 
 /// The file at `path`, unless it is outside the repository (promise 5).
-fn in_repository(root: &RootModule, path: &str) -> Option<PathBuf> {
+fn path_in_repository(root: &RootModule, path: &str) -> Option<PathBuf> {
     let file = root.dir.join(path);
-    let is_outside = matches!(root.repository.resolve(&file), Err(BoundaryError::Outside { .. }));
+    let is_outside = matches!(root.repository.resolve(&file), Err(ReadRootError::Outside { .. }));
     (!is_outside).then_some(file)
 }
 
 /// Where the local state is according to the backend that `init` has saved in `data_dir`.
-fn saved_state_place(data_dir: &RootedPath) -> Result<Option<StatePlace>, Diagnostic> {
+fn saved_state_location(data_dir: &RootedPath) -> Result<Option<StateLocation>, Diagnostic> {
     let path = data_dir.join(STATE_FILE);
     if path.unchecked().symlink_metadata().is_err() {
         return Ok(None);
     }
-    path.refuse_all_links()?;
+    path.check_no_symlinks()?;
     let bytes = disk::read_capped(path.unchecked(), MAX_BYTES)?;
     if bytes.trim_ascii().is_empty() {
         return Ok(None);
     }
-    local_backend(&bytes).map_err(|cause| damaged(path.unchecked(), "is invalid").caused_by(&cause))
+    parse_local_backend(&bytes)
+        .map_err(|cause| damaged(path.unchecked(), "is invalid").caused_by(&cause))
 }
 
-fn local_backend(saved: &[u8]) -> Result<Option<StatePlace>, JsonError> {
+fn parse_local_backend(saved: &[u8]) -> Result<Option<StateLocation>, JsonError> {
     let SavedBackend::<IgnoredAny> { backend } = json::from_slice(saved)?;
     if backend.and_then(|it| it.r#type).as_deref() != Some("local") {
         return Ok(None);
     }
     let SavedBackend { backend } = json::from_slice(saved)?;
     let LocalConfig { path, workspace_dir } = backend.and_then(|it| it.config).unwrap_or_default();
-    Ok(Some(StatePlace::Local { path, workspace_dir }))
+    Ok(Some(StateLocation::Local { path, workspace_dir }))
 }
 
 fn only_warning(warning: String) -> StateProviders {
     StateProviders { providers: Vec::new(), warnings: vec![warning] }
 }
 
-fn collect(
+fn parse_provider_addresses(
     path: &Path,
     tool: Tool,
     texts: &BTreeSet<String>,
@@ -288,11 +289,11 @@ fn collect(
     let (mut providers, mut warnings) = (BTreeSet::new(), Vec::new());
     for text in texts {
         let invalid = || {
-            let text: String = text.chars().take(SHOWN).collect();
+            let text: String = text.chars().take(MAX_QUOTED_CHARS).collect();
             damaged(path, &format!("has the invalid provider address `{}`", text.escape_default()))
         };
-        let config = after_modules(text).ok_or_else(invalid)?;
-        let address = config.strip_prefix("provider[").and_then(quoted).map(|(it, _)| it);
+        let config = strip_module_path(text).ok_or_else(invalid)?;
+        let address = config.strip_prefix("provider[").and_then(split_quoted).map(|(it, _)| it);
         let legacy = match address {
             // Each tool parses the namespace `-` only on its own registry, but states have both.
             Some(address) => address.rsplit('/').nth(1).filter(|it| *it == "-").map(|_| address),
@@ -300,7 +301,7 @@ fn collect(
         };
         match legacy {
             Some(name) if name.split('.').next() == Some(BUILT_IN) => {}
-            Some(_) => warnings.extend((warnings.len() < MOST_WARNINGS).then(|| {
+            Some(_) => warnings.extend((warnings.len() < MAX_WARNINGS).then(|| {
                 format!(
                     "`{}` has the legacy provider address `{}`; replace it with `{tool} state replace-provider`",
                     path.display(),
@@ -318,12 +319,12 @@ fn collect(
 }
 
 /// The text after all `module.NAME.` and `module.NAME[KEY].` at its start.
-fn after_modules(mut text: &str) -> Option<&str> {
+fn strip_module_path(mut text: &str) -> Option<&str> {
     while let Some(rest) = text.strip_prefix("module.") {
         let mut rest = rest.trim_start_matches(|c: char| c.is_alphanumeric() || "_-".contains(c));
         if let Some(key) = rest.strip_prefix('[') {
             let digits = || Some(key.trim_start_matches(|c: char| c.is_ascii_digit()));
-            rest = quoted(key).map(|it| it.1).or_else(digits)?.strip_prefix(']')?;
+            rest = split_quoted(key).map(|it| it.1).or_else(digits)?.strip_prefix(']')?;
         }
         text = rest.strip_prefix('.')?;
     }
@@ -331,7 +332,7 @@ fn after_modules(mut text: &str) -> Option<&str> {
 }
 
 /// The string without escapes at the start of `text`, and what follows it.
-fn quoted(text: &str) -> Option<(&str, &str)> {
+fn split_quoted(text: &str) -> Option<(&str, &str)> {
     text.strip_prefix('"')?.split_once('"').filter(|(inner, _)| !inner.contains('\\'))
 }
 
@@ -342,7 +343,7 @@ mod tests {
 
     fn state_file(dir: &Path, pairs: &[(&str, &str)]) -> PathBuf {
         let pairs = pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned()));
-        let root = RootModule::new(dir, &pairs.collect(), ToolChoice::named(Tool::Terraform));
+        let root = RootModule::new(dir, &pairs.collect(), ToolChoice::explicit(Tool::Terraform));
         let state = state_files(&root, None).unwrap().pop_first().unwrap().unwrap();
         state.strip_prefix(dir).unwrap().to_owned()
     }
@@ -352,36 +353,37 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let dir = dir.path();
         let default = PathBuf::from("terraform.tfstate");
-        let of = |name: &str| Path::new("terraform.tfstate.d").join(name).join(STATE_FILE);
+        let workspace_state =
+            |name: &str| Path::new("terraform.tfstate.d").join(name).join(STATE_FILE);
         assert_eq!(state_file(dir, &[]), default);
-        assert_eq!(state_file(dir, &[("TF_WORKSPACE", "blue")]), of("blue"));
+        assert_eq!(state_file(dir, &[("TF_WORKSPACE", "blue")]), workspace_state("blue"));
         std::fs::create_dir(dir.join(".terraform")).unwrap();
         let selected = |name: &str| {
             std::fs::write(dir.join(".terraform/environment"), name).unwrap();
             state_file(dir, &[])
         };
-        assert_eq!(selected("green\n"), of("green"));
+        assert_eq!(selected("green\n"), workspace_state("green"));
         assert_eq!(state_file(dir, &[("TF_WORKSPACE", "default")]), default);
         assert_eq!(state_file(dir, &[("TF_DATA_DIR", "data")]), default);
-        assert_eq!(selected("a/b"), of("a/b"));
+        assert_eq!(selected("a/b"), workspace_state("a/b"));
         assert_eq!(selected(".."), default);
-        assert_eq!(selected("."), of(""));
+        assert_eq!(selected("."), workspace_state(""));
     }
 
     fn state(text: &str) -> Result<StateProviders, Diagnostic> {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join(STATE_FILE);
         std::fs::write(&path, text).unwrap();
-        providers_in_state(&path, &Boundary::of(directory.path()), Tool::Terraform)
+        read_state_providers(&path, &ReadRoot::new(directory.path()), Tool::Terraform)
     }
 
-    fn addresses(found: &StateProviders) -> Vec<String> {
-        found.providers.iter().map(ToString::to_string).collect()
+    fn addresses(result: &StateProviders) -> Vec<String> {
+        result.providers.iter().map(ToString::to_string).collect()
     }
 
     #[test]
     fn providers_are_found_behind_modules_and_before_aliases() {
-        let found = state(
+        let result = state(
             r#"{"version": 4, "resources": [
                 {"provider": "provider[\"registry.terraform.io/hashicorp/null\"]", "instances": []},
                 {"provider": "provider[\"registry.terraform.io/hashicorp/null\"].west"},
@@ -397,12 +399,12 @@ mod tests {
             "example.com/acme/own",
             "registry.terraform.io/hashicorp/null",
         ];
-        assert_eq!(addresses(&found), expected);
-        assert_eq!(found.warnings, Vec::<String>::new());
+        assert_eq!(addresses(&result), expected);
+        assert_eq!(result.warnings, Vec::<String>::new());
     }
 
     #[test]
-    fn an_address_is_read_as_by_the_tools_or_refused() {
+    fn addresses_are_parsed_like_the_tools_or_rejected() {
         for (address, expected) in [
             (r#"provider["a/b"]"#, Some("registry.terraform.io/a/b")),
             (r#"provider["h.example/a/b"] #.provider["h.example/c/d"]"#, Some("h.example/a/b")),
@@ -413,13 +415,13 @@ mod tests {
             (r#" provider["h.example/a/b"]"#, None),
         ] {
             let text = serde_json::json!({"version": 4, "resources": [{"provider": address}]});
-            let found = state(&text.to_string()).ok().map(|it| addresses(&it).concat());
-            assert_eq!(found.as_deref(), expected, "{address}");
+            let result = state(&text.to_string()).ok().map(|it| addresses(&it).concat());
+            assert_eq!(result.as_deref(), expected, "{address}");
         }
     }
 
     #[test]
-    fn states_without_known_providers_are_told() {
+    fn states_with_unknown_providers_cause_warnings() {
         for (text, word) in [
             (
                 r#"{"version": 3, "modules": [{"resources": {}}], "resources": {"a": 1}}"#,
@@ -437,29 +439,30 @@ mod tests {
                 "state replace-provider",
             ),
         ] {
-            let found = state(text).unwrap();
-            assert_eq!(addresses(&found), Vec::<String>::new(), "{text}");
-            assert!(found.warnings[0].contains(word), "{text}: {:?}", found.warnings);
+            let result = state(text).unwrap();
+            assert_eq!(addresses(&result), Vec::<String>::new(), "{text}");
+            assert!(result.warnings[0].contains(word), "{text}: {:?}", result.warnings);
         }
     }
 
     #[test]
     fn only_tofu_translates_addresses_and_only_zero_turns_it_off() {
-        let meaning = |tool, value: Option<&str>, addr: &str| {
+        let translate = |tool, value: Option<&str>, addr: &str| {
             let variable = "OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION";
             let pairs = value.map(|value| (variable.to_owned(), value.to_owned()));
-            let addresses = StateAddresses::of(tool, &pairs.into_iter().collect());
-            addresses.meaning(addr.parse().unwrap()).to_string()
+            let addresses = StateAddressMode::from_environment(tool, &pairs.into_iter().collect());
+            addresses.translate(addr.parse().unwrap()).to_string()
         };
-        let (theirs, ours) = ("registry.terraform.io/a/b", "registry.opentofu.org/a/b");
+        let (terraform_addr, tofu_addr) =
+            ("registry.terraform.io/a/b", "registry.opentofu.org/a/b");
         for value in [None, Some(""), Some("1"), Some("false"), Some("00")] {
-            assert_eq!(meaning(Tool::Tofu, value, theirs), ours, "{value:?}");
-            assert_eq!(meaning(Tool::Terraform, value, theirs), theirs);
+            assert_eq!(translate(Tool::Tofu, value, terraform_addr), tofu_addr, "{value:?}");
+            assert_eq!(translate(Tool::Terraform, value, terraform_addr), terraform_addr);
         }
-        assert_eq!(meaning(Tool::Tofu, Some("0"), theirs), theirs);
-        for other in ["example.com/a/b", ours] {
-            assert_eq!(meaning(Tool::Tofu, None, other), other);
-            assert_eq!(meaning(Tool::Terraform, None, other), other);
+        assert_eq!(translate(Tool::Tofu, Some("0"), terraform_addr), terraform_addr);
+        for other in ["example.com/a/b", tofu_addr] {
+            assert_eq!(translate(Tool::Tofu, None, other), other);
+            assert_eq!(translate(Tool::Terraform, None, other), other);
         }
     }
 
@@ -467,14 +470,14 @@ mod tests {
     fn absent_and_empty_states_have_no_providers() {
         let nowhere = Path::new("/nonexistent/terraform.tfstate");
         assert_eq!(
-            providers_in_state(nowhere, &Boundary::of(Path::new("/")), Tool::Tofu).unwrap(),
+            read_state_providers(nowhere, &ReadRoot::new(Path::new("/")), Tool::Tofu).unwrap(),
             StateProviders::default()
         );
         assert_eq!(state(" \n").unwrap(), StateProviders::default());
     }
 
     #[test]
-    fn broken_states_are_errors_with_advice() {
+    fn malformed_states_are_errors_with_a_hint() {
         for text in ["{", "[]", r#"{"version": 4, "resources": {}}"#, r#"{"version": "x"}"#] {
             let error = state(text).unwrap_err();
             assert!(error.to_string().ends_with("is invalid"), "{text}");
@@ -486,6 +489,6 @@ mod tests {
     fn refuses_nesting_that_would_exhaust_the_stack() {
         let deep =
             format!("{{\"version\": 4, \"x\": {}{}}}", "[".repeat(500_000), "]".repeat(500_000));
-        assert!(state(&deep).is_ok_and(|found| found == StateProviders::default()));
+        assert!(state(&deep).is_ok_and(|result| result == StateProviders::default()));
     }
 }

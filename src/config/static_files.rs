@@ -13,84 +13,98 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::Path;
 
-use crate::config::values::{Given, Inputs, Withheld, is_state, values_of_file};
-use crate::disk::{self, Boundary, LinkedFile, Way};
+use crate::config::values::{
+    InputValue, ModuleInputs, ValueRestriction, is_state_file, parse_tfvars,
+};
+use crate::disk::{self, LinkedFile, ReadRoot, ResolvedPath};
 use crate::document::{MAX_HCL_BYTES, hcl};
 
 /// Adds the values of the files in `dir` to `inputs`. As in the tools, later files take precedence.
-pub(super) fn add_values_of_files(dir: &Path, repository: &Boundary, inputs: &mut Inputs) {
-    for name in names(dir) {
-        add_values_in_repository(&dir.join(name), repository, inputs);
+pub(super) fn load_auto_tfvars(dir: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
+    for name in auto_tfvars_names(dir) {
+        load_tfvars_in_repository(&dir.join(name), repository, inputs);
     }
 }
 
 /// Adds the values of a file that the user specified. It may be anywhere, unless a link in the
 /// repository decides where that is.
-pub(super) fn add_values_of_named_file(file: &Path, repository: &Boundary, inputs: &mut Inputs) {
-    let is_linked = |way: Way| way.links.iter().any(|link| link.starts_with(repository.dir()));
-    if Way::of(file).map_or(true, is_linked) {
-        return add_values_in_repository(file, repository, inputs);
+pub(super) fn load_var_file(file: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
+    let is_linked = |resolved: ResolvedPath| {
+        resolved.links.iter().any(|link| link.starts_with(repository.dir()))
+    };
+    if ResolvedPath::resolve(file).map_or(true, is_linked) {
+        return load_tfvars_in_repository(file, repository, inputs);
     }
     let bytes = disk::read_capped(file, MAX_HCL_BYTES).map_err(|error| error.source.to_string());
-    add(file, bytes.and_then(|bytes| values(file, bytes)), inputs);
+    merge_values(file, bytes.and_then(|bytes| parse_values(file, bytes)), inputs);
 }
 
-fn add_values_in_repository(file: &Path, repository: &Boundary, inputs: &mut Inputs) {
-    let read = repository.read_linked(file, MAX_HCL_BYTES).map_err(|error| error.to_string());
-    let found = read.and_then(|LinkedFile { bytes, outside }| {
-        let is_secret = outside.is_some() || (file.is_symlink() && is_state(&bytes));
-        let mut values = values(file, bytes)?;
+fn load_tfvars_in_repository(file: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
+    let read =
+        repository.read_following_links(file, MAX_HCL_BYTES).map_err(|error| error.to_string());
+    let parsed = read.and_then(|LinkedFile { bytes, outside }| {
+        let is_secret = outside.is_some() || (file.is_symlink() && is_state_file(&bytes));
+        let mut values = parse_values(file, bytes)?;
         for value in values.values_mut().filter(|_| is_secret) {
-            *value = Given::withheld(Withheld::Outside { file: file.to_owned() });
+            *value =
+                InputValue::restricted(ValueRestriction::ExternalFile { file: file.to_owned() });
         }
         Ok(values)
     });
-    add(file, found, inputs);
+    merge_values(file, parsed, inputs);
 }
 
-fn add(file: &Path, values: Result<BTreeMap<String, Given>, String>, inputs: &mut Inputs) {
+fn merge_values(
+    file: &Path,
+    values: Result<BTreeMap<String, InputValue>, String>,
+    inputs: &mut ModuleInputs,
+) {
     match values {
         Ok(values) => inputs.variables.extend(values),
-        Err(reason) => inputs.forget(Withheld::File { file: file.to_owned(), reason }),
+        Err(reason) => inputs
+            .mark_all_unknown(ValueRestriction::UnreadableFile { file: file.to_owned(), reason }),
     }
 }
 
-fn names(dir: &Path) -> Vec<OsString> {
+fn auto_tfvars_names(dir: &Path) -> Vec<OsString> {
     let Ok(entries) = std::fs::read_dir(dir) else {
         return Vec::new();
     };
     let names = entries.flatten().map(|entry| entry.file_name());
-    let mut auto: Vec<OsString> = names.filter(|name| is_auto(&name.to_string_lossy())).collect();
+    let mut auto: Vec<OsString> =
+        names.filter(|name| is_auto_tfvars(&name.to_string_lossy())).collect();
     auto.sort();
     let fixed = ["terraform.tfvars", "terraform.tfvars.json"];
     let fixed = fixed.iter().filter(|name| dir.join(name).is_file() || dir.join(name).is_symlink());
     fixed.map(OsString::from).chain(auto).collect()
 }
 
-fn is_auto(name: &str) -> bool {
+fn is_auto_tfvars(name: &str) -> bool {
     name.strip_suffix(".json").unwrap_or(name).ends_with(".auto.tfvars")
 }
 
 /// The values in a file, or the reason why it is invalid.
-fn values(file: &Path, bytes: Vec<u8>) -> Result<BTreeMap<String, Given>, String> {
+fn parse_values(file: &Path, bytes: Vec<u8>) -> Result<BTreeMap<String, InputValue>, String> {
     let is_json = file.extension().is_some_and(|extension| extension == "json");
     let text = if is_json { String::from_utf8(bytes).ok() } else { hcl::decode(bytes) };
-    let values = values_of_file(&text.ok_or("it is not UTF-8 text")?, is_json)?;
+    let values = parse_tfvars(&text.ok_or("it is not UTF-8 text")?, is_json)?;
     let name = file.file_name().unwrap_or_default().to_string_lossy();
-    let named = |(variable, value)| match value {
-        Given::Value(value) => (variable, Given::Value(value.map_err(|it| it.within(&name)))),
-        Given::Text(_) => (variable, value),
+    let with_file_name = |(variable, value)| match value {
+        InputValue::Evaluated(value) => {
+            (variable, InputValue::Evaluated(value.map_err(|it| it.in_function(&name))))
+        }
+        InputValue::Unparsed(_) => (variable, value),
     };
-    Ok(values.into_iter().map(named).collect())
+    Ok(values.into_iter().map(with_file_name).collect())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn inputs(dir: &Path) -> Inputs {
-        let mut inputs = Inputs::of_root();
-        add_values_of_files(dir, &Boundary::of_checkout(dir), &mut inputs);
+    fn inputs(dir: &Path) -> ModuleInputs {
+        let mut inputs = ModuleInputs::for_root();
+        load_auto_tfvars(dir, &ReadRoot::for_checkout(dir), &mut inputs);
         inputs
     }
 
@@ -106,18 +120,18 @@ mod tests {
             std::fs::write(dir.path().join(name), text).unwrap();
         }
         let mut inputs = inputs(dir.path());
-        assert_eq!(inputs.variables["a"], Given::Value(Ok("1".into())));
-        assert_eq!(inputs.variables["b"], Given::Value(Ok("3".into())));
-        assert!(matches!(inputs.variables["c"], Given::Value(Err(_))));
-        assert_eq!(inputs.unread, None);
-        let repository = Boundary::of_checkout(dir.path());
-        add_values_of_named_file(&dir.path().join("other.tfvars"), &repository, &mut inputs);
-        assert_eq!(inputs.variables["a"], Given::Value(Ok("9".into())));
+        assert_eq!(inputs.variables["a"], InputValue::Evaluated(Ok("1".into())));
+        assert_eq!(inputs.variables["b"], InputValue::Evaluated(Ok("3".into())));
+        assert!(matches!(inputs.variables["c"], InputValue::Evaluated(Err(_))));
+        assert_eq!(inputs.unknown_reason, None);
+        let repository = ReadRoot::for_checkout(dir.path());
+        load_var_file(&dir.path().join("other.tfvars"), &repository, &mut inputs);
+        assert_eq!(inputs.variables["a"], InputValue::Evaluated(Ok("9".into())));
     }
 
     #[cfg(unix)]
     #[test]
-    fn named_file_in_the_repository_is_no_way_out_of_it() {
+    fn var_file_cannot_follow_a_symlink_out_of_the_repository() {
         use std::os::unix::fs::symlink;
 
         let dir = tempfile::tempdir().unwrap();
@@ -134,20 +148,20 @@ mod tests {
         symlink("..", repository.join("up")).unwrap();
         symlink("real/terraform.json", repository.join("near.json")).unwrap();
         let read = |name: &str| {
-            let mut inputs = Inputs::of_root();
-            let within = Boundary::of_checkout(&repository);
-            add_values_of_named_file(&repository.join(name), &within, &mut inputs);
+            let mut inputs = ModuleInputs::for_root();
+            let boundary = ReadRoot::for_checkout(&repository);
+            load_var_file(&repository.join(name), &boundary, &mut inputs);
             inputs.variables.get("a").cloned()
         };
-        assert_eq!(read("ci.json"), Some(Given::Value(Ok("1".into()))));
+        assert_eq!(read("ci.json"), Some(InputValue::Evaluated(Ok("1".into()))));
         for name in ["link.json", "up/tokens.json", "near.json"] {
-            assert!(matches!(read(name), Some(Given::Value(Err(_)))), "{name}");
+            assert!(matches!(read(name), Some(InputValue::Evaluated(Err(_)))), "{name}");
         }
-        assert_eq!(read("../tokens.json"), Some(Given::Value(Ok("secret".into()))));
+        assert_eq!(read("../tokens.json"), Some(InputValue::Evaluated(Ok("secret".into()))));
     }
 
     #[test]
-    fn behind_a_file_that_cannot_be_read_no_value_is_sure() {
+    fn unreadable_file_makes_earlier_values_unknown() {
         let dir = tempfile::tempdir().unwrap();
         for broken in ["b = ", "b = ["] {
             for (name, text) in [
@@ -159,13 +173,13 @@ mod tests {
             }
             let inputs = inputs(dir.path());
             assert_eq!(inputs.variables.keys().collect::<Vec<_>>(), ["c"]);
-            assert!(matches!(inputs.unread, Some(Withheld::File { .. })));
+            assert!(matches!(inputs.unknown_reason, Some(ValueRestriction::UnreadableFile { .. })));
         }
     }
 
     #[cfg(unix)]
     #[test]
-    fn a_link_to_a_file_of_this_machine_gives_no_values() {
+    fn symlink_to_an_external_file_gives_no_values() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join("root");
         std::fs::create_dir(&root).unwrap();
@@ -182,8 +196,8 @@ mod tests {
             std::os::unix::fs::symlink(target, &link).unwrap();
             let inputs = inputs(&root);
             let value = &inputs.variables["token"];
-            assert_eq!(matches!(value, Given::Value(Ok(_))), is_known, "{target}");
-            assert_eq!(inputs.unread, None);
+            assert_eq!(matches!(value, InputValue::Evaluated(Ok(_))), is_known, "{target}");
+            assert_eq!(inputs.unknown_reason, None);
             std::fs::remove_file(&link).unwrap();
         }
     }

@@ -9,12 +9,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::address::{Hostname, Tool};
-use crate::config::checkout::repository;
-use crate::config::cli_config::tofu_settings;
+use crate::config::checkout::find_repository_root;
+use crate::config::cli_config::tofu_only_config_file;
 use crate::config::{Environment, scan};
 use crate::disk;
 use crate::document::MAX_HCL_BYTES;
-use crate::document::lock_file::{LOCK_FILE_NAME, tool_of_header};
+use crate::document::lock_file::{LOCK_FILE_NAME, parse_header_tool};
 
 /// The maximum size of files that select tool versions.
 const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
@@ -23,7 +23,7 @@ const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ToolChoice {
     pub tool: Tool,
-    pub by: ChosenBy,
+    pub chosen_by: ChosenBy,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,55 +33,56 @@ pub enum ChosenBy {
     /// `tool` in the project file, which a stranger may have written.
     ProjectFile,
     /// Signs in the repository or on this machine.
-    Signs,
+    Hints,
     /// There were no signs, so it is the default.
     Default,
 }
 
 impl ToolChoice {
     /// The user's choice.
-    pub fn named(tool: Tool) -> Self {
-        let by = ChosenBy::User;
-        Self { tool, by }
+    pub fn explicit(tool: Tool) -> Self {
+        let chosen_by = ChosenBy::User;
+        Self { tool, chosen_by }
     }
 
     /// The choice of the project file at `path`.
-    pub fn of_project_file(tool: Tool, path: &Path) -> Self {
+    pub fn from_project_file(tool: Tool, path: &Path) -> Self {
         tracing::info!("using `{tool}` because of `{}`", path.display());
-        Self { tool, by: ChosenBy::ProjectFile }
+        Self { tool, chosen_by: ChosenBy::ProjectFile }
     }
 
     /// The choice for everything that no repository decides.
-    pub fn of_machine(environment: &Environment, home: Option<&Path>) -> Self {
-        let settings = tofu_settings(environment, home).map(|file| Signs::of(Tool::Tofu, &file));
-        let signs = settings.unwrap_or_else(|| programs(environment));
-        Self::by_signs(signs, "default")
-            .unwrap_or(Self { tool: Tool::default(), by: ChosenBy::Default })
+    pub fn detect_on_machine(environment: &Environment, home: Option<&Path>) -> Self {
+        let settings = tofu_only_config_file(environment, home)
+            .map(|file| ToolHints::single(Tool::Tofu, &file));
+        let hints = settings.unwrap_or_else(|| installed_program_hints(environment));
+        Self::from_hints(hints, "default")
+            .unwrap_or(Self { tool: Tool::default(), chosen_by: ChosenBy::Default })
     }
 
     /// The choice for the root module in `dir`, if its repository has signs of a tool.
-    pub fn of_repository(dir: &Path) -> Option<Self> {
-        let kinds = [signs_in_configuration, signs_in_lock_file, version_files];
-        let place = format!("`{}`", dir.display());
-        kinds.iter().find_map(|signs| Self::by_signs(signs(dir), &place))
+    pub fn detect_in_repository(dir: &Path) -> Option<Self> {
+        let detectors = [configuration_hints, lock_file_hints, version_file_hints];
+        let subject = format!("`{}`", dir.display());
+        detectors.iter().find_map(|hints| Self::from_hints(hints(dir), &subject))
     }
 
     /// The choice for the root module in `dir`. This choice is kept if the user or the project file
     /// made it, or if the repository has no signs of a tool.
     #[must_use]
-    pub fn in_root_module(self, dir: &Path) -> Self {
-        match self.by {
+    pub fn for_root_module(self, dir: &Path) -> Self {
+        match self.chosen_by {
             ChosenBy::User | ChosenBy::ProjectFile => self,
-            ChosenBy::Signs | ChosenBy::Default => Self::of_repository(dir).unwrap_or(self),
+            ChosenBy::Hints | ChosenBy::Default => Self::detect_in_repository(dir).unwrap_or(self),
         }
     }
 
     /// A note for the user if a provider or module on `host` is needed, the tool makes a difference
     /// there, and it is only a default.
-    pub fn assumption(self, host: &Hostname) -> Option<String> {
+    pub fn default_tool_note(self, host: &Hostname) -> Option<String> {
         let other = self.tool.other();
         let matters = host.for_comparison() == self.tool.default_host();
-        (matters && self.by == ChosenBy::Default).then(|| {
+        (matters && self.chosen_by == ChosenBy::Default).then(|| {
             format!(
                 "assuming `{}`; for `{other}`, use `--tool {other}` or set `PROVENDER_TOOL={other}`",
                 self.tool
@@ -89,84 +90,84 @@ impl ToolChoice {
         })
     }
 
-    fn by_signs(signs: Signs, place: &str) -> Option<Self> {
-        let (tool, sign) = signs.agreed()?;
-        tracing::info!("{place}: using `{tool}` because of `{sign}`");
-        let by = ChosenBy::Signs;
-        Some(Self { tool, by })
+    fn from_hints(hints: ToolHints, subject: &str) -> Option<Self> {
+        let (tool, hint) = hints.unanimous()?;
+        tracing::info!("{subject}: using `{tool}` because of `{hint}`");
+        let chosen_by = ChosenBy::Hints;
+        Some(Self { tool, chosen_by })
     }
 }
 
 /// Signs of one kind, with one example for each tool.
 #[derive(Debug, Default)]
-struct Signs(BTreeMap<Tool, String>);
+struct ToolHints(BTreeMap<Tool, String>);
 
-impl Signs {
-    fn of(tool: Tool, file: &Path) -> Self {
+impl ToolHints {
+    fn single(tool: Tool, file: &Path) -> Self {
         Self(BTreeMap::from([(tool, file.display().to_string())]))
     }
 
     /// The tool that all signs indicate.
-    fn agreed(mut self) -> Option<(Tool, String)> {
+    fn unanimous(mut self) -> Option<(Tool, String)> {
         let first = self.0.pop_first()?;
         self.0.is_empty().then_some(first)
     }
 }
 
-impl FromIterator<(Tool, String)> for Signs {
-    fn from_iter<I: IntoIterator<Item = (Tool, String)>>(signs: I) -> Self {
-        Self(signs.into_iter().collect())
+impl FromIterator<(Tool, String)> for ToolHints {
+    fn from_iter<I: IntoIterator<Item = (Tool, String)>>(hints: I) -> Self {
+        Self(hints.into_iter().collect())
     }
 }
 
 /// Files, blocks and arguments that only one tool reads. Called modules are ignored, because they
 /// may support both.
-fn signs_in_configuration(dir: &Path) -> Signs {
-    scan::signs_of_tools(dir).into_iter().collect()
+fn configuration_hints(dir: &Path) -> ToolHints {
+    scan::find_tool_hints(dir).into_iter().collect()
 }
 
-fn signs_in_lock_file(dir: &Path) -> Signs {
+fn lock_file_hints(dir: &Path) -> ToolHints {
     let Ok(bytes) = disk::read_capped(&dir.join(LOCK_FILE_NAME), MAX_HCL_BYTES) else {
-        return Signs::default();
+        return ToolHints::default();
     };
     let text = String::from_utf8_lossy(&bytes);
-    let names = |tool: &Tool| text.contains(&format!("\"{}/", tool.default_host()));
-    let tools = match tool_of_header(&text) {
+    let is_mentioned = |tool: &Tool| text.contains(&format!("\"{}/", tool.default_host()));
+    let tools = match parse_header_tool(&text) {
         Some(tool) => vec![tool],
-        None => Tool::ALL.into_iter().filter(names).collect(),
+        None => Tool::ALL.into_iter().filter(is_mentioned).collect(),
     };
-    let sign = |tool| (tool, LOCK_FILE_NAME.to_owned());
-    tools.into_iter().map(sign).collect()
+    let hint = |tool| (tool, LOCK_FILE_NAME.to_owned());
+    tools.into_iter().map(hint).collect()
 }
 
 /// Files that select tool versions, from the nearest directory that has any, up to the root of the
 /// repository.
-fn version_files(dir: &Path) -> Signs {
-    let top = repository(dir, None);
+fn version_file_hints(dir: &Path) -> ToolHints {
+    let top = find_repository_root(dir, None);
     let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
     let top = top.unwrap_or_else(|| dir.clone());
-    let above = dir.ancestors().take_while(|dir| dir.starts_with(&top));
-    let mut signs = above.map(version_files_in);
-    signs.find(|signs| !signs.0.is_empty()).unwrap_or_default()
+    let ancestors = dir.ancestors().take_while(|dir| dir.starts_with(&top));
+    let mut hints = ancestors.map(version_file_hints_in_dir);
+    hints.find(|hints| !hints.0.is_empty()).unwrap_or_default()
 }
 
-fn version_files_in(dir: &Path) -> Signs {
-    let own = [(Tool::Terraform, ".terraform-version"), (Tool::Tofu, ".opentofu-version")];
-    let own = own.into_iter().filter(|(_, name)| dir.join(name).is_file());
+fn version_file_hints_in_dir(dir: &Path) -> ToolHints {
+    let dedicated = [(Tool::Terraform, ".terraform-version"), (Tool::Tofu, ".opentofu-version")];
+    let dedicated = dedicated.into_iter().filter(|(_, name)| dir.join(name).is_file());
     let shared = [".tool-versions", "mise.toml", ".mise.toml"];
     let shared = shared.into_iter().flat_map(|name| {
         let bytes = disk::read_capped(&dir.join(name), MAX_VERSION_FILE_BYTES);
         let text = String::from_utf8(bytes.unwrap_or_default()).unwrap_or_default();
-        let tools: Vec<Tool> = text.lines().filter_map(tool_of_line).collect();
+        let tools: Vec<Tool> = text.lines().filter_map(parse_tool_line).collect();
         tools.into_iter().map(move |tool| (tool, name))
     });
-    let signs = own.chain(shared);
-    signs.map(|(tool, name)| (tool, name.to_owned())).collect()
+    let hints = dedicated.chain(shared);
+    hints.map(|(tool, name)| (tool, name.to_owned())).collect()
 }
 
 /// The tool whose version a line selects, e.g. `opentofu 1.9.0` or `"aqua:hashicorp/terraform" =
 /// "1.9"`.
-fn tool_of_line(line: &str) -> Option<Tool> {
+fn parse_tool_line(line: &str) -> Option<Tool> {
     let line = line.trim_start_matches([' ', '[', '"']);
     let end = |c: char| c.is_whitespace() || "=\"]".contains(c);
     let name = line.split(end).next()?;
@@ -179,9 +180,10 @@ fn tool_of_line(line: &str) -> Option<Tool> {
 }
 
 /// The installed programs.
-fn programs(environment: &Environment) -> Signs {
-    let program =
-        |tool: Tool| Some((tool, environment.program(&tool.to_string())?.display().to_string()));
+fn installed_program_hints(environment: &Environment) -> ToolHints {
+    let program = |tool: Tool| {
+        Some((tool, environment.find_program(&tool.to_string())?.display().to_string()))
+    };
     Tool::ALL.into_iter().filter_map(program).collect()
 }
 
@@ -193,19 +195,19 @@ mod tests {
 
     const LOCK: &str = LOCK_FILE_NAME;
 
-    fn found(files: &[(&str, &str)]) -> Option<Tool> {
+    fn detect(files: &[(&str, &str)]) -> Option<Tool> {
         let dir = tempfile::tempdir().unwrap();
         for (name, text) in [(".git/HEAD", ""), ("root/readme", "")].iter().chain(files) {
             let file = dir.path().join(name);
             std::fs::create_dir_all(file.parent().unwrap()).unwrap();
             std::fs::write(file, text).unwrap();
         }
-        let choice = ToolChoice::of_repository(&dir.path().join("root"))?;
+        let choice = ToolChoice::detect_in_repository(&dir.path().join("root"))?;
         Some(choice.tool)
     }
 
     #[test]
-    fn repositories_say_which_tool_they_are_for() {
+    fn tool_is_detected_from_the_repository() {
         let terraform = "# This file is maintained automatically by \"terraform init\".\n";
         let tofu = "# This file is maintained automatically by \"tofu init\".\n";
         let entry = "provider \"registry.opentofu.org/hashicorp/null\" {}\n";
@@ -236,19 +238,19 @@ mod tests {
             ),
             (vec![(lock, terraform), (".opentofu-version", "")], Some(Tool::Terraform)),
         ] {
-            assert_eq!(found(&files), expected, "{files:?}");
+            assert_eq!(detect(&files), expected, "{files:?}");
         }
     }
 
     #[test]
-    fn the_machine_decides_by_settings_and_programs() {
+    fn tool_is_detected_from_config_files_and_installed_programs() {
         let dir = tempfile::tempdir().unwrap();
         let home = dir.path();
         let path = |name: &str| home.join(name).display().to_string();
-        let by_machine = |programs: &str| {
+        let detect_with_path = |programs: &str| {
             let pairs = [("HOME", home.display().to_string()), ("PATH", path(programs))];
             let pairs = pairs.map(|(name, value)| (name.to_owned(), value));
-            ToolChoice::of_machine(&pairs.into_iter().collect(), None)
+            ToolChoice::detect_on_machine(&pairs.into_iter().collect(), None)
         };
         for (programs, names) in [("one", vec!["tofu"]), ("both", vec!["tofu", "terraform"])] {
             std::fs::create_dir(home.join(programs)).unwrap();
@@ -257,13 +259,13 @@ mod tests {
                 std::fs::write(home.join(programs).join(name), "").unwrap();
             }
         }
-        assert_eq!(by_machine("one").tool, Tool::Tofu);
-        assert_eq!(by_machine("none").by, ChosenBy::Default);
-        let both = by_machine("both");
-        assert_eq!((both.tool, both.by), (Tool::Terraform, ChosenBy::Default));
+        assert_eq!(detect_with_path("one").tool, Tool::Tofu);
+        assert_eq!(detect_with_path("none").chosen_by, ChosenBy::Default);
+        let both = detect_with_path("both");
+        assert_eq!((both.tool, both.chosen_by), (Tool::Terraform, ChosenBy::Default));
         let settings = if cfg!(windows) { return } else { ".tofurc" };
         std::fs::write(home.join(settings), "").unwrap();
-        let choice = by_machine("both");
-        assert_eq!((choice.tool, choice.by), (Tool::Tofu, ChosenBy::Signs));
+        let choice = detect_with_path("both");
+        assert_eq!((choice.tool, choice.chosen_by), (Tool::Tofu, ChosenBy::Hints));
     }
 }

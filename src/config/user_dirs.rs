@@ -15,10 +15,10 @@ pub fn home_dir(environment: &Environment) -> Option<PathBuf> {
 /// The system's directory for temporary files.
 pub fn temp_dir(environment: &Environment) -> PathBuf {
     let name = if cfg!(windows) { environment::TEMP } else { environment::TMPDIR };
-    let named = environment.non_empty(name).map(PathBuf::from);
-    named.filter(|dir| dir.is_absolute()).unwrap_or_else(|| {
-        let usual = if cfg!(windows) { "C:\\Windows\\Temp" } else { "/tmp" };
-        PathBuf::from(usual)
+    let configured = environment.non_empty(name).map(PathBuf::from);
+    configured.filter(|dir| dir.is_absolute()).unwrap_or_else(|| {
+        let fallback = if cfg!(windows) { "C:\\Windows\\Temp" } else { "/tmp" };
+        PathBuf::from(fallback)
     })
 }
 
@@ -35,19 +35,19 @@ struct UserDir {
 
 impl UserDir {
     fn path(&self, environment: &Environment) -> Option<PathBuf> {
-        let set = |name| environment.non_empty(name).map(PathBuf::from);
+        let from_env = |name| environment.non_empty(name).map(PathBuf::from);
         if cfg!(windows) {
-            let (variable, known, below) = self.windows;
-            return Some(set(variable).or_else(known)?.join(below));
+            let (variable, fallback, subdir) = self.windows;
+            return Some(from_env(variable).or_else(fallback)?.join(subdir));
         }
         let home = home_dir(environment)?;
         if cfg!(target_os = "macos") {
             return Some(home.join(self.macos));
         }
-        let (variable, default, below) = self.xdg;
+        let (variable, default, subdir) = self.xdg;
         // The XDG specification requires relative values to be ignored.
-        let base = set(variable).filter(|dir| dir.is_absolute());
-        Some(base.unwrap_or_else(|| home.join(default)).join(below))
+        let base = from_env(variable).filter(|dir| dir.is_absolute());
+        Some(base.unwrap_or_else(|| home.join(default)).join(subdir))
     }
 }
 

@@ -5,7 +5,7 @@ use tracing::Span;
 
 /// Runs `work` on the blocking pool, in the current span. A panic in it is passed on: it is a bug, and hiding it would
 /// produce a wrong result.
-pub async fn on_blocking_pool<T, F>(work: F) -> T
+pub async fn run_blocking<T, F>(work: F) -> T
 where
     T: Send + 'static,
     F: FnOnce() -> T + Send + 'static,

@@ -7,11 +7,11 @@ use crate::disk::file_names;
 /// Whether the file system of `dir` treats names that differ only in case as the same. Writes
 /// nothing: it looks up the directory, or its nearest parent whose name has letters, with the case
 /// swapped.
-pub fn ignores_case(dir: &Path) -> bool {
+pub fn is_case_insensitive(dir: &Path) -> bool {
     let Ok(real) = dir.canonicalize() else {
         return false;
     };
-    let other_case = |name: &str| -> String { name.chars().map(swapped).collect() };
+    let other_case = |name: &str| -> String { name.chars().map(swap_case).collect() };
     let mut names = real.ancestors().filter_map(|dir| {
         let name = dir.file_name()?.to_str()?;
         Some((dir.parent()?, other_case(name))).filter(|(_, other)| other != name)
@@ -23,7 +23,7 @@ pub fn ignores_case(dir: &Path) -> bool {
     })
 }
 
-fn swapped(c: char) -> char {
+fn swap_case(c: char) -> char {
     if c.is_ascii_uppercase() { c.to_ascii_lowercase() } else { c.to_ascii_uppercase() }
 }
 
@@ -33,11 +33,11 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn directories_that_differ_in_case_are_two() {
+    fn directories_that_differ_in_case_are_distinct() {
         let dir = tempfile::tempdir().unwrap();
         for name in ["Here", "hERE"] {
             std::fs::create_dir(dir.path().join(name)).unwrap();
-            assert!(!ignores_case(&dir.path().join(name)));
+            assert!(!is_case_insensitive(&dir.path().join(name)));
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::hash::Sha256Digest;
 
 /// Copies the file `from` to the open file `to`. Returns the digest and the size.
 pub fn copy_hashed(from: &Path, to: &File) -> Result<(Sha256Digest, u64), DiskError> {
-    hash_package(from, to).map_err(DiskError::on("copy", from))
+    hash_package(from, to).map_err(DiskError::wrap("copy", from))
 }
 
 /// Creates the file `to` with the content and mode of `from`.
@@ -20,18 +20,18 @@ pub(super) fn copy_file(from: &Path, to: &Path) -> Result<(), DiskError> {
         let mut target = system::create_like(&source.get_ref().metadata()?, to)?;
         io::copy(&mut source, &mut target).map(drop)
     };
-    copy().map_err(DiskError::on("copy to", to))
+    copy().map_err(DiskError::wrap("copy to", to))
 }
 
 /// Fills the new file `to` with the content of `from`. Shares blocks if the file system supports
 /// it.
 pub fn copy_into(from: &Path, to: &TempFile) -> Result<(), DiskError> {
-    let mut source = open_file(from).map_err(DiskError::on("read", from))?;
+    let mut source = open_file(from).map_err(DiskError::wrap("read", from))?;
     if system::share_blocks(source.get_ref(), to.file()) {
         return Ok(());
     }
     let copied = io::copy(&mut source, &mut to.file());
-    copied.map_err(DiskError::on("copy to", to.path()))?;
+    copied.map_err(DiskError::wrap("copy to", to.path()))?;
     Ok(())
 }
 
@@ -44,12 +44,12 @@ mod tests {
     fn copied_bytes_have_the_digest_of_the_file() {
         let root = tempfile::tempdir().unwrap();
         let from = RootedPath::new(root.path()).join("from");
-        std::fs::write(from.unchecked(), vec![7; ReadBuffer::USUAL + 1]).unwrap();
+        std::fs::write(from.unchecked(), vec![7; ReadBuffer::DEFAULT_SIZE + 1]).unwrap();
         let temp = TempFile::create_beside(&RootedPath::new(root.path()).join("to")).unwrap();
         let (digest, size) = copy_hashed(from.unchecked(), temp.file()).unwrap();
-        assert_eq!(size, ReadBuffer::USUAL as u64 + 1);
-        assert_eq!(digest, crate::disk::sha256(from.unchecked()).unwrap());
-        assert_eq!(digest, crate::disk::sha256(temp.path()).unwrap());
+        assert_eq!(size, ReadBuffer::DEFAULT_SIZE as u64 + 1);
+        assert_eq!(digest, crate::disk::sha256_file(from.unchecked()).unwrap());
+        assert_eq!(digest, crate::disk::sha256_file(temp.path()).unwrap());
     }
 
     #[test]
@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn temporary_gets_the_content() {
+    fn temp_file_gets_the_content() {
         let root = tempfile::tempdir().unwrap();
         let from = RootedPath::new(root.path()).join("from");
         std::fs::write(from.unchecked(), "bytes").unwrap();

@@ -8,16 +8,16 @@ use std::path::{Path, PathBuf};
 use walkdir::DirEntry;
 
 use crate::disk::copy::copy_file;
-use crate::disk::rooted_path::LinkOnTheWay;
-use crate::disk::stamp::not_regular;
+use crate::disk::rooted_path::SymlinkInPathError;
+use crate::disk::stamp::not_regular_file_error;
 use crate::disk::system::{self, DirPair};
 use crate::disk::tree::TreeHasher;
 use crate::disk::walk::metadata;
-use crate::disk::{DiskError, RootedPath, TreeContent, WalkLimits, walk};
+use crate::disk::{DiskError, RootedPath, TreeDigest, WalkLimits, walk};
 
 /// How files were placed, from the cheapest and most independent method to the most expensive one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Placement {
+pub enum CopyMethod {
     /// The files share blocks until one of them is written to.
     Reflink,
     /// The files are two names of the same file.
@@ -26,7 +26,7 @@ pub enum Placement {
     Copy,
 }
 
-impl fmt::Display for Placement {
+impl fmt::Display for CopyMethod {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Reflink => "reflink",
@@ -41,7 +41,7 @@ impl fmt::Display for Placement {
 #[derive(Debug, Clone, Copy)]
 pub struct CopyOptions {
     /// The methods to try for files, in this order. One that fails is not tried for later files.
-    methods: &'static [Placement],
+    methods: &'static [CopyMethod],
     symlinks: Symlinks,
     /// Whether names that start with a dot are left out.
     skip_hidden: bool,
@@ -58,24 +58,25 @@ enum Symlinks {
 
 impl CopyOptions {
     /// Independent files, which share blocks if the file system supports it. Refuses symlinks.
-    pub const REFLINKED: Self = Self::new(&[Placement::Reflink, Placement::Copy], Symlinks::Refuse);
+    pub const REFLINKED: Self =
+        Self::new(&[CopyMethod::Reflink, CopyMethod::Copy], Symlinks::Refuse);
 
     /// Hard links, for files of one owner that change together. Refuses symlinks.
-    pub const HARD_LINKED: Self = Self::new(&[Placement::HardLink], Symlinks::Refuse);
+    pub const HARD_LINKED: Self = Self::new(&[CopyMethod::HardLink], Symlinks::Refuse);
 
     /// Plain copies. A symlink to a file becomes a file with the same content. It must not lead out
     /// of the tree, because it could lead to a secret (promise 5).
-    pub const RESOLVED: Self = Self::new(&[Placement::Copy], Symlinks::Resolve);
+    pub const RESOLVED: Self = Self::new(&[CopyMethod::Copy], Symlinks::Resolve);
 
     /// A module's directory as the tools copy it for a second use (facts/modules 3.3): with
     /// symlinks, and without names that start with a dot. Uses the cheapest method that works.
     pub const VISIBLE_SHARED: Self = Self {
-        methods: &[Placement::Reflink, Placement::HardLink, Placement::Copy],
+        methods: &[CopyMethod::Reflink, CopyMethod::HardLink, CopyMethod::Copy],
         symlinks: Symlinks::Preserve,
         skip_hidden: true,
     };
 
-    const fn new(methods: &'static [Placement], symlinks: Symlinks) -> Self {
+    const fn new(methods: &'static [CopyMethod], symlinks: Symlinks) -> Self {
         Self { methods, symlinks, skip_hidden: false }
     }
 }
@@ -86,20 +87,20 @@ pub fn copy_tree(
     from: &Path,
     to: &RootedPath,
     options: CopyOptions,
-) -> Result<Placement, DiskError> {
+) -> Result<CopyMethod, DiskError> {
     let from = match options.symlinks {
-        Symlinks::Resolve => fs::canonicalize(from).map_err(DiskError::on("access", from))?,
+        Symlinks::Resolve => fs::canonicalize(from).map_err(DiskError::wrap("access", from))?,
         Symlinks::Refuse | Symlinks::Preserve => from.to_owned(),
     };
-    Copier { from: &from, options, hasher: None, open: None }.run(to)
+    Copier { from: &from, options, hasher: None, open_dirs: None }.run(to)
 }
 
 /// Like [`copy_tree()`] with plain copies and preserved symlinks, but returns the digest and size of
 /// what was read.
-pub fn copy_tree_hashed(from: &Path, to: &RootedPath) -> Result<TreeContent, DiskError> {
-    let options = CopyOptions::new(&[Placement::Copy], Symlinks::Preserve);
+pub fn copy_tree_hashed(from: &Path, to: &RootedPath) -> Result<TreeDigest, DiskError> {
+    let options = CopyOptions::new(&[CopyMethod::Copy], Symlinks::Preserve);
     let mut hasher = TreeHasher::new();
-    Copier { from, options, hasher: Some(&mut hasher), open: None }.run(to)?;
+    Copier { from, options, hasher: Some(&mut hasher), open_dirs: None }.run(to)?;
     Ok(hasher.finish())
 }
 
@@ -109,11 +110,11 @@ struct Copier<'a> {
     options: CopyOptions,
     hasher: Option<&'a mut TreeHasher>,
     /// The source directory of the latest hard link, and its handles.
-    open: Option<(PathBuf, DirPair)>,
+    open_dirs: Option<(PathBuf, DirPair)>,
 }
 
 impl Copier<'_> {
-    fn run(mut self, to: &RootedPath) -> Result<Placement, DiskError> {
+    fn run(mut self, to: &RootedPath) -> Result<CopyMethod, DiskError> {
         let to = to.checked()?;
         let limits = if self.hasher.is_some() { TreeHasher::LIMITS } else { WalkLimits::default() };
         let mut entries = walk(self.from, limits);
@@ -121,53 +122,54 @@ impl Copier<'_> {
             if self.options.skip_hidden && entry.file_name().as_encoded_bytes().starts_with(b".") {
                 entries.exclude(&entry);
             } else {
-                self.entry(&entry, &to.join(entry.relative_path()))?;
+                self.copy_entry(&entry, &to.join(entry.relative_path()))?;
             }
         }
-        Ok(self.options.methods.first().copied().unwrap_or(Placement::Copy))
+        Ok(self.options.methods.first().copied().unwrap_or(CopyMethod::Copy))
     }
 
-    fn entry(&mut self, entry: &DirEntry, to: &Path) -> Result<(), DiskError> {
-        let (from, kind) = (entry.path(), entry.file_type());
+    fn copy_entry(&mut self, copy_entry: &DirEntry, to: &Path) -> Result<(), DiskError> {
+        let (from, kind) = (copy_entry.path(), copy_entry.file_type());
         if let Some(hasher) = &mut self.hasher {
-            hasher.add(entry, Some(to))?;
+            hasher.add(copy_entry, Some(to))?;
             if kind.is_file() {
                 return Ok(());
             }
         }
         if kind.is_file() {
-            return self.file(from, to);
+            return self.copy_regular_file(from, to);
         }
         if kind.is_dir() {
             let created = match self.options.symlinks {
-                Symlinks::Preserve => system::create_dir_like(&metadata(entry)?, to),
+                Symlinks::Preserve => system::create_dir_like(&metadata(copy_entry)?, to),
                 Symlinks::Refuse | Symlinks::Resolve => fs::create_dir(to),
             };
-            return created.map_err(DiskError::on("create the directory", to));
+            return created.map_err(DiskError::wrap("create the directory", to));
         }
-        let refused = DiskError::on("copy", from);
+        let copy_error = DiskError::wrap("copy", from);
         match self.options.symlinks {
             Symlinks::Preserve if kind.is_symlink() => copy_link(from, to),
-            Symlinks::Preserve => Err(refused(special_file())),
-            Symlinks::Resolve => self.file(&file_inside(self.from, from).map_err(refused)?, to),
-            Symlinks::Refuse => Err(refused(not_regular())),
+            Symlinks::Preserve => Err(copy_error(special_file_error())),
+            Symlinks::Resolve => self
+                .copy_regular_file(&resolve_file_within(self.from, from).map_err(copy_error)?, to),
+            Symlinks::Refuse => Err(copy_error(not_regular_file_error())),
         }
     }
 
-    fn file(&mut self, from: &Path, to: &Path) -> Result<(), DiskError> {
+    fn copy_regular_file(&mut self, from: &Path, to: &Path) -> Result<(), DiskError> {
         while let [method, rest @ ..] = self.options.methods {
             let is_done = match method {
-                Placement::Reflink => {
-                    system::reflink(from, to).map_err(DiskError::on("copy to", to))?
+                CopyMethod::Reflink => {
+                    system::reflink(from, to).map_err(DiskError::wrap("copy to", to))?
                 }
-                Placement::HardLink => match self.hard_link(from, to) {
+                CopyMethod::HardLink => match self.hard_link(from, to) {
                     Err(error) if rest.is_empty() => {
-                        return Err(DiskError::on("create a hard link at", to)(error));
+                        return Err(DiskError::wrap("create a hard link at", to)(error));
                     }
                     // Whatever the reason (another file system, too many links), copying works.
                     linked => linked.is_ok(),
                 },
-                Placement::Copy => break,
+                CopyMethod::Copy => break,
             };
             if is_done {
                 return Ok(());
@@ -179,10 +181,10 @@ impl Copier<'_> {
 
     fn hard_link(&mut self, from: &Path, to: &Path) -> io::Result<()> {
         if let (Some(dir), Some(to), Some(name)) = (from.parent(), to.parent(), from.file_name()) {
-            if self.open.as_ref().is_none_or(|(open, _)| open != dir) {
-                self.open = DirPair::open(dir, to).ok().map(|pair| (dir.to_owned(), pair));
+            if self.open_dirs.as_ref().is_none_or(|(open_dirs, _)| open_dirs != dir) {
+                self.open_dirs = DirPair::open(dir, to).ok().map(|pair| (dir.to_owned(), pair));
             }
-            if self.open.as_ref().is_some_and(|(_, pair)| pair.link(name).is_ok()) {
+            if self.open_dirs.as_ref().is_some_and(|(_, pair)| pair.link(name).is_ok()) {
                 return Ok(());
             }
         }
@@ -191,20 +193,20 @@ impl Copier<'_> {
 }
 
 fn copy_link(from: &Path, to: &Path) -> Result<(), DiskError> {
-    let target = fs::read_link(from).map_err(DiskError::on("read the link", from))?;
-    system::link_to(&target, from, to).map_err(DiskError::on("create a link at", to))
+    let target = fs::read_link(from).map_err(DiskError::wrap("read the link", from))?;
+    system::symlink_like(&target, from, to).map_err(DiskError::wrap("create a link at", to))
 }
 
-/// The regular file below the canonical directory `top` that `link` leads to.
-fn file_inside(top: &Path, link: &Path) -> io::Result<PathBuf> {
+/// The regular file below the canonical directory `root` that `link` leads to.
+fn resolve_file_within(root: &Path, link: &Path) -> io::Result<PathBuf> {
     let real = fs::canonicalize(link)?;
-    if !real.starts_with(top) {
-        return Err(io::Error::other(LinkOnTheWay));
+    if !real.starts_with(root) {
+        return Err(io::Error::other(SymlinkInPathError));
     }
-    if real.is_file() { Ok(real) } else { Err(not_regular()) }
+    if real.is_file() { Ok(real) } else { Err(not_regular_file_error()) }
 }
 
-pub(super) fn special_file() -> io::Error {
+pub(super) fn special_file_error() -> io::Error {
     io::Error::other("it is not a file, directory or link")
 }
 
@@ -221,7 +223,7 @@ mod tests {
         fs::create_dir_all(from.join("d/empty")).unwrap();
         fs::write(from.join("d/file"), "bytes").unwrap();
         fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(0o755)).unwrap();
-        let plain = CopyOptions::new(&[Placement::Copy], Symlinks::Refuse);
+        let plain = CopyOptions::new(&[CopyMethod::Copy], Symlinks::Refuse);
         for options in [CopyOptions::REFLINKED, CopyOptions::HARD_LINKED, plain] {
             let [to, again] = [(); 2].map(|()| tempfile::tempdir().unwrap());
             let (to, again) = (to.path(), again.path());
@@ -237,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn trees_are_copied_with_what_links_to_files_mean() {
+    fn resolved_copy_replaces_links_with_their_targets() {
         let root = tempfile::tempdir().unwrap();
         let (from, to) = (root.path().join("from"), root.path().join("to"));
         fs::create_dir_all(from.join("d")).unwrap();
@@ -310,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn edit_of_a_placed_tree_does_not_reach_its_origin() {
+    fn editing_a_copy_does_not_change_the_source() {
         let root = tempfile::tempdir().unwrap();
         let [from, to] = ["from", "to"].map(|name| root.path().join(name));
         for dir in [&from, &to] {

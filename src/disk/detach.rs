@@ -14,129 +14,133 @@ use crate::disk::{DiskError, RootedPath};
 use crate::failure::{Diagnostic, ExitCode};
 
 /// The maximum number of files and directories to copy, and of broken links among them.
-const MOST_COPIES: usize = 100_000;
+const MAX_COPIES: usize = 100_000;
 
 /// The maximum size of the copies.
-const MOST_BYTES: u64 = 2 << 30;
+const MAX_BYTES: u64 = 2 << 30;
 
-/// Makes `part`, a directory in the tree `whole` or the tree itself, independent of its location.
-/// Links to other parts of the tree become copies of their targets. Links that stay in `part` are
+/// Makes `subtree`, a directory in the tree `tree` or the tree itself, independent of its location.
+/// Links to other parts of the tree become copies of their targets. Links that stay in `subtree` are
 /// kept, and so are broken links that stay in the tree.
-pub fn detach(whole: &Path, part: &RootedPath) -> Result<(), Diagnostic> {
-    let real = |dir: &Path| dir.canonicalize().map_err(DiskError::on("read the directory", dir));
-    let (whole, part) = (real(whole)?, real(part.checked()?)?);
-    let mut detaching =
-        Detaching { whole: &whole, part: &part, copies: 0, bytes: 0, open: Vec::new() };
-    detaching.settle(&part)
+pub fn detach_subtree(tree: &Path, subtree: &RootedPath) -> Result<(), Diagnostic> {
+    let canonicalize =
+        |dir: &Path| dir.canonicalize().map_err(DiskError::wrap("read the directory", dir));
+    let (tree, subtree) = (canonicalize(tree)?, canonicalize(subtree.checked()?)?);
+    let mut detacher =
+        Detacher { tree: &tree, subtree: &subtree, copies: 0, bytes: 0, dir_stack: Vec::new() };
+    detacher.detach_dir(&subtree)
 }
 
-struct Detaching<'p> {
-    whole: &'p Path,
-    part: &'p Path,
+struct Detacher<'p> {
+    tree: &'p Path,
+    subtree: &'p Path,
     copies: usize,
     bytes: u64,
     /// The directories that are being copied.
-    open: Vec<PathBuf>,
+    dir_stack: Vec<PathBuf>,
 }
 
-impl Detaching<'_> {
+impl Detacher<'_> {
     /// Processes the links in a directory of the part.
-    fn settle(&mut self, dir: &Path) -> Result<(), Diagnostic> {
-        for path in entries(dir)? {
+    fn detach_dir(&mut self, dir: &Path) -> Result<(), Diagnostic> {
+        for path in list_dir(dir)? {
             if path.is_symlink() {
-                self.settle_link(dir, &path)?;
+                self.detach_link(dir, &path)?;
             } else if path.is_dir() {
-                self.settle(&path)?;
+                self.detach_dir(&path)?;
             }
         }
         Ok(())
     }
 
-    fn settle_link(&mut self, dir: &Path, link: &Path) -> Result<(), Diagnostic> {
-        let text = fs::read_link(link).map_err(DiskError::on("read the link", link))?;
-        let stays_in = |root| dir.strip_prefix(root).is_ok_and(|dir| stays(dir, &text));
-        if stays_in(self.part) {
+    fn detach_link(&mut self, dir: &Path, link: &Path) -> Result<(), Diagnostic> {
+        let text = fs::read_link(link).map_err(DiskError::wrap("read the link", link))?;
+        let stays_in = |root| dir.strip_prefix(root).is_ok_and(|dir| stays_below_root(dir, &text));
+        if stays_in(self.subtree) {
             return Ok(());
         }
         let Ok(target) = link.canonicalize() else {
-            return if stays_in(self.whole) { Ok(()) } else { Err(self.refused(link)) };
+            return if stays_in(self.tree) { Ok(()) } else { Err(self.link_error(link)) };
         };
         // A directory that contains the link cannot be copied to the link's place.
-        if !target.starts_with(self.whole) || dir.starts_with(&target) {
-            return Err(self.refused(link));
+        if !target.starts_with(self.tree) || dir.starts_with(&target) {
+            return Err(self.link_error(link));
         }
-        fs::remove_file(link).map_err(DiskError::on("remove the link", link))?;
+        fs::remove_file(link).map_err(DiskError::wrap("remove the link", link))?;
         self.copy(target, link, link)
     }
 
     /// Copies the target of a link, following all links in it.
     fn copy(&mut self, from: PathBuf, to: &Path, link: &Path) -> Result<(), Diagnostic> {
-        let found = from.metadata().map_err(DiskError::on("access", &from))?;
-        self.count(1, if found.is_file() { found.len() } else { 0 })?;
-        if found.is_file() {
-            fs::copy(&from, to).map_err(DiskError::on("copy to", to))?;
+        let metadata = from.metadata().map_err(DiskError::wrap("access", &from))?;
+        self.add_to_totals(1, if metadata.is_file() { metadata.len() } else { 0 })?;
+        if metadata.is_file() {
+            fs::copy(&from, to).map_err(DiskError::wrap("copy to", to))?;
             return Ok(());
         }
-        if !from.is_dir() || self.open.contains(&from) {
-            return Err(self.refused(link));
+        if !from.is_dir() || self.dir_stack.contains(&from) {
+            return Err(self.link_error(link));
         }
-        fs::create_dir(to).map_err(DiskError::on("create the directory", to))?;
-        let inner = entries(&from)?;
-        self.open.push(from);
-        for entry in inner {
+        fs::create_dir(to).map_err(DiskError::wrap("create the directory", to))?;
+        let children = list_dir(&from)?;
+        self.dir_stack.push(from);
+        for entry in children {
             // Skips broken links.
             let Ok(target) = entry.canonicalize() else {
-                self.count(entry.symlink_metadata().map_or(1, |link| lookups(&link)), 0)?;
+                self.add_to_totals(
+                    entry.symlink_metadata().map_or(1, |link| lookup_cost(&link)),
+                    0,
+                )?;
                 continue;
             };
-            if !target.starts_with(self.whole) {
-                return Err(self.refused(link));
+            if !target.starts_with(self.tree) {
+                return Err(self.link_error(link));
             }
             let name = entry.file_name().unwrap_or_default();
             self.copy(target, &to.join(name), link)?;
         }
-        self.open.pop();
+        self.dir_stack.pop();
         Ok(())
     }
 
-    fn count(&mut self, copies: usize, bytes: u64) -> Result<(), Diagnostic> {
+    fn add_to_totals(&mut self, copies: usize, bytes: u64) -> Result<(), Diagnostic> {
         self.copies += copies;
         self.bytes = self.bytes.saturating_add(bytes);
-        if self.copies > MOST_COPIES || self.bytes > MOST_BYTES {
+        if self.copies > MAX_COPIES || self.bytes > MAX_BYTES {
             return Err(ExitCode::Verification.error(format!(
-                "copying the targets of its links would exceed {MOST_COPIES} files or {} GiB",
-                MOST_BYTES >> 30
+                "copying the targets of its links would exceed {MAX_COPIES} files or {} GiB",
+                MAX_BYTES >> 30
             )));
         }
         Ok(())
     }
 
-    fn refused(&self, link: &Path) -> Diagnostic {
-        let link = link.strip_prefix(self.part).unwrap_or(link).display();
+    fn link_error(&self, link: &Path) -> Diagnostic {
+        let link = link.strip_prefix(self.subtree).unwrap_or(link).display();
         ExitCode::Verification
             .error(format!("the link `{link}` points outside the package or loops"))
     }
 }
 
-fn entries(dir: &Path) -> Result<Vec<PathBuf>, DiskError> {
-    let unreadable = || DiskError::on("read the directory", dir);
+fn list_dir(dir: &Path) -> Result<Vec<PathBuf>, DiskError> {
+    let read_error = || DiskError::wrap("read the directory", dir);
     fs::read_dir(dir)
-        .map_err(unreadable())?
-        .map(|entry| Ok(entry.map_err(unreadable())?.path()))
+        .map_err(read_error())?
+        .map(|entry| Ok(entry.map_err(read_error())?.path()))
         .collect()
 }
 
 /// How much a file or link counts where their number is limited. Following a link takes time for
 /// each of its parts, and again for each link that leads to it.
-pub fn lookups(found: &fs::Metadata) -> usize {
-    const USUAL_LINK: u64 = 64;
-    let length = if found.is_symlink() { found.len() } else { 0 };
-    usize::try_from(length / USUAL_LINK).unwrap_or(usize::MAX).saturating_add(1)
+pub fn lookup_cost(metadata: &fs::Metadata) -> usize {
+    const TYPICAL_LINK_LEN: u64 = 64;
+    let length = if metadata.is_symlink() { metadata.len() } else { 0 };
+    usize::try_from(length / TYPICAL_LINK_LEN).unwrap_or(usize::MAX).saturating_add(1)
 }
 
 /// Whether a link with this text stays below the root at every step. `dir` is the link's directory
 /// relative to the root.
-fn stays(dir: &Path, text: &Path) -> bool {
+fn stays_below_root(dir: &Path, text: &Path) -> bool {
     let mut depth = dir.components().count();
     for component in text.components() {
         match component {
@@ -156,7 +160,7 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     /// A tree with `part/deep`, `other/more` and the file `shared`, and links in `part/deep`.
-    fn detached(links: &[(&str, &str)]) -> (tempfile::TempDir, Result<(), Diagnostic>) {
+    fn detach_fixture(links: &[(&str, &str)]) -> (tempfile::TempDir, Result<(), Diagnostic>) {
         let root = tempfile::tempdir().unwrap();
         let deep = root.path().join("part/deep");
         fs::create_dir_all(&deep).unwrap();
@@ -168,17 +172,17 @@ mod tests {
         for (name, text) in links {
             symlink(text, deep.join(name)).unwrap();
         }
-        let result = detach(root.path(), &RootedPath::new(root.path()).join("part"));
+        let result = detach_subtree(root.path(), &RootedPath::new(root.path()).join("part"));
         (root, result)
     }
 
-    fn refused(links: &[(&str, &str)]) -> String {
-        detached(links).1.unwrap_err().to_string()
+    fn detach_error(links: &[(&str, &str)]) -> String {
+        detach_fixture(links).1.unwrap_err().to_string()
     }
 
     #[test]
-    fn what_is_elsewhere_in_the_tree_is_copied_and_the_rest_stays() {
-        let (root, result) = detached(&[
+    fn only_links_that_leave_the_subtree_become_copies() {
+        let (root, result) = detach_fixture(&[
             ("file", "../../shared"),
             ("dir", "../../other"),
             ("own", "../own"),
@@ -208,44 +212,44 @@ mod tests {
         let expected =
             |name: &str| format!("the link `deep/{name}` points outside the package or loops");
         for text in ["/etc/passwd", "/none/there", "../../../../../../../../etc", "../../../none"] {
-            assert_eq!(refused(&[("l", text)]), expected("l"), "{text}");
+            assert_eq!(detach_error(&[("l", text)]), expected("l"), "{text}");
         }
     }
 
     #[test]
-    fn links_to_what_holds_them_are_refused() {
+    fn links_to_their_own_ancestors_are_refused() {
         for text in ["../..", "../../part", "../../other/../part/deep"] {
-            assert!(refused(&[("l", text)]).contains("or loops"), "{text}");
+            assert!(detach_error(&[("l", text)]).contains("or loops"), "{text}");
         }
     }
 
     #[test]
     fn a_link_to_a_file_that_is_too_large_is_refused() {
-        let (root, _) = detached(&[]);
+        let (root, _) = detach_fixture(&[]);
         let large = fs::File::create(root.path().join("other/large")).unwrap();
-        large.set_len(MOST_BYTES + 1).unwrap();
+        large.set_len(MAX_BYTES + 1).unwrap();
         symlink("../other/large", root.path().join("part/l")).unwrap();
-        let result = detach(root.path(), &RootedPath::new(root.path()).join("part"));
+        let result = detach_subtree(root.path(), &RootedPath::new(root.path()).join("part"));
         assert!(result.unwrap_err().to_string().contains("would exceed"));
     }
 
     #[test]
     fn broken_links_count_as_copies() {
-        let (root, _) = detached(&[]);
+        let (root, _) = detach_fixture(&[]);
         for number in 0..400 {
             symlink("none", root.path().join(format!("other/{number}"))).unwrap();
             symlink("../other", root.path().join(format!("part/{number}"))).unwrap();
         }
-        let result = detach(root.path(), &RootedPath::new(root.path()).join("part"));
+        let result = detach_subtree(root.path(), &RootedPath::new(root.path()).join("part"));
         assert!(result.unwrap_err().to_string().contains("would exceed"));
     }
 
     #[test]
-    fn copies_that_would_hold_themselves_are_refused() {
-        let (root, _) = detached(&[]);
+    fn recursive_copies_are_refused() {
+        let (root, _) = detach_fixture(&[]);
         symlink("..", root.path().join("other/more/up")).unwrap();
         symlink("../other", root.path().join("part/l")).unwrap();
-        let result = detach(root.path(), &RootedPath::new(root.path()).join("part"));
+        let result = detach_subtree(root.path(), &RootedPath::new(root.path()).join("part"));
         assert!(result.unwrap_err().to_string().starts_with("the link"));
     }
 }

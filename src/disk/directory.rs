@@ -6,19 +6,19 @@ use std::io;
 use std::path::Path;
 
 use crate::disk::system;
-use crate::disk::temp::{UseMarker, builder, parent_of};
+use crate::disk::temp::{InUseMarker, parent_or_current_dir, temp_builder};
 use crate::disk::{DiskError, FileLock, RootedPath};
 
 /// Creates `path` and its missing parents.
 pub fn create_dir_all(path: &RootedPath) -> Result<(), DiskError> {
-    path.make_all()
+    path.create_all()
 }
 
 /// Removes what is at `path`: a directory with its contents, a file, or a link (not its target).
 ///
 /// Succeeds if the path does not exist.
 pub fn remove_dir_all(path: &RootedPath) -> Result<(), DiskError> {
-    path.refuse_links()?;
+    path.check_no_symlink_parents()?;
     remove_all(path.unchecked())
 }
 
@@ -26,7 +26,7 @@ pub fn remove_dir_all(path: &RootedPath) -> Result<(), DiskError> {
 fn remove_all(path: &Path) -> Result<(), DiskError> {
     match remove(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {
-            Err(DiskError::on("remove", path)(error))
+            Err(DiskError::wrap("remove", path)(error))
         }
         _ => Ok(()),
     }
@@ -57,23 +57,23 @@ pub struct TempDir {
 impl TempDir {
     /// Creates an empty directory next to `target`. Creates missing parents.
     pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
-        target.make_parents()?;
-        Self::create(&builder(), parent_of(target.unchecked()))
+        target.create_parents()?;
+        Self::create(&temp_builder(), parent_or_current_dir(target.unchecked()))
     }
 
     /// Creates an empty directory in `dir` that only its owner can access (mode 0700), for secrets.
     pub fn create_private_in(dir: &RootedPath) -> Result<Self, DiskError> {
         create_dir_all(dir)?;
-        let mut builder = builder();
+        let mut builder = temp_builder();
         system::set_private_dir_mode(&mut builder);
         Self::create(&builder, dir.unchecked())
     }
 
     fn create(builder: &tempfile::Builder<'_, '_>, dir: &Path) -> Result<Self, DiskError> {
-        let mut marker = UseMarker::default();
+        let mut marker = InUseMarker::default();
         loop {
-            let made = builder.tempdir_in(dir);
-            let inner = made.map_err(DiskError::on("create a temporary directory in", dir))?;
+            let created = builder.tempdir_in(dir);
+            let inner = created.map_err(DiskError::wrap("create a temporary directory in", dir))?;
             if let Some(lock) = lock_dir(inner.path(), &mut marker)? {
                 return Ok(Self { path: RootedPath::new(inner.path()), inner, _lock: lock });
             }
@@ -97,15 +97,15 @@ impl TempDir {
 
 /// Locks a new directory if the system supports it; `None` if another process has just removed it
 /// as a leftover.
-fn lock_dir(path: &Path, marker: &mut UseMarker) -> Result<Option<FileLock>, DiskError> {
+fn lock_dir(path: &Path, marker: &mut InUseMarker) -> Result<Option<FileLock>, DiskError> {
     if !cfg!(unix) {
-        return Ok(Some(FileLock::held(None)));
+        return Ok(Some(FileLock::from_locked_file(None)));
     }
     let dir = match File::open(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        opened => opened.map_err(DiskError::on("open", path))?,
+        opened => opened.map_err(DiskError::wrap("open", path))?,
     };
-    Ok(marker.mark(&dir, path).then(|| FileLock::held(Some(dir))))
+    Ok(marker.mark(&dir, path).then(|| FileLock::from_locked_file(Some(dir))))
 }
 
 /// Moves the directory `from` to `to`, which may be missing, a directory, a file or a link.
@@ -115,26 +115,26 @@ fn lock_dir(path: &Path, marker: &mut UseMarker) -> Result<Option<FileLock>, Dis
 /// was at `to` is removed, but not the target of a link. The files inside are not synced.
 pub fn rename_dir(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
     move_dir(from, to)?;
-    let dir = parent_of(to.unchecked());
-    system::sync_dir(dir).map_err(DiskError::on("sync the directory", dir))
+    let dir = parent_or_current_dir(to.unchecked());
+    system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))
 }
 
 /// Moves a file or directory, and creates the missing parents of `to`.
-pub fn relocate(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
-    from.refuse_links()?;
-    to.make_parents()?;
+pub fn move_creating_parents(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
+    from.check_no_symlink_parents()?;
+    to.create_parents()?;
     rename_dir(from, to)
 }
 
 /// Like [`rename_dir`], but without syncing, for callers that move many directories and sync once.
 pub fn move_dir(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
     // Links on the way to a root are allowed.
-    if from.dir().is_some() {
-        from.refuse_links()?;
+    if from.parent_dir().is_some() {
+        from.check_no_symlink_parents()?;
     }
-    to.refuse_links()?;
+    to.check_no_symlink_parents()?;
     let from = from.unchecked();
-    if takes_a_free_place(from, to.unchecked())? {
+    if rename_if_absent(from, to.unchecked())? {
         return Ok(());
     }
     match replace(from, to) {
@@ -146,36 +146,37 @@ pub fn move_dir(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
 }
 
 /// Marks a directory whose other entries are being removed.
-const INCOMPLETE: &str = ".provender-incomplete";
+const INCOMPLETE_MARKER: &str = ".provender-incomplete";
 
 /// Replaces a directory in a layer of a container image, which overlayfs can remove but not rename.
 fn remove_and_rename(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
-    let beside = TempDir::create_beside(to)?;
+    let staging = TempDir::create_beside(to)?;
     // Creating the temporary directory has checked for links.
     let to = to.unchecked();
-    let new = beside.path().unchecked().join("new");
+    let new = staging.path().unchecked().join("new");
     // If `from` really is on another file system, this fails before anything is removed.
-    fs::rename(from, &new).map_err(DiskError::on("replace", to))?;
+    fs::rename(from, &new).map_err(DiskError::wrap("replace", to))?;
     if !to.is_symlink() && to.is_dir() {
-        let marker = to.join(INCOMPLETE);
-        fs::create_dir_all(&marker).map_err(DiskError::on("create", &marker))?;
-        for entry in fs::read_dir(to).map_err(DiskError::on("read the directory", to))?.flatten() {
-            if entry.file_name() != INCOMPLETE {
+        let marker = to.join(INCOMPLETE_MARKER);
+        fs::create_dir_all(&marker).map_err(DiskError::wrap("create", &marker))?;
+        for entry in fs::read_dir(to).map_err(DiskError::wrap("read the directory", to))?.flatten()
+        {
+            if entry.file_name() != INCOMPLETE_MARKER {
                 remove_all(&entry.path())?;
             }
         }
     }
     remove_all(to)?;
-    fs::rename(&new, to).map_err(DiskError::on("replace", to))
+    fs::rename(&new, to).map_err(DiskError::wrap("replace", to))
 }
 
 /// Whether a run was killed while it removed `dir` in order to replace it (promise 10).
 pub fn is_incomplete(dir: &Path) -> bool {
-    dir.join(INCOMPLETE).exists()
+    dir.join(INCOMPLETE_MARKER).exists()
 }
 
 fn replace(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
-    if system::swap(from, to.unchecked()).map_err(DiskError::on("replace", to.unchecked()))? {
+    if system::swap(from, to.unchecked()).map_err(DiskError::wrap("replace", to.unchecked()))? {
         remove_all(from)
     } else {
         rename_in_two_steps(from, to)
@@ -184,34 +185,34 @@ fn replace(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
 
 /// Renames `from` if nothing is at `to`. Returns `false` if something is, even if it appeared just
 /// now.
-fn takes_a_free_place(from: &Path, to: &Path) -> Result<bool, DiskError> {
-    let is_free = || to.symlink_metadata().is_err();
-    if !is_free() {
+fn rename_if_absent(from: &Path, to: &Path) -> Result<bool, DiskError> {
+    let is_absent = || to.symlink_metadata().is_err();
+    if !is_absent() {
         return Ok(false);
     }
     match fs::rename(from, to) {
         Ok(()) => Ok(true),
         // Another process was faster.
-        Err(_) if !is_free() => Ok(false),
-        Err(error) => Err(DiskError::on("rename a directory to", to)(error)),
+        Err(_) if !is_absent() => Ok(false),
+        Err(error) => Err(DiskError::wrap("rename a directory to", to)(error)),
     }
 }
 
 fn rename_in_two_steps(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
-    let aside = TempDir::create_beside(to)?;
+    let backup = TempDir::create_beside(to)?;
     // Creating the temporary directory has checked for links.
     let to = to.unchecked();
-    let old = aside.path().unchecked().join("old");
-    fs::rename(to, &old).map_err(DiskError::on("move aside", to))?;
+    let old = backup.path().unchecked().join("old");
+    fs::rename(to, &old).map_err(DiskError::wrap("move aside", to))?;
     if let Err(error) = fs::rename(from, to) {
         // Restore the old state. If that fails as well, report only the first error.
         if fs::rename(&old, to).is_err() {
             tracing::warn!("the previous content of `{}` is in `{}`", to.display(), old.display());
-            let _ = aside.inner.keep();
+            let _ = backup.inner.keep();
         }
-        return Err(DiskError::on("replace", to)(error));
+        return Err(DiskError::wrap("replace", to)(error));
     }
-    remove_all(aside.path().unchecked())
+    remove_all(backup.path().unchecked())
 }
 
 #[cfg(test)]
@@ -226,14 +227,14 @@ mod tests {
         |from, to| remove_and_rename(from.unchecked(), to),
     ];
 
-    fn dir_with(path: &RootedPath, file: &str) {
+    fn create_dir_with_file(path: &RootedPath, file: &str) {
         let path = path.unchecked();
         fs::create_dir_all(path).unwrap();
         fs::write(path.join(file), "").unwrap();
     }
 
     #[test]
-    fn puts_a_directory_where_nothing_was() {
+    fn persists_to_a_missing_target() {
         let root = tempfile::tempdir().unwrap();
         let target = RootedPath::new(root.path()).join("target");
         let temp = TempDir::create_beside(&target).unwrap();
@@ -244,15 +245,15 @@ mod tests {
     }
 
     #[test]
-    fn replaces_a_directory_whole() {
+    fn replaces_a_whole_directory() {
         for replace in REPLACEMENTS {
             let root = tempfile::tempdir().unwrap();
             let (from, target) = (
                 RootedPath::new(root.path()).join("from"),
                 RootedPath::new(root.path()).join("target"),
             );
-            dir_with(&target, "old");
-            dir_with(&from, "new");
+            create_dir_with_file(&target, "old");
+            create_dir_with_file(&from, "new");
             replace(&from, &target).unwrap();
             assert!(
                 target.join("new").unchecked().is_file()
@@ -264,14 +265,14 @@ mod tests {
 
     #[cfg(any(target_os = "linux", target_os = "macos"))]
     #[test]
-    fn all_of_many_that_are_put_in_one_new_place_at_once_succeed() {
+    fn concurrent_renames_to_one_target_all_succeed() {
         let root = tempfile::tempdir().unwrap();
-        let together = std::sync::Barrier::new(4);
+        let barrier = std::sync::Barrier::new(4);
         let rename_many = &|thread: usize| {
             let rename = |round: usize| {
                 let from = RootedPath::new(root.path()).join(format!("from-{thread}"));
-                dir_with(&from, "new");
-                together.wait();
+                create_dir_with_file(&from, "new");
+                barrier.wait();
                 rename_dir(&from, &RootedPath::new(root.path()).join(format!("to-{round}"))).err()
             };
             (0..200).filter_map(rename).collect::<Vec<_>>()
@@ -288,7 +289,7 @@ mod tests {
     fn failed_replacement_leaves_the_old_directory() {
         let root = tempfile::tempdir().unwrap();
         let target = RootedPath::new(root.path()).join("target");
-        dir_with(&target, "old");
+        create_dir_with_file(&target, "old");
         rename_in_two_steps(RootedPath::new(root.path()).join("none").unchecked(), &target)
             .unwrap_err();
         assert!(target.join("old").unchecked().is_file());
@@ -321,7 +322,7 @@ mod tests {
             RootedPath::new(root.path()).join("link"),
             RootedPath::new(root.path()).join("outside"),
         );
-        dir_with(&outside, "theirs");
+        create_dir_with_file(&outside, "theirs");
         std::os::unix::fs::symlink(outside.unchecked(), link.unchecked()).unwrap();
         remove_dir_all(&link).unwrap();
         assert!(link.unchecked().symlink_metadata().is_err());
@@ -337,8 +338,8 @@ mod tests {
                 RootedPath::new(root.path()).join("link"),
                 RootedPath::new(root.path()).join("outside"),
             );
-            dir_with(&outside, "theirs");
-            dir_with(&RootedPath::new(root.path()).join("from"), "new");
+            create_dir_with_file(&outside, "theirs");
+            create_dir_with_file(&RootedPath::new(root.path()).join("from"), "new");
             std::os::unix::fs::symlink(outside.unchecked(), link.unchecked()).unwrap();
             replace(&RootedPath::new(root.path()).join("from"), &link).unwrap();
             assert!(

@@ -3,9 +3,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::disk::rooted_path::LinkOnTheWay;
+use crate::disk::rooted_path::SymlinkInPathError;
 use crate::disk::system;
-use crate::disk::walk::OverLimit;
+use crate::disk::walk::WalkLimitError;
 use crate::failure::{Classification, Classify, ExitCode};
 
 #[derive(Debug, thiserror::Error)]
@@ -19,17 +19,17 @@ pub struct DiskError {
 
 impl DiskError {
     /// Returns a closure that adds `action` and `path` to an I/O error.
-    pub fn on(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
+    pub fn wrap(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
         move |source| Self { action, path: path.to_owned(), source }
     }
 
     /// Whether a walk exceeded its [`WalkLimits`](crate::disk::WalkLimits).
     pub fn is_over_limit(&self) -> bool {
-        matches!(self.source.get_ref(), Some(cause) if cause.is::<OverLimit>())
+        matches!(self.source.get_ref(), Some(cause) if cause.is::<WalkLimitError>())
     }
 
     /// Whether this user has no permission, or the file system is read-only.
-    pub fn is_forbidden(&self) -> bool {
+    pub fn is_access_denied(&self) -> bool {
         let kind = self.source.kind();
         kind == io::ErrorKind::PermissionDenied || kind == io::ErrorKind::ReadOnlyFilesystem
     }
@@ -39,23 +39,23 @@ impl DiskError {
 /// advice.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
-pub struct RemoteFault {
+pub struct RemoteIoError {
     pub message: String,
     pub advice: Classification,
 }
 
 impl Classify for DiskError {
     fn classify(&self) -> Classification {
-        let cause = self.source.get_ref().and_then(|cause| cause.downcast_ref::<RemoteFault>());
-        if let Some(fault) = cause {
-            return fault.advice.clone();
+        let cause = self.source.get_ref().and_then(|cause| cause.downcast_ref::<RemoteIoError>());
+        if let Some(remote) = cause {
+            return remote.advice.clone();
         }
-        ExitCode::Local.hints(hint(&self.source))
+        ExitCode::Local.hints(io_error_hint(&self.source))
     }
 }
 
 /// The hint for an I/O error on a file or directory, if the error alone suggests one.
-pub fn hint(source: &io::Error) -> Option<&'static str> {
+pub fn io_error_hint(source: &io::Error) -> Option<&'static str> {
     let kind = source.kind();
     if kind == io::ErrorKind::PermissionDenied {
         return Some("check the owner and the permissions of the path");
@@ -72,13 +72,13 @@ pub fn hint(source: &io::Error) -> Option<&'static str> {
         );
     }
     if let Some(cause) = source.get_ref()
-        && cause.is::<LinkOnTheWay>()
+        && cause.is::<SymlinkInPathError>()
     {
         return Some(
             "remove the link, or name its target instead; `TF_DATA_DIR` moves `.terraform`, and `TF_PLUGIN_CACHE_DIR` keeps providers in a plugin cache",
         );
     }
-    if system::is_out_of_handles(source) {
+    if system::is_too_many_open_files(source) {
         return Some("raise the limit with `ulimit -n 4096`, or use a lower `--jobs`");
     }
     None
@@ -90,13 +90,13 @@ mod tests {
 
     use super::*;
 
-    fn failed(source: io::Error) -> DiskError {
-        DiskError::on("read", Path::new("some/file"))(source)
+    fn read_error(source: io::Error) -> DiskError {
+        DiskError::wrap("read", Path::new("some/file"))(source)
     }
 
     #[test]
     fn message_names_the_path_and_leaves_the_cause_to_the_source() {
-        let error = failed(io::Error::from(io::ErrorKind::NotFound));
+        let error = read_error(io::Error::from(io::ErrorKind::NotFound));
         assert_eq!(error.to_string(), "cannot read `some/file`");
         assert_eq!(error.source().unwrap().to_string(), "entity not found");
         assert_eq!(error.exit_code(), ExitCode::Local);
@@ -111,11 +111,11 @@ mod tests {
             (io::ErrorKind::NotADirectory, Some("a file is in the place")),
             (io::ErrorKind::NotFound, None),
         ];
-        for (kind, words) in cases {
-            let hints = failed(io::Error::from(kind)).hints();
-            assert_eq!(hints.len(), usize::from(words.is_some()), "{kind:?}");
+        for (kind, expected) in cases {
+            let hints = read_error(io::Error::from(kind)).hints();
+            assert_eq!(hints.len(), usize::from(expected.is_some()), "{kind:?}");
             assert!(
-                hints.iter().all(|hint| hint.to_string().contains(words.unwrap())),
+                hints.iter().all(|hint| hint.to_string().contains(expected.unwrap())),
                 "{hints:?}"
             );
         }
@@ -125,7 +125,7 @@ mod tests {
     #[test]
     fn too_many_open_files_has_a_hint() {
         const EMFILE: i32 = 24;
-        let hints = failed(io::Error::from_raw_os_error(EMFILE)).hints();
+        let hints = read_error(io::Error::from_raw_os_error(EMFILE)).hints();
         assert!(hints[0].to_string().contains("ulimit"), "{hints:?}");
     }
 }

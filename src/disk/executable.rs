@@ -9,13 +9,13 @@ use crate::disk::{DiskError, RootedPath, system};
 /// Whether the file at `path` has an executable bit. Follows links. Always true on systems without
 /// executable bits.
 pub fn is_executable(path: &Path) -> Result<bool, DiskError> {
-    system::is_executable(path).map_err(DiskError::on("access", path))
+    system::is_executable(path).map_err(DiskError::wrap("access", path))
 }
 
 /// Makes the file at `path` executable for everyone who can read it.
 pub fn make_executable(path: &RootedPath) -> Result<(), DiskError> {
     let path = path.checked()?;
-    system::make_executable(path).map_err(DiskError::on("set the executable bit of", path))
+    system::make_executable(path).map_err(DiskError::wrap("set the executable bit of", path))
 }
 
 /// Creates a new file. An untrusted archive determines only the executable bit; the user's umask
@@ -24,7 +24,7 @@ pub fn create_new_file(path: &Path, is_executable: bool) -> io::Result<File> {
     let mut options = OpenOptions::new();
     options.write(true).create_new(true);
     if is_executable {
-        system::executable(&mut options);
+        system::set_executable(&mut options);
     }
     options.open(path)
 }
@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_may_read_may_execute() {
+    fn executable_bits_follow_read_bits() {
         let root = tempfile::tempdir().unwrap();
         let file = RootedPath::new(root.path()).join("plugin");
         fs::write(file.unchecked(), "").unwrap();

@@ -5,17 +5,17 @@
 //! Code that reads or changes a mirror knows only [`FileTree`] and paths relative to its root, so it
 //! is the same for both. Four rules make that possible:
 //!
-//! - *A file is replaced as a whole.* It is prepared on this machine's disk ([`FileTree::staging`])
+//! - *A file is replaced as a whole.* It is prepared on this machine's disk ([`FileTree::staging_path`])
 //!   and then put into the tree. Readers see the old or the new one.
 //! - *Large files are never in memory.* To hash or unpack one, ask for a copy on the disk
 //!   ([`FileTree::fetch`]), which in a directory is the file itself.
 //! - *Nothing depends on locks or conditional writes.* Buckets have neither everywhere.
-//! - *What only a directory can do is asked for once*, by [`FileTree::directory`]: locks, and unpacked
+//! - *What only a directory can do is asked for once*, by [`FileTree::local_dir`]: locks, and unpacked
 //!   packages, which `terraform` and `tofu` can use only from a disk.
 //!
 //! Listings may be remembered. They are made anew as soon as this process has changed what they
 //! cover, because views have to include the records of others. To get the latest state before a change,
-//! ask for it ([`FileTree::look_again`]).
+//! ask for it ([`FileTree::invalidate`]).
 //!
 //! All functions block. Others may be able to write to the tree, so names in it are hostile, and no
 //! link in a directory is followed unless a function says so.
@@ -35,15 +35,15 @@ use crate::hash::Sha256Digest;
 
 pub trait FileTree: fmt::Debug + Send + Sync {
     /// What is in a directory, sorted by name; empty if the directory does not exist. The root has to exist.
-    fn entries(&self, dir: &Path) -> Result<Vec<Entry>, DiskError>;
+    fn entries(&self, dir: &Path) -> Result<Vec<TreeEntry>, DiskError>;
 
     /// Announces that everything below `dir` will be listed, so that a bucket is asked only once.
-    fn look_ahead(&self, _dir: &Path) -> Result<(), DiskError> {
+    fn prefetch(&self, _dir: &Path) -> Result<(), DiskError> {
         Ok(())
     }
 
     /// Has everything below `dir` listed anew, for those who need the latest changes of other processes.
-    fn look_again(&self, _dir: &Path) {}
+    fn invalidate(&self, _dir: &Path) {}
 
     /// All files below `dir`, in any order; empty if the directory does not exist.
     fn files(&self, dir: &Path) -> Result<Vec<PathBuf>, DiskError>;
@@ -51,13 +51,13 @@ pub trait FileTree: fmt::Debug + Send + Sync {
     /// The size of a regular file; `None` if it does not exist.
     fn size(&self, path: &Path) -> Result<Option<u64>, DiskError>;
 
-    /// The bytes of a file, which may have at most `cap`; `None` if it does not exist.
-    fn read(&self, path: &Path, cap: u64) -> Result<Option<Vec<u8>>, DiskError>;
+    /// The bytes of a file, which may have at most `max_size`; `None` if it does not exist.
+    fn read(&self, path: &Path, max_size: u64) -> Result<Option<Vec<u8>>, DiskError>;
 
     /// Whether a file has exactly this content. Some trees know that without reading it.
-    fn holds(&self, path: &Path, bytes: &[u8]) -> bool {
-        let found = self.read(path, bytes.len() as u64);
-        found.is_ok_and(|found| found.as_deref() == Some(bytes))
+    fn has_content(&self, path: &Path, bytes: &[u8]) -> bool {
+        let content = self.read(path, bytes.len() as u64);
+        content.is_ok_and(|content| content.as_deref() == Some(bytes))
     }
 
     /// A file or directory for programs that need one on the disk.
@@ -71,9 +71,9 @@ pub trait FileTree: fmt::Debug + Send + Sync {
     }
 
     /// The place on the disk beside which a new file for `path` is prepared.
-    fn staging(&self, path: &Path) -> RootedPath;
+    fn staging_path(&self, path: &Path) -> RootedPath;
 
-    /// Moves a finished file, which is beside its [`Self::staging`], to `path`.
+    /// Moves a finished file, which is beside its [`Self::staging_path`], to `path`.
     fn put(&self, file: TempFile, path: &Path) -> Result<(), DiskError>;
 
     /// Moves a file or directory.
@@ -83,74 +83,78 @@ pub trait FileTree: fmt::Debug + Send + Sync {
     fn remove(&self, path: &Path) -> Result<(), DiskError>;
 
     /// How many tasks of a process may change the tree at once. Where there are locks, one holds them.
-    fn writers(&self) -> usize {
+    fn max_writers(&self) -> usize {
         1
     }
 
     /// Prepares for the next run, as far as that saves it work.
-    fn tidy(&self) -> Result<(), DiskError> {
+    fn compact(&self) -> Result<(), DiskError> {
         Ok(())
     }
 
     /// The name of a file in messages. Such a name stays as it is.
-    fn place(&self, path: &Path) -> PathBuf;
+    fn display_path(&self, path: &Path) -> PathBuf;
 
     /// The directory, if the tree is one.
-    fn directory(&self) -> Option<&RootedPath>;
+    fn local_dir(&self) -> Option<&RootedPath>;
 
     /// The programs that read the tree besides this one.
-    fn clients(&self) -> Clients {
-        Clients::Web
+    fn protocol(&self) -> MirrorProtocol {
+        MirrorProtocol::Http
     }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Clients {
+pub enum MirrorProtocol {
     /// They ask a web server, by the protocols of network mirrors and registries.
-    Web,
+    Http,
     /// OpenTofu asks an OCI registry, which needs no documents for that.
     Oci,
 }
 
 /// Something in a directory of a tree.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Entry {
+pub struct TreeEntry {
     /// If it is not Unicode, with replacement characters.
     pub name: String,
     /// From the root of the tree.
     pub path: PathBuf,
-    pub kind: EntryKind,
+    pub kind: TreeEntryKind,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum EntryKind {
+pub enum TreeEntryKind {
     File {
         size: u64,
     },
     Directory,
     /// A link, a pipe or a device.
     Other {
-        leads_to: Target,
+        target_kind: TargetKind,
     },
 }
 
 /// What programs find that follow links.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Target {
+pub enum TargetKind {
     File,
     Directory,
-    Nothing,
+    Missing,
 }
 
-impl Entry {
+impl TreeEntry {
     /// What is directly in `dir`, from the sizes of all files below it.
-    pub fn all_in<'f>(dir: &Path, files: impl IntoIterator<Item = (&'f Path, u64)>) -> Vec<Self> {
+    pub fn from_files<'f>(
+        dir: &Path,
+        files: impl IntoIterator<Item = (&'f Path, u64)>,
+    ) -> Vec<Self> {
         let mut kinds = BTreeMap::new();
         for (path, size) in files {
             let mut names = path.strip_prefix(dir).unwrap_or(path).iter();
             if let Some(name) = names.next() {
                 let is_file = names.next().is_none();
-                let kind = if is_file { EntryKind::File { size } } else { EntryKind::Directory };
+                let kind =
+                    if is_file { TreeEntryKind::File { size } } else { TreeEntryKind::Directory };
                 kinds.insert(name.to_string_lossy().into_owned(), kind);
             }
         }
@@ -160,20 +164,20 @@ impl Entry {
 
     /// Whether it is a regular file, not a link.
     pub fn is_file(&self) -> bool {
-        matches!(self.kind, EntryKind::File { .. })
+        matches!(self.kind, TreeEntryKind::File { .. })
     }
 
     /// Whether it is a directory, not a link.
     pub fn is_directory(&self) -> bool {
-        self.kind == EntryKind::Directory
+        self.kind == TreeEntryKind::Directory
     }
 
     /// What programs find that follow links.
-    pub fn target(&self) -> Target {
+    pub fn target(&self) -> TargetKind {
         match self.kind {
-            EntryKind::File { .. } => Target::File,
-            EntryKind::Directory => Target::Directory,
-            EntryKind::Other { leads_to } => leads_to,
+            TreeEntryKind::File { .. } => TargetKind::File,
+            TreeEntryKind::Directory => TargetKind::Directory,
+            TreeEntryKind::Other { target_kind } => target_kind,
         }
     }
 
@@ -187,18 +191,18 @@ impl Entry {
 #[derive(Debug)]
 pub struct LocalCopy {
     path: PathBuf,
-    _home: Option<TempDir>,
+    _temp_dir: Option<TempDir>,
 }
 
 impl LocalCopy {
     /// The original.
-    pub fn original(path: impl Into<PathBuf>) -> Self {
-        Self { path: path.into(), _home: None }
+    pub fn from_original(path: impl Into<PathBuf>) -> Self {
+        Self { path: path.into(), _temp_dir: None }
     }
 
-    /// A copy in the temporary directory `home`.
-    pub fn copy(path: impl Into<PathBuf>, home: TempDir) -> Self {
-        Self { path: path.into(), _home: Some(home) }
+    /// A copy in the temporary directory `temp_dir`.
+    pub fn from_copy(path: impl Into<PathBuf>, temp_dir: TempDir) -> Self {
+        Self { path: path.into(), _temp_dir: Some(temp_dir) }
     }
 }
 
@@ -228,23 +232,23 @@ impl TreeFile {
     }
 
     /// The name of the file in messages.
-    pub fn place(&self) -> PathBuf {
-        self.tree.place(&self.path)
+    pub fn display_path(&self) -> PathBuf {
+        self.tree.display_path(&self.path)
     }
 
     /// The path of a file that is on this machine's disk anyway.
-    pub fn on_disk(&self) -> Option<PathBuf> {
-        Some(self.tree.directory()?.join(&self.path).unchecked().to_owned())
+    pub fn local_path(&self) -> Option<PathBuf> {
+        Some(self.tree.local_dir()?.join(&self.path).unchecked().to_owned())
     }
 
     /// Unlike [`FileTree::fetch`], takes a link in place of the file, as the tools do for providers. Blocks.
     pub fn fetch(&self) -> Result<LocalCopy, DiskError> {
-        let Some(dir) = self.tree.directory() else {
+        let Some(dir) = self.tree.local_dir() else {
             return self.tree.fetch(&self.path);
         };
         let path = dir.join(&self.path);
-        path.refuse_links()?;
-        Ok(LocalCopy::original(path.unchecked()))
+        path.check_no_symlink_parents()?;
+        Ok(LocalCopy::from_original(path.unchecked()))
     }
 
     /// The size, if the file exists. Blocks.
@@ -261,7 +265,7 @@ impl TreeFile {
 /// A file that the user specified.
 impl From<PathBuf> for TreeFile {
     fn from(path: PathBuf) -> Self {
-        let file = RootedPath::of_file(&path);
+        let file = RootedPath::from_file(&path);
         let name =
             file.unchecked().strip_prefix(file.root()).map(Path::to_owned).unwrap_or_default();
         Self::new(Arc::new(RootedPath::new(file.root())), name)
@@ -270,7 +274,7 @@ impl From<PathBuf> for TreeFile {
 
 impl PartialEq for TreeFile {
     fn eq(&self, other: &Self) -> bool {
-        self.place() == other.place()
+        self.display_path() == other.display_path()
     }
 }
 
@@ -284,32 +288,32 @@ impl PartialOrd for TreeFile {
 
 impl Ord for TreeFile {
     fn cmp(&self, other: &Self) -> Ordering {
-        self.place().cmp(&other.place())
+        self.display_path().cmp(&other.display_path())
     }
 }
 
 impl FileTree for RootedPath {
-    fn entries(&self, dir: &Path) -> Result<Vec<Entry>, DiskError> {
+    fn entries(&self, dir: &Path) -> Result<Vec<TreeEntry>, DiskError> {
         let dir = self.join(dir);
-        if dir != *self && !dir.is_there()? {
+        if dir != *self && !dir.checked_exists()? {
             return Ok(Vec::new());
         }
         let entry = |(name, path): (String, PathBuf)| {
-            let kind = kind_of(&path)?;
+            let kind = read_entry_kind(&path)?;
             let path = path.strip_prefix(self.unchecked()).unwrap_or(&path).to_owned();
-            Some(Entry { name, path, kind })
+            Some(TreeEntry { name, path, kind })
         };
         Ok(disk::sorted_entries(dir.unchecked())?.into_iter().filter_map(entry).collect())
     }
 
     fn files(&self, dir: &Path) -> Result<Vec<PathBuf>, DiskError> {
-        let top = self.join(dir);
+        let start_dir = self.join(dir);
         let mut files = Vec::new();
-        if !top.is_there()? {
+        if !start_dir.checked_exists()? {
             return Ok(files);
         }
         // The walk follows no links, so no further path has to be checked.
-        for entry in disk::walk(top.unchecked(), disk::WalkLimits::default()) {
+        for entry in disk::walk(start_dir.unchecked(), disk::WalkLimits::default()) {
             let entry = match entry {
                 Err(error) if error.source.kind() == io::ErrorKind::NotFound => continue,
                 entry => entry?,
@@ -323,29 +327,29 @@ impl FileTree for RootedPath {
 
     fn size(&self, path: &Path) -> Result<Option<u64>, DiskError> {
         let path = self.join(path);
-        path.refuse_links()?;
+        path.check_no_symlink_parents()?;
         match path.unchecked().symlink_metadata() {
-            Ok(found) => Ok(found.is_file().then_some(found.len())),
+            Ok(metadata) => Ok(metadata.is_file().then_some(metadata.len())),
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
-                Err(DiskError::on("access", path.unchecked())(error))
+                Err(DiskError::wrap("access", path.unchecked())(error))
             }
             // Nothing can be below a file.
             Err(_) => Ok(None),
         }
     }
 
-    fn read(&self, path: &Path, cap: u64) -> Result<Option<Vec<u8>>, DiskError> {
+    fn read(&self, path: &Path, max_size: u64) -> Result<Option<Vec<u8>>, DiskError> {
         let path = self.join(path);
-        if !path.is_there()? {
+        if !path.checked_exists()? {
             return Ok(None);
         }
-        Ok(Some(disk::read_capped(path.unchecked(), cap)?))
+        Ok(Some(disk::read_capped(path.unchecked(), max_size)?))
     }
 
     fn fetch(&self, path: &Path) -> Result<LocalCopy, DiskError> {
         let path = self.join(path);
-        path.refuse_all_links()?;
-        Ok(LocalCopy::original(path.unchecked()))
+        path.check_no_symlinks()?;
+        Ok(LocalCopy::from_original(path.unchecked()))
     }
 
     fn write_all(&self, files: &[(&Path, &[u8])]) -> Result<(), DiskError> {
@@ -353,7 +357,7 @@ impl FileTree for RootedPath {
         disk::write_all_atomically(&files.collect::<Vec<_>>())
     }
 
-    fn staging(&self, path: &Path) -> RootedPath {
+    fn staging_path(&self, path: &Path) -> RootedPath {
         self.join(path)
     }
 
@@ -362,44 +366,44 @@ impl FileTree for RootedPath {
     }
 
     fn rename(&self, from: &Path, to: &Path) -> Result<(), DiskError> {
-        disk::relocate(&self.join(from), &self.join(to))
+        disk::move_creating_parents(&self.join(from), &self.join(to))
     }
 
     fn remove(&self, path: &Path) -> Result<(), DiskError> {
         disk::remove_dir_all(&self.join(path))
     }
 
-    fn place(&self, path: &Path) -> PathBuf {
-        place_in(self.unchecked(), path)
+    fn display_path(&self, path: &Path) -> PathBuf {
+        join_for_display(self.unchecked(), path)
     }
 
-    fn directory(&self) -> Option<&RootedPath> {
+    fn local_dir(&self) -> Option<&RootedPath> {
         Some(self)
     }
 }
 
 /// The name of a file below `root` in messages. Such a name stays as it is.
-pub fn place_in(root: &Path, path: &Path) -> PathBuf {
-    let below = path.strip_prefix(root).unwrap_or(path);
+pub fn join_for_display(root: &Path, path: &Path) -> PathBuf {
+    let relative = path.strip_prefix(root).unwrap_or(path);
     // Joining nothing would add a slash.
-    if below.as_os_str().is_empty() { root.to_owned() } else { root.join(below) }
+    if relative.as_os_str().is_empty() { root.to_owned() } else { root.join(relative) }
 }
 
 /// `None` if it has just been removed.
-fn kind_of(path: &Path) -> Option<EntryKind> {
-    let found = path.symlink_metadata().ok()?;
-    if found.is_file() {
-        return Some(EntryKind::File { size: found.len() });
+fn read_entry_kind(path: &Path) -> Option<TreeEntryKind> {
+    let metadata = path.symlink_metadata().ok()?;
+    if metadata.is_file() {
+        return Some(TreeEntryKind::File { size: metadata.len() });
     }
-    if found.is_dir() {
-        return Some(EntryKind::Directory);
+    if metadata.is_dir() {
+        return Some(TreeEntryKind::Directory);
     }
-    let leads_to = match path.metadata() {
-        Ok(target) if target.is_file() => Target::File,
-        Ok(target) if target.is_dir() => Target::Directory,
-        Ok(_) | Err(_) => Target::Nothing,
+    let target_kind = match path.metadata() {
+        Ok(target) if target.is_file() => TargetKind::File,
+        Ok(target) if target.is_dir() => TargetKind::Directory,
+        Ok(_) | Err(_) => TargetKind::Missing,
     };
-    Some(EntryKind::Other { leads_to })
+    Some(TreeEntryKind::Other { target_kind })
 }
 
 #[cfg(test)]
@@ -407,10 +411,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn place_in_messages_stays_as_it_is() {
+    fn display_path_is_idempotent() {
         let tree: &dyn FileTree = &RootedPath::new("/m");
-        for (path, place) in [("", "/m"), ("a/b", "/m/a/b"), ("/m", "/m"), ("/m/a", "/m/a")] {
-            assert_eq!(tree.place(Path::new(path)).to_str(), Some(place));
+        for (path, expected) in [("", "/m"), ("a/b", "/m/a/b"), ("/m", "/m"), ("/m/a", "/m/a")] {
+            assert_eq!(tree.display_path(Path::new(path)).to_str(), Some(expected));
         }
     }
 

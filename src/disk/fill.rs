@@ -5,26 +5,26 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
-use crate::disk::temp::parent_of;
+use crate::disk::temp::parent_or_current_dir;
 use crate::disk::{DiskError, RootedPath, TempDir, system};
 
 /// Whether `dir` is empty or missing.
-pub fn is_free_for_dir(dir: &Path) -> Result<bool, DiskError> {
+pub fn is_empty_or_missing(dir: &Path) -> Result<bool, DiskError> {
     match fs::read_dir(dir) {
         Ok(mut entries) => Ok(entries.next().is_none()),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(dir.symlink_metadata().is_err()),
         Err(error) if error.kind() == ErrorKind::NotADirectory => Ok(false),
-        Err(error) => Err(DiskError::on("read the directory", dir)(error)),
+        Err(error) => Err(DiskError::wrap("read the directory", dir)(error)),
     }
 }
 
 /// Creates a temporary directory for [`fill_dir`]. It is inside `dir` if that exists, since `dir`
 /// may be a mount point or the working directory; otherwise it is next to `dir`.
-pub fn staging_for_dir(dir: &Path) -> Result<TempDir, DiskError> {
+pub fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
     if dir.is_dir() {
         return TempDir::create_beside(&RootedPath::new(dir).join("staged"));
     }
-    TempDir::create_beside(&RootedPath::of_file(dir))
+    TempDir::create_beside(&RootedPath::from_file(dir))
 }
 
 /// Moves everything in `from`, a directory in `staged`, to `dir`. If `dir` is missing, it appears
@@ -32,21 +32,21 @@ pub fn staging_for_dir(dir: &Path) -> Result<TempDir, DiskError> {
 pub fn fill_dir(staged: &TempDir, from: &RootedPath, dir: &Path) -> Result<(), DiskError> {
     let from = from.checked()?;
     if !staged.path().unchecked().starts_with(dir) {
-        fs::rename(from, dir).map_err(DiskError::on("rename a directory to", dir))?;
-        let parent = parent_of(dir);
-        return system::sync_dir(parent).map_err(DiskError::on("sync the directory", parent));
+        fs::rename(from, dir).map_err(DiskError::wrap("rename a directory to", dir))?;
+        let parent = parent_or_current_dir(dir);
+        return system::sync_dir(parent).map_err(DiskError::wrap("sync the directory", parent));
     }
-    let unreadable = || DiskError::on("read the directory", from);
-    for entry in fs::read_dir(from).map_err(unreadable())? {
-        let name = entry.map_err(unreadable())?.file_name();
+    let read_error = || DiskError::wrap("read the directory", from);
+    for entry in fs::read_dir(from).map_err(read_error())? {
+        let name = entry.map_err(read_error())?.file_name();
         let target = dir.join(&name);
         if target.symlink_metadata().is_ok() {
             let error = std::io::Error::from(ErrorKind::AlreadyExists);
-            return Err(DiskError::on("move to", &target)(error));
+            return Err(DiskError::wrap("move to", &target)(error));
         }
-        fs::rename(from.join(name), &target).map_err(DiskError::on("move to", &target))?;
+        fs::rename(from.join(name), &target).map_err(DiskError::wrap("move to", &target))?;
     }
-    system::sync_dir(dir).map_err(DiskError::on("sync the directory", dir))
+    system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))
 }
 
 #[cfg(test)]
@@ -59,8 +59,8 @@ mod tests {
             let root = tempfile::tempdir().unwrap();
             fs::create_dir(root.path().join("empty")).unwrap();
             let dir = root.path().join(name);
-            assert!(is_free_for_dir(&dir).unwrap());
-            let staged = staging_for_dir(&dir).unwrap();
+            assert!(is_empty_or_missing(&dir).unwrap());
+            let staged = create_staging_dir(&dir).unwrap();
             let from = staged.path().join("from");
             fs::create_dir_all(from.join("d").unchecked()).unwrap();
             fs::write(from.join("d/file").unchecked(), "").unwrap();
@@ -68,37 +68,37 @@ mod tests {
             drop(staged);
             assert!(dir.join("d/file").is_file());
             assert_eq!(fs::read_dir(&dir).unwrap().count(), 1);
-            assert!(!is_free_for_dir(&dir).unwrap());
+            assert!(!is_empty_or_missing(&dir).unwrap());
         }
     }
 
     #[test]
-    fn what_has_come_in_between_is_not_replaced() {
+    fn files_created_concurrently_are_not_replaced() {
         let root = tempfile::tempdir().unwrap();
         let dir = root.path().join("dir");
-        for is_there in [false, true] {
-            let staged = staging_for_dir(&dir).unwrap();
+        for exists in [false, true] {
+            let staged = create_staging_dir(&dir).unwrap();
             let from = staged.path().join("from");
             fs::create_dir(from.unchecked()).unwrap();
             fs::write(from.join("file").unchecked(), "ours").unwrap();
             fs::create_dir_all(&dir).unwrap();
             fs::write(dir.join("file"), "theirs").unwrap();
-            assert!(fill_dir(&staged, &from, &dir).is_err(), "{is_there}");
+            assert!(fill_dir(&staged, &from, &dir).is_err(), "{exists}");
             assert_eq!(fs::read(dir.join("file")).unwrap(), b"theirs");
         }
     }
 
     #[test]
-    fn files_and_broken_links_are_in_the_way() {
+    fn files_and_broken_links_are_not_empty_directories() {
         let root = tempfile::tempdir().unwrap();
         let file = root.path().join("file");
         fs::write(&file, "").unwrap();
-        assert!(!is_free_for_dir(&file).unwrap());
+        assert!(!is_empty_or_missing(&file).unwrap());
         #[cfg(unix)]
         {
             let link = root.path().join("link");
             std::os::unix::fs::symlink("nowhere", &link).unwrap();
-            assert!(!is_free_for_dir(&link).unwrap());
+            assert!(!is_empty_or_missing(&link).unwrap());
         }
     }
 }

@@ -7,10 +7,10 @@ use crate::disk::DiskError;
 
 /// The names of the entries in `dir`, in any order. Names that are not Unicode are skipped.
 pub fn file_names(dir: &Path) -> Result<Vec<String>, DiskError> {
-    let unreadable = || DiskError::on("read the directory", dir);
+    let read_error = || DiskError::wrap("read the directory", dir);
     let mut names = Vec::new();
-    for entry in fs::read_dir(dir).map_err(unreadable())? {
-        let name = entry.map_err(unreadable())?.file_name();
+    for entry in fs::read_dir(dir).map_err(read_error())? {
+        let name = entry.map_err(read_error())?.file_name();
         names.extend(name.into_string());
     }
     Ok(names)
@@ -19,10 +19,10 @@ pub fn file_names(dir: &Path) -> Result<Vec<String>, DiskError> {
 /// The names and paths of all entries in `dir`, sorted. A name that is not Unicode has replacement
 /// characters, so that it is reported as unknown instead of overlooked.
 pub fn sorted_entries(dir: &Path) -> Result<Vec<(String, PathBuf)>, DiskError> {
-    let unreadable = || DiskError::on("read the directory", dir);
+    let read_error = || DiskError::wrap("read the directory", dir);
     let mut entries = Vec::new();
-    for entry in fs::read_dir(dir).map_err(unreadable())? {
-        let entry = entry.map_err(unreadable())?;
+    for entry in fs::read_dir(dir).map_err(read_error())? {
+        let entry = entry.map_err(read_error())?;
         entries.push((entry.file_name().to_string_lossy().into_owned(), entry.path()));
     }
     entries.sort_unstable();
@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_names_and_tells_the_directory_that_is_missing() {
+    fn lists_names_and_reports_a_missing_directory() {
         let root = tempfile::tempdir().unwrap();
         fs::write(root.path().join("a"), "").unwrap();
         assert_eq!(file_names(root.path()).unwrap(), ["a"]);

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{io, thread};
 
-use crate::disk::wait::{LOOK_AGAIN, PATIENCE};
+use crate::disk::wait::{POLL_INTERVAL, POLLS_BEFORE_NOTICE};
 use crate::disk::{DiskError, RootedPath, system};
 
 /// A held lock. It is released when it is dropped or the process ends in any way.
@@ -20,76 +20,76 @@ pub struct FileLock {
 impl FileLock {
     /// Locks the file at `path` and creates it if it is missing. Waits for other processes, and
     /// calls `on_wait` once after a second. Blocks until the lock is free or the user stops the
-    /// program ([`stop_waiting`]).
+    /// program ([`cancel_lock_waits`]).
     ///
     /// If the file system does not support locks, this logs a warning and the lock counts as held.
     pub fn exclusive(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
-        let file = open(path)?;
+        let file = open_lock_file(path)?;
         let mut on_wait = Some(on_wait);
-        for look in 0_usize.. {
-            if let Some(done) = judged(file.try_lock(), path.unchecked())? {
-                return Ok(Self { _file: done.then_some(file) });
+        for attempt in 0_usize.. {
+            if let Some(is_locked) = interpret_try_lock(file.try_lock(), path.unchecked())? {
+                return Ok(Self { _file: is_locked.then_some(file) });
             }
-            if IS_STOPPED.load(Ordering::Relaxed) {
+            if IS_CANCELLED.load(Ordering::Relaxed) {
                 break;
             }
-            if look == PATIENCE
+            if attempt == POLLS_BEFORE_NOTICE
                 && let Some(on_wait) = on_wait.take()
             {
                 on_wait();
             }
-            thread::sleep(LOOK_AGAIN);
+            thread::sleep(POLL_INTERVAL);
         }
-        Err(DiskError::on("lock", path.unchecked())(io::ErrorKind::Interrupted.into()))
+        Err(DiskError::wrap("lock", path.unchecked())(io::ErrorKind::Interrupted.into()))
     }
 
     /// Like [`FileLock::exclusive`], but returns `None` instead of waiting.
     pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
-        let file = open(path)?;
-        Ok(judged(file.try_lock(), path.unchecked())?
-            .map(|done| Self { _file: done.then_some(file) }))
+        let file = open_lock_file(path)?;
+        Ok(interpret_try_lock(file.try_lock(), path.unchecked())?
+            .map(|is_locked| Self { _file: is_locked.then_some(file) }))
     }
 
     /// A lock that is already held on `file`; `None` if the file system does not support locks.
-    pub(super) fn held(file: Option<File>) -> Self {
+    pub(super) fn from_locked_file(file: Option<File>) -> Self {
         Self { _file: file }
     }
 }
 
 /// Ends all current and future waits for locks, because the program is about to exit.
-pub fn stop_waiting() {
-    IS_STOPPED.store(true, Ordering::Relaxed);
+pub fn cancel_lock_waits() {
+    IS_CANCELLED.store(true, Ordering::Relaxed);
 }
 
-static IS_STOPPED: AtomicBool = AtomicBool::new(false);
+static IS_CANCELLED: AtomicBool = AtomicBool::new(false);
 
 /// Opens a lock file and creates it if it is missing. Does not follow links.
-pub(super) fn open(path: &RootedPath) -> Result<File, DiskError> {
-    path.refuse_links()?;
+pub(super) fn open_lock_file(path: &RootedPath) -> Result<File, DiskError> {
+    path.check_no_symlink_parents()?;
     let mut options = OpenOptions::new();
     options.read(true).write(true).create(true).truncate(false);
-    system::follow_no_link(&mut options);
-    options.open(path.unchecked()).map_err(DiskError::on("open the lock file", path.unchecked()))
+    system::set_no_follow(&mut options);
+    options.open(path.unchecked()).map_err(DiskError::wrap("open the lock file", path.unchecked()))
 }
 
 /// Interprets an attempt to lock: `Some(true)` if locked, `Some(false)` if the file system does not
 /// support locks, `None` if another process holds the lock.
-pub(super) fn judged(
-    answer: Result<(), TryLockError>,
+pub(super) fn interpret_try_lock(
+    result: Result<(), TryLockError>,
     path: &Path,
 ) -> Result<Option<bool>, DiskError> {
-    match answer {
+    match result {
         Ok(()) => Ok(Some(true)),
         Err(TryLockError::WouldBlock) => Ok(None),
-        Err(TryLockError::Error(error)) if system::has_no_locks(&error) => {
+        Err(TryLockError::Error(error)) if system::is_locking_unsupported(&error) => {
             // Each message is shown once, so this one names the file system, not the file.
-            let root = system::file_system_of(path).display();
+            let root = system::mount_point(path).display();
             tracing::warn!(
                 "the file system at `{root}` does not support locks; continuing without them"
             );
             Ok(Some(false))
         }
-        Err(TryLockError::Error(error)) => Err(DiskError::on("lock", path)(error)),
+        Err(TryLockError::Error(error)) => Err(DiskError::wrap("lock", path)(error)),
     }
 }
 
@@ -103,9 +103,9 @@ mod tests {
     fn second_lock_is_refused_until_the_first_is_dropped() {
         let root = tempfile::tempdir().unwrap();
         let path = RootedPath::new(root.path()).join("lock");
-        let held = FileLock::exclusive(&path, || panic!("nobody else holds it")).unwrap();
+        let lock = FileLock::exclusive(&path, || panic!("nobody else holds it")).unwrap();
         assert!(FileLock::try_exclusive(&path).unwrap().is_none());
-        drop(held);
+        drop(lock);
         assert!(FileLock::try_exclusive(&path).unwrap().is_some());
     }
 
@@ -113,13 +113,13 @@ mod tests {
     fn waiting_is_announced_and_ends_with_the_other_lock() {
         let root = tempfile::tempdir().unwrap();
         let path = RootedPath::new(root.path()).join("lock");
-        let held = FileLock::exclusive(&path, || ()).unwrap();
-        let (waits, announced) = mpsc::channel();
+        let lock = FileLock::exclusive(&path, || ()).unwrap();
+        let (sender, receiver) = mpsc::channel();
         std::thread::scope(|scope| {
             let waiter =
-                scope.spawn(|| FileLock::exclusive(&path, move || waits.send(()).unwrap()));
-            announced.recv().unwrap();
-            drop(held);
+                scope.spawn(|| FileLock::exclusive(&path, move || sender.send(()).unwrap()));
+            receiver.recv().unwrap();
+            drop(lock);
             waiter.join().unwrap().unwrap();
         });
     }

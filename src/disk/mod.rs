@@ -15,9 +15,9 @@
 //! | a planted symbolic link below a directory that the user specified redirects writes | everything that writes, deletes or locks takes a [`RootedPath`], which refuses links on the way |
 //! | a symbolic link in place of a directory to delete | [`remove_dir_all`] removes the link, never its target |
 //! | endlessly nested directories exhaust the stack | [`walk()`] does not recurse, and limits the depth |
-//! | a link in a downloaded tree points outside | [`detach`] refuses it, and [`Boundary`] does not read it |
+//! | a link in a downloaded tree points outside | [`detach`] refuses it, and [`ReadRoot`] does not read it |
 //! | a file too large for memory | [`read_capped`] stops at its cap |
-//! | a symbolic link with the name of a partial download | [`TempFile::continue_beside`] compares file and name after opening, and writes to its own file instead |
+//! | a symbolic link with the name of a partial download | [`TempFile::resume_beside`] compares file and name after opening, and writes to its own file instead |
 //! | a pipe with the name of a temporary file blocks the clean-up | [`remove_stale_temps`] opens only regular files and directories |
 
 mod blocking;
@@ -53,36 +53,43 @@ mod walk;
 mod way;
 mod write;
 
-pub use blocking::on_blocking_pool;
-pub use boundary::{Boundary, BoundaryError, LinkedFile};
-pub use case::ignores_case;
+pub use blocking::run_blocking;
+pub use boundary::{LinkedFile, ReadRoot, ReadRootError};
+pub use case::is_case_insensitive;
 pub use copy::{copy_hashed, copy_into};
-pub use copy_tree::{CopyOptions, Placement, copy_tree, copy_tree_hashed};
-pub use detach::{detach, lookups};
-pub use digest::{sha256, sha256_of_path};
+pub use copy_tree::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
+pub use detach::{detach_subtree, lookup_cost};
+pub use digest::{sha256_file, sha256_path_text};
 pub use directory::{
-    TempDir, create_dir_all, is_incomplete, move_dir, relocate, remove_dir_all, rename_dir,
+    TempDir, create_dir_all, is_incomplete, move_creating_parents, move_dir, remove_dir_all,
+    rename_dir,
 };
-pub use error::{DiskError, RemoteFault, hint};
+pub use error::{DiskError, RemoteIoError, io_error_hint};
 pub use executable::{create_new_file, is_executable, make_executable};
-pub use file_tree::{Clients, Entry, EntryKind, FileTree, LocalCopy, Target, TreeFile, place_in};
-pub use fill::{fill_dir, is_free_for_dir, staging_for_dir};
+pub use file_tree::{
+    FileTree, LocalCopy, MirrorProtocol, TargetKind, TreeEntry, TreeEntryKind, TreeFile,
+    join_for_display,
+};
+pub use fill::{create_staging_dir, fill_dir, is_empty_or_missing};
 pub use link::link_dir;
 pub use list::{file_names, sorted_entries};
-pub use lock::{FileLock, stop_waiting};
-pub use partial::{digest_of_partial, partial_name};
+pub use lock::{FileLock, cancel_lock_waits};
+pub use partial::{parse_partial_name, partial_name};
 pub use private_dir::{create_private_dir_all, is_world_writable};
 pub use read::{open_file, read_capped};
 pub use read_buffer::{AlignedReader, ReadBuffer};
-pub use record_lock::RecordLock;
+pub use record_lock::FcntlLock;
 pub use rooted_path::RootedPath;
-pub use safe_path::{NameProblem, SafePath, SafePathError};
+pub use safe_path::{SafePath, SafePathError, UnsafePathReason};
 pub use space::require_space;
 pub use stale::{has_temps_in_use, remove_stale_temps, remove_stale_temps_below};
-pub use stamp::{FileStamp, dirs_below, seal_below, stamps_below, touch, wait_for_clock};
+pub use stamp::{
+    FileFingerprint, backdate_and_fingerprint, fingerprint_files, list_dirs_recursively, touch,
+    wait_for_clock_tick,
+};
 pub use temp::{TempFile, is_temp_file};
-pub use tree::{TreeContent, tree_content};
-pub use wait::when_free;
-pub use walk::{Walk, WalkLimits, walk};
-pub use way::{Way, real_path, resolve_links, with_slashes};
+pub use tree::{TreeDigest, hash_tree};
+pub use wait::poll_until_ready;
+pub use walk::{DirWalk, WalkLimits, walk};
+pub use way::{ResolvedPath, real_path, resolve_links, to_slash_string};
 pub use write::{write_all_atomically, write_atomically, write_atomically_private};

@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tempfile::{NamedTempFile, TempPath};
 
 use crate::disk::system;
-use crate::disk::temp::{TEMP_PREFIX, TempFile, parent_of};
+use crate::disk::temp::{TEMP_PREFIX, TempFile, parent_or_current_dir};
 use crate::disk::{DiskError, RootedPath};
 use crate::hash::Sha256Digest;
 
@@ -20,7 +20,7 @@ use crate::hash::Sha256Digest;
 pub(super) const PART_SUFFIX: &str = ".part";
 
 /// Smaller files are deleted, because downloading them again is just as fast.
-const WORTH_KEEPING: u64 = 1 << 20;
+const MIN_RESUMABLE_SIZE: u64 = 1 << 20;
 
 /// The name of a partial download whose complete file has this digest.
 pub fn partial_name(digest: Sha256Digest) -> String {
@@ -28,27 +28,27 @@ pub fn partial_name(digest: Sha256Digest) -> String {
 }
 
 /// The expected digest of a partial download with this name.
-pub fn digest_of_partial(name: &str) -> Option<Sha256Digest> {
+pub fn parse_partial_name(name: &str) -> Option<Sha256Digest> {
     let digest = name.strip_prefix(TEMP_PREFIX)?.strip_suffix(PART_SUFFIX)?;
     digest.parse().ok()
 }
 
 /// Decides what happens to a partial download that is dropped before it is moved into place.
 #[derive(Debug)]
-pub(super) struct Leftover {
+pub(super) struct PartialFileGuard {
     path: PathBuf,
-    is_wanted: bool,
+    should_keep: bool,
     /// The size of the complete file, as far as it is known.
-    whole: AtomicU64,
+    total_size: AtomicU64,
 }
 
-impl Leftover {
-    pub(super) fn unwanted(&mut self) {
-        self.is_wanted = false;
+impl PartialFileGuard {
+    pub(super) fn discard(&mut self) {
+        self.should_keep = false;
     }
 
-    pub(super) fn expect(&self, whole: u64) {
-        self.whole.store(whole, Ordering::Relaxed);
+    pub(super) fn set_total_size(&self, total_size: u64) {
+        self.total_size.store(total_size, Ordering::Relaxed);
     }
 
     /// Call this after the file was renamed. Then there is nothing to remove.
@@ -57,14 +57,14 @@ impl Leftover {
     }
 }
 
-impl Drop for Leftover {
+impl Drop for PartialFileGuard {
     fn drop(&mut self) {
         if self.path.as_os_str().is_empty() {
             return;
         }
-        let size = self.path.symlink_metadata().map_or(0, |found| found.len());
-        let whole = self.whole.load(Ordering::Relaxed).max(size);
-        if self.is_wanted && size > 0 && whole >= WORTH_KEEPING {
+        let size = self.path.symlink_metadata().map_or(0, |metadata| metadata.len());
+        let total_size = self.total_size.load(Ordering::Relaxed).max(size);
+        if self.should_keep && size > 0 && total_size >= MIN_RESUMABLE_SIZE {
             tracing::info!("keeping `{}` for the next run", self.path.display());
         } else if let Err(error) = std::fs::remove_file(&self.path) {
             tracing::info!("cannot remove `{}`: {error}", self.path.display());
@@ -76,43 +76,43 @@ impl TempFile {
     /// Opens the partial download with this digest next to `target`, or an empty file. If it is
     /// dropped before it is moved into place, it is kept for the next run, unless the complete file
     /// is small or [`discard`](TempFile::discard) was called.
-    pub fn continue_beside(target: &RootedPath, digest: Sha256Digest) -> Result<Self, DiskError> {
-        match Self::claim_beside(target, digest)? {
+    pub fn resume_beside(target: &RootedPath, digest: Sha256Digest) -> Result<Self, DiskError> {
+        match Self::try_resume_beside(target, digest)? {
             Some(file) => Ok(file),
             None => Self::create_beside(target),
         }
     }
 
-    /// Like [`Self::continue_beside`], but returns `None` if another process is writing to the same
+    /// Like [`Self::resume_beside`], but returns `None` if another process is writing to the same
     /// file.
-    pub fn claim_beside(
+    pub fn try_resume_beside(
         target: &RootedPath,
         digest: Sha256Digest,
     ) -> Result<Option<Self>, DiskError> {
-        target.make_parents()?;
-        let path = parent_of(target.unchecked()).join(partial_name(digest));
-        match claim(&path).map_err(DiskError::on("open", &path))? {
-            Claim::Ours(file) => Self::continuing(file, path).map(Some),
-            Claim::Busy => Ok(None),
-            Claim::Unusable => Self::create_beside(target).map(Some),
+        target.create_parents()?;
+        let path = parent_or_current_dir(target.unchecked()).join(partial_name(digest));
+        match open_and_lock(&path).map_err(DiskError::wrap("open", &path))? {
+            LockOutcome::Locked(file) => Self::from_partial(file, path).map(Some),
+            LockOutcome::Busy => Ok(None),
+            LockOutcome::Unusable => Self::create_beside(target).map(Some),
         }
     }
 
-    fn continuing(file: File, path: PathBuf) -> Result<Self, DiskError> {
-        let temp_path = TempPath::try_from_path(&path).map_err(DiskError::on("open", &path))?;
+    fn from_partial(file: File, path: PathBuf) -> Result<Self, DiskError> {
+        let temp_path = TempPath::try_from_path(&path).map_err(DiskError::wrap("open", &path))?;
         let mut inner = NamedTempFile::from_parts(file, temp_path);
         inner.disable_cleanup(true);
-        let is_kept = inner.as_file().metadata().is_ok_and(|found| found.len() > 0);
-        let whole = AtomicU64::new(if is_kept { WORTH_KEEPING } else { 0 });
-        let leftover = Leftover { path, is_wanted: true, whole };
-        Ok(Self::new(inner, Some(leftover)))
+        let has_content = inner.as_file().metadata().is_ok_and(|metadata| metadata.len() > 0);
+        let total_size = AtomicU64::new(if has_content { MIN_RESUMABLE_SIZE } else { 0 });
+        let guard = PartialFileGuard { path, should_keep: true, total_size };
+        Ok(Self::new(inner, Some(guard)))
     }
 }
 
 /// The result of trying to claim a file for writing.
-enum Claim {
+enum LockOutcome {
     /// The file is locked by this process.
-    Ours(File),
+    Locked(File),
     /// Another process has locked it.
     Busy,
     /// It is not a regular file, or this user cannot write to it or lock it.
@@ -120,26 +120,26 @@ enum Claim {
 }
 
 /// Opens and locks the file at `path`.
-fn claim(path: &Path) -> io::Result<Claim> {
+fn open_and_lock(path: &Path) -> io::Result<LockOutcome> {
     let mut options = OpenOptions::new();
     options.read(true).write(true).create_new(true);
-    system::readable_by_all(&mut options);
+    system::set_world_readable(&mut options);
     let file = match options.open(path) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => match reopen(path) {
             Ok(Some(file)) => file,
-            Ok(None) => return Ok(Claim::Unusable),
+            Ok(None) => return Ok(LockOutcome::Unusable),
             // Its writer has just moved it into place.
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Claim::Busy),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(LockOutcome::Busy),
             Err(error) => return Err(error),
         },
         result => result?,
     };
     Ok(match file.try_lock() {
         // Before the file was locked, its writer may have moved it into place.
-        Ok(()) if !system::is_at(&file, path) => Claim::Busy,
-        Ok(()) => Claim::Ours(file),
-        Err(TryLockError::WouldBlock) => Claim::Busy,
-        Err(TryLockError::Error(_)) => Claim::Unusable,
+        Ok(()) if !system::is_same_file(&file, path) => LockOutcome::Busy,
+        Ok(()) => LockOutcome::Locked(file),
+        Err(TryLockError::WouldBlock) => LockOutcome::Busy,
+        Err(TryLockError::Error(_)) => LockOutcome::Unusable,
     })
 }
 
@@ -166,80 +166,80 @@ mod tests {
 
     const DIGEST: Sha256Digest = Sha256Digest([7; 32]);
 
-    fn part(root: &tempfile::TempDir) -> TempFile {
-        TempFile::continue_beside(&RootedPath::new(root.path()).join("target"), DIGEST).unwrap()
+    fn open_partial(root: &tempfile::TempDir) -> TempFile {
+        TempFile::resume_beside(&RootedPath::new(root.path()).join("target"), DIGEST).unwrap()
     }
 
-    fn names(root: &tempfile::TempDir) -> usize {
+    fn count_entries(root: &tempfile::TempDir) -> usize {
         fs::read_dir(root.path()).unwrap().count()
     }
 
     #[test]
-    fn large_part_stays_and_is_continued() {
+    fn large_partial_file_is_kept_and_resumed() {
         let root = tempfile::tempdir().unwrap();
         let large = vec![1; 1 << 20];
-        part(&root).write_all(&large).unwrap();
-        assert_eq!(names(&root), 1);
-        let again = part(&root);
-        assert_eq!(fs::read(again.path()).unwrap(), large);
-        again.persist(&RootedPath::new(root.path()).join("target")).unwrap();
+        open_partial(&root).write_all(&large).unwrap();
+        assert_eq!(count_entries(&root), 1);
+        let resumed = open_partial(&root);
+        assert_eq!(fs::read(resumed.path()).unwrap(), large);
+        resumed.persist(&RootedPath::new(root.path()).join("target")).unwrap();
         assert_eq!(
             fs::read(RootedPath::new(root.path()).join("target").unchecked()).unwrap(),
             large
         );
-        assert_eq!(names(&root), 1);
+        assert_eq!(count_entries(&root), 1);
     }
 
     #[test]
-    fn small_and_discarded_parts_vanish() {
+    fn small_and_discarded_partial_files_are_removed() {
         let root = tempfile::tempdir().unwrap();
-        part(&root).write_all(b"small").unwrap();
-        assert_eq!(names(&root), 0);
-        let mut file = part(&root);
+        open_partial(&root).write_all(b"small").unwrap();
+        assert_eq!(count_entries(&root), 0);
+        let mut file = open_partial(&root);
         file.write_all(&vec![1; 1 << 20]).unwrap();
         file.discard();
-        assert_eq!(names(&root), 0);
+        assert_eq!(count_entries(&root), 0);
     }
 
     #[test]
-    fn small_part_of_a_large_file_stays() {
+    fn small_part_of_a_large_file_is_kept() {
         let root = tempfile::tempdir().unwrap();
-        let mut file = part(&root);
-        file.expect(WORTH_KEEPING);
+        let mut file = open_partial(&root);
+        file.set_total_size(MIN_RESUMABLE_SIZE);
         file.write_all(b"small").unwrap();
         drop(file);
         // The next run may fail before it knows the size.
-        drop(part(&root));
-        assert_eq!(fs::read(part(&root).path()).unwrap(), b"small");
+        drop(open_partial(&root));
+        assert_eq!(fs::read(open_partial(&root).path()).unwrap(), b"small");
     }
 
     #[test]
-    fn part_in_use_is_not_shared() {
+    fn partial_file_in_use_is_not_shared() {
         let root = tempfile::tempdir().unwrap();
-        let (first, second) = (part(&root), part(&root));
+        let (first, second) = (open_partial(&root), open_partial(&root));
         assert_ne!(first.path(), second.path());
         drop((first, second));
-        assert_eq!(names(&root), 0);
+        assert_eq!(count_entries(&root), 0);
     }
 
     #[test]
-    fn a_part_may_vanish_at_any_moment() {
+    fn partial_file_may_be_removed_concurrently() {
         let root = tempfile::tempdir().unwrap();
         let target = RootedPath::new(root.path()).join("target");
         let claim =
-            || (0..2000).for_each(|_| drop(TempFile::claim_beside(&target, DIGEST).unwrap()));
+            || (0..2000).for_each(|_| drop(TempFile::try_resume_beside(&target, DIGEST).unwrap()));
         std::thread::scope(|scope| (0..4).for_each(|_| drop(scope.spawn(claim))));
-        assert_eq!(names(&root), 0);
+        assert_eq!(count_entries(&root), 0);
     }
 
     #[test]
     fn link_with_the_name_of_a_part_is_not_written_through() {
         let root = tempfile::tempdir().unwrap();
-        let path = part(&root).path().to_owned();
+        let path = open_partial(&root).path().to_owned();
         let other = RootedPath::new(root.path()).join("other");
         fs::write(other.unchecked(), "precious").unwrap();
         std::os::unix::fs::symlink(other.unchecked(), &path).unwrap();
-        assert_ne!(part(&root).path(), path);
+        assert_ne!(open_partial(&root).path(), path);
         assert_eq!(fs::read(other.unchecked()).unwrap(), b"precious");
     }
 }

@@ -11,13 +11,13 @@ pub fn create_private_dir_all(path: &Path) -> Result<(), DiskError> {
     let mut builder = DirBuilder::new();
     builder.recursive(true);
     owner_only(&mut builder);
-    builder.create(path).map_err(DiskError::on("create the directory", path))
+    builder.create(path).map_err(DiskError::wrap("create the directory", path))
 }
 
 /// Whether every user can add, replace and remove the entries of a directory.
 pub fn is_world_writable(dir: &Path) -> bool {
     const OTHERS_WRITE: u32 = 0o002;
-    dir.metadata().is_ok_and(|found| system::identity(&found).mode & OTHERS_WRITE != 0)
+    dir.metadata().is_ok_and(|metadata| system::identity(&metadata).mode & OTHERS_WRITE != 0)
 }
 
 #[cfg(unix)]
@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_group_is_not_the_world() {
+    fn group_writable_is_not_world_writable() {
         let root = tempfile::tempdir().unwrap();
         for (mode, expected) in [(0o755, false), (0o2775, false), (0o757, true), (0o1777, true)] {
             std::fs::set_permissions(root.path(), PermissionsExt::from_mode(mode)).unwrap();

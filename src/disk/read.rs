@@ -7,50 +7,50 @@ use std::path::Path;
 use crate::disk::DiskError;
 
 /// The directories of system devices and of the shell's own pipes (`<(COMMAND)`).
-const OF_THE_SYSTEM: [&str; 2] = ["/dev", "/proc"];
+const SYSTEM_DIRS: [&str; 2] = ["/dev", "/proc"];
 /// Every user can create files there.
-const OF_ALL_USERS: &str = "/dev/shm";
+const SHARED_MEMORY_DIR: &str = "/dev/shm";
 
-/// Reads the file at `path`, which may have at most `cap` bytes.
+/// Reads the file at `path`, which may have at most `max_size` bytes.
 ///
-/// Never reads more than `cap` + 1 bytes. Refuses pipes and devices, which someone could put in
+/// Never reads more than `max_size` + 1 bytes. Refuses pipes and devices, which someone could put in
 /// place of a file to make the read wait forever.
-pub fn read_capped(path: &Path, cap: u64) -> Result<Vec<u8>, DiskError> {
-    read(path, cap).map_err(DiskError::on("read", path))
+pub fn read_capped(path: &Path, max_size: u64) -> Result<Vec<u8>, DiskError> {
+    read(path, max_size).map_err(DiskError::wrap("read", path))
 }
 
 /// Checks a file before reading. Reading a pipe or device that was put in place of a file might
 /// never end.
-pub(super) fn look(path: &Path) -> io::Result<Metadata> {
-    let found = path.metadata()?;
-    if found.is_file() || found.is_dir() || is_of_the_system(path) {
-        return Ok(found);
+pub(super) fn checked_metadata(path: &Path) -> io::Result<Metadata> {
+    let metadata = path.metadata()?;
+    if metadata.is_file() || metadata.is_dir() || is_system_path(path) {
+        return Ok(metadata);
     }
     Err(io::Error::new(io::ErrorKind::InvalidInput, "it is a pipe or device, not a file"))
 }
 
-fn is_of_the_system(path: &Path) -> bool {
-    OF_THE_SYSTEM.iter().any(|dir| path.starts_with(dir)) && !path.starts_with(OF_ALL_USERS)
+fn is_system_path(path: &Path) -> bool {
+    SYSTEM_DIRS.iter().any(|dir| path.starts_with(dir)) && !path.starts_with(SHARED_MEMORY_DIR)
 }
 
 /// Opens a file that ends at the size that it reports, so that limits for sizes hold. A link may point to a
 /// system file, which reports none and may never end.
 pub fn open_file(path: &Path) -> io::Result<io::Take<File>> {
-    let found = look(path)?;
-    Ok(File::open(path)?.take(found.len()))
+    let metadata = checked_metadata(path)?;
+    Ok(File::open(path)?.take(metadata.len()))
 }
 
-pub(super) fn read(path: &Path, cap: u64) -> io::Result<Vec<u8>> {
+pub(super) fn read(path: &Path, max_size: u64) -> io::Result<Vec<u8>> {
     let mut file = open_file(path)?;
-    if is_of_the_system(path) || file.limit() > 0 {
+    if is_system_path(path) || file.limit() > 0 {
         file.set_limit(u64::MAX);
     }
     let mut bytes = Vec::new();
-    file.take(cap.saturating_add(1)).read_to_end(&mut bytes)?;
-    if bytes.len() as u64 > cap {
+    file.take(max_size.saturating_add(1)).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > max_size {
         return Err(io::Error::new(
             io::ErrorKind::FileTooLarge,
-            format!("the file is larger than {cap} bytes"),
+            format!("the file is larger than {max_size} bytes"),
         ));
     }
     Ok(bytes)
@@ -63,13 +63,13 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[test]
     fn system_file_behind_a_link_has_only_the_size_that_it_reports() {
-        use crate::disk::{RootedPath, TempFile, copy_hashed, sha256};
+        use crate::disk::{RootedPath, TempFile, copy_hashed, sha256_file};
 
         let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let link = from.path().join("link");
         std::os::unix::fs::symlink("/proc/version", &link).unwrap();
         let copy = TempFile::create_beside(&RootedPath::new(to.path()).join("a")).unwrap();
-        assert_eq!(copy_hashed(&link, copy.file()).unwrap(), (sha256(&link).unwrap(), 0));
+        assert_eq!(copy_hashed(&link, copy.file()).unwrap(), (sha256_file(&link).unwrap(), 0));
         assert_eq!(read_capped(&link, 1).unwrap(), b"");
     }
 
@@ -94,12 +94,12 @@ mod tests {
         let error = read_capped(&path, 4).unwrap_err();
         assert_eq!(error.source.to_string(), "it is a pipe or device, not a file");
         assert_eq!(read_capped(Path::new("/dev/null"), 4).unwrap(), b"");
-        assert!(!is_of_the_system(Path::new("/dev/shm/.git")));
+        assert!(!is_system_path(Path::new("/dev/shm/.git")));
     }
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn a_link_to_a_file_of_the_system_is_not_waited_for() {
+    fn reading_a_link_to_a_system_file_does_not_block() {
         let root = tempfile::tempdir().unwrap();
         let link = root.path().join("link");
         std::os::unix::fs::symlink("/proc/version", &link).unwrap();

@@ -10,7 +10,7 @@ use std::ops::{Deref, DerefMut, Range};
 use sha2::Digest;
 
 /// A multiple of the cache line size, which is 64 bytes.
-const PAGE: usize = 4096;
+const PAGE_SIZE: usize = 4096;
 
 /// A buffer that starts at a page boundary.
 #[derive(Debug)]
@@ -22,12 +22,12 @@ pub struct ReadBuffer {
 impl ReadBuffer {
     /// The buffer size for hashing files: large enough to make system calls cheap, small enough to
     /// fit the processor's cache.
-    pub const USUAL: usize = 64 << 10;
+    pub const DEFAULT_SIZE: usize = 64 << 10;
 
     pub fn new(size: usize) -> Self {
-        let bytes = vec![0; size + PAGE];
+        let bytes = vec![0; size + PAGE_SIZE];
         // If the address cannot be determined, the buffer is not aligned, which is only slower.
-        let start = bytes.as_ptr().align_offset(PAGE).min(PAGE);
+        let start = bytes.as_ptr().align_offset(PAGE_SIZE).min(PAGE_SIZE);
         Self { bytes, range: start..start + size }
     }
 
@@ -117,10 +117,10 @@ mod tests {
 
     #[test]
     fn buffers_begin_at_a_page() {
-        for size in [1, 4096, ReadBuffer::USUAL, 1 << 20] {
+        for size in [1, 4096, ReadBuffer::DEFAULT_SIZE, 1 << 20] {
             let mut buffer = ReadBuffer::new(size);
             assert_eq!(buffer.len(), size);
-            assert_eq!(buffer.as_ptr().align_offset(PAGE), 0);
+            assert_eq!(buffer.as_ptr().align_offset(PAGE_SIZE), 0);
             buffer.fill(1);
         }
     }

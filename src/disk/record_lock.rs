@@ -11,61 +11,61 @@ use std::path::{Path, PathBuf};
 
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::disk::lock::{judged, open};
-use crate::disk::temp::parent_of;
+use crate::disk::lock::{interpret_try_lock, open_lock_file};
+use crate::disk::temp::parent_or_current_dir;
 use crate::disk::{DiskError, RootedPath, system};
 
 /// The files that this process has locked or is about to lock.
-static CLAIMED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+static CLAIMED_PATHS: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
 /// A held lock. It is released when it is dropped or the process ends in any way. The file is never
 /// removed.
 #[derive(Debug)]
-pub struct RecordLock {
+pub struct FcntlLock {
     /// `None` if the file system does not support locks. Must be closed before the claim ends.
     _file: Option<File>,
-    _claim: Claim,
+    _claim: PathClaim,
 }
 
-impl RecordLock {
+impl FcntlLock {
     /// Locks the file at `path` and creates it if it is missing; `None` if another process or
     /// thread holds the lock. If the file system does not support locks, this logs a warning and
     /// the lock counts as held.
     pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
-        let Some(claim) = Claim::of(path.unchecked()) else {
+        let Some(claim) = PathClaim::try_new(path.unchecked()) else {
             return Ok(None);
         };
-        let file = open(path)?;
-        let locked = judged(system::try_record_lock(&file), path.unchecked())?;
-        Ok(locked.map(|done| Self { _file: done.then_some(file), _claim: claim }))
+        let file = open_lock_file(path)?;
+        let locked = interpret_try_lock(system::try_fcntl_lock(&file), path.unchecked())?;
+        Ok(locked.map(|is_locked| Self { _file: is_locked.then_some(file), _claim: claim }))
     }
 }
 
 /// Permission to open a lock file, which only one owner in this process has at a time.
 #[derive(Debug)]
-struct Claim(PathBuf);
+struct PathClaim(PathBuf);
 
-impl Claim {
-    fn of(path: &Path) -> Option<Self> {
+impl PathClaim {
+    fn try_new(path: &Path) -> Option<Self> {
         // Use the same name for the file, whatever path leads to it.
-        let dir = fs::canonicalize(parent_of(path));
+        let dir = fs::canonicalize(parent_or_current_dir(path));
         let name = match (dir, path.file_name()) {
             (Ok(dir), Some(name)) => dir.join(name),
             _ => path.to_owned(),
         };
-        let is_first = claimed().insert(name.clone());
+        let is_first = claimed_paths().insert(name.clone());
         is_first.then(|| Self(name))
     }
 }
 
-impl Drop for Claim {
+impl Drop for PathClaim {
     fn drop(&mut self) {
-        claimed().remove(&self.0);
+        claimed_paths().remove(&self.0);
     }
 }
 
-fn claimed() -> MutexGuard<'static, BTreeSet<PathBuf>> {
-    CLAIMED.lock()
+fn claimed_paths() -> MutexGuard<'static, BTreeSet<PathBuf>> {
+    CLAIMED_PATHS.lock()
 }
 
 #[cfg(test)]
@@ -76,20 +76,20 @@ mod tests {
     fn second_lock_is_refused_until_the_first_is_dropped() {
         let root = tempfile::tempdir().unwrap();
         let path = RootedPath::new(root.path()).join("lock");
-        let held = RecordLock::try_exclusive(&path).unwrap().unwrap();
-        let detour = RootedPath::new(root.path()).join(".").join("lock");
-        assert!(RecordLock::try_exclusive(&detour).unwrap().is_none());
-        drop(held);
-        assert!(RecordLock::try_exclusive(&detour).unwrap().is_some());
+        let lock = FcntlLock::try_exclusive(&path).unwrap().unwrap();
+        let alias = RootedPath::new(root.path()).join(".").join("lock");
+        assert!(FcntlLock::try_exclusive(&alias).unwrap().is_none());
+        drop(lock);
+        assert!(FcntlLock::try_exclusive(&alias).unwrap().is_some());
         assert!(path.unchecked().is_file());
     }
 
     #[test]
-    fn file_that_cannot_be_opened_is_told_and_not_claimed() {
+    fn file_that_cannot_be_opened_is_reported_and_not_claimed() {
         let root = tempfile::tempdir().unwrap();
         let path = RootedPath::new(root.path()).join("none/lock");
         for _ in 0..2 {
-            assert_eq!(RecordLock::try_exclusive(&path).unwrap_err().path, *path.unchecked());
+            assert_eq!(FcntlLock::try_exclusive(&path).unwrap_err().path, *path.unchecked());
         }
     }
 
@@ -104,19 +104,19 @@ mod tests {
         let kinds = |inode: u64| -> Vec<String> {
             let locks = fs::read_to_string("/proc/locks").unwrap();
             let words = locks.lines().map(|line| line.split_whitespace());
-            let of_file = words.filter(|words| {
-                let place = words.clone().nth(5).unwrap_or_default();
-                place.ends_with(&format!(":{inode}"))
+            let file_locks = words.filter(|words| {
+                let file_id = words.clone().nth(5).unwrap_or_default();
+                file_id.ends_with(&format!(":{inode}"))
             });
-            let kind = of_file.map(|words| words.skip(1).take(3).collect::<Vec<_>>().join(" "));
+            let kind = file_locks.map(|words| words.skip(1).take(3).collect::<Vec<_>>().join(" "));
             kind.collect()
         };
-        let held = RecordLock::try_exclusive(&path).unwrap().unwrap();
+        let lock = FcntlLock::try_exclusive(&path).unwrap().unwrap();
         assert_eq!(kinds(inode()), ["POSIX ADVISORY WRITE"]);
         // A second attempt must not release the first lock.
-        assert!(RecordLock::try_exclusive(&path).unwrap().is_none());
+        assert!(FcntlLock::try_exclusive(&path).unwrap().is_none());
         assert_eq!(kinds(inode()), ["POSIX ADVISORY WRITE"]);
-        drop(held);
+        drop(lock);
         assert_eq!(kinds(inode()), [""; 0]);
     }
 }

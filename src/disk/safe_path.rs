@@ -17,7 +17,7 @@ pub struct SafePath(Vec<u8>);
 
 /// What is wrong with a name. Completes the sentence "the name …".
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum NameProblem {
+pub enum UnsafePathReason {
     /// The name is empty or consists only of `.` and `/`.
     #[error("is not a file name")]
     Empty,
@@ -39,10 +39,10 @@ pub enum NameProblem {
 
 /// Why a text is not a safe relative path.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{}` {problem}", text.escape_debug())]
+#[error("`{}` {reason}", text.escape_debug())]
 pub struct SafePathError {
     text: String,
-    problem: NameProblem,
+    reason: UnsafePathReason,
 }
 
 impl SafePath {
@@ -52,24 +52,24 @@ impl SafePath {
     pub const MAX_DEPTH: usize = 100;
 
     /// The path of an archive's entry. An absolute name counts as relative, and `./` is the root.
-    pub fn from_entry(name: &[u8]) -> Result<Self, NameProblem> {
+    pub fn from_entry(name: &[u8]) -> Result<Self, UnsafePathReason> {
         if name.contains(&0) || name.contains(&b'\n') {
-            return Err(NameProblem::ControlCharacter);
+            return Err(UnsafePathReason::ControlCharacter);
         }
         // If the same name is unpacked on Windows, `..` between backslashes would escape, too.
         if name.split(|byte| matches!(byte, b'/' | b'\\')).any(|part| part == b"..") {
-            return Err(NameProblem::Traversal);
+            return Err(UnsafePathReason::Traversal);
         }
         let parts = name.split(|byte| *byte == b'/' || (cfg!(windows) && *byte == b'\\'));
         let parts: Vec<&[u8]> = parts.filter(|part| !matches!(*part, b"" | b".")).collect();
         if name.len() > Self::MAX_LEN || parts.len() > Self::MAX_DEPTH {
-            return Err(NameProblem::TooLong);
+            return Err(UnsafePathReason::TooLong);
         }
         let is_reserved = |part: &&[u8]| {
             file_name(part).is_none_or(|name| system::is_special_name(&name.to_string_lossy()))
         };
         if parts.iter().any(is_reserved) {
-            return Err(NameProblem::Reserved);
+            return Err(UnsafePathReason::Reserved);
         }
         Ok(Self(parts.join(&b'/')))
     }
@@ -85,7 +85,7 @@ impl SafePath {
     }
 
     /// Joins the path to `root` without accessing the disk.
-    pub fn under(&self, root: &Path) -> PathBuf {
+    pub fn to_path(&self, root: &Path) -> PathBuf {
         let parts = self.0.split(|byte| *byte == b'/').filter(|part| !part.is_empty());
         let mut path = root.to_owned();
         path.extend(parts.filter_map(file_name));
@@ -110,12 +110,12 @@ impl FromStr for SafePath {
 
     /// Like [`Self::from_entry`], but refuses absolute paths and the root.
     fn from_str(text: &str) -> Result<Self, SafePathError> {
-        let error = |problem| SafePathError { text: text.to_owned(), problem };
+        let error = |reason| SafePathError { text: text.to_owned(), reason };
         if text.starts_with(['/', '\\']) || has_drive(text) {
-            return Err(error(NameProblem::Absolute));
+            return Err(error(UnsafePathReason::Absolute));
         }
         let path = Self::from_entry(text.as_bytes()).map_err(error)?;
-        if path.is_root() { Err(error(NameProblem::Empty)) } else { Ok(path) }
+        if path.is_root() { Err(error(UnsafePathReason::Empty)) } else { Ok(path) }
     }
 }
 
@@ -128,8 +128,8 @@ fn has_drive(text: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn problem(text: &str) -> NameProblem {
-        text.parse::<SafePath>().unwrap_err().problem
+    fn reason(text: &str) -> UnsafePathReason {
+        text.parse::<SafePath>().unwrap_err().reason
     }
 
     #[test]
@@ -144,34 +144,34 @@ mod tests {
             ("ключ/ü", "root/ключ/ü"),
         ] {
             let path: SafePath = text.parse().unwrap();
-            assert_eq!(path.under(root), Path::new(joined), "{text}");
+            assert_eq!(path.to_path(root), Path::new(joined), "{text}");
         }
     }
 
     #[test]
-    fn refuses_path_that_climbs_out() {
+    fn refuses_path_traversal() {
         for text in ["..", "../a", "a/../../b", "a/..", "a\\..\\..\\b", "./../a"] {
-            assert_eq!(problem(text), NameProblem::Traversal, "{text}");
+            assert_eq!(reason(text), UnsafePathReason::Traversal, "{text}");
         }
     }
 
     #[test]
     fn refuses_absolute_path() {
         for text in ["/", "/etc/passwd", "//server/share", "\\\\server\\share", "\\a"] {
-            assert_eq!(problem(text), NameProblem::Absolute, "{text}");
+            assert_eq!(reason(text), UnsafePathReason::Absolute, "{text}");
         }
     }
 
     #[test]
     fn refuses_drive_letter() {
         for text in ["C:", "c:a", "C:\\a", "z:/a"] {
-            assert_eq!(problem(text), NameProblem::Absolute, "{text}");
+            assert_eq!(reason(text), UnsafePathReason::Absolute, "{text}");
         }
     }
 
     #[test]
     fn refuses_nul_byte_and_line_feed() {
-        assert_eq!(problem("a\nb"), NameProblem::ControlCharacter);
+        assert_eq!(reason("a\nb"), UnsafePathReason::ControlCharacter);
         let error = "a\0b".parse::<SafePath>().unwrap_err();
         assert_eq!(error.to_string(), "`a\\0b` contains a NUL byte or a line feed");
     }
@@ -181,22 +181,22 @@ mod tests {
         for (name, joined) in [("/etc/passwd", "root/etc/passwd"), ("//a", "root/a"), ("/", "root")]
         {
             let path = SafePath::from_entry(name.as_bytes()).unwrap();
-            assert_eq!(path.under(Path::new("root")), Path::new(joined), "{name}");
+            assert_eq!(path.to_path(Path::new("root")), Path::new(joined), "{name}");
         }
     }
 
     #[test]
     fn entry_that_windows_reserves_is_refused_only_there() {
         for name in ["aux.md", "docs/COM¹", "C:/a", "a:b", "what?", "end."] {
-            let problem = SafePath::from_entry(name.as_bytes()).err();
-            assert_eq!(problem, cfg!(windows).then_some(NameProblem::Reserved), "{name}");
+            let reason = SafePath::from_entry(name.as_bytes()).err();
+            assert_eq!(reason, cfg!(windows).then_some(UnsafePathReason::Reserved), "{name}");
         }
     }
 
     #[test]
     fn refuses_path_that_names_the_root_itself() {
         for text in ["", ".", "./", "././."] {
-            assert_eq!(problem(text), NameProblem::Empty, "{text}");
+            assert_eq!(reason(text), UnsafePathReason::Empty, "{text}");
         }
     }
 }

@@ -10,11 +10,11 @@ use crate::disk::{DiskError, system};
 pub fn require_space(path: &Path, bytes: u64) -> Result<(), DiskError> {
     let existing = path.ancestors().find(|path| path.exists());
     match existing.and_then(system::available_space) {
-        Some(left) if left < bytes => {
+        Some(available) if available < bytes => {
             let text =
-                format!("{bytes} bytes are needed, but the file system has only {left} left");
-            let full = io::Error::new(io::ErrorKind::StorageFull, text);
-            Err(DiskError::on("write", path)(full))
+                format!("{bytes} bytes are needed, but the file system has only {available} left");
+            let error = io::Error::new(io::ErrorKind::StorageFull, text);
+            Err(DiskError::wrap("write", path)(error))
         }
         _ => Ok(()),
     }
@@ -26,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn more_than_there_is_is_refused_before_it_is_written() {
+    fn insufficient_space_is_reported_before_writing() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("a/b/c");
         assert!(require_space(&path, 1).is_ok());

@@ -10,10 +10,10 @@ use crate::disk::temp::{TEMP_PREFIX, TEMP_SUFFIX};
 use crate::disk::{DiskError, FileLock, RootedPath, file_names, remove_dir_all, system};
 
 /// Partial downloads are kept for this long.
-const FORGOTTEN: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+const PARTIAL_MAX_AGE: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// Where locks do not work, older files count as leftovers.
-const OLD: Duration = Duration::from_secs(24 * 60 * 60);
+const UNLOCKED_MAX_AGE: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Removes the temporary files and directories in `dir` that no process uses, and returns their
 /// number.
@@ -23,13 +23,13 @@ const OLD: Duration = Duration::from_secs(24 * 60 * 60);
 /// continue them. Leftovers that cannot be removed are only logged.
 pub fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
     let mut removed = 0;
-    dir.refuse_links()?;
+    dir.check_no_symlink_parents()?;
     for entry in fs::read_dir(dir.unchecked())
-        .map_err(DiskError::on("read the directory", dir.unchecked()))?
+        .map_err(DiskError::wrap("read the directory", dir.unchecked()))?
     {
-        let entry = entry.map_err(DiskError::on("read the directory", dir.unchecked()))?;
+        let entry = entry.map_err(DiskError::wrap("read the directory", dir.unchecked()))?;
         // The lock is held until the leftover is removed, so that its name is not reused before.
-        let Some(_lock) = least_age(&entry).and_then(|age| claim(&entry, age)) else {
+        let Some(_lock) = min_stale_age(&entry).and_then(|age| claim_if_stale(&entry, age)) else {
             continue;
         };
         match remove_dir_all(&dir.join(entry.file_name())) {
@@ -43,7 +43,8 @@ pub fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
 /// Like [`remove_stale_temps`], but also searches the directories below `dir`, up to `levels`
 /// levels.
 pub fn remove_stale_temps_below(dir: &RootedPath, levels: usize) -> Result<(), DiskError> {
-    let is_directory = |path: &Path| path.symlink_metadata().is_ok_and(|found| found.is_dir());
+    let is_directory =
+        |path: &Path| path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir());
     if levels == 0 || !is_directory(dir.unchecked()) {
         return Ok(());
     }
@@ -59,14 +60,14 @@ pub fn remove_stale_temps_below(dir: &RootedPath, levels: usize) -> Result<(), D
 /// Whether a running process has a temporary file or directory in `dir`. On file systems without locks,
 /// this is unknown and counts as no.
 pub fn has_temps_in_use(dir: &RootedPath) -> Result<bool, DiskError> {
-    dir.refuse_links()?;
+    dir.check_no_symlink_parents()?;
     for entry in fs::read_dir(dir.unchecked())
-        .map_err(DiskError::on("read the directory", dir.unchecked()))?
+        .map_err(DiskError::wrap("read the directory", dir.unchecked()))?
     {
-        let entry = entry.map_err(DiskError::on("read the directory", dir.unchecked()))?;
-        let is_ordinary = entry.file_type().is_ok_and(|it| it.is_file() || it.is_dir());
-        if least_age(&entry).is_some()
-            && is_ordinary
+        let entry = entry.map_err(DiskError::wrap("read the directory", dir.unchecked()))?;
+        let is_file_or_dir = entry.file_type().is_ok_and(|it| it.is_file() || it.is_dir());
+        if min_stale_age(&entry).is_some()
+            && is_file_or_dir
             && matches!(lock(&entry.path()), Err(TryLockError::WouldBlock))
         {
             return Ok(true);
@@ -76,36 +77,35 @@ pub fn has_temps_in_use(dir: &RootedPath) -> Result<bool, DiskError> {
 }
 
 /// The minimum age at which an entry with one of our names is a leftover; `None` for other names.
-fn least_age(entry: &DirEntry) -> Option<Duration> {
+fn min_stale_age(entry: &DirEntry) -> Option<Duration> {
     let name = entry.file_name();
     let name = name.to_str()?.strip_prefix(TEMP_PREFIX)?;
     if name.ends_with(PART_SUFFIX) {
-        return Some(FORGOTTEN);
+        return Some(PARTIAL_MAX_AGE);
     }
     name.ends_with(TEMP_SUFFIX).then_some(Duration::ZERO)
 }
 
 /// Claims a leftover, with a lock if possible; `None` if it is or might be in use, for example
 /// because it just vanished.
-fn claim(entry: &DirEntry, age: Duration) -> Option<FileLock> {
+fn claim_if_stale(entry: &DirEntry, age: Duration) -> Option<FileLock> {
     let metadata = entry.metadata().ok()?;
     // Opening a pipe or device could block. This program creates neither those nor links.
-    let is_ordinary = metadata.is_file() || metadata.is_dir();
-    if !is_ordinary || !is_older_than(&metadata, age) {
+    let is_file_or_dir = metadata.is_file() || metadata.is_dir();
+    if !is_file_or_dir || !is_older_than(&metadata, age) {
         return None;
     }
     match lock(&entry.path()) {
-        Ok(file) => Some(FileLock::held(Some(file))),
+        Ok(file) => Some(FileLock::from_locked_file(Some(file))),
         Err(TryLockError::WouldBlock) => None,
-        Err(TryLockError::Error(_)) => {
-            is_older_than(&metadata, age.max(OLD)).then(|| FileLock::held(None))
-        }
+        Err(TryLockError::Error(_)) => is_older_than(&metadata, age.max(UNLOCKED_MAX_AGE))
+            .then(|| FileLock::from_locked_file(None)),
     }
 }
 
 fn lock(path: &Path) -> Result<File, TryLockError> {
     let mut options = OpenOptions::new();
-    system::follow_no_link(options.read(true));
+    system::set_no_follow(options.read(true));
     let file = options.open(path).map_err(TryLockError::Error)?;
     file.try_lock()?;
     Ok(file)
@@ -123,7 +123,7 @@ mod tests {
     use super::*;
     use crate::disk::{TempDir, TempFile};
 
-    fn age_by(path: &Path, age: Duration) {
+    fn backdate(path: &Path, age: Duration) {
         let past = SystemTime::now() - age;
         File::open(path).unwrap().set_modified(past).unwrap();
     }
@@ -135,22 +135,22 @@ mod tests {
         let path = |name: &str| root.path().join(format!("{TEMP_PREFIX}{name}{TEMP_SUFFIX}"));
         fs::write(path("leftover"), "").unwrap();
         assert!(!has_temps_in_use(&dir).unwrap());
-        let held = TempFile::create_beside(&dir.join("target")).unwrap();
+        let temp = TempFile::create_beside(&dir.join("target")).unwrap();
         assert!(has_temps_in_use(&dir).unwrap());
-        drop(held);
+        drop(temp);
         assert!(!has_temps_in_use(&dir).unwrap());
     }
 
     #[test]
-    fn partial_downloads_wait_for_a_week() {
+    fn partial_downloads_are_kept_for_a_week() {
         let root = tempfile::tempdir().unwrap();
         let paths = ["waiting", "forgotten"].map(|name| {
             let path = root.path().join(format!("{TEMP_PREFIX}{name}{PART_SUFFIX}"));
             fs::write(&path, "").unwrap();
             path
         });
-        age_by(&paths[0], FORGOTTEN / 2);
-        age_by(&paths[1], 2 * FORGOTTEN);
+        backdate(&paths[0], PARTIAL_MAX_AGE / 2);
+        backdate(&paths[1], 2 * PARTIAL_MAX_AGE);
         assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 1);
         assert!(paths[0].exists() && !paths[1].exists());
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 /// Who can read a new file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Readers {
+pub(super) enum ReadableBy {
     /// Everyone whom the umask allows: mode 0644.
     All,
     /// Only the owner: mode 0600.
@@ -14,20 +14,20 @@ pub(super) enum Readers {
 
 /// Sets the mode of a new temporary file. The umask still applies.
 #[cfg(unix)]
-pub(super) fn set_mode(builder: &mut tempfile::Builder<'_, '_>, readers: Readers) {
+pub(super) fn set_mode(builder: &mut tempfile::Builder<'_, '_>, readable_by: ReadableBy) {
     use std::fs::Permissions;
     use std::os::unix::fs::PermissionsExt;
 
-    let mode = match readers {
-        Readers::All => 0o644,
-        Readers::Owner => 0o600,
+    let mode = match readable_by {
+        ReadableBy::All => 0o644,
+        ReadableBy::Owner => 0o600,
     };
     builder.permissions(Permissions::from_mode(mode));
 }
 
 /// Files inherit the access list of their directory, and user profiles are private.
 #[cfg(not(unix))]
-pub(super) fn set_mode(_builder: &mut tempfile::Builder<'_, '_>, _readers: Readers) {}
+pub(super) fn set_mode(_builder: &mut tempfile::Builder<'_, '_>, _readers: ReadableBy) {}
 
 /// Makes a new temporary directory inaccessible to others.
 #[cfg(unix)]
@@ -44,14 +44,14 @@ pub(super) fn set_private_dir_mode(_builder: &mut tempfile::Builder<'_, '_>) {}
 
 /// The bytes that a file takes on disk, which are few if most of it is a hole.
 #[cfg(unix)]
-pub(super) fn allocated(found: &std::fs::Metadata) -> u64 {
-    std::os::unix::fs::MetadataExt::blocks(found) * 512
+pub(super) fn allocated_bytes(metadata: &std::fs::Metadata) -> u64 {
+    std::os::unix::fs::MetadataExt::blocks(metadata) * 512
 }
 
 /// Without an answer from the system, every file counts as full.
 #[cfg(not(unix))]
-pub(super) fn allocated(found: &std::fs::Metadata) -> u64 {
-    found.len()
+pub(super) fn allocated_bytes(metadata: &std::fs::Metadata) -> u64 {
+    metadata.len()
 }
 
 /// Syncs the entries of `dir` to disk, so that a rename survives a power failure.
@@ -79,14 +79,14 @@ pub(super) fn sync_dir(_dir: &Path) -> io::Result<()> {
 
 /// Creates the link `link` to `target`, of the same kind as the link `model`.
 #[cfg(unix)]
-pub(super) fn link_to(target: &Path, _model: &Path, link: &Path) -> io::Result<()> {
+pub(super) fn symlink_like(target: &Path, _model: &Path, link: &Path) -> io::Result<()> {
     std::os::unix::fs::symlink(target, link)
 }
 
 /// Creates the link `link` to `target`, of the same kind as the link `model`: Windows distinguishes
 /// links to files and directories.
 #[cfg(windows)]
-pub(super) fn link_to(target: &Path, model: &Path, link: &Path) -> io::Result<()> {
+pub(super) fn symlink_like(target: &Path, model: &Path, link: &Path) -> io::Result<()> {
     if model.is_dir() {
         std::os::windows::fs::symlink_dir(target, link)
     } else {
@@ -179,34 +179,34 @@ pub(super) fn identity(metadata: &std::fs::Metadata) -> Identity {
 
 /// Whether the open file is a regular file and is still the one at `path`.
 #[cfg(unix)]
-pub(super) fn is_at(file: &std::fs::File, path: &Path) -> bool {
+pub(super) fn is_same_file(file: &std::fs::File, path: &Path) -> bool {
     use std::os::unix::fs::MetadataExt;
 
-    let (Ok(own), Ok(found)) = (file.metadata(), path.symlink_metadata()) else {
+    let (Ok(opened), Ok(metadata)) = (file.metadata(), path.symlink_metadata()) else {
         return false;
     };
-    own.is_file() && (own.dev(), own.ino()) == (found.dev(), found.ino())
+    opened.is_file() && (opened.dev(), opened.ino()) == (metadata.dev(), metadata.ino())
 }
 
 /// This cannot be determined on this system.
 #[cfg(not(unix))]
-pub(super) fn is_at(_file: &std::fs::File, _path: &Path) -> bool {
+pub(super) fn is_same_file(_file: &std::fs::File, _path: &Path) -> bool {
     false
 }
 
 /// Makes a new file readable by everyone.
 #[cfg(unix)]
-pub(super) fn readable_by_all(options: &mut std::fs::OpenOptions) {
+pub(super) fn set_world_readable(options: &mut std::fs::OpenOptions) {
     std::os::unix::fs::OpenOptionsExt::mode(options, 0o644);
 }
 
 /// Files inherit the access list of their directory.
 #[cfg(not(unix))]
-pub(super) fn readable_by_all(_options: &mut std::fs::OpenOptions) {}
+pub(super) fn set_world_readable(_options: &mut std::fs::OpenOptions) {}
 
 /// Makes opening fail if the path is a symbolic link, and not block if it is a pipe.
 #[cfg(unix)]
-pub(super) fn follow_no_link(options: &mut std::fs::OpenOptions) {
+pub(super) fn set_no_follow(options: &mut std::fs::OpenOptions) {
     use std::os::unix::fs::OpenOptionsExt;
 
     let flags = rustix::fs::OFlags::NOFOLLOW | rustix::fs::OFlags::NONBLOCK;
@@ -215,24 +215,24 @@ pub(super) fn follow_no_link(options: &mut std::fs::OpenOptions) {
 
 /// Creating links requires a privilege on this system.
 #[cfg(not(unix))]
-pub(super) fn follow_no_link(_options: &mut std::fs::OpenOptions) {}
+pub(super) fn set_no_follow(_options: &mut std::fs::OpenOptions) {}
 
 /// Makes a new file executable by everyone whom the umask allows.
 #[cfg(unix)]
-pub(super) fn executable(options: &mut std::fs::OpenOptions) {
+pub(super) fn set_executable(options: &mut std::fs::OpenOptions) {
     std::os::unix::fs::OpenOptionsExt::mode(options, 0o777);
 }
 
 /// This system has no executable bits.
 #[cfg(not(unix))]
-pub(super) fn executable(_options: &mut std::fs::OpenOptions) {}
+pub(super) fn set_executable(_options: &mut std::fs::OpenOptions) {}
 
 /// The bytes available on the file system of `dir`, if known.
 #[cfg(unix)]
 pub(super) fn available_space(dir: &Path) -> Option<u64> {
-    let found = rustix::fs::statvfs(dir).ok()?;
+    let metadata = rustix::fs::statvfs(dir).ok()?;
     // File systems that do not count blocks report a total of 0.
-    (found.f_blocks > 0).then(|| found.f_bavail.saturating_mul(found.f_frsize))
+    (metadata.f_blocks > 0).then(|| metadata.f_bavail.saturating_mul(metadata.f_frsize))
 }
 
 /// There is no safe function for this.
@@ -369,7 +369,7 @@ pub(super) fn create_dir_like(_original: &std::fs::Metadata, path: &Path) -> io:
 
 /// Tries to lock a whole file for this process, with the `fcntl` locks that other programs use.
 #[cfg(unix)]
-pub(super) fn try_record_lock(file: &std::fs::File) -> Result<(), std::fs::TryLockError> {
+pub(super) fn try_fcntl_lock(file: &std::fs::File) -> Result<(), std::fs::TryLockError> {
     use rustix::fs::{FlockOperation, fcntl_lock};
     use rustix::io::Errno;
 
@@ -382,12 +382,12 @@ pub(super) fn try_record_lock(file: &std::fs::File) -> Result<(), std::fs::TryLo
 
 /// This system has only one kind of lock.
 #[cfg(not(unix))]
-pub(super) fn try_record_lock(file: &std::fs::File) -> Result<(), std::fs::TryLockError> {
+pub(super) fn try_fcntl_lock(file: &std::fs::File) -> Result<(), std::fs::TryLockError> {
     file.try_lock()
 }
 
 /// Whether the process or the system ran out of file handles.
-pub(super) fn is_out_of_handles(error: &io::Error) -> bool {
+pub(super) fn is_too_many_open_files(error: &io::Error) -> bool {
     // EMFILE and ENFILE have the same numbers on all Unix systems. The first number is
     // ERROR_TOO_MANY_OPEN_FILES.
     let codes: &[i32] = if cfg!(windows) { &[4] } else { &[24, 23] };
@@ -395,25 +395,25 @@ pub(super) fn is_out_of_handles(error: &io::Error) -> bool {
 }
 
 /// Whether the error means that the file system does not support locks.
-pub(super) fn has_no_locks(error: &io::Error) -> bool {
+pub(super) fn is_locking_unsupported(error: &io::Error) -> bool {
     // ENOLCK, which network file systems without a lock service return on Linux and macOS.
-    let no_locks = if cfg!(target_os = "macos") { 77 } else { 37 };
+    let enolck = if cfg!(target_os = "macos") { 77 } else { 37 };
     error.kind() == io::ErrorKind::Unsupported
-        || (cfg!(unix) && error.raw_os_error() == Some(no_locks))
+        || (cfg!(unix) && error.raw_os_error() == Some(enolck))
 }
 
 /// The root of the file system that contains `path`.
 #[cfg(unix)]
-pub(super) fn file_system_of(path: &Path) -> &Path {
+pub(super) fn mount_point(path: &Path) -> &Path {
     use std::os::unix::fs::MetadataExt;
 
-    let device = |path: &Path| path.metadata().ok().map(|found| found.dev());
-    let of_path = device(path);
-    path.ancestors().take_while(|it| device(it) == of_path).last().unwrap_or(path)
+    let device = |path: &Path| path.metadata().ok().map(|metadata| metadata.dev());
+    let path_device = device(path);
+    path.ancestors().take_while(|it| device(it) == path_device).last().unwrap_or(path)
 }
 
 #[cfg(not(unix))]
-pub(super) fn file_system_of(path: &Path) -> &Path {
+pub(super) fn mount_point(path: &Path) -> &Path {
     path.ancestors().last().unwrap_or(path)
 }
 
@@ -442,19 +442,19 @@ fn is_special_on_windows(name: &str) -> bool {
 /// The absolute path, with all links followed. The usual way asks for one directory after the other, which
 /// takes seconds for a long chain of links. Linux can do it in one step.
 #[cfg(target_os = "linux")]
-pub(super) fn resolved(path: &Path) -> io::Result<std::path::PathBuf> {
+pub(super) fn canonicalize(path: &Path) -> io::Result<std::path::PathBuf> {
     use std::os::fd::AsRawFd;
 
     use rustix::fs::{Mode, OFlags, open};
 
     let file = open(path, OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
-    let known = std::fs::read_link(format!("/proc/self/fd/{}", file.as_raw_fd()));
+    let target = std::fs::read_link(format!("/proc/self/fd/{}", file.as_raw_fd()));
     // Not every container has `/proc`.
-    known.or_else(|_| path.canonicalize())
+    target.or_else(|_| path.canonicalize())
 }
 
 #[cfg(not(target_os = "linux"))]
-pub(super) fn resolved(path: &Path) -> io::Result<std::path::PathBuf> {
+pub(super) fn canonicalize(path: &Path) -> io::Result<std::path::PathBuf> {
     path.canonicalize()
 }
 
@@ -467,8 +467,8 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let below = root.path().join("below");
         std::fs::create_dir(&below).unwrap();
-        assert_eq!(file_system_of(&below), file_system_of(root.path()));
-        assert!(root.path().starts_with(file_system_of(&below)));
+        assert_eq!(mount_point(&below), mount_point(root.path()));
+        assert!(root.path().starts_with(mount_point(&below)));
     }
 
     #[test]

@@ -8,8 +8,8 @@ use std::path::Path;
 use tempfile::NamedTempFile;
 use tokio::task::spawn_blocking;
 
-use crate::disk::partial::{Leftover, PART_SUFFIX};
-use crate::disk::system::{self, Readers};
+use crate::disk::partial::{PART_SUFFIX, PartialFileGuard};
+use crate::disk::system::{self, ReadableBy};
 use crate::disk::{DiskError, RootedPath, TempDir};
 
 /// The prefix of all temporary files and directories. `terraform` and `tofu` ignore such names.
@@ -26,64 +26,64 @@ pub(super) const TEMP_SUFFIX: &str = ".tmp";
 #[derive(Debug)]
 pub struct TempFile {
     /// Decides what happens to a partial download. Must be dropped before the lock on the file.
-    leftover: Option<Leftover>,
+    partial_guard: Option<PartialFileGuard>,
     inner: NamedTempFile,
     /// A private directory that contains the file until others may read it.
-    _home: Option<TempDir>,
+    _private_dir: Option<TempDir>,
 }
 
 impl TempFile {
     /// Creates an empty file next to `target` that everyone can read (mode 0644). Creates missing
     /// parents.
     pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
-        target.make_parents()?;
-        Self::create(parent_of(target.unchecked()), Readers::All)
+        target.create_parents()?;
+        Self::create(parent_or_current_dir(target.unchecked()), ReadableBy::All)
     }
 
     /// Like [`Self::create_beside`], but only this user can read the file until it is moved into
     /// place.
     pub fn create_hidden_beside(target: &RootedPath) -> Result<Self, DiskError> {
-        target.make_parents()?;
-        let dir = target.dir();
-        let home = TempDir::create_private_in(dir.as_ref().unwrap_or(target))?;
-        let file = Self::create_beside(&home.path().join("file"))?;
-        Ok(Self { _home: Some(home), ..file })
+        target.create_parents()?;
+        let dir = target.parent_dir();
+        let private_dir = TempDir::create_private_in(dir.as_ref().unwrap_or(target))?;
+        let file = Self::create_beside(&private_dir.path().join("file"))?;
+        Ok(Self { _private_dir: Some(private_dir), ..file })
     }
 
     /// Creates an empty file next to `target` that only its owner can read (mode 0600).
     pub fn create_private_beside(target: &RootedPath) -> Result<Self, DiskError> {
-        target.refuse_links()?;
-        Self::create(parent_of(target.unchecked()), Readers::Owner)
+        target.check_no_symlink_parents()?;
+        Self::create(parent_or_current_dir(target.unchecked()), ReadableBy::Owner)
     }
 
-    fn create(dir: &Path, readers: Readers) -> Result<Self, DiskError> {
-        let mut builder = builder();
-        system::set_mode(&mut builder, readers);
-        let mut marker = UseMarker::default();
+    fn create(dir: &Path, readable_by: ReadableBy) -> Result<Self, DiskError> {
+        let mut builder = temp_builder();
+        system::set_mode(&mut builder, readable_by);
+        let mut marker = InUseMarker::default();
         loop {
-            let made = builder.tempfile_in(dir);
-            let inner = made.map_err(DiskError::on("create a temporary file in", dir))?;
+            let created = builder.tempfile_in(dir);
+            let inner = created.map_err(DiskError::wrap("create a temporary file in", dir))?;
             if marker.mark(inner.as_file(), inner.path()) {
                 return Ok(Self::new(inner, None));
             }
         }
     }
 
-    pub(super) fn new(inner: NamedTempFile, leftover: Option<Leftover>) -> Self {
-        Self { leftover, inner, _home: None }
+    pub(super) fn new(inner: NamedTempFile, partial_guard: Option<PartialFileGuard>) -> Self {
+        Self { partial_guard, inner, _private_dir: None }
     }
 
     /// Removes the file, even if a later run could continue it.
     pub fn discard(mut self) {
-        if let Some(leftover) = &mut self.leftover {
-            leftover.unwanted();
+        if let Some(partial_guard) = &mut self.partial_guard {
+            partial_guard.discard();
         }
     }
 
     /// Sets the size of the complete file. A later run can resume a large one from any part.
-    pub fn expect(&self, size: u64) {
-        if let Some(leftover) = &self.leftover {
-            leftover.expect(size);
+    pub fn set_total_size(&self, size: u64) {
+        if let Some(partial_guard) = &self.partial_guard {
+            partial_guard.set_total_size(size);
         }
     }
 
@@ -115,21 +115,21 @@ impl TempFile {
     /// Like [`Self::persist`] for each file, but much faster: the disk saves all of them with the first.
     pub(super) fn persist_all(files: Vec<(Self, &RootedPath)>) -> Result<(), DiskError> {
         for (file, target) in &files {
-            target.refuse_links()?;
-            file.file().sync_all().map_err(DiskError::on("write", target.unchecked()))?;
+            target.check_no_symlink_parents()?;
+            file.file().sync_all().map_err(DiskError::wrap("write", target.unchecked()))?;
         }
         let dirs: BTreeSet<&Path> =
-            files.iter().map(|(_, target)| parent_of(target.unchecked())).collect();
+            files.iter().map(|(_, target)| parent_or_current_dir(target.unchecked())).collect();
         for (file, target) in files {
             file.inner
                 .persist(target.unchecked())
-                .map_err(|error| DiskError::on("replace", target.unchecked())(error.error))?;
-            if let Some(leftover) = file.leftover {
-                leftover.disarm();
+                .map_err(|error| DiskError::wrap("replace", target.unchecked())(error.error))?;
+            if let Some(partial_guard) = file.partial_guard {
+                partial_guard.disarm();
             }
         }
         dirs.iter().try_for_each(|dir| {
-            system::sync_dir(dir).map_err(DiskError::on("sync the directory", dir))
+            system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))
         })
     }
 }
@@ -145,7 +145,7 @@ impl Write for TempFile {
 }
 
 /// The naming scheme of temporary files and directories.
-pub(super) fn builder() -> tempfile::Builder<'static, 'static> {
+pub(super) fn temp_builder() -> tempfile::Builder<'static, 'static> {
     let mut builder = tempfile::Builder::new();
     builder.prefix(TEMP_PREFIX).suffix(TEMP_SUFFIX).rand_bytes(10);
     builder
@@ -155,7 +155,7 @@ pub(super) fn builder() -> tempfile::Builder<'static, 'static> {
 /// since a directory with such a name could hide files.
 pub fn is_temp_file(path: &Path) -> bool {
     is_temp_name(&path.file_name().unwrap_or_default().to_string_lossy())
-        && path.symlink_metadata().is_ok_and(|found| found.is_file())
+        && path.symlink_metadata().is_ok_and(|metadata| metadata.is_file())
 }
 
 /// Whether a file with this name is one of them.
@@ -170,13 +170,13 @@ pub(super) fn is_temp_name(name: &str) -> bool {
 
 /// Marks a new temporary file or directory as being in use, in several tries if necessary.
 #[derive(Default)]
-pub(super) struct UseMarker {
+pub(super) struct InUseMarker {
     lost_races: usize,
 }
 
-impl UseMarker {
+impl InUseMarker {
     /// Anyone who can read a file can lock it first, so it stays unlocked after this many tries.
-    const TRIES: usize = 10;
+    const MAX_ATTEMPTS: usize = 10;
 
     /// Locks the file; `false` if another process has just taken it for a leftover. On file systems
     /// without locks, the age decides whether it is a leftover.
@@ -185,7 +185,7 @@ impl UseMarker {
             Ok(()) => path.symlink_metadata().is_ok(),
             Err(TryLockError::WouldBlock) => {
                 self.lost_races += 1;
-                self.lost_races >= Self::TRIES
+                self.lost_races >= Self::MAX_ATTEMPTS
             }
             // Network file systems refuse locks with many different errors.
             Err(TryLockError::Error(_)) => true,
@@ -194,7 +194,7 @@ impl UseMarker {
 }
 
 /// The directory that contains `path`.
-pub(super) fn parent_of(path: &Path) -> &Path {
+pub(super) fn parent_or_current_dir(path: &Path) -> &Path {
     match path.parent() {
         Some(parent) if parent.as_os_str().is_empty() => Path::new("."),
         Some(parent) => parent,
@@ -222,12 +222,12 @@ mod tests {
     }
 
     #[test]
-    fn others_cannot_make_the_tries_go_on_by_locking_first() {
-        let theirs = NamedTempFile::new().unwrap();
-        theirs.as_file().lock().unwrap();
-        let (ours, mut marker) = (theirs.reopen().unwrap(), UseMarker::default());
-        let taken = (1..100).find(|_| marker.mark(&ours, theirs.path()));
-        assert_eq!(taken, Some(UseMarker::TRIES));
+    fn attempts_are_limited_if_others_lock_first() {
+        let locked = NamedTempFile::new().unwrap();
+        locked.as_file().lock().unwrap();
+        let (reopened, mut marker) = (locked.reopen().unwrap(), InUseMarker::default());
+        let attempts = (1..100).find(|_| marker.mark(&reopened, locked.path()));
+        assert_eq!(attempts, Some(InUseMarker::MAX_ATTEMPTS));
     }
 
     #[test]
@@ -246,11 +246,11 @@ mod tests {
     }
 
     #[test]
-    fn only_files_with_exact_names_are_ours() {
+    fn only_files_with_exact_names_are_temp_files() {
         let root = tempfile::tempdir().unwrap();
         let target = RootedPath::new(root.path()).join("target");
         assert!(is_temp_file(TempFile::create_beside(&target).unwrap().path()));
-        for (name, is_ours) in [
+        for (name, is_temp) in [
             (".provender-0a1b.part", true),
             (".provender-x.html", false),
             (".provender-x.html.tmp", false),
@@ -258,7 +258,7 @@ mod tests {
             ("x.tmp", false),
         ] {
             std::fs::write(root.path().join(name), "").unwrap();
-            assert_eq!(is_temp_file(&root.path().join(name)), is_ours, "{name}");
+            assert_eq!(is_temp_file(&root.path().join(name)), is_temp, "{name}");
         }
         let dir = root.path().join(".provender-dir.tmp");
         std::fs::create_dir(&dir).unwrap();
@@ -267,7 +267,7 @@ mod tests {
 
     #[test]
     fn parent_of_a_bare_name_is_the_working_directory() {
-        assert_eq!(parent_of(Path::new("file")), Path::new("."));
-        assert_eq!(parent_of(Path::new("a/file")), Path::new("a"));
+        assert_eq!(parent_or_current_dir(Path::new("file")), Path::new("."));
+        assert_eq!(parent_or_current_dir(Path::new("a/file")), Path::new("a"));
     }
 }

@@ -10,14 +10,14 @@ use std::path::Path;
 use sha2::{Digest, Sha256};
 use walkdir::DirEntry;
 
-use crate::disk::copy_tree::special_file;
-use crate::disk::digest::LARGEST;
+use crate::disk::copy_tree::special_file_error;
+use crate::disk::digest::MAX_PACKAGE_SIZE;
 use crate::disk::walk::metadata;
 use crate::disk::{DiskError, ReadBuffer, WalkLimits, open_file, system, walk};
 use crate::hash::Sha256Digest;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct TreeContent {
+pub struct TreeDigest {
     /// Identifies the tree.
     pub digest: Sha256Digest,
     /// The total size of all files.
@@ -25,7 +25,7 @@ pub struct TreeContent {
 }
 
 /// Reads the tree below `dir`.
-pub fn tree_content(dir: &Path) -> Result<TreeContent, DiskError> {
+pub fn hash_tree(dir: &Path) -> Result<TreeDigest, DiskError> {
     let mut hasher = TreeHasher::new();
     for entry in walk(dir, TreeHasher::LIMITS) {
         hasher.add(&entry?, None)?;
@@ -33,7 +33,7 @@ pub fn tree_content(dir: &Path) -> Result<TreeContent, DiskError> {
     Ok(hasher.finish())
 }
 
-/// Computes a [`TreeContent`] from the entries of a [`walk()`], in their order.
+/// Computes a [`TreeDigest`] from the entries of a [`walk()`], in their order.
 pub(super) struct TreeHasher {
     /// The number of directories whose end has not been hashed yet, including the root.
     open_dirs: usize,
@@ -46,7 +46,7 @@ impl TreeHasher {
     pub(super) const LIMITS: WalkLimits = WalkLimits { depth: 256, entries: usize::MAX };
 
     pub(super) fn new() -> Self {
-        let buffer = ReadBuffer::new(ReadBuffer::USUAL);
+        let buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
         Self { open_dirs: 1, hasher: Sha256::new(), bytes: 0, buffer }
     }
 
@@ -56,7 +56,7 @@ impl TreeHasher {
         self.close_dirs(entry.depth());
         self.add_text(entry.file_name().as_encoded_bytes());
         if kind.is_symlink() {
-            let target = fs::read_link(path).map_err(DiskError::on("read the link", path))?;
+            let target = fs::read_link(path).map_err(DiskError::wrap("read the link", path))?;
             self.hasher.update(b"l");
             self.add_text(target.as_os_str().as_encoded_bytes());
         } else if kind.is_dir() {
@@ -65,14 +65,14 @@ impl TreeHasher {
         } else if kind.is_file() {
             self.add_file(entry, copy)?;
         } else {
-            return Err(DiskError::on("read", path)(special_file()));
+            return Err(DiskError::wrap("read", path)(special_file_error()));
         }
         Ok(())
     }
 
-    pub(super) fn finish(mut self) -> TreeContent {
+    pub(super) fn finish(mut self) -> TreeDigest {
         self.close_dirs(0);
-        TreeContent { digest: Sha256Digest(self.hasher.finalize().into()), bytes: self.bytes }
+        TreeDigest { digest: Sha256Digest(self.hasher.finalize().into()), bytes: self.bytes }
     }
 
     fn close_dirs(&mut self, remaining: usize) {
@@ -90,12 +90,12 @@ impl TreeHasher {
 
     fn add_file(&mut self, entry: &DirEntry, copy: Option<&Path>) -> Result<(), DiskError> {
         let (path, metadata) = (entry.path(), metadata(entry)?);
-        if self.bytes.saturating_add(metadata.len()) > LARGEST {
-            let text = format!("the files exceed {} GiB in total", LARGEST >> 30);
-            return Err(DiskError::on("read", path)(io::Error::other(text)));
+        if self.bytes.saturating_add(metadata.len()) > MAX_PACKAGE_SIZE {
+            let text = format!("the files exceed {} GiB in total", MAX_PACKAGE_SIZE >> 30);
+            return Err(DiskError::wrap("read", path)(io::Error::other(text)));
         }
-        let source = open_file(path).map_err(DiskError::on("open", path))?;
-        let create = |to| system::create_like(&metadata, to).map_err(DiskError::on("create", to));
+        let source = open_file(path).map_err(DiskError::wrap("open", path))?;
+        let create = |to| system::create_like(&metadata, to).map_err(DiskError::wrap("create", to));
         let mut copy = copy.map(create).transpose()?;
         let (mut content, mut action) = (Sha256::new(), "read");
         let read = self.buffer.for_each_chunk(source, |chunk| {
@@ -103,7 +103,7 @@ impl TreeHasher {
             let written = copy.as_mut().map_or(Ok(()), |copy| copy.write_all(chunk));
             written.inspect_err(|_| action = "write a copy of")
         });
-        self.bytes += read.map_err(DiskError::on(action, path))?;
+        self.bytes += read.map_err(DiskError::wrap(action, path))?;
         let is_executable = system::identity(&metadata).mode & 0o100 != 0;
         self.hasher.update(if is_executable { b"x" } else { b"f" });
         self.hasher.update(content.finalize());
@@ -118,7 +118,7 @@ mod tests {
     use crate::disk::RootedPath;
     use std::os::unix::fs::{PermissionsExt, symlink};
 
-    fn tree(root: &Path) {
+    fn create_tree(root: &Path) {
         fs::create_dir_all(root.join(".git/empty")).unwrap();
         fs::write(root.join(".git/HEAD"), "ref").unwrap();
         fs::write(root.join("x.sh"), "x").unwrap();
@@ -130,12 +130,12 @@ mod tests {
     fn a_copy_has_everything_and_the_same_digest() {
         let root = tempfile::tempdir().unwrap();
         let (from, to) = (root.path().join("from"), root.path().join("to"));
-        tree(&from);
+        create_tree(&from);
         fs::create_dir(&to).unwrap();
         let content = crate::disk::copy_tree_hashed(&from, &RootedPath::new(&to)).unwrap();
         assert_eq!(content.bytes, 4);
-        assert_eq!(tree_content(&from).unwrap(), content);
-        assert_eq!(tree_content(&to).unwrap(), content);
+        assert_eq!(hash_tree(&from).unwrap(), content);
+        assert_eq!(hash_tree(&to).unwrap(), content);
         assert_eq!(fs::read(to.join(".git/HEAD")).unwrap(), b"ref");
         assert_eq!(fs::read_link(to.join("link")).unwrap(), Path::new("/nowhere"));
     }
@@ -143,9 +143,9 @@ mod tests {
     #[test]
     fn digests_in_existing_caches_stay_valid() {
         let root = tempfile::tempdir().unwrap();
-        tree(root.path());
+        create_tree(root.path());
         assert_eq!(
-            tree_content(root.path()).unwrap().digest.to_string(),
+            hash_tree(root.path()).unwrap().digest.to_string(),
             "60ae8cb050f07b8c5c1b31ce07b2025d469dfe38a1136d41171dc0a6d762d072"
         );
     }
@@ -181,10 +181,10 @@ mod tests {
         ];
         for (what, change) in changes {
             let root = tempfile::tempdir().unwrap();
-            tree(root.path());
-            let before = tree_content(root.path()).unwrap();
+            create_tree(root.path());
+            let before = hash_tree(root.path()).unwrap();
             change(root.path());
-            assert_ne!(tree_content(root.path()).unwrap().digest, before.digest, "{what}");
+            assert_ne!(hash_tree(root.path()).unwrap().digest, before.digest, "{what}");
         }
     }
 
@@ -197,7 +197,7 @@ mod tests {
                 fs::create_dir_all(path.parent().unwrap()).unwrap();
                 fs::write(path, "").unwrap();
             }
-            tree_content(root.path()).unwrap().digest
+            hash_tree(root.path()).unwrap().digest
         };
         assert_ne!(digest(["a/b", "a/c"]), digest(["a/b", "c"]));
     }

@@ -2,34 +2,34 @@
 
 use std::time::Duration;
 
-use crate::disk::on_blocking_pool;
+use crate::disk::run_blocking;
 
 /// How often to check. A blocking wait in the system could not be interrupted.
-pub(super) const LOOK_AGAIN: Duration = Duration::from_millis(50);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The number of checks before the user is informed, which take about a second.
-pub(super) const PATIENCE: usize = 20;
+pub(super) const POLLS_BEFORE_NOTICE: usize = 20;
 
-/// Calls `look` on the blocking pool until it finds something. Calls `tell` once if that takes
+/// Calls `poll` on the blocking pool until it finds something. Calls `on_wait` once if that takes
 /// longer than a second. Dropping the future ends the wait.
-pub async fn when_free<T, E, L>(look: impl Fn() -> L, tell: impl FnOnce()) -> Result<T, E>
+pub async fn poll_until_ready<T, E, L>(poll: impl Fn() -> L, on_wait: impl FnOnce()) -> Result<T, E>
 where
     T: Send + 'static,
     E: Send + 'static,
     L: FnOnce() -> Result<Option<T>, E> + Send + 'static,
 {
-    for _ in 0..PATIENCE {
-        if let Some(found) = on_blocking_pool(look()).await? {
-            return Ok(found);
+    for _ in 0..POLLS_BEFORE_NOTICE {
+        if let Some(value) = run_blocking(poll()).await? {
+            return Ok(value);
         }
-        tokio::time::sleep(LOOK_AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
-    tell();
+    on_wait();
     loop {
-        if let Some(found) = on_blocking_pool(look()).await? {
-            return Ok(found);
+        if let Some(value) = run_blocking(poll()).await? {
+            return Ok(value);
         }
-        tokio::time::sleep(LOOK_AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -41,29 +41,29 @@ mod tests {
 
     use super::*;
 
-    async fn told(busy: usize) -> (Result<usize, ()>, usize) {
-        let (looks, told) = (Arc::new(AtomicUsize::new(0)), Cell::new(0));
-        let look = || {
-            let looks = Arc::clone(&looks);
+    async fn count_notices(busy_polls: usize) -> (Result<usize, ()>, usize) {
+        let (polls, notices) = (Arc::new(AtomicUsize::new(0)), Cell::new(0));
+        let poll = || {
+            let polls = Arc::clone(&polls);
             move || {
-                let look = looks.fetch_add(1, Ordering::Relaxed);
-                Ok((look == busy).then_some(look))
+                let poll = polls.fetch_add(1, Ordering::Relaxed);
+                Ok((poll == busy_polls).then_some(poll))
             }
         };
-        let found = when_free(look, || told.set(told.get() + 1)).await;
-        (found, told.get())
+        let value = poll_until_ready(poll, || notices.set(notices.get() + 1)).await;
+        (value, notices.get())
     }
 
     #[tokio::test]
-    async fn long_waits_are_told_once() {
-        for (busy, expected) in [(0, 0), (2, 0), (PATIENCE + 1, 1)] {
-            assert_eq!(told(busy).await, (Ok(busy), expected), "{busy}");
+    async fn long_waits_are_reported_once() {
+        for (busy_polls, expected) in [(0, 0), (2, 0), (POLLS_BEFORE_NOTICE + 1, 1)] {
+            assert_eq!(count_notices(busy_polls).await, (Ok(busy_polls), expected), "{busy_polls}");
         }
     }
 
     #[tokio::test]
-    async fn a_look_that_fails_ends_the_wait() {
-        let failed: Result<(), _> = when_free(|| || Err("broken"), || {}).await;
+    async fn failed_poll_ends_the_wait() {
+        let failed: Result<(), _> = poll_until_ready(|| || Err("broken"), || {}).await;
         assert_eq!(failed, Err("broken"));
     }
 }

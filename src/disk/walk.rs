@@ -28,7 +28,7 @@ impl Default for WalkLimits {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub(super) enum OverLimit {
+pub(super) enum WalkLimitError {
     #[error("directories are nested more than {0} levels deep")]
     Depth(usize),
     #[error("it has more than {0} entries")]
@@ -39,15 +39,15 @@ pub(super) enum OverLimit {
 /// its contents. `root` may be a symlink; those below it are listed and never followed.
 ///
 /// The walk continues after an error, unless that is about the number of entries.
-pub fn walk(root: &Path, limits: WalkLimits) -> Walk {
+pub fn walk(root: &Path, limits: WalkLimits) -> DirWalk {
     // The trailing slash makes a file an error instead of an empty tree.
     let entries = WalkDir::new(root.join("")).min_depth(1).max_open(MAX_OPEN).sort_by_file_name();
-    Walk { root: root.to_owned(), entries: Some(entries.into_iter()), limits, count: 0 }
+    DirWalk { root: root.to_owned(), entries: Some(entries.into_iter()), limits, count: 0 }
 }
 
 /// The iterator that [`walk`] returns.
 #[derive(Debug)]
-pub struct Walk {
+pub struct DirWalk {
     root: PathBuf,
     /// `None` after too many entries.
     entries: Option<walkdir::IntoIter>,
@@ -55,7 +55,7 @@ pub struct Walk {
     count: usize,
 }
 
-impl Walk {
+impl DirWalk {
     /// Leaves out `entry`, which must be the latest one: it is not entered, and does not count
     /// towards the limit.
     pub fn exclude(&mut self, entry: &DirEntry) {
@@ -65,32 +65,36 @@ impl Walk {
         }
     }
 
-    fn unreadable(&self, error: walkdir::Error) -> DiskError {
+    fn read_error(&self, error: walkdir::Error) -> DiskError {
         let dir = error.path().filter(|it| *it != self.root).unwrap_or(&self.root).to_owned();
         // Only a walk that follows links has other errors.
         let source = error.into_io_error().unwrap_or_else(|| io::ErrorKind::Other.into());
-        DiskError::on("read the directory", &dir)(source)
+        DiskError::wrap("read the directory", &dir)(source)
     }
 }
 
-impl Iterator for Walk {
+impl Iterator for DirWalk {
     type Item = Result<DirEntry, DiskError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let over = |dir, limit| DiskError::on("read the directory", dir)(io::Error::other(limit));
+        let limit_error =
+            |dir, limit| DiskError::wrap("read the directory", dir)(io::Error::other(limit));
         // Checked one step late, since the caller may have excluded the entry.
         if self.count > self.limits.entries && self.entries.take().is_some() {
-            return Some(Err(over(&self.root, OverLimit::Entries(self.limits.entries))));
+            return Some(Err(limit_error(
+                &self.root,
+                WalkLimitError::Entries(self.limits.entries),
+            )));
         }
         let entry = match self.entries.as_mut()?.next()? {
             Ok(entry) => entry,
-            Err(error) => return Some(Err(self.unreadable(error))),
+            Err(error) => return Some(Err(self.read_error(error))),
         };
         self.count += 1;
         if entry.depth() > self.limits.depth {
             self.exclude(&entry);
             let dir = entry.path().parent().unwrap_or(&self.root);
-            return Some(Err(over(dir, OverLimit::Depth(self.limits.depth))));
+            return Some(Err(limit_error(dir, WalkLimitError::Depth(self.limits.depth))));
         }
         Some(Ok(entry))
     }
@@ -98,7 +102,7 @@ impl Iterator for Walk {
 
 /// The metadata of an entry itself, not of a link's target. Unlike its type, this costs a system call.
 pub(super) fn metadata(entry: &DirEntry) -> Result<Metadata, DiskError> {
-    entry.path().symlink_metadata().map_err(DiskError::on("access", entry.path()))
+    entry.path().symlink_metadata().map_err(DiskError::wrap("access", entry.path()))
 }
 
 #[cfg(test)]

@@ -2,62 +2,65 @@
 //!
 //! A check is only of use if the tools find the same file later. Attacks and answers:
 //! - *A link through `/proc/self/cwd`*, which leads each process to another place: refused.
-//! - *A link through a directory that `install` replaces*: callers judge the [`Way::turns`].
+//! - *A link through a directory that `install` replaces*: callers judge the [`ResolvedPath::intermediate`].
 //! - *Links that take seconds to follow*: the number of steps is limited.
 
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use crate::disk::system::resolved;
+use crate::disk::system::canonicalize;
 
 /// How many names the links on one way may have together.
-const MOST_STEPS: usize = 1000;
+const MAX_STEPS: usize = 1000;
 
 /// Where a path leads. Parts that do not exist are taken as they are written.
 #[derive(Debug, Default)]
-pub struct Way {
+pub struct ResolvedPath {
     pub target: PathBuf,
     /// What links lead through before they reach the target: other links, and directories that `..`
     /// leaves again.
-    pub turns: Vec<PathBuf>,
+    pub intermediate: Vec<PathBuf>,
     /// All links that are followed.
     pub links: Vec<PathBuf>,
 }
 
-impl Way {
-    pub fn of(path: &Path) -> io::Result<Self> {
+impl ResolvedPath {
+    pub fn resolve(path: &Path) -> io::Result<Self> {
         let path = std::path::absolute(path)?;
-        match resolved(&path) {
+        match canonicalize(&path) {
             Ok(target) if target == path => Ok(Self { target, ..Self::default() }),
             Ok(_) | Err(_) => {
-                let way = Self::step_by_step(Path::new(""), &path)?;
+                let resolution = Self::resolve_stepwise(Path::new(""), &path)?;
                 // The system's own spelling.
-                Ok(Self { target: resolved(&way.target).unwrap_or(way.target), ..way })
+                Ok(Self {
+                    target: canonicalize(&resolution.target).unwrap_or(resolution.target),
+                    ..resolution
+                })
             }
         }
     }
 
     /// A relative `path` starts at `base`, and stays relative until a link is absolute.
-    fn step_by_step(base: &Path, path: &Path) -> io::Result<Self> {
-        let (mut way, mut steps) = (Self::default(), 0);
+    fn resolve_stepwise(base: &Path, path: &Path) -> io::Result<Self> {
+        let (mut resolution, mut steps) = (Self::default(), 0);
         for part in path.components() {
-            let mut rest = way.step(base, part.as_ref())?;
+            let mut rest = resolution.step(base, part.as_ref())?;
             while let Some(part) = rest.pop() {
                 steps += 1;
-                if steps > MOST_STEPS {
+                if steps > MAX_STEPS {
                     return Err(io::Error::other("its links form a loop, or are too long"));
                 }
                 if is_parent(&part) {
-                    way.turns.push(way.target.clone());
+                    resolution.intermediate.push(resolution.target.clone());
                 }
-                let linked = way.step(base, &part)?;
-                if !linked.is_empty() {
-                    way.turns.push(way.target.join(part));
+                let link_parts = resolution.step(base, &part)?;
+                if !link_parts.is_empty() {
+                    resolution.intermediate.push(resolution.target.join(part));
                 }
-                rest.extend(linked);
+                rest.extend(link_parts);
             }
         }
-        Ok(way)
+        Ok(resolution)
     }
 
     /// Goes on to `part`. If that is a link, stays and returns the parts of its text, the last one first.
@@ -98,7 +101,7 @@ fn is_parent(part: &Path) -> bool {
 
 /// The existing file or directory that `path` leads to, in every process.
 pub fn real_path(path: &Path) -> io::Result<PathBuf> {
-    let target = Way::of(path)?.target;
+    let target = ResolvedPath::resolve(path)?.target;
     path.metadata().map(|_| target)
 }
 
@@ -106,7 +109,7 @@ pub fn real_path(path: &Path) -> io::Result<PathBuf> {
 /// record of installed modules (facts/modules 3.2). The result uses `/`, and is relative unless
 /// `path` or a link on the way is absolute. `base` itself is `.`.
 pub fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
-    let target = with_slashes(&Way::step_by_step(base, Path::new(path))?.target);
+    let target = to_slash_string(&ResolvedPath::resolve_stepwise(base, Path::new(path))?.target);
     // Text cannot hold every name, and may then be the name of another file.
     if base.join(&target).canonicalize()? != base.join(path).canonicalize()? {
         return Err(io::ErrorKind::InvalidFilename.into());
@@ -115,7 +118,7 @@ pub fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
 }
 
 /// The text of a path, with `/` between its parts. Except on Windows, `\` can be part of a name.
-pub fn with_slashes(path: &Path) -> String {
+pub fn to_slash_string(path: &Path) -> String {
     path.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/")
 }
 
@@ -126,18 +129,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_way_has_all_that_its_links_lead_through() {
+    fn resolved_path_lists_intermediate_paths() {
         let dir = tempfile::tempdir().unwrap();
-        let top = dir.path().canonicalize().unwrap();
-        std::fs::create_dir(top.join("a")).unwrap();
-        symlink("a/../second", top.join("first")).unwrap();
-        symlink("./missing", top.join("second")).unwrap();
-        symlink("loop", top.join("loop")).unwrap();
-        let way = Way::of(&top.join("first/x")).unwrap();
-        assert_eq!(way.target, top.join("missing/x"));
-        assert_eq!(way.turns, [top.join("a"), top.join("second")]);
-        assert!(real_path(&top.join("first")).is_err());
-        assert!(Way::of(&top.join("loop")).is_err());
+        let root = dir.path().canonicalize().unwrap();
+        std::fs::create_dir(root.join("a")).unwrap();
+        symlink("a/../second", root.join("first")).unwrap();
+        symlink("./missing", root.join("second")).unwrap();
+        symlink("loop", root.join("loop")).unwrap();
+        let resolution = ResolvedPath::resolve(&root.join("first/x")).unwrap();
+        assert_eq!(resolution.target, root.join("missing/x"));
+        assert_eq!(resolution.intermediate, [root.join("a"), root.join("second")]);
+        assert!(real_path(&root.join("first")).is_err());
+        assert!(ResolvedPath::resolve(&root.join("loop")).is_err());
     }
 
     #[cfg(target_os = "linux")]
@@ -146,7 +149,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         for (name, text) in [("a", "/proc/self/cwd"), ("b", "/dev/fd/../cwd/missing")] {
             symlink(text, dir.path().join(name)).unwrap();
-            assert!(Way::of(&dir.path().join(name)).is_err(), "{text}");
+            assert!(ResolvedPath::resolve(&dir.path().join(name)).is_err(), "{text}");
         }
     }
 
@@ -156,12 +159,12 @@ mod tests {
         use std::os::unix::ffi::OsStrExt as _;
 
         let dir = tempfile::tempdir().unwrap();
-        for (name, twin, expected) in
+        for (name, look_alike, expected) in
             [(&b"a\\b"[..], "a/b", Some("a\\b")), (b"c\xff", "c\u{fffd}", None)]
         {
             let (name, link) = (std::ffi::OsStr::from_bytes(name), dir.path().join("link"));
             std::fs::create_dir(dir.path().join(name)).unwrap();
-            std::fs::create_dir_all(dir.path().join(twin)).unwrap();
+            std::fs::create_dir_all(dir.path().join(look_alike)).unwrap();
             symlink(name, &link).unwrap();
             assert_eq!(resolve_links(dir.path(), "link").ok().as_deref(), expected);
             std::fs::remove_file(link).unwrap();

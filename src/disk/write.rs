@@ -19,7 +19,7 @@ pub fn write_atomically(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError
 pub fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), DiskError> {
     let written = files.iter().map(|(path, bytes)| {
         let mut temp = TempFile::create_beside(path)?;
-        temp.write_all(bytes).map_err(DiskError::on("write", path.unchecked()))?;
+        temp.write_all(bytes).map_err(DiskError::wrap("write", path.unchecked()))?;
         Ok((temp, path))
     });
     TempFile::persist_all(written.collect::<Result<_, _>>()?)
@@ -29,7 +29,7 @@ pub fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), DiskErr
 /// credentials.
 pub fn write_atomically_private(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
     let mut temp = TempFile::create_private_beside(path)?;
-    temp.write_all(bytes).map_err(DiskError::on("write", path.unchecked()))?;
+    temp.write_all(bytes).map_err(DiskError::wrap("write", path.unchecked()))?;
     temp.persist(path)
 }
 

@@ -30,38 +30,38 @@ const ALIASES: [(&str, &[&str]); 6] = [
 /// Words that may precede the type, besides those of the namespace.
 const TOOLS: [&str; 4] = ["terraform", "opentofu", "tofu", "tf"];
 /// Words that may follow the version without being part of it.
-const AFTER_VERSION: [&str; 4] = ["x4", "x5", "x6", "bin"];
+const VERSION_SUFFIXES: [&str; 4] = ["x4", "x5", "x6", "bin"];
 /// Words that mark a prerelease, even after the platform.
 const PRERELEASES: [&str; 8] =
     ["alpha", "beta", "dev", "nightly", "pre", "preview", "rc", "snapshot"];
 
-pub(super) fn is_name_of(id: &PackageId, filename: &str) -> bool {
+pub(super) fn matches_package(id: &PackageId, filename: &str) -> bool {
     // `sha256sum` writes `*` before the names of binary files.
     let name = filename.rsplit(['/', '\\', '*']).next().unwrap_or_default().to_lowercase();
     // No file system has longer names.
     let Some(name) = name.strip_suffix(".zip").filter(|_| name.len() <= 255) else {
         return false;
     };
-    if standard_form(name).is_some_and(|(ty, version)| {
+    if parse_standard_name(name).is_some_and(|(ty, version)| {
         ty != id.addr.ty() || version != id.version.to_string().to_lowercase()
     }) {
         return false;
     }
-    let platforms = spellings(&id.platform);
+    let platforms = platform_spellings(&id.platform);
     let has_version_and_platform = |rest: &str| {
-        let mut found = platforms.iter().flat_map(|platform| around(rest, platform));
-        found.any(|(before, after)| match before {
-            "" => is_version(after, &id.version),
-            _ => is_version(before, &id.version) && is_suffix(after),
+        let mut splits = platforms.iter().flat_map(|platform| split_around(rest, platform));
+        splits.any(|(before, after)| match before {
+            "" => matches_version(after, &id.version),
+            _ => matches_version(before, &id.version) && is_valid_suffix(after),
         })
     };
-    around(name, id.addr.ty()).into_iter().any(|(prefix, rest)| {
-        is_prefix(prefix, id.addr.namespace()) && has_version_and_platform(rest)
+    split_around(name, id.addr.ty()).into_iter().any(|(prefix, rest)| {
+        is_valid_prefix(prefix, id.addr.namespace()) && has_version_and_platform(rest)
     })
 }
 
 /// The type and version of a name like `terraform-provider-TYPE_VERSION_OS_ARCH`. It has no other reading.
-fn standard_form(name: &str) -> Option<(&str, String)> {
+fn parse_standard_name(name: &str) -> Option<(&str, String)> {
     let parts: Vec<&str> = name.strip_prefix("terraform-provider-")?.split('_').collect();
     let [ty, version, _, _, ..] = parts[..] else { return None };
     let version = version.strip_prefix('v').unwrap_or(version);
@@ -74,7 +74,7 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// The texts before and after each occurrence of the whole words of `part`.
-fn around<'t>(text: &'t str, part: &str) -> Vec<(&'t str, &'t str)> {
+fn split_around<'t>(text: &'t str, part: &str) -> Vec<(&'t str, &'t str)> {
     let [padded, part] = [text, part].map(|it| format!("_{}_", it.replace(SEPARATORS, "_")));
     let starts = padded.match_indices('_').map(|(start, _)| start);
     let starts = starts.filter(|start| padded[*start..].starts_with(&part));
@@ -85,27 +85,28 @@ fn around<'t>(text: &'t str, part: &str) -> Vec<(&'t str, &'t str)> {
 }
 
 /// Whether the words before the type are not the start of another type.
-fn is_prefix(prefix: &str, namespace: &str) -> bool {
-    let is_known = |word| TOOLS.contains(&word) || words(namespace).any(|own| own == word);
-    match around(prefix, "provider").first() {
+fn is_valid_prefix(prefix: &str, namespace: &str) -> bool {
+    let is_known = |word| TOOLS.contains(&word) || words(namespace).any(|known| known == word);
+    match split_around(prefix, "provider").first() {
         Some((_, after)) => after.is_empty(),
         None => words(prefix).all(is_known),
     }
 }
 
-fn is_version(text: &str, version: &Version) -> bool {
+fn matches_version(text: &str, version: &Version) -> bool {
     let version = version.to_string().to_lowercase();
     let is_equal = |text: &str| match text.parse::<Version>() {
-        Ok(named) => named.to_string() == version,
+        Ok(parsed) => parsed.to_string() == version,
         Err(_) => words(text).eq(words(&version)),
     };
     let text = text.strip_prefix('v').unwrap_or(text);
-    let shortened = text.rsplit_once(SEPARATORS).filter(|(_, last)| AFTER_VERSION.contains(last));
+    let shortened =
+        text.rsplit_once(SEPARATORS).filter(|(_, last)| VERSION_SUFFIXES.contains(last));
     is_equal(text) || shortened.is_some_and(|(text, _)| is_equal(text))
 }
 
 /// Whether the words after the platform change neither the architecture nor the version.
-fn is_suffix(suffix: &str) -> bool {
+fn is_valid_suffix(suffix: &str) -> bool {
     let is_digit = |c: char| c.is_ascii_digit();
     let is_prerelease = |word: &str| PRERELEASES.contains(&word.trim_end_matches(is_digit));
     let is_version = suffix.matches('.').count() >= 2 && suffix.contains(is_digit);
@@ -113,13 +114,13 @@ fn is_suffix(suffix: &str) -> bool {
 }
 
 /// `OS_ARCH` and `ARCH_OS` with all aliases, and the target triples of compilers.
-fn spellings(platform: &Platform) -> Vec<String> {
-    let mut architectures = names(platform.arch());
+fn platform_spellings(platform: &Platform) -> Vec<String> {
+    let mut architectures = name_with_aliases(platform.arch());
     if platform.os() == "darwin" {
         architectures.extend(["all", "universal"]);
     }
     let mut spellings = Vec::new();
-    for os in names(platform.os()) {
+    for os in name_with_aliases(platform.os()) {
         for arch in &architectures {
             spellings.push(format!("{os}_{arch}"));
             let vendors = ["", "apple_", "pc_", "unknown_"];
@@ -130,8 +131,9 @@ fn spellings(platform: &Platform) -> Vec<String> {
 }
 
 /// The name of an operating system or architecture, and its aliases.
-fn names(name: &str) -> Vec<&str> {
-    let aliases = ALIASES.iter().filter(|(own, _)| *own == name).flat_map(|(_, aliases)| *aliases);
+fn name_with_aliases(name: &str) -> Vec<&str> {
+    let aliases =
+        ALIASES.iter().filter(|(known, _)| *known == name).flat_map(|(_, aliases)| *aliases);
     aliases.copied().chain([name]).collect()
 }
 
@@ -141,19 +143,19 @@ mod tests {
     use crate::address::ProviderAddr;
 
     /// `package` is `TYPE VERSION PLATFORM`.
-    fn is_named(package: &str, filename: &str) -> bool {
+    fn matches_name(package: &str, filename: &str) -> bool {
         let parts: Vec<&str> = package.split(' ').collect();
         let id = PackageId {
             addr: ProviderAddr::parse_canonical(&format!("example.com/acme/{}", parts[0])).unwrap(),
             version: parts[1].parse().unwrap(),
             platform: parts[2].parse().unwrap(),
         };
-        assert!(is_name_of(&id, &id.archive_name()), "{package}");
-        is_name_of(&id, filename)
+        assert!(matches_package(&id, &id.archive_name()), "{package}");
+        matches_package(&id, filename)
     }
 
     #[test]
-    fn any_usual_spelling_names_the_package() {
+    fn common_spellings_match_the_package() {
         for name in [
             "terraform-provider-net_v1.2.0_linux_amd64.zip",
             "terraform-provider-net_1.2_linux_amd64.zip",
@@ -170,7 +172,7 @@ mod tests {
             "*net_1.2.0_linux_amd64.zip",
             "acme-net-1.2.0-linux-amd64.zip",
         ] {
-            assert!(is_named("net 1.2.0 linux_amd64", name), "{name}");
+            assert!(matches_name("net 1.2.0 linux_amd64", name), "{name}");
         }
         for (package, name) in [
             ("net 1.2.0-rc.1 linux_amd64", "net-1.2.0-RC.1-linux-amd64.zip"),
@@ -181,12 +183,12 @@ mod tests {
             ("provider 1.2.0 linux_amd64", "terraform-provider-provider-1.2.0-linux-amd64.zip"),
             ("linux 1.2.0 linux_amd64", "terraform-provider-linux-linux-amd64-1.2.0.zip"),
         ] {
-            assert!(is_named(package, name), "{name}");
+            assert!(matches_name(package, name), "{name}");
         }
     }
 
     #[test]
-    fn name_of_another_type_version_or_platform_does_not_count() {
+    fn name_of_another_type_version_or_platform_does_not_match() {
         for rest in [
             "dns_1.2.0_linux_amd64.zip",
             "net-extra_1.2.0_linux_amd64.zip",
@@ -216,7 +218,7 @@ mod tests {
             "",
         ] {
             let name = format!("terraform-provider-{rest}");
-            assert!(!is_named("net 1.2.0 linux_amd64", &name), "{name}");
+            assert!(!matches_name("net 1.2.0 linux_amd64", &name), "{name}");
         }
         for (package, name) in [
             ("net 1.2.0 linux_amd64", "extra-net_1.2.0_linux_amd64.zip"),
@@ -228,7 +230,7 @@ mod tests {
             ("net 1.2.0 linux_386", "net_1.2.0_linux_x86_64.zip"),
             ("net 1.2.0 windows_amd64", "net_1.2.0_darwin_amd64.zip"),
         ] {
-            assert!(!is_named(package, name), "{package} {name}");
+            assert!(!matches_name(package, name), "{package} {name}");
         }
     }
 }

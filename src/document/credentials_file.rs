@@ -18,12 +18,12 @@ use serde::{Deserialize, Serialize};
 use crate::address::Hostname;
 use crate::document::hcl1;
 use crate::document::json;
-use crate::document::json_tree::{Tree, TreeError, json_members};
+use crate::document::json_tree::{JsonTree, JsonTreeError, json_members};
 use crate::secret::Secret;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CredentialsFile {
-    members: BTreeMap<String, Tree>,
+    members: BTreeMap<String, JsonTree>,
 }
 
 /// Why editing a file would lose some of its contents.
@@ -32,7 +32,7 @@ pub enum CredentialsFileError {
     #[error("the file is not valid JSON")]
     Syntax(#[source] serde_json::Error),
     #[error("the file is too deeply nested")]
-    TooMuch,
+    TooDeep,
     #[error("the file is not a JSON object")]
     NotAnObject,
     /// Only one of them would be kept.
@@ -42,11 +42,11 @@ pub enum CredentialsFileError {
     CredentialsNotObject,
 }
 
-impl From<TreeError> for CredentialsFileError {
-    fn from(error: TreeError) -> Self {
+impl From<JsonTreeError> for CredentialsFileError {
+    fn from(error: JsonTreeError) -> Self {
         match error {
-            TreeError::Syntax(source) => Self::Syntax(source),
-            TreeError::TooMuch => Self::TooMuch,
+            JsonTreeError::Syntax(source) => Self::Syntax(source),
+            JsonTreeError::TooDeep => Self::TooDeep,
         }
     }
 }
@@ -59,7 +59,7 @@ impl CredentialsFile {
         if bytes.is_empty() {
             return Ok(Self { members: BTreeMap::new() });
         }
-        let Tree::Object(members) = Tree::parse(bytes)? else {
+        let JsonTree::Object(members) = JsonTree::parse(bytes)? else {
             return Err(CredentialsFileError::NotAnObject);
         };
         let pairs = json_members(bytes).map_err(CredentialsFileError::Syntax)?;
@@ -67,73 +67,74 @@ impl CredentialsFile {
             return Err(CredentialsFileError::SeveralCredentials);
         }
         match members.get(CREDENTIALS) {
-            None | Some(Tree::Object(_)) => Ok(Self { members }),
-            Some(Tree::Literal(_) | Tree::Text(_) | Tree::List(_)) => {
+            None | Some(JsonTree::Object(_)) => Ok(Self { members }),
+            Some(JsonTree::Literal(_) | JsonTree::String(_) | JsonTree::List(_)) => {
                 Err(CredentialsFileError::CredentialsNotObject)
             }
         }
     }
 
-    fn entries(&self) -> Option<&BTreeMap<String, Tree>> {
+    fn entries(&self) -> Option<&BTreeMap<String, JsonTree>> {
         match self.members.get(CREDENTIALS) {
-            Some(Tree::Object(entries)) => Some(entries),
-            Some(Tree::Literal(_) | Tree::Text(_) | Tree::List(_)) | None => None,
+            Some(JsonTree::Object(entries)) => Some(entries),
+            Some(JsonTree::Literal(_) | JsonTree::String(_) | JsonTree::List(_)) | None => None,
         }
     }
 
-    fn entries_mut(&mut self) -> Option<&mut BTreeMap<String, Tree>> {
+    fn entries_mut(&mut self) -> Option<&mut BTreeMap<String, JsonTree>> {
         match self.members.get_mut(CREDENTIALS) {
-            Some(Tree::Object(entries)) => Some(entries),
-            Some(Tree::Literal(_) | Tree::Text(_) | Tree::List(_)) | None => None,
+            Some(JsonTree::Object(entries)) => Some(entries),
+            Some(JsonTree::Literal(_) | JsonTree::String(_) | JsonTree::List(_)) | None => None,
         }
     }
 
     /// Whether there is an entry for `host`, in any spelling.
-    pub fn holds(&self, host: &Hostname) -> bool {
+    pub fn contains(&self, host: &Hostname) -> bool {
         let entries = self.entries();
-        entries.is_some_and(|entries| entries.keys().any(|key| is(key, host)))
+        entries.is_some_and(|entries| entries.keys().any(|key| is_key_for_host(key, host)))
     }
 
     pub fn token(&self, host: &Hostname) -> Option<Secret> {
-        let (_, entry) = self.entries()?.iter().find(|(key, _)| is(key, host))?;
+        let (_, entry) = self.entries()?.iter().find(|(key, _)| is_key_for_host(key, host))?;
         match entry {
-            Tree::Object(members) => match members.get("token") {
-                Some(Tree::Text(token)) => Some(Secret::new(token.clone())),
-                Some(Tree::Literal(_) | Tree::List(_) | Tree::Object(_)) | None => None,
+            JsonTree::Object(members) => match members.get("token") {
+                Some(JsonTree::String(token)) => Some(Secret::new(token.clone())),
+                Some(JsonTree::Literal(_) | JsonTree::List(_) | JsonTree::Object(_)) | None => None,
             },
-            Tree::Literal(_) | Tree::Text(_) | Tree::List(_) => None,
+            JsonTree::Literal(_) | JsonTree::String(_) | JsonTree::List(_) => None,
         }
     }
 
     /// Replaces all entries for `host` with `token`.
-    pub fn store(&mut self, host: &Hostname, token: &Secret) {
-        self.forget(host);
-        let entry = BTreeMap::from([("token".to_owned(), Tree::Text(token.expose().to_owned()))]);
-        let empty = || Tree::Object(BTreeMap::new());
+    pub fn insert(&mut self, host: &Hostname, token: &Secret) {
+        self.remove(host);
+        let entry =
+            BTreeMap::from([("token".to_owned(), JsonTree::String(token.expose().to_owned()))]);
+        let empty = || JsonTree::Object(BTreeMap::new());
         self.members.entry(CREDENTIALS.to_owned()).or_insert_with(empty);
         if let Some(entries) = self.entries_mut() {
-            entries.insert(host.for_display().to_owned(), Tree::Object(entry));
+            entries.insert(host.for_display().to_owned(), JsonTree::Object(entry));
         }
     }
 
     /// Removes all entries for `host` and returns whether there were any.
-    pub fn forget(&mut self, host: &Hostname) -> bool {
+    pub fn remove(&mut self, host: &Hostname) -> bool {
         let Some(entries) = self.entries_mut() else {
             return false;
         };
         let before = entries.len();
-        entries.retain(|key, _| !is(key, host));
+        entries.retain(|key, _| !is_key_for_host(key, host));
         entries.len() < before
     }
 
     /// The new contents of the file.
     pub fn render(&self) -> String {
-        Tree::Object(self.members.clone()).render()
+        JsonTree::Object(self.members.clone()).render()
     }
 
     /// The reason why the tools cannot read the file, or `None` if they can. They write it as JSON,
     /// but read it with the parser for HCL 1 (facts/login 4.3).
-    pub fn unreadable_because(&self) -> Option<String> {
+    pub fn unreadable_reason(&self) -> Option<String> {
         let nested = self.entries()?.iter().find(|(_, entry)| has_object(entry));
         if let Some((key, _)) = nested {
             return Some(format!("the entry for `{key}` contains an object"));
@@ -143,20 +144,20 @@ impl CredentialsFile {
     }
 }
 
-fn is(key: &str, host: &Hostname) -> bool {
+fn is_key_for_host(key: &str, host: &Hostname) -> bool {
     key.parse().is_ok_and(|other: Hostname| other == *host)
 }
 
 /// Whether a member of the entry is an object or a list that contains one, which crashes the tools.
-fn has_object(entry: &Tree) -> bool {
-    let holds = |value: &Tree| match value {
-        Tree::Object(_) => true,
-        Tree::List(elements) => elements.iter().any(|it| matches!(it, Tree::Object(_))),
-        Tree::Literal(_) | Tree::Text(_) => false,
+fn has_object(entry: &JsonTree) -> bool {
+    let is_or_contains_object = |value: &JsonTree| match value {
+        JsonTree::Object(_) => true,
+        JsonTree::List(elements) => elements.iter().any(|it| matches!(it, JsonTree::Object(_))),
+        JsonTree::Literal(_) | JsonTree::String(_) => false,
     };
     match entry {
-        Tree::Object(members) => members.values().any(holds),
-        Tree::Literal(_) | Tree::Text(_) | Tree::List(_) => false,
+        JsonTree::Object(members) => members.values().any(is_or_contains_object),
+        JsonTree::Literal(_) | JsonTree::String(_) | JsonTree::List(_) => false,
     }
 }
 
@@ -192,7 +193,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn odd_content_is_refused_and_never_lost() {
+    fn malformed_file_is_rejected_rather_than_rewritten() {
         for text in [
             "{\"credentials\":{}} x",
             "{\"credentials\":{}} {}",
@@ -206,14 +207,14 @@ mod tests {
     }
 
     #[test]
-    fn entries_that_the_tools_cannot_read_are_told() {
+    fn entries_that_the_tools_cannot_read_are_reported() {
         for (text, is_readable) in [
             (r#"{"credentials":{"a.example":{"token":"t","x":5}}}"#, true),
             (r#"{"credentials":{"a.example":{"token":"t","x":{}}}}"#, false),
             (r#"{"credentials":{"a.example":{"token":"t","x":[{}]}}}"#, false),
         ] {
             let file = CredentialsFile::parse(text.as_bytes()).unwrap();
-            assert_eq!(file.unreadable_because().is_none(), is_readable, "{text}");
+            assert_eq!(file.unreadable_reason().is_none(), is_readable, "{text}");
         }
     }
 }

@@ -25,7 +25,7 @@ pub struct DockerConfig {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Document {
+struct RawDockerConfig {
     #[serde(deserialize_with = "json::null_as_default")]
     auths: BTreeMap<String, Option<AuthEntry>>,
     #[serde(deserialize_with = "json::null_as_default")]
@@ -43,7 +43,7 @@ impl DockerConfig {
     /// Entries without a login are skipped. `docker login` writes them if a helper stores the
     /// password.
     pub fn parse(bytes: &[u8]) -> Result<Self, JsonError> {
-        let Document { auths, cred_helpers, creds_store } = json::from_slice(bytes)?;
+        let RawDockerConfig { auths, cred_helpers, creds_store } = json::from_slice(bytes)?;
         let mut logins = BTreeMap::new();
         for (name, entry) in auths {
             let decoded = STANDARD.decode(entry.and_then(|it| it.auth).unwrap_or_default());
@@ -54,10 +54,10 @@ impl DockerConfig {
                 logins.insert(name, (user.to_owned(), Secret::new(password)));
             }
         }
-        let named = |helper: Option<String>| helper.filter(|name| !name.is_empty());
+        let non_empty = |helper: Option<String>| helper.filter(|name| !name.is_empty());
         let helpers =
-            cred_helpers.into_iter().filter_map(|(domain, it)| Some((domain, named(it)?)));
-        Ok(Self { logins, helpers: helpers.collect(), default_helper: named(creds_store) })
+            cred_helpers.into_iter().filter_map(|(domain, it)| Some((domain, non_empty(it)?)));
+        Ok(Self { logins, helpers: helpers.collect(), default_helper: non_empty(creds_store) })
     }
 }
 
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_refused_without_showing_a_password() {
+    fn errors_do_not_show_passwords() {
         for text in [
             "",
             "[]",

@@ -10,7 +10,7 @@
 use std::error::Error;
 use std::fmt;
 
-use super::deep_stack::on_deep_stack;
+use super::deep_stack::with_large_stack;
 use super::hcl::{self, Attribute, Body, Constant, Expression, SyntaxError};
 use crate::failure::{
     Classification, Classify, Diagnostic, ExitCode, Hint, Position, Problems, Snippet, SourceText,
@@ -44,29 +44,29 @@ impl HclFileError {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HclProblem {
     pub position: Position,
-    pub refusal: Refusal,
+    pub message: HclMessage,
     /// `None` if the file must not be quoted.
     snippet: Option<Snippet>,
 }
 
 /// What is wrong, and what to do about it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Refusal {
+pub struct HclMessage {
     pub text: String,
     hints: Vec<Hint>,
 }
 
-impl Refusal {
+impl HclMessage {
     pub(super) fn with_hint(self, hint: impl Into<Hint>) -> Self {
         Self { hints: vec![hint.into()], ..self }
     }
 
-    pub(super) fn of(error: &impl Classify) -> Self {
+    pub(super) fn from_error(error: &impl Classify) -> Self {
         Self { hints: error.hints(), ..with_causes(error).into() }
     }
 }
 
-impl<T: Into<String>> From<T> for Refusal {
+impl<T: Into<String>> From<T> for HclMessage {
     fn from(text: T) -> Self {
         Self { text: text.into(), hints: Vec::new() }
     }
@@ -77,62 +77,62 @@ impl<T: Into<String>> From<T> for Refusal {
 pub(super) fn read_hcl_file<T: Send>(
     text: &str,
     conflict_hint: Hint,
-    read: impl FnOnce(&Body<'_>, &mut Refusals) -> T + Send,
+    read: impl FnOnce(&Body<'_>, &mut HclProblems) -> T + Send,
 ) -> Result<T, HclFileError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let source = SourceText::new(text);
-    let no_problems = || Refusals { source: source.clone(), problems: Vec::new() };
-    let only = |(at, refusal): (usize, Refusal)| {
-        let mut refusals = no_problems();
-        refusals.add(at, refusal);
-        refusals.into_error()
+    let no_problems = || HclProblems { source: source.clone(), problems: Vec::new() };
+    let only = |(offset, message): (usize, HclMessage)| {
+        let mut problems = no_problems();
+        problems.add(offset, message);
+        problems.into_error()
     };
-    let read = on_deep_stack(|| {
+    let result = with_large_stack(|| {
         let body =
-            hcl::scan(text).map_err(|error| only(bad_syntax(text, &error, conflict_hint)))?;
-        let mut refusals = no_problems();
-        let read = read(&body, &mut refusals);
-        if refusals.problems.is_empty() { Ok(read) } else { Err(refusals.into_error()) }
+            hcl::scan(text).map_err(|error| only(syntax_error(text, &error, conflict_hint)))?;
+        let mut problems = no_problems();
+        let result = read(&body, &mut problems);
+        if problems.problems.is_empty() { Ok(result) } else { Err(problems.into_error()) }
     });
-    read.unwrap_or_else(|error| {
-        Err(only((0, syntax(&format!("cannot start a thread to read it: {error}")))))
+    result.unwrap_or_else(|error| {
+        Err(only((0, syntax_message(&format!("cannot start a thread to read it: {error}")))))
     })
 }
 
 /// The offset and text of a syntax error. Reports a merge conflict as such.
-fn bad_syntax(text: &str, error: &SyntaxError, conflict_hint: Hint) -> (usize, Refusal) {
-    let Some(at) = conflict(text) else {
-        return (error.at, syntax(error.problem));
+fn syntax_error(text: &str, error: &SyntaxError, conflict_hint: Hint) -> (usize, HclMessage) {
+    let Some(offset) = find_conflict_marker(text) else {
+        return (error.offset, syntax_message(error.message));
     };
-    (at, Refusal::from("the file has an unresolved merge conflict").with_hint(conflict_hint))
+    (offset, HclMessage::from("the file has an unresolved merge conflict").with_hint(conflict_hint))
 }
 
 /// The offset of the first line with a marker from a failed `git` merge.
-fn conflict(text: &str) -> Option<usize> {
+fn find_conflict_marker(text: &str) -> Option<usize> {
     let is_marker = |line: &&str| line.starts_with("<<<<<<<") || line.starts_with(">>>>>>>");
     let line = text.lines().find(is_marker)?;
     Some(line.as_ptr().addr() - text.as_ptr().addr())
 }
 
-fn syntax(problem: &str) -> Refusal {
+fn syntax_message(problem: &str) -> HclMessage {
     format!("syntax error: {problem}").into()
 }
 
 /// How many problems are reported. A stranger's file can have any number.
-const MOST: usize = 100;
+const MAX_PROBLEMS: usize = 100;
 
 /// The problems found so far in a text.
-pub(super) struct Refusals {
+pub(super) struct HclProblems {
     source: SourceText,
     problems: Vec<HclProblem>,
 }
 
-impl Refusals {
-    pub(super) fn add(&mut self, at: usize, refusal: impl Into<Refusal>) {
-        if self.problems.len() < MOST {
-            let position = self.source.position(at);
+impl HclProblems {
+    pub(super) fn add(&mut self, offset: usize, message: impl Into<HclMessage>) {
+        if self.problems.len() < MAX_PROBLEMS {
+            let position = self.source.position(offset);
             let snippet = Some(self.source.snippet(position));
-            self.problems.push(HclProblem { position, refusal: refusal.into(), snippet });
+            self.problems.push(HclProblem { position, message: message.into(), snippet });
         }
     }
 
@@ -140,72 +140,83 @@ impl Refusals {
         self.problems.len()
     }
 
-    /// The number of the line with the offset `at`.
-    pub(super) fn line(&self, at: usize) -> usize {
-        self.source.position(at).line
+    /// The number of the line with the offset `offset`.
+    pub(super) fn line(&self, offset: usize) -> usize {
+        self.source.position(offset).line
     }
 
     /// The value of an argument; `None` if it is refused.
-    pub(super) fn expression(&mut self, argument: &Attribute<'_>) -> Option<Expression> {
-        let refuse = |error: SyntaxError| {
-            self.add(argument.expression_at + error.at, syntax(error.problem));
+    pub(super) fn parse_expression(&mut self, argument: &Attribute<'_>) -> Option<Expression> {
+        let report = |error: SyntaxError| {
+            self.add(argument.expression_offset + error.offset, syntax_message(error.message));
         };
-        hcl::parse_expression(argument.expression).map_err(refuse).ok()
+        hcl::parse_expression(argument.expression).map_err(report).ok()
     }
 
-    /// The text that is the value at `at`, in `argument`; `None` if it is refused.
-    pub(super) fn text(&mut self, argument: &str, value: &Expression, at: usize) -> Option<String> {
+    /// The text that is the value at `offset`, in `argument`; `None` if it is refused.
+    pub(super) fn decode_string(
+        &mut self,
+        argument: &str,
+        value: &Expression,
+        offset: usize,
+    ) -> Option<String> {
         // A version such as `1.10` keeps its zero.
-        if let Expression::Number(written) = value {
-            return Some(written.to_string());
+        if let Expression::Number(literal) = value {
+            return Some(literal.to_string());
         }
-        let text = Constant::evaluate(value).as_text();
+        let text = Constant::evaluate(value).to_text();
         if text.is_none() {
-            self.add(at, format!("expected a string in `{argument}`, found {}", describe(value)));
+            self.add(
+                offset,
+                format!("expected a string in `{argument}`, found {}", describe(value)),
+            );
         }
         text
     }
 
     /// The value of an argument that `read` accepts as text; `None` if it is refused.
-    pub(super) fn value<T, R: Into<Refusal>>(
+    pub(super) fn decode_value<T, R: Into<HclMessage>>(
         &mut self,
         argument: &Attribute<'_>,
         read: impl FnOnce(&str) -> Result<T, R>,
     ) -> Option<T> {
-        let value = self.expression(argument)?;
-        let text = self.text(argument.name, &value, argument.expression_at)?;
-        read(&text).map_err(|refusal| self.add(argument.expression_at, refusal)).ok()
+        let value = self.parse_expression(argument)?;
+        let text = self.decode_string(argument.name, &value, argument.expression_offset)?;
+        read(&text).map_err(|message| self.add(argument.expression_offset, message)).ok()
     }
 
     /// The items of an argument that `read` accepts as texts, without those that are refused.
-    pub(super) fn values<T, R: Into<Refusal>>(
+    pub(super) fn decode_values<T, R: Into<HclMessage>>(
         &mut self,
         argument: &Attribute<'_>,
         read: impl Fn(&str) -> Result<T, R>,
     ) -> Vec<T> {
         let mut values = Vec::new();
-        for (item, at) in self.items(argument).unwrap_or_default() {
-            if let Some(text) = self.text(argument.name, &item, at) {
-                values.extend(read(&text).map_err(|refusal| self.add(at, refusal)));
+        for (item, offset) in self.decode_list(argument).unwrap_or_default() {
+            if let Some(text) = self.decode_string(argument.name, &item, offset) {
+                values.extend(read(&text).map_err(|message| self.add(offset, message)));
             }
         }
         values
     }
 
     /// The items of an argument that is a list, with their offsets; `None` if it is refused.
-    pub(super) fn items(&mut self, argument: &Attribute<'_>) -> Option<Vec<(Expression, usize)>> {
-        let at = argument.expression_at;
-        let value = self.expression(argument)?;
+    pub(super) fn decode_list(
+        &mut self,
+        argument: &Attribute<'_>,
+    ) -> Option<Vec<(Expression, usize)>> {
+        let offset = argument.expression_offset;
+        let value = self.parse_expression(argument)?;
         let Expression::List(items) = value else {
-            let is_single = Constant::evaluate(&value).as_text().is_some();
+            let is_single = Constant::evaluate(&value).to_text().is_some();
             let found = if is_single { "a single value" } else { describe(&value) };
-            self.add(at, format!("expected a list in `{}`, found {found}", argument.name));
+            self.add(offset, format!("expected a list in `{}`, found {found}", argument.name));
             return None;
         };
         // For a list in parentheses, the offsets of the items are unknown.
-        let places = hcl::item_places(argument.expression).into_iter();
-        let places = places.chain(std::iter::repeat(0)).map(|place| at + place);
-        Some(items.into_iter().zip(places).collect())
+        let offsets = hcl::list_item_offsets(argument.expression).into_iter();
+        let offsets = offsets.chain(std::iter::repeat(0)).map(|item_offset| offset + item_offset);
+        Some(items.into_iter().zip(offsets).collect())
     }
 
     fn into_error(mut self) -> HclFileError {
@@ -237,7 +248,7 @@ fn describe(expression: &Expression) -> &'static str {
 impl fmt::Display for HclProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Position { line, column } = self.position;
-        write!(f, "line {line}, column {column}: {}", self.refusal.text)
+        write!(f, "line {line}, column {column}: {}", self.message.text)
     }
 }
 
@@ -259,7 +270,7 @@ impl Error for HclFileError {
 impl Classify for HclFileError {
     fn classify(&self) -> Classification {
         let mut hints: Vec<&Hint> = Vec::new();
-        for hint in self.problems.iter().flat_map(|problem| &problem.refusal.hints) {
+        for hint in self.problems.iter().flat_map(|problem| &problem.message.hints) {
             if !hints.contains(&hint) {
                 hints.push(hint);
             }
@@ -282,7 +293,7 @@ mod tests {
 
     #[test]
     fn conflict_markers_are_found() {
-        assert_eq!(conflict("a\n<<<<<<< HEAD\n"), Some(2));
-        assert_eq!(conflict("a\n <<<<<<<\n======="), None);
+        assert_eq!(find_conflict_marker("a\n<<<<<<< HEAD\n"), Some(2));
+        assert_eq!(find_conflict_marker("a\n <<<<<<<\n======="), None);
     }
 }

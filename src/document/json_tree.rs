@@ -14,69 +14,75 @@ use serde_json::value::RawValue;
 use crate::document::json::to_go_string;
 
 /// The maximum nesting, which real documents never reach.
-const DEEPEST: usize = 64;
+const MAX_DEPTH: usize = 64;
 
 /// A value that keeps its original spelling where it matters.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Tree {
+pub enum JsonTree {
     /// A number, `true`, `false` or `null`, as written.
     Literal(String),
-    Text(String),
-    List(Vec<Tree>),
+    String(String),
+    List(Vec<JsonTree>),
     /// An object with its keys in byte order. If a name is repeated, the last member is kept.
-    Object(BTreeMap<String, Tree>),
+    Object(BTreeMap<String, JsonTree>),
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum TreeError {
+pub enum JsonTreeError {
     /// The text is not JSON, or there is more text after the first value.
     #[error(transparent)]
     Syntax(#[from] serde_json::Error),
     #[error("the document is too deeply nested")]
-    TooMuch,
+    TooDeep,
 }
 
 /// What happens if an object has a name twice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Repeated {
-    LastCounts,
-    Refused,
+enum DuplicateKeys {
+    LastWins,
+    Reject,
 }
 
-impl Tree {
+impl JsonTree {
     /// Parses the only value in `text`.
-    pub fn parse(text: &[u8]) -> Result<Self, TreeError> {
-        Self::read(text, Repeated::LastCounts)
+    pub fn parse(text: &[u8]) -> Result<Self, JsonTreeError> {
+        Self::read(text, DuplicateKeys::LastWins)
     }
 
     /// Like [`Self::parse`], but refuses repeated names.
-    pub fn parse_unambiguous(text: &[u8]) -> Result<Self, TreeError> {
-        Self::read(text, Repeated::Refused)
+    pub fn parse_unambiguous(text: &[u8]) -> Result<Self, JsonTreeError> {
+        Self::read(text, DuplicateKeys::Reject)
     }
 
-    fn read(text: &[u8], repeated: Repeated) -> Result<Self, TreeError> {
-        Self::of(serde_json::from_slice(text)?, DEEPEST, repeated)
+    fn read(text: &[u8], duplicates: DuplicateKeys) -> Result<Self, JsonTreeError> {
+        Self::from_raw(serde_json::from_slice(text)?, MAX_DEPTH, duplicates)
     }
 
-    fn of(raw: &RawValue, depth: usize, repeated: Repeated) -> Result<Self, TreeError> {
-        let deeper = depth.checked_sub(1).ok_or(TreeError::TooMuch)?;
+    fn from_raw(
+        raw: &RawValue,
+        depth: usize,
+        duplicates: DuplicateKeys,
+    ) -> Result<Self, JsonTreeError> {
+        let remaining_depth = depth.checked_sub(1).ok_or(JsonTreeError::TooDeep)?;
         let text = raw.get();
         match text.as_bytes().first() {
-            Some(b'"') => Ok(Self::Text(serde_json::from_str(text)?)),
+            Some(b'"') => Ok(Self::String(serde_json::from_str(text)?)),
             Some(b'[') => {
                 let elements: Vec<&RawValue> = serde_json::from_str(text)?;
-                let elements = elements.into_iter().map(|raw| Self::of(raw, deeper, repeated));
+                let elements = elements
+                    .into_iter()
+                    .map(|raw| Self::from_raw(raw, remaining_depth, duplicates));
                 Ok(Self::List(elements.collect::<Result<_, _>>()?))
             }
             Some(b'{') => {
                 let members = json_members(text.as_bytes())?;
                 let member = |(key, raw): (String, &RawValue)| {
-                    Ok::<_, TreeError>((key, Self::of(raw, deeper, repeated)?))
+                    Ok::<_, JsonTreeError>((key, Self::from_raw(raw, remaining_depth, duplicates)?))
                 };
                 let count = members.len();
                 let members = members.into_iter().map(member);
                 let members: BTreeMap<_, _> = members.collect::<Result<_, _>>()?;
-                if repeated == Repeated::Refused && members.len() < count {
+                if duplicates == DuplicateKeys::Reject && members.len() < count {
                     return Err(serde_json::Error::custom("an object has a name twice").into());
                 }
                 Ok(Self::Object(members))
@@ -95,7 +101,7 @@ impl Tree {
     fn print(&self, out: &mut String, depth: usize) {
         match self {
             Self::Literal(text) => out.push_str(text),
-            Self::Text(text) => out.push_str(&to_go_string(text)),
+            Self::String(text) => out.push_str(&to_go_string(text)),
             Self::List(elements) => {
                 print_all(out, depth, ('[', ']'), elements, |out, element| {
                     element.print(out, depth + 1);
@@ -136,12 +142,12 @@ fn print_all<T>(
 
 /// The members of the object in `text`, in order and with repeated keys. Values stay unparsed.
 pub fn json_members(text: &[u8]) -> Result<Vec<(String, &RawValue)>, serde_json::Error> {
-    serde_json::Deserializer::from_slice(text).deserialize_map(Members)
+    serde_json::Deserializer::from_slice(text).deserialize_map(MembersVisitor)
 }
 
-struct Members;
+struct MembersVisitor;
 
-impl<'de> Visitor<'de> for Members {
+impl<'de> Visitor<'de> for MembersVisitor {
     type Value = Vec<(String, &'de RawValue)>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -160,12 +166,12 @@ mod tests {
     #[test]
     fn deep_nesting_is_refused() {
         let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
-        assert!(matches!(Tree::parse(deep.as_bytes()), Err(TreeError::TooMuch)));
+        assert!(matches!(JsonTree::parse(deep.as_bytes()), Err(JsonTreeError::TooDeep)));
     }
 
     #[test]
-    fn spelling_of_numbers_and_emptiness_survive() {
+    fn numbers_and_empty_collections_round_trip() {
         let text = "{\n  \"a\": [],\n  \"b\": {},\n  \"n\": 1.10e+05\n}";
-        assert_eq!(Tree::parse(text.as_bytes()).unwrap().render(), text);
+        assert_eq!(JsonTree::parse(text.as_bytes()).unwrap().render(), text);
     }
 }

@@ -25,13 +25,13 @@ const REVOKED: &str = "revoked";
 const SINCE: &str = "since";
 
 /// Fingerprints of primary keys, each with the day on which it was first seen.
-type Keys = BTreeMap<String, String>;
+type FirstSeenByFingerprint = BTreeMap<String, String>;
 
 /// The keys that have signed packages of each provider, and the revoked keys.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct KnownSigners {
-    providers: BTreeMap<ProviderAddr, Keys>,
-    revoked: Keys,
+    providers: BTreeMap<ProviderAddr, FirstSeenByFingerprint>,
+    revoked: FirstSeenByFingerprint,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -54,13 +54,13 @@ impl KnownSigners {
             if line.trim().is_empty() || line.starts_with('#') {
                 continue;
             }
-            let read = known.read(line);
-            read.ok_or(KnownSignersError { line: index + 1 })?;
+            let parsed = known.parse_line(line);
+            parsed.ok_or(KnownSignersError { line: index + 1 })?;
         }
         Ok(known)
     }
 
-    fn read(&mut self, line: &str) -> Option<()> {
+    fn parse_line(&mut self, line: &str) -> Option<()> {
         let mut words = line.split_whitespace();
         let subject = words.next()?;
         let keys: Vec<&str> = words.by_ref().take_while(|word| *word != SINCE).collect();
@@ -82,9 +82,9 @@ impl KnownSigners {
     }
 
     /// The keys that have signed packages of a provider.
-    pub fn of(&self, addr: &ProviderAddr) -> BTreeSet<String> {
+    pub fn fingerprints(&self, addr: &ProviderAddr) -> BTreeSet<String> {
         let keys = self.providers.get(addr);
-        keys.into_iter().flat_map(Keys::keys).cloned().collect()
+        keys.into_iter().flat_map(FirstSeenByFingerprint::keys).cloned().collect()
     }
 
     pub fn revoked(&self) -> impl Iterator<Item = &String> {
@@ -93,7 +93,7 @@ impl KnownSigners {
 
     /// The entries for one provider, and all revoked keys.
     #[must_use]
-    pub fn about(&self, addr: &ProviderAddr) -> Self {
+    pub fn for_provider(&self, addr: &ProviderAddr) -> Self {
         let keys = self.providers.get(addr).cloned();
         let providers = keys.into_iter().map(|keys| (addr.clone(), keys)).collect();
         Self { providers, revoked: self.revoked.clone() }
@@ -113,12 +113,12 @@ impl KnownSigners {
         }
     }
 
-    pub fn forget(&mut self, addr: &ProviderAddr) {
+    pub fn remove(&mut self, addr: &ProviderAddr) {
         self.providers.remove(addr);
     }
 
     /// Removes the providers that are also in another list.
-    pub fn forget_known(&mut self, other: &Self) {
+    pub fn remove_providers_in(&mut self, other: &Self) {
         self.providers.retain(|addr, _| !other.providers.contains_key(addr));
     }
 
@@ -131,8 +131,8 @@ impl KnownSigners {
     pub fn lines(&self) -> Vec<String> {
         let providers = self.providers.iter();
         let mut lines: Vec<String> =
-            providers.flat_map(|(addr, keys)| lines_of(&addr.to_string(), keys)).collect();
-        lines.extend(lines_of(REVOKED, &self.revoked));
+            providers.flat_map(|(addr, keys)| format_lines(&addr.to_string(), keys)).collect();
+        lines.extend(format_lines(REVOKED, &self.revoked));
         lines
     }
 
@@ -153,7 +153,7 @@ impl fmt::Display for KnownSigners {
     }
 }
 
-fn lines_of(subject: &str, keys: &Keys) -> Vec<String> {
+fn format_lines(subject: &str, keys: &FirstSeenByFingerprint) -> Vec<String> {
     let mut by_day: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (key, since) in keys {
         by_day.entry(since).or_default().push(key);
@@ -165,7 +165,7 @@ fn lines_of(subject: &str, keys: &Keys) -> Vec<String> {
     by_day.into_iter().map(line).collect()
 }
 
-fn add_missing(known: &mut Keys, more: &Keys) {
+fn add_missing(known: &mut FirstSeenByFingerprint, more: &FirstSeenByFingerprint) {
     for (key, since) in more {
         known.entry(key.clone()).or_insert_with(|| since.clone());
     }
@@ -184,7 +184,7 @@ mod tests {
     const TWO: &str = "91A6E7F85D05C65630BEF18951852D87348FFC4C";
 
     #[test]
-    fn list_is_read_as_it_was_written() {
+    fn list_round_trips() {
         let addr = ProviderAddr::parse_canonical("example.com:8443/acme/net").unwrap();
         let mut known = KnownSigners::default();
         known.add(&addr, [ONE.to_owned()], "17 Dec 2026");
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_of_another_form_are_errors() {
+    fn malformed_lines_are_errors() {
         for line in [
             "example.com/acme/net",
             "example.com/acme/net since 17 Dec 2026",

@@ -15,11 +15,11 @@ use url::Url;
 
 use crate::address::Hostname;
 use crate::document::json;
-use crate::document::service_url::{BadServiceUrl, keeps_secrets, resolve_service_url};
+use crate::document::service_url::{ServiceUrlError, is_https_or_loopback, resolve_service_url};
 use crate::secret::RedactedUrl;
 
 /// Lower ports are reserved for system services.
-const LOWEST_PORT: u16 = 1024;
+const MIN_PORT: u16 = 1024;
 
 /// The only host for which the user may be asked for a password (the protocol page, "grant types").
 const PASSWORD_HOST: &str = "app.terraform.io";
@@ -102,7 +102,7 @@ pub enum LoginServiceError {
     Endpoint {
         /// `authz` or `token`.
         member: &'static str,
-        source: BadServiceUrl,
+        source: ServiceUrlError,
     },
     /// The endpoint would send codes or tokens unencrypted.
     #[error("`{member}` of `login.v1` is `{url}`, which is not https")]
@@ -114,11 +114,11 @@ pub enum LoginServiceError {
     #[error("`ports` of `login.v1` must be a list of two numbers, the lowest and the highest port")]
     PortsNotPair,
     #[error(
-        "`ports` of `login.v1` must be two integers from {LOWEST_PORT} to 65535, the lower one first"
+        "`ports` of `login.v1` must be two integers from {MIN_PORT} to 65535, the lower one first"
     )]
     PortsOutOfRange,
     #[error("`scopes` of `login.v1` must be a list of strings")]
-    ScopesNotTexts,
+    ScopesNotStrings,
     #[error("`login.v1` offers no supported way to log in, only {}", describe(offered))]
     NoSupportedGrantType {
         /// The keywords of the offered grant types.
@@ -141,17 +141,17 @@ impl LoginService {
         let response = response.ok_or(LoginServiceError::NotAnObject)?;
         let client = response.client.ok_or(LoginServiceError::MissingClient)?;
         let grant_types =
-            keywords(&response.grant_types.ok_or(LoginServiceError::GrantTypesNotList)?);
+            parse_grant_types(&response.grant_types.ok_or(LoginServiceError::GrantTypesNotList)?);
         let offers = |keyword: &str| grant_types.iter().any(|known| known == keyword);
-        let authz = endpoint(response.authz.as_deref(), "authz", base, offers("authz_code"))?;
+        let authz = parse_endpoint(response.authz.as_deref(), "authz", base, offers("authz_code"))?;
         let needs_token = offers("authz_code") || offers("password");
-        let token = endpoint(response.token.as_deref(), "token", base, needs_token)?;
+        let token = parse_endpoint(response.token.as_deref(), "token", base, needs_token)?;
         Ok(Self {
             client,
             authz,
             token,
-            ports: ports(response.ports.as_deref())?,
-            scopes: scopes(&response.scopes.unwrap_or_default())?,
+            ports: parse_ports(response.ports.as_deref())?,
+            scopes: parse_scopes(&response.scopes.unwrap_or_default())?,
             grant_types,
         })
     }
@@ -175,7 +175,7 @@ impl LoginService {
 }
 
 /// Elements that are not strings are skipped.
-fn keywords(elements: &[Value]) -> Vec<String> {
+fn parse_grant_types(elements: &[Value]) -> Vec<String> {
     let mut keywords: Vec<String> = Vec::new();
     for keyword in elements.iter().filter_map(Value::as_str) {
         if !keywords.iter().any(|known| known == keyword) {
@@ -185,14 +185,14 @@ fn keywords(elements: &[Value]) -> Vec<String> {
     keywords
 }
 
-fn endpoint(
+fn parse_endpoint(
     text: Option<&str>,
     member: &'static str,
     base: &Url,
-    is_needed: bool,
+    is_required: bool,
 ) -> Result<Option<Url>, LoginServiceError> {
     let Some(text) = text else {
-        return if is_needed {
+        return if is_required {
             Err(LoginServiceError::MissingEndpoint { member })
         } else {
             Ok(None)
@@ -200,8 +200,8 @@ fn endpoint(
     };
     let url = resolve_service_url(base, text)
         .map_err(|source| LoginServiceError::Endpoint { member, source })?;
-    if !keeps_secrets(&url) {
-        let url = RedactedUrl::of(&url);
+    if !is_https_or_loopback(&url) {
+        let url = RedactedUrl::new(&url);
         return Err(LoginServiceError::Insecure { member, url });
     }
     Ok(Some(url))
@@ -209,14 +209,14 @@ fn endpoint(
 
 /// As in the tools, the default applies if the value is not a list. Two equal ports mean a single
 /// port.
-fn ports(elements: Option<&[Value]>) -> Result<RangeInclusive<u16>, LoginServiceError> {
+fn parse_ports(elements: Option<&[Value]>) -> Result<RangeInclusive<u16>, LoginServiceError> {
     let Some(elements) = elements else {
-        return Ok(LOWEST_PORT..=u16::MAX);
+        return Ok(MIN_PORT..=u16::MAX);
     };
     let [lowest, highest] = elements else {
         return Err(LoginServiceError::PortsNotPair);
     };
-    let (Some(lowest), Some(highest)) = (port(lowest), port(highest)) else {
+    let (Some(lowest), Some(highest)) = (parse_port(lowest), parse_port(highest)) else {
         return Err(LoginServiceError::PortsOutOfRange);
     };
     if lowest > highest {
@@ -225,13 +225,13 @@ fn ports(elements: Option<&[Value]>) -> Result<RangeInclusive<u16>, LoginService
     Ok(lowest..=highest)
 }
 
-fn port(value: &Value) -> Option<u16> {
-    u16::try_from(value.as_u64()?).ok().filter(|port| *port >= LOWEST_PORT)
+fn parse_port(value: &Value) -> Option<u16> {
+    u16::try_from(value.as_u64()?).ok().filter(|port| *port >= MIN_PORT)
 }
 
-fn scopes(elements: &[Value]) -> Result<Vec<String>, LoginServiceError> {
+fn parse_scopes(elements: &[Value]) -> Result<Vec<String>, LoginServiceError> {
     let texts = elements.iter().map(|element| {
-        let text = element.as_str().ok_or(LoginServiceError::ScopesNotTexts)?;
+        let text = element.as_str().ok_or(LoginServiceError::ScopesNotStrings)?;
         Ok(text.to_owned())
     });
     texts.collect()
@@ -249,20 +249,20 @@ mod tests {
     }
 
     #[test]
-    fn refuses_endpoint_that_would_send_codes_in_the_clear() {
-        for (authz, token, is_fine) in [
+    fn rejects_plain_http_endpoints_except_on_loopback() {
+        for (authz, token, is_accepted) in [
             ("/a", "http://example.com/t", false),
             ("http://idp.example/a", "/t", false),
             ("http://localhost:1/a", "http://[::1]:1/t", true),
             ("http://localhost.example/a", "/t", false),
         ] {
             let parsed = parse(&json!({ "client": "c", "authz": authz, "token": token }));
-            assert_eq!(parsed.is_ok(), is_fine, "{authz} {token}");
+            assert_eq!(parsed.is_ok(), is_accepted, "{authz} {token}");
         }
     }
 
     #[test]
-    fn password_is_for_one_host_and_only_without_a_code() {
+    fn password_grant_is_a_fallback_for_one_host_only() {
         let only = json!({ "client": "c", "token": "/t", "grant_types": ["password"] });
         let both = json!({
             "client": "c", "authz": "/a", "token": "/t", "grant_types": ["password", "authz_code"],

@@ -13,7 +13,7 @@ use crate::version::Version;
 pub struct MirrorIndex {
     pub versions: BTreeSet<Version>,
     /// The keys that are not versions, for a warning.
-    pub unreadable: Vec<String>,
+    pub unparsable: Vec<String>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,7 +35,7 @@ impl MirrorIndex {
         for key in versions.into_keys() {
             match key.parse() {
                 Ok(version) => _ = index.versions.insert(version),
-                Err(_) => index.unreadable.push(key),
+                Err(_) => index.unparsable.push(key),
             }
         }
         Ok(index)
@@ -54,11 +54,11 @@ mod tests {
 
     fn index<const N: usize>(versions: [&str; N]) -> MirrorIndex {
         let versions = versions.map(|it| it.parse().unwrap()).into();
-        MirrorIndex { versions, unreadable: Vec::new() }
+        MirrorIndex { versions, unparsable: Vec::new() }
     }
 
     #[test]
-    fn refuses_a_second_list_that_the_tools_would_read() {
+    fn rejects_duplicate_versions_keys_in_any_case() {
         for text in [
             "{\"versions\":{\"1.1.0\":{}},\"VERSIONS\":{\"1.0.0\":{}}}",
             "{\"versions\":{\"1.1.0\":{}},\"verſions\":{\"1.0.0\":{}}}",
@@ -78,16 +78,16 @@ mod tests {
         let text = br#"{"versions":{"1.0":{},"2.0.0":null,"v3":{}}} trailing"#;
         let read = MirrorIndex::parse(text).unwrap();
         assert_eq!(read.versions, index(["1.0.0", "2.0.0"]).versions);
-        assert_eq!(read.unreadable, ["v3"]);
+        assert_eq!(read.unparsable, ["v3"]);
         assert_eq!(MirrorIndex::parse(b"{}").unwrap(), MirrorIndex::default());
     }
 
     #[test]
-    fn versions_of_another_kind_are_refused() {
-        let refused = |text: &str| MirrorIndex::parse(text.as_bytes()).unwrap_err().to_string();
+    fn versions_of_the_wrong_type_are_rejected() {
+        let parse_error = |text: &str| MirrorIndex::parse(text.as_bytes()).unwrap_err().to_string();
         let list = "`versions` is invalid";
-        assert_eq!(refused(r#"{"versions":["1.0.0"]}"#), list);
+        assert_eq!(parse_error(r#"{"versions":["1.0.0"]}"#), list);
         let value = "`versions.1.0.0` is invalid";
-        assert_eq!(refused(r#"{"versions":{"1.0.0":"x"}}"#), value);
+        assert_eq!(parse_error(r#"{"versions":{"1.0.0":"x"}}"#), value);
     }
 }

@@ -45,16 +45,16 @@ mod withheld;
 
 pub use age::parse_age;
 pub use credentials_file::{CredentialsFile, CredentialsFileError, CredentialsResponse};
-pub use deep_stack::{on_deep_stack, spawn_deep};
+pub use deep_stack::{spawn_with_large_stack, with_large_stack};
 pub use docker_config::DockerConfig;
 pub use hcl_file::{HclFileError, HclProblem};
 pub use json::JsonError;
-pub use json_tree::{Tree as JsonTree, json_members};
+pub use json_tree::{JsonTree, json_members};
 pub use known_signers::{KnownSigners, KnownSignersError};
 pub use lock_file::{LOCK_FILE_NAME, Locks, ProviderLock};
 pub use login_service::{Grant, LoginService, LoginServiceError, LoginServiceResponse};
 pub use mirror_index::MirrorIndex;
-pub use module_evidence::{KeptFile, ModuleEvidence};
+pub use module_evidence::{ModuleCatalogEntry, StoredFile};
 pub use module_lock::{LockedModule, MODULE_LOCK_NAME, ModuleHash, ModuleLock};
 pub use module_response::{
     AvailableModuleVersions, ListedModule, ListedModuleVersion, ModuleDownloadResponse,
@@ -63,23 +63,23 @@ pub use module_response::{
 pub use modules_manifest::{
     MODULES_MANIFEST_NAME, ModuleRecord, ModulesManifest, ModulesManifestError,
 };
-pub use oci_manifest::{ArtifactType, Descriptor, EMPTY_CONFIG, LARGEST_MANIFEST, OciManifest};
-pub use package::{PackageId, SigningKey, Verdict, packed_name};
+pub use oci_manifest::{ArtifactType, Descriptor, EMPTY_CONFIG, MAX_MANIFEST_BYTES, OciManifest};
+pub use package::{PackageId, SigningKey, Verdict, parse_packed_name};
 pub use package_identity::{CommitId, CommitIdError, PackageIdentity};
 pub use project_file::{
-    AgeLimit, AgeRules, AgeScope, KnownProviders, PROJECT_FILE_NAME, PackageWish, Permission,
-    ProjectFile, Refusal, RefusedRelease, ReleasePattern, ReleaseRules, Ruling,
+    AgeLimit, AgeRules, AgeScope, BlockReason, BlockedRelease, KnownProviders, MirrorEntry,
+    PROJECT_FILE_NAME, ProjectFile, ReleasePattern, ReleaseRules, Rule, RuleAction,
 };
-pub use published::{Published, SignerFacts, Voucher};
+pub use published::{PublishedHashes, SignerIdentity, TrustSource};
 pub use receipt::Receipt;
-pub use record::{Record, RecordReader, Release};
+pub use record::{CatalogEntryReader, ChecksumsDocument, ProviderCatalogEntry};
 pub use registry_response::{
-    AvailableVersions, BadShasum, GpgPublicKey, ListedPlatform, ListedVersion, OfferedVersion,
-    PackageResponse, ReportedPackage, SigningKeys, VersionsResponse,
+    AvailableVersion, AvailableVersions, GpgPublicKey, InvalidShasum, ListedPlatform,
+    ListedVersion, PackageResponse, ReportedPackage, SigningKeys, VersionsResponse,
 };
-pub use service_path::{NotOnHost, ServicePath};
-pub use service_url::{BadServiceUrl, is_loopback, keeps_secrets, resolve_service_url};
-pub use shasums::{FileNames, Shasums, ShasumsError};
+pub use service_path::{InvalidServicePath, ServicePath};
+pub use service_url::{ServiceUrlError, is_https_or_loopback, is_loopback, resolve_service_url};
+pub use shasums::{FilenamePolicy, Shasums, ShasumsError};
 pub use version_document::{ArchiveEntry, VersionDocument};
-pub use wanted_list::{WantedList, WantedVersions, Wants};
-pub use withheld::{Withheld, withheld_before, withheld_from_now_on, withheld_sentences};
+pub use wanted_list::{RetainedVersions, Retention, RetentionList};
+pub use withheld::{Yanked, describe_newly_yanked, describe_restored, describe_yanked};

@@ -18,16 +18,16 @@ const FORMAT_VERSION: &str = "1.0";
 
 /// The evidence about one package: a module from a registry, an archive or a repository.
 #[derive(Debug, Clone, PartialEq, Default)]
-pub struct ModuleEvidence {
+pub struct ModuleCatalogEntry {
     /// The sources that the far side requests, without secrets.
     pub sources: Vec<String>,
     /// For archives, the digest of the requested URL, because `sources` hide values that may be
     /// secrets.
-    pub asked: Option<Sha256Digest>,
+    pub url_digest: Option<Sha256Digest>,
     /// The identity of the original package, or `None` for repositories, which have many commits.
     pub identity: Option<PackageIdentity>,
     /// The stored file, for modules and archives.
-    pub file: Option<KeptFile>,
+    pub file: Option<StoredFile>,
     /// The registry's answer to `download`, for modules.
     pub location: Option<String>,
     /// The location of the provider registry on the module's host, if that host has one.
@@ -37,7 +37,7 @@ pub struct ModuleEvidence {
 
 /// A file as it was when it was added to the mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct KeptFile {
+pub struct StoredFile {
     pub sha256: Sha256Digest,
     /// The size in bytes.
     pub size: u64,
@@ -71,9 +71,9 @@ struct Document {
     rest: BTreeMap<String, Value>,
 }
 
-impl ModuleEvidence {
+impl ModuleCatalogEntry {
     /// The evidence about a package from `source`.
-    pub fn of(source: String) -> Self {
+    pub fn new(source: String) -> Self {
         Self { sources: vec![source], ..Self::default() }
     }
 
@@ -93,17 +93,18 @@ impl ModuleEvidence {
             ..
         } = json::from_first_value(document)?;
         let file = match (sha256, size) {
-            (Some(sha256), Some(size)) => Some(KeptFile { sha256, size }),
+            (Some(sha256), Some(size)) => Some(StoredFile { sha256, size }),
             (Some(_), None) => return Err(JsonError::invalid("size", &"it is missing")),
             (None, _) => None,
         };
         let identity =
             commit.map(PackageIdentity::Commit).or(archive.map(PackageIdentity::Archive));
-        Ok(Self { sources, asked, identity, file, location, providers, rest })
+        Ok(Self { sources, url_digest: asked, identity, file, location, providers, rest })
     }
 
     pub fn render(&self) -> String {
-        let Self { sources, asked, identity, file, location, providers, rest } = self.clone();
+        let Self { sources, url_digest: asked, identity, file, location, providers, rest } =
+            self.clone();
         let (commit, archive) = match identity {
             Some(PackageIdentity::Commit(commit)) => (Some(commit), None),
             Some(PackageIdentity::Archive(digest)) => (None, Some(digest)),
@@ -137,9 +138,9 @@ impl ModuleEvidence {
     }
 
     /// Whether a repository has this source, if one is given, and this digest of the requested URL.
-    pub fn knows(&self, source: Option<&str>, asked: Sha256Digest) -> bool {
+    pub fn has_source(&self, source: Option<&str>, asked: Sha256Digest) -> bool {
         let is_known = |source: &str| self.sources.iter().any(|known| known == source);
-        self.asked == Some(asked) && source.is_none_or(is_known)
+        self.url_digest == Some(asked) && source.is_none_or(is_known)
     }
 }
 
@@ -148,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn evidence_survives_a_rewrite() {
+    fn catalog_entry_round_trips() {
         let digest = "0a".repeat(32);
         for text in [
             format!(
@@ -159,8 +160,8 @@ mod tests {
                 "0a".repeat(20)
             ),
         ] {
-            let evidence = ModuleEvidence::parse(text.as_bytes()).unwrap();
-            assert_eq!(evidence.render(), text);
+            let catalog_entry = ModuleCatalogEntry::parse(text.as_bytes()).unwrap();
+            assert_eq!(catalog_entry.render(), text);
         }
     }
 
@@ -174,15 +175,15 @@ mod tests {
             "{\"format_version\":\"1.0\",\"sources\":[1]}",
             "{\"format_version\":\"1.0\",\"sources\":[],\"providers\":\"https://evil.example/\"}",
         ] {
-            assert!(ModuleEvidence::parse(text.as_bytes()).is_err(), "{text}");
+            assert!(ModuleCatalogEntry::parse(text.as_bytes()).is_err(), "{text}");
         }
     }
 
     #[test]
     fn a_source_is_added_once() {
-        let mut evidence = ModuleEvidence::of("b".to_owned());
-        assert!(evidence.add_source("a"));
-        assert!(!evidence.add_source("b"));
-        assert_eq!(evidence.sources, ["a", "b"]);
+        let mut catalog_entry = ModuleCatalogEntry::new("b".to_owned());
+        assert!(catalog_entry.add_source("a"));
+        assert!(!catalog_entry.add_source("b"));
+        assert_eq!(catalog_entry.sources, ["a", "b"]);
     }
 }

@@ -15,7 +15,7 @@ use crate::document::json::{self, JsonError};
 use crate::version::ModuleVersion;
 
 /// The maximum number of invalid versions that are kept for a warning.
-const KEPT_WORDS: usize = 5;
+const MAX_REPORTED: usize = 5;
 
 /// The response to `NAMESPACE/NAME/SYSTEM/versions`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,7 +71,7 @@ impl AvailableModuleVersions {
                     available.discovered.extend(discovered.map(|time| (version.clone(), time)));
                     available.versions.push(version);
                 }
-                Err(_) if available.unparsable.len() < KEPT_WORDS => {
+                Err(_) if available.unparsable.len() < MAX_REPORTED => {
                     available.unparsable.push(text);
                 }
                 Err(_) => {}
@@ -81,16 +81,16 @@ impl AvailableModuleVersions {
     }
 
     /// The list of a mirror.
-    pub fn of_mirror(mut versions: Vec<ModuleVersion>) -> Self {
+    pub fn for_mirror(mut versions: Vec<ModuleVersion>) -> Self {
         let by_text = |a: &ModuleVersion, b: &ModuleVersion| a.to_string().cmp(&b.to_string());
         versions.sort_by(|a, b| a.total_cmp(b).then_with(|| by_text(a, b)));
         Self { versions, ..Self::default() }
     }
 
     /// Reads a mirror's list, unless [`Self::render`] would write it differently.
-    pub fn parse_own(document: &[u8]) -> Result<Self, JsonError> {
+    pub fn parse_canonical(document: &[u8]) -> Result<Self, JsonError> {
         let list = Self::parse(document).ok().flatten().unwrap_or_default();
-        if document == list.render().as_bytes() { Ok(list) } else { Err(JsonError::OtherText) }
+        if document == list.render().as_bytes() { Ok(list) } else { Err(JsonError::NotCanonical) }
     }
 
     /// The text of a mirror's list.
@@ -128,32 +128,32 @@ mod tests {
     #[test]
     fn only_the_first_module_and_the_first_value_count() {
         let body = b"{\"modules\":[{\"versions\":[{\"version\":\"v1.0\"},{\"version\":\"x\"}]},{\"versions\":[{}]}]} trailing";
-        let answer = AvailableModuleVersions::parse(body).unwrap().unwrap();
-        assert_eq!(answer.versions[0].to_string(), "1.0.0");
-        assert_eq!(answer.unparsable, ["x"]);
+        let available = AvailableModuleVersions::parse(body).unwrap().unwrap();
+        assert_eq!(available.versions[0].to_string(), "1.0.0");
+        assert_eq!(available.unparsable, ["x"]);
         assert_eq!(AvailableModuleVersions::parse(b"{\"modules\":[]}").unwrap(), None);
         assert!(AvailableModuleVersions::parse(b"\xef\xbb\xbf{}").is_err());
     }
 
     #[test]
-    fn list_of_a_mirror_means_the_same_to_all_programs() {
-        let own = r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#;
-        let answer = AvailableModuleVersions::parse_own(own.as_bytes()).unwrap();
-        assert_eq!(answer.versions.len(), 1);
+    fn mirror_version_list_must_be_canonical() {
+        let canonical = r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#;
+        let available = AvailableModuleVersions::parse_canonical(canonical.as_bytes()).unwrap();
+        assert_eq!(available.versions.len(), 1);
         for text in [
-            own.replace("modules", "Modules"),
-            own.replacen('{', r#"{"Modules":[],"#, 1),
-            own.replacen('{', r#"{"modules":[],"#, 1),
-            format!("{own} {own}"),
+            canonical.replace("modules", "Modules"),
+            canonical.replacen('{', r#"{"Modules":[],"#, 1),
+            canonical.replacen('{', r#"{"modules":[],"#, 1),
+            format!("{canonical} {canonical}"),
             String::new(),
         ] {
-            let refused = AvailableModuleVersions::parse_own(text.as_bytes());
-            assert!(refused.is_err(), "{text}");
+            let result = AvailableModuleVersions::parse_canonical(text.as_bytes());
+            assert!(result.is_err(), "{text}");
         }
     }
 
     #[test]
-    fn the_download_body_may_ask_for_the_direct_way() {
+    fn download_response_may_request_registry_credentials() {
         let parse = |body: &str| ModuleDownloadResponse::parse(body.as_bytes());
         assert_eq!(parse("{}").unwrap(), ModuleDownloadResponse::default());
         let direct = parse("{\"location\":\"x\",\"use_registry_credentials\":true}").unwrap();

@@ -48,11 +48,15 @@ impl ModuleRecord {
 impl ModuleRecord {
     /// Whether the module in this record satisfies a call of `source` with these constraints (facts
     /// 3.3).
-    pub fn serves(&self, source: &ModuleSource, constraints: Option<&ModuleConstraints>) -> bool {
-        let is_admitted = |version: &ModuleVersion| {
-            constraints.is_none_or(|constraints| constraints.admits(version))
+    pub fn satisfies(
+        &self,
+        source: &ModuleSource,
+        constraints: Option<&ModuleConstraints>,
+    ) -> bool {
+        let is_allowed = |version: &ModuleVersion| {
+            constraints.is_none_or(|constraints| constraints.allows(version))
         };
-        self.source == source.to_string() && self.version.as_ref().is_none_or(is_admitted)
+        self.source == source.to_string() && self.version.as_ref().is_none_or(is_allowed)
     }
 }
 
@@ -85,14 +89,14 @@ impl ModulesManifest {
             return Ok(Self { records });
         }
         for raw in json::from_slice::<RawManifest>(bytes)?.modules {
-            let key = call_key(&raw.key);
-            let record = record(raw, tool)?;
+            let key = parse_call_key(&raw.key);
+            let record = parse_record(raw, tool)?;
             // Records with invalid keys cannot belong to any call.
             let Some(key) = key else {
                 continue;
             };
             if records.insert(key.clone(), record).is_some() {
-                return Err(ModulesManifestError::Repeated(key.to_string()));
+                return Err(ModulesManifestError::DuplicateKey(key.to_string()));
             }
         }
         Ok(Self { records })
@@ -110,31 +114,31 @@ impl ModulesManifest {
     }
 
     /// The keys of all records below `key`.
-    pub fn below(&self, key: &str) -> impl Iterator<Item = &CallKey> {
+    pub fn descendants(&self, key: &str) -> impl Iterator<Item = &CallKey> {
         // Keys are sorted, and a hostile list may be long.
-        let below = format!("{key}.");
-        let later = self.records.range::<str, _>((Bound::Included(&*below), Bound::Unbounded));
-        later.map(|(other, _)| other).take_while(move |other| other.starts_with(&below))
+        let prefix = format!("{key}.");
+        let later = self.records.range::<str, _>((Bound::Included(&*prefix), Bound::Unbounded));
+        later.map(|(other, _)| other).take_while(move |other| other.starts_with(&prefix))
     }
 
     /// Removes the record of `key` and all records below it.
-    pub fn forget(&mut self, key: &str) {
+    pub fn remove_subtree(&mut self, key: &str) {
         self.records.remove(key);
-        let lost: Vec<_> = self.below(key).cloned().collect();
-        for other in lost {
+        let descendants: Vec<_> = self.descendants(key).cloned().collect();
+        for other in descendants {
             self.records.remove(other.as_str());
         }
     }
 }
 
-fn call_key(text: &str) -> Option<CallKey> {
+fn parse_call_key(text: &str) -> Option<CallKey> {
     if text.is_empty() {
         return Some(CallKey::root());
     }
     text.parse().ok()
 }
 
-fn record(raw: RawRecord, tool: Tool) -> Result<ModuleRecord, ModulesManifestError> {
+fn parse_record(raw: RawRecord, tool: Tool) -> Result<ModuleRecord, ModulesManifestError> {
     let RawRecord { key, source, version, dir } = raw;
     let version = version.filter(|it| !it.is_empty()).map(|it| it.parse()).transpose();
     let version =
@@ -157,7 +161,7 @@ pub enum ModulesManifestError {
     #[error(transparent)]
     Json(#[from] JsonError),
     #[error("module `{0}` is listed twice")]
-    Repeated(String),
+    DuplicateKey(String),
     #[error("module `{0}` has an invalid directory")]
     Dir(String),
     #[error("module `{key}` has an invalid version")]
@@ -183,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_are_those_of_the_tools() {
+    fn output_matches_the_tools_byte_for_byte() {
         let text = "{\"Modules\":[{\"Key\":\"\",\"Source\":\"\",\"Dir\":\".\"},\
             {\"Key\":\"B\",\"Source\":\"https://example.com/a.zip?x=1\\u0026y=\\u003cé\\u003e\",\"Dir\":\".terraform/modules/B\"},\
             {\"Key\":\"a\",\"Source\":\"registry.terraform.io/a/b/c\",\"Version\":\"1.2.3\",\"Dir\":\".terraform/modules/a\"}]}";
@@ -192,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_read_is_normalised() {
+    fn records_are_normalized_when_read() {
         let text = "{\"x\":1,\"modules\":[{\"key\":\"m\",\"SOURCE\":\"hashicorp/a/b\",\"version\":\"v1.5\",\"dir\":\"x/y\"}]}";
         let manifest = parse(text).unwrap();
         let record = &manifest.records["m"];
@@ -222,10 +226,10 @@ mod tests {
     }
 
     #[test]
-    fn a_module_is_forgotten_with_all_below_it() {
+    fn removing_a_module_removes_its_descendants() {
         let text = "{\"Modules\":[{\"Key\":\"a\",\"Dir\":\"d\"},{\"Key\":\"a.b\",\"Dir\":\"d\"},{\"Key\":\"ab\",\"Dir\":\"d\"}]}";
         let mut manifest = parse(text).unwrap();
-        manifest.forget("a");
+        manifest.remove_subtree("a");
         assert_eq!(keys(&manifest), ["ab"]);
     }
 

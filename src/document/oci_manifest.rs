@@ -1,7 +1,7 @@
 //! Manifests of OCI registries, as OpenTofu reads them (facts/serving 3, facts/providers 10).
 //!
 //! OpenTofu reads a provider's version from an index, which leads to one manifest for each platform, and
-//! a module from a manifest. In both, the package is the only layer of the type [`ZIP`]. Other layers are
+//! a module from a manifest. In both, the package is the only layer of the type [`ZIP_MEDIA_TYPE`]. Other layers are
 //! ignored, so a mirror keeps its records there: copies of a tag then have them, too.
 //!
 //! Others may be able to write to the registry. Attacks and answers:
@@ -20,25 +20,25 @@ use crate::address::Platform;
 use crate::hash::Sha256Digest;
 
 /// The media type of packages.
-const ZIP: &str = "archive/zip";
+const ZIP_MEDIA_TYPE: &str = "archive/zip";
 /// The media type of a mirror's other files.
-const FILE: &str = "application/vnd.provender.file";
-const EMPTY: &str = "application/vnd.oci.empty.v1+json";
+const FILE_MEDIA_TYPE: &str = "application/vnd.provender.file";
+const EMPTY_MEDIA_TYPE: &str = "application/vnd.oci.empty.v1+json";
 /// The content of the configuration that each image manifest has to have.
 pub const EMPTY_CONFIG: &[u8] = b"{}";
 
 /// The file name of a layer, for programs that download it.
-const TITLE: &str = "org.opencontainers.image.title";
+const TITLE_ANNOTATION: &str = "org.opencontainers.image.title";
 /// What the whole manifest is for.
-const VERSION: &str = "org.opencontainers.image.version";
+const VERSION_ANNOTATION: &str = "org.opencontainers.image.version";
 /// The `h1:` hash of a package.
-const H1: &str = "provender.h1";
+const H1_ANNOTATION: &str = "provender.h1";
 
 /// Larger files are not embedded.
-const LARGEST_EMBEDDED: usize = 32 << 10;
+const MAX_EMBEDDED_BYTES: usize = 32 << 10;
 
 /// OpenTofu refuses larger manifests.
-pub const LARGEST_MANIFEST: u64 = 4 << 20;
+pub const MAX_MANIFEST_BYTES: u64 = 4 << 20;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ArtifactType {
@@ -59,7 +59,7 @@ impl ArtifactType {
             Self::Provider => "application/vnd.opentofu.provider",
             Self::Target => "application/vnd.opentofu.provider-target",
             Self::Module => "application/vnd.opentofu.modulepkg",
-            Self::File => FILE,
+            Self::File => FILE_MEDIA_TYPE,
         }
     }
 
@@ -104,19 +104,19 @@ pub struct OciManifest {
 impl Descriptor {
     /// A package with this digest.
     pub fn package(digest: Sha256Digest, size: u64) -> Self {
-        Self::new(ZIP, digest, size)
+        Self::new(ZIP_MEDIA_TYPE, digest, size)
     }
 
     /// A file of a mirror.
     pub fn file(name: &str, digest: Sha256Digest, size: u64) -> Self {
-        let annotations = [(TITLE.to_owned(), name.to_owned())].into();
-        Self { annotations, ..Self::new(FILE, digest, size) }
+        let annotations = [(TITLE_ANNOTATION.to_owned(), name.to_owned())].into();
+        Self { annotations, ..Self::new(FILE_MEDIA_TYPE, digest, size) }
     }
 
     /// Embeds the content, if it is small, so that readers need not ask for it.
     #[must_use]
     pub fn with_data(self, bytes: &[u8]) -> Self {
-        let data = (bytes.len() <= LARGEST_EMBEDDED).then(|| bytes.to_owned());
+        let data = (bytes.len() <= MAX_EMBEDDED_BYTES).then(|| bytes.to_owned());
         Self { data, ..self }
     }
 
@@ -127,7 +127,7 @@ impl Descriptor {
         h1: Option<&str>,
     ) -> Self {
         let kind = ArtifactType::Target;
-        let annotations = h1.map(|h1| (H1.to_owned(), h1.to_owned()));
+        let annotations = h1.map(|h1| (H1_ANNOTATION.to_owned(), h1.to_owned()));
         Self {
             artifact_type: Some(kind.name().to_owned()),
             platform: Some(platform),
@@ -143,7 +143,7 @@ impl Descriptor {
     }
 
     pub fn is_package(&self) -> bool {
-        self.media_type == ZIP
+        self.media_type == ZIP_MEDIA_TYPE
     }
 
     /// Whether an entry of an index is a package that OpenTofu sees.
@@ -153,11 +153,14 @@ impl Descriptor {
 
     /// The name of a mirror's file.
     pub fn name(&self) -> Option<&str> {
-        self.annotations.get(TITLE).filter(|_| self.media_type == FILE).map(String::as_str)
+        self.annotations
+            .get(TITLE_ANNOTATION)
+            .filter(|_| self.media_type == FILE_MEDIA_TYPE)
+            .map(String::as_str)
     }
 
     pub fn h1(&self) -> Option<&str> {
-        self.annotations.get(H1).map(String::as_str)
+        self.annotations.get(H1_ANNOTATION).map(String::as_str)
     }
 
     /// The embedded content.
@@ -234,15 +237,18 @@ impl TryFrom<RawDescriptor> for Descriptor {
         let digest = raw.digest.strip_prefix("sha256:").and_then(|hex| hex.parse().ok());
         let digest = digest.ok_or("`digest` must be a SHA-256 digest")?;
         let data = raw.data.map(|text| STANDARD.decode(text).unwrap_or_default());
-        if data.as_ref().is_some_and(|it| Sha256Digest::of(it) != digest) || raw.urls.is_some() {
+        if data.as_ref().is_some_and(|it| Sha256Digest::compute(it) != digest) || raw.urls.is_some()
+        {
             return Err("`data` or `urls` lead to other content than `digest`");
         }
         // OpenTofu skips entries for one version of an operating system.
         let platform = raw.platform.filter(|it| it.os_version.is_empty());
         let platform =
             platform.and_then(|it| format!("{}_{}", it.os, it.architecture).parse().ok());
-        let annotations =
-            annotations.into_iter().filter(|(name, _)| name == TITLE || name == H1).collect();
+        let annotations = annotations
+            .into_iter()
+            .filter(|(name, _)| name == TITLE_ANNOTATION || name == H1_ANNOTATION)
+            .collect();
         Ok(Self { media_type, digest, size, artifact_type, platform, annotations, data })
     }
 }
@@ -272,7 +278,7 @@ impl OciManifest {
         };
         let RawManifest { manifests, layers, annotations, .. } = json::from_slice(document)?;
         let content = if artifact_type == ArtifactType::Provider { manifests } else { layers };
-        let tag = annotations.and_then(|mut it| it.remove(VERSION));
+        let tag = annotations.and_then(|mut it| it.remove(VERSION_ANNOTATION));
         Ok(Some(Self { artifact_type, content: content.unwrap_or_default(), tag }))
     }
 
@@ -282,14 +288,15 @@ impl OciManifest {
             schema_version: 2,
             media_type: self.artifact_type.media_type().to_owned(),
             artifact_type: self.artifact_type.name().to_owned(),
-            annotations: self.tag.clone().map(|tag| [(VERSION.to_owned(), tag)].into()),
+            annotations: self.tag.clone().map(|tag| [(VERSION_ANNOTATION.to_owned(), tag)].into()),
             ..RawManifest::default()
         };
         if self.artifact_type == ArtifactType::Provider {
             raw.manifests = Some(self.content.clone());
         } else {
-            let (digest, size) = (Sha256Digest::of(EMPTY_CONFIG), EMPTY_CONFIG.len() as u64);
-            raw.config = Some(Descriptor::new(EMPTY, digest, size).with_data(EMPTY_CONFIG));
+            let (digest, size) = (Sha256Digest::compute(EMPTY_CONFIG), EMPTY_CONFIG.len() as u64);
+            raw.config =
+                Some(Descriptor::new(EMPTY_MEDIA_TYPE, digest, size).with_data(EMPTY_CONFIG));
             raw.layers = Some(self.content.clone());
         }
         serde_json::json!(raw).to_string().into_bytes()
@@ -319,8 +326,8 @@ mod tests {
 
     fn manifest() -> OciManifest {
         let record =
-            Descriptor::file("x.json", Sha256Digest::of(b"record"), 6).with_data(b"record");
-        let package = Descriptor::package(Sha256Digest::of(b"zip"), 3);
+            Descriptor::file("x.json", Sha256Digest::compute(b"record"), 6).with_data(b"record");
+        let package = Descriptor::package(Sha256Digest::compute(b"zip"), 3);
         OciManifest {
             artifact_type: ArtifactType::Target,
             content: vec![package, record],
@@ -329,9 +336,9 @@ mod tests {
     }
 
     #[test]
-    fn manifests_are_read_as_they_were_written() {
+    fn manifests_round_trip() {
         let target = Descriptor::target(
-            (Sha256Digest::of(b"{}"), 2),
+            (Sha256Digest::compute(b"{}"), 2),
             "linux_amd64".parse().unwrap(),
             Some("h1:x"),
         );
@@ -354,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn second_package_and_members_that_opentofu_reads_as_others_are_refused() {
+    fn second_package_and_duplicate_keys_are_rejected() {
         let mut manifest = manifest();
         let text = String::from_utf8(manifest.render()).unwrap();
         for (name, doubled) in [
@@ -370,12 +377,12 @@ mod tests {
     }
 
     #[test]
-    fn embedded_data_counts_only_with_the_digest_of_the_layer() {
+    fn embedded_data_must_match_the_layer_digest() {
         let text = String::from_utf8(manifest().render()).unwrap();
         let forged = text.replace(&STANDARD.encode("record"), &STANDARD.encode("forged"));
         assert_ne!(text, forged);
         assert!(OciManifest::parse(forged.as_bytes()).is_err());
-        let elsewhere = text.replace("\"size\"", "\"urls\":[],\"size\"");
-        assert!(OciManifest::parse(elsewhere.as_bytes()).is_err());
+        let with_urls = text.replace("\"size\"", "\"urls\":[],\"size\"");
+        assert!(OciManifest::parse(with_urls.as_bytes()).is_err());
     }
 }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::archive_name::is_name_of;
+use super::archive_name::matches_package;
 use crate::address::{Platform, ProviderAddr};
 use crate::version::Version;
 
@@ -23,13 +23,13 @@ impl PackageId {
     }
 
     /// Whether a file name has the type, version and platform of this package, in any usual spelling.
-    pub fn is_named(&self, filename: &str) -> bool {
-        is_name_of(self, filename)
+    pub fn matches_filename(&self, filename: &str) -> bool {
+        matches_package(self, filename)
     }
 
     /// Whether a file name stands for another package, so that it never means this one.
-    pub fn is_other(&self, filename: &str) -> bool {
-        is_canonical(filename) && !self.is_named(filename)
+    pub fn is_filename_of_other_package(&self, filename: &str) -> bool {
+        is_canonical(filename) && !self.matches_filename(filename)
     }
 }
 
@@ -43,7 +43,7 @@ fn is_canonical(filename: &str) -> bool {
 
 /// The version and platform that `terraform` and `tofu` read from the name of an archive in a mirror. They
 /// lower-case the whole name before, and ignore further parts (facts/providers 6.4).
-pub fn packed_name(name: &str, ty: &str) -> Option<(Version, Platform)> {
+pub fn parse_packed_name(name: &str, ty: &str) -> Option<(Version, Platform)> {
     let name = name.to_lowercase();
     let rest = name.strip_prefix("terraform-provider-")?.strip_prefix(ty)?;
     let rest = rest.strip_prefix('_')?.strip_suffix(".zip")?;
@@ -90,7 +90,8 @@ mod tests {
     #[test]
     fn name_of_an_archive_is_read_as_the_tools_read_it() {
         let read = |name: &str| {
-            packed_name(name, "kube").map(|(version, platform)| format!("{version} {platform}"))
+            parse_packed_name(name, "kube")
+                .map(|(version, platform)| format!("{version} {platform}"))
         };
         for name in [
             "terraform-provider-kube_1.1.0-rc1_linux_amd64.zip",

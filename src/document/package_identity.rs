@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn commits_are_full_names() {
+    fn commit_ids_must_be_full_length() {
         for length in [40, 64] {
             let text = "0a".repeat(length / 2);
             assert_eq!(text.parse::<CommitId>().unwrap().to_string(), text);

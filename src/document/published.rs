@@ -5,39 +5,39 @@ use crate::hash::PackageHash;
 /// Hashes that were published with a package, grouped by how far they are trusted once the package
 /// is verified (facts/providers 3.11).
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Published {
-    pub voucher: Voucher,
+pub struct PublishedHashes {
+    pub trust_source: TrustSource,
     /// The `zh:` hashes of all platforms in a signed document. Empty without a signature.
     pub signed: Vec<PackageHash>,
     /// Listed hashes. OpenTofu locks those that match the package.
     pub listed: Vec<PackageHash>,
     /// Hashes that OpenTofu locks without comparing them: those that its own registry reports for
     /// all platforms, and those of a mirror with `trust_all_hashes`.
-    pub vouched: Vec<PackageHash>,
+    pub trusted: Vec<PackageHash>,
 }
 
 /// Who vouches for a package.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub enum Voucher {
+pub enum TrustSource {
     /// A mirror. This only counts for projects that use a mirror.
     #[default]
     Mirror,
     /// The provider's registry, which lists no signing keys.
     Registry,
     /// The key that signed the registry's SHA256SUMS.
-    Key(SignerFacts),
+    Key(SignerIdentity),
 }
 
 /// The facts that decide later whether a signature is still valid.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SignerFacts {
+pub struct SignerIdentity {
     /// The fingerprint of the primary key, in upper-case hex digits.
     pub fingerprint: String,
     /// When the key expires, in seconds since 1970, if it does.
     pub expires: Option<u64>,
 }
 
-impl Voucher {
+impl TrustSource {
     pub fn is_weaker_than(&self, other: &Self) -> bool {
         self.strength() < other.strength()
     }
@@ -51,15 +51,15 @@ impl Voucher {
     }
 }
 
-impl Published {
+impl PublishedHashes {
     /// The part that is valid for other projects as well. A mirror's claims about other packages
     /// are not.
     #[must_use]
     pub fn for_all_projects(self) -> Self {
-        let vouched = match self.voucher {
-            Voucher::Mirror => Vec::new(),
-            Voucher::Registry | Voucher::Key(_) => self.vouched,
+        let trusted = match self.trust_source {
+            TrustSource::Mirror => Vec::new(),
+            TrustSource::Registry | TrustSource::Key(_) => self.trusted,
         };
-        Self { vouched, ..self }
+        Self { trusted, ..self }
     }
 }

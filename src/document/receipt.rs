@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Deserialize;
 
 use super::json::from_slice;
-use super::{JsonError, PackageId, Withheld};
+use super::{JsonError, PackageId, Yanked};
 use crate::address::ProviderAddr;
 use crate::version::Version;
 
@@ -15,7 +15,7 @@ use crate::version::Version;
 pub struct Receipt {
     pub providers: BTreeSet<PackageId>,
     /// The versions of providers that clients of the mirror do not see.
-    pub withheld: BTreeMap<(ProviderAddr, Version), Withheld>,
+    pub yanked: BTreeMap<(ProviderAddr, Version), Yanked>,
     /// The address or place of each module, and its version if it comes from a registry. Hidden versions
     /// are among them.
     pub modules: BTreeSet<(String, Option<String>)>,
@@ -43,7 +43,7 @@ struct Row {
 struct VersionRow {
     address: String,
     version: String,
-    withheld: Option<Withheld>,
+    withheld: Option<Yanked>,
 }
 
 impl Receipt {
@@ -64,12 +64,12 @@ impl Receipt {
                 receipt.providers.extend(row.package());
             }
         }
-        for VersionRow { address, version, withheld } in mirrored {
-            let Some(reason) = withheld.filter(Withheld::is_hidden) else {
+        for VersionRow { address, version, withheld: yanked } in mirrored {
+            let Some(reason) = yanked.filter(Yanked::is_hidden) else {
                 continue;
             };
             match (ProviderAddr::parse_canonical(&address), version.parse()) {
-                (Ok(addr), Ok(version)) => _ = receipt.withheld.insert((addr, version), reason),
+                (Ok(addr), Ok(version)) => _ = receipt.yanked.insert((addr, version), reason),
                 _ => _ = receipt.modules.insert((address, Some(version))),
             }
         }
@@ -108,9 +108,9 @@ mod tests {
         );
         let receipt = receipt.unwrap();
         assert_eq!((receipt.providers.len(), receipt.modules.len()), (1, 2));
-        let withheld: Vec<String> =
-            receipt.withheld.keys().map(|(_, version)| version.to_string()).collect();
-        assert_eq!(withheld, ["1.2.0"]);
+        let yanked: Vec<String> =
+            receipt.yanked.keys().map(|(_, version)| version.to_string()).collect();
+        assert_eq!(yanked, ["1.2.0"]);
         assert!(Receipt::parse(br#"{"command":"mirror","packages":[]}"#).is_err());
     }
 }

@@ -14,7 +14,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
-use super::json::{self, shortened};
+use super::json::{self, truncate};
 use super::{JsonError, SigningKey, Verdict};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::secret::RedactedUrl;
@@ -23,11 +23,11 @@ const FORMAT_VERSION: &str = "1.0";
 const KNOWN_MAJOR: &str = "1";
 
 /// For the texts that errors and reports keep of each package.
-const LONGEST_TEXTS: usize = 4 << 10;
+const MAX_TEXT_LEN: usize = 4 << 10;
 
 /// What is known of one package.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Record {
+pub struct ProviderCatalogEntry {
     /// The registry's name for the archive, under which SHA256SUMS lists it.
     pub filename: String,
     /// The digest of the archive.
@@ -47,12 +47,12 @@ pub struct Record {
     /// When its version was signed, in seconds since 1970.
     pub signed_at: Option<u64>,
     /// The signed document of its version; `None` if its source had none.
-    pub release: Option<Arc<Release>>,
+    pub release: Option<Arc<ChecksumsDocument>>,
 }
 
 /// The SHA256SUMS document of a version, as received, and the keys that may have signed it.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Release {
+pub struct ChecksumsDocument {
     /// The URL of the document, masked by [`RedactedUrl`].
     pub shasums_url: String,
     /// The URL of its signature, masked by [`RedactedUrl`].
@@ -67,7 +67,7 @@ pub struct Release {
     pub trusted_keys: BTreeSet<String>,
 }
 
-impl Record {
+impl ProviderCatalogEntry {
     /// The document of the record.
     pub fn render(&self) -> String {
         let document = Document {
@@ -81,7 +81,7 @@ impl Record {
             download_url: self.download_url.clone(),
             mirrored_at: self.mirrored_at,
             signed_at: self.signed_at,
-            release: self.release.as_deref().map(ReleaseDocument::of),
+            release: self.release.as_deref().map(ChecksumsJson::new),
         };
         format!("{:#}", serde_json::json!(document))
     }
@@ -91,32 +91,32 @@ impl Record {
         let h1 = self.h1.as_str();
         let texts =
             serde_json::json!([self.filename, h1, self.verdict, self.protocols]).to_string();
-        if texts.len() > LONGEST_TEXTS { Err(JsonError::TooManyValues) } else { Ok(self) }
+        if texts.len() > MAX_TEXT_LEN { Err(JsonError::TooManyValues) } else { Ok(self) }
     }
 }
 
-impl Release {
+impl ChecksumsDocument {
     /// The URL as it may be recorded.
-    pub fn masked(url: &Url) -> String {
-        RedactedUrl::of(url).to_string()
+    pub fn redact_url(url: &Url) -> String {
+        RedactedUrl::new(url).to_string()
     }
 }
 
 /// Reads the records of one provider and keeps their equal parts once.
 #[derive(Debug, Default)]
-pub struct RecordReader {
-    releases: HashSet<Arc<Release>>,
+pub struct CatalogEntryReader {
+    releases: HashSet<Arc<ChecksumsDocument>>,
     keys: HashSet<Arc<Vec<SigningKey>>>,
 }
 
-impl RecordReader {
-    pub fn read(&mut self, document: &[u8]) -> Result<Record, JsonError> {
+impl CatalogEntryReader {
+    pub fn read(&mut self, document: &[u8]) -> Result<ProviderCatalogEntry, JsonError> {
         let document: Document = json::from_slice(document)?;
         check_format_version(&document.format_version)?;
-        let release = document.release.map(ReleaseDocument::read).transpose()?;
-        Record {
-            sha256: text("sha256", &document.sha256)?,
-            h1: text("h1", &document.h1)?,
+        let release = document.release.map(ChecksumsJson::read).transpose()?;
+        ProviderCatalogEntry {
+            sha256: parse_text("sha256", &document.sha256)?,
+            h1: parse_text("h1", &document.h1)?,
             release: release.map(|release| self.shared(release)),
             filename: document.filename,
             size: document.size,
@@ -130,7 +130,7 @@ impl RecordReader {
     }
 
     /// The same release in the memory of an earlier record, if there is one.
-    fn shared(&mut self, mut release: Release) -> Arc<Release> {
+    fn shared(&mut self, mut release: ChecksumsDocument) -> Arc<ChecksumsDocument> {
         if let Some(known) = self.releases.get(&release) {
             return Arc::clone(known);
         }
@@ -161,11 +161,11 @@ struct Document {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     signed_at: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    release: Option<ReleaseDocument>,
+    release: Option<ChecksumsJson>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-struct ReleaseDocument {
+struct ChecksumsJson {
     shasums_url: String,
     signature_url: String,
     /// In Base64, like the signature, because every byte counts.
@@ -176,8 +176,8 @@ struct ReleaseDocument {
     trusted_keys: BTreeSet<String>,
 }
 
-impl ReleaseDocument {
-    fn of(release: &Release) -> Self {
+impl ChecksumsJson {
+    fn new(release: &ChecksumsDocument) -> Self {
         Self {
             shasums_url: release.shasums_url.clone(),
             signature_url: release.signature_url.clone(),
@@ -188,10 +188,10 @@ impl ReleaseDocument {
         }
     }
 
-    fn read(self) -> Result<Release, JsonError> {
+    fn read(self) -> Result<ChecksumsDocument, JsonError> {
         let decode =
             |path, text| STANDARD.decode(text).map_err(|error| JsonError::invalid(path, &error));
-        Ok(Release {
+        Ok(ChecksumsDocument {
             shasums: decode("release.shasums", self.shasums)?,
             signature: decode("release.signature", self.signature)?,
             shasums_url: self.shasums_url,
@@ -206,36 +206,36 @@ impl ReleaseDocument {
 pub(super) fn check_format_version(found: &str) -> Result<(), JsonError> {
     match found.split_once('.') {
         Some((KNOWN_MAJOR, _)) => Ok(()),
-        _ => Err(JsonError::FormatVersion { found: shortened(&found) }),
+        _ => Err(JsonError::FormatVersion { found: truncate(&found) }),
     }
 }
 
-pub(super) fn text<T>(path: &str, text: &str) -> Result<T, JsonError>
+pub(super) fn parse_text<T>(path: &str, parse_text: &str) -> Result<T, JsonError>
 where
     T: std::str::FromStr<Err: std::error::Error + Send + Sync + 'static>,
 {
-    text.parse().map_err(|error| JsonError::invalid(path, &error))
+    parse_text.parse().map_err(|error| JsonError::invalid(path, &error))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn record(version: u8) -> Record {
+    fn record(version: u8) -> ProviderCatalogEntry {
         let url = "https://user:secret@example.com/x?token=1".parse().unwrap();
-        Record {
+        ProviderCatalogEntry {
             filename: "x.zip".to_owned(),
-            sha256: Sha256Digest::of(&[version]),
+            sha256: Sha256Digest::compute(&[version]),
             size: 7,
             h1: "h1:x".parse().unwrap(),
             verdict: Verdict::Signed { key_id: "K".to_owned(), expired: false },
             protocols: vec!["5.0".to_owned()],
-            download_url: Some(Release::masked(&url)),
+            download_url: Some(ChecksumsDocument::redact_url(&url)),
             mirrored_at: Some(1),
             signed_at: Some(1),
-            release: Some(Arc::new(Release {
-                shasums_url: Release::masked(&url),
-                signature_url: Release::masked(&url),
+            release: Some(Arc::new(ChecksumsDocument {
+                shasums_url: ChecksumsDocument::redact_url(&url),
+                signature_url: ChecksumsDocument::redact_url(&url),
                 shasums: vec![version, 0xff, b'\n'],
                 signature: vec![0],
                 signing_keys: Arc::new(vec![SigningKey { ascii_armor: "armor".to_owned() }]),
@@ -245,19 +245,19 @@ mod tests {
     }
 
     fn refused(text: &str) -> String {
-        RecordReader::default().read(text.as_bytes()).unwrap_err().to_string()
+        CatalogEntryReader::default().read(text.as_bytes()).unwrap_err().to_string()
     }
 
     #[test]
     fn record_is_read_as_it_was_written() {
         let text = record(1).render();
-        assert_eq!(RecordReader::default().read(text.as_bytes()).unwrap(), record(1));
+        assert_eq!(CatalogEntryReader::default().read(text.as_bytes()).unwrap(), record(1));
         assert!(!text.contains("secret") && !text.contains("token=1"), "{text}");
     }
 
     #[test]
     fn equal_parts_of_many_records_are_kept_once() {
-        let mut reader = RecordReader::default();
+        let mut reader = CatalogEntryReader::default();
         let [one, same, other] = [1, 1, 2].map(|version| {
             let read = reader.read(record(version).render().as_bytes()).unwrap();
             read.release.unwrap()
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn record_of_another_shape_is_refused_with_its_place() {
+    fn malformed_entry_is_rejected_with_its_location() {
         let good = record(1).render();
         assert_eq!(refused("{ mine"), "not valid JSON");
         assert_eq!(refused("{}"), "the document has an unexpected structure");
@@ -285,7 +285,8 @@ mod tests {
             let mut document: serde_json::Value =
                 serde_json::from_str(&record(1).render()).unwrap();
             document[member] = "x".repeat(100_000).into();
-            let error = RecordReader::default().read(document.to_string().as_bytes()).unwrap_err();
+            let error =
+                CatalogEntryReader::default().read(document.to_string().as_bytes()).unwrap_err();
             assert!(format!("{error:?}").len() < 1000, "{member}");
         }
     }

@@ -19,7 +19,7 @@ use crate::hash::{PackageHash, Sha256Digest};
 use crate::version::Version;
 
 /// The maximum number of warnings and invalid versions that are kept.
-const KEPT_WORDS: usize = 5;
+const MAX_REPORTED: usize = 5;
 
 /// The response to `NAMESPACE/TYPE/versions`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,7 +59,7 @@ pub struct ListedPlatform {
 
 /// A valid version that a source offers.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OfferedVersion {
+pub struct AvailableVersion {
     pub version: Version,
     /// Plugin protocol versions as written, e.g. `5.0`. Empty if not listed.
     pub protocols: Vec<String>,
@@ -73,7 +73,7 @@ pub struct OfferedVersion {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AvailableVersions {
     /// The versions in ascending order, without duplicates.
-    pub versions: Vec<OfferedVersion>,
+    pub versions: Vec<AvailableVersion>,
     /// The first few versions that cannot be parsed, as received.
     pub unparsable: Vec<String>,
     /// The total number of versions that cannot be parsed.
@@ -83,7 +83,7 @@ pub struct AvailableVersions {
     /// The total number of warnings.
     pub warning_count: usize,
     /// The local directories because of which the registry was not asked, as shown in messages.
-    pub hidden_by: Vec<String>,
+    pub shadowed_by: Vec<String>,
 }
 
 impl AvailableVersions {
@@ -91,21 +91,21 @@ impl AvailableVersions {
     pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
         let VersionsResponse { versions, mut warnings } = json::from_first_value(body)?;
         let warning_count = warnings.len();
-        warnings.truncate(KEPT_WORDS);
+        warnings.truncate(MAX_REPORTED);
         warnings.shrink_to_fit();
         let mut available = Self { warnings, warning_count, ..Self::default() };
         for ListedVersion { version, protocols, platforms, discovered } in versions {
             match version.parse() {
                 Ok(version) => {
                     let platforms = valid_platforms(&platforms);
-                    available.versions.push(OfferedVersion {
+                    available.versions.push(AvailableVersion {
                         version,
                         protocols,
                         platforms,
                         discovered,
                     });
                 }
-                Err(_) => available.skip(version),
+                Err(_) => available.record_unparsable(version),
             }
         }
         // The sort is stable, so the first of several equal versions is kept.
@@ -115,14 +115,14 @@ impl AvailableVersions {
     }
 
     /// What the registry offers for a version.
-    pub fn offer(&self, version: &Version) -> Option<&OfferedVersion> {
-        let place = self.versions.binary_search_by(|offer| offer.version.cmp(version));
-        self.versions.get(place.ok()?)
+    pub fn get(&self, version: &Version) -> Option<&AvailableVersion> {
+        let index = self.versions.binary_search_by(|entry| entry.version.cmp(version));
+        self.versions.get(index.ok()?)
     }
 
-    fn skip(&mut self, text: String) {
+    fn record_unparsable(&mut self, text: String) {
         self.unparsable_count += 1;
-        if self.unparsable.len() < KEPT_WORDS {
+        if self.unparsable.len() < MAX_REPORTED {
             self.unparsable.push(text);
         }
     }
@@ -211,16 +211,16 @@ impl PackageResponse {
     }
 
     /// The SHA-256 digest of the archive according to the registry.
-    pub fn digest(&self, id: &PackageId) -> Result<Sha256Digest, BadShasum> {
+    pub fn digest(&self, id: &PackageId) -> Result<Sha256Digest, InvalidShasum> {
         self.shasum
             .parse()
-            .map_err(|_| BadShasum { id: Box::new(id.clone()), got: self.shasum.clone() })
+            .map_err(|_| InvalidShasum { id: Box::new(id.clone()), got: self.shasum.clone() })
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the registry's `shasum` for {id} must be 64 hexadecimal digits, got `{got}`")]
-pub struct BadShasum {
+pub struct InvalidShasum {
     pub id: Box<PackageId>,
     pub got: String,
 }
@@ -239,18 +239,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn versions_are_sorted_and_unparsable_ones_told() {
-        let answer = AvailableVersions::parse(
+    fn versions_are_sorted_and_unparsable_ones_reported() {
+        let available = AvailableVersions::parse(
             br#"{"warnings": ["moved"], "versions": [
                 {"version": "2.0", "platforms": [{"os": "linux", "arch": "amd64"}, {"os": "", "arch": "x"}]},
                 {"version": "v1.0.0"}, {"version": "1.0.0", "protocols": ["5.0"]}, {"version": "2.0.0"}]}"#,
         )
         .unwrap();
-        let versions: Vec<String> = answer.versions.iter().map(|v| v.version.to_string()).collect();
+        let versions: Vec<String> =
+            available.versions.iter().map(|v| v.version.to_string()).collect();
         assert_eq!(versions, ["1.0.0", "2.0.0"]);
-        assert_eq!(answer.unparsable, ["v1.0.0"]);
-        assert_eq!(answer.warnings, ["moved"]);
-        assert_eq!(answer.versions[0].protocols, ["5.0"]);
+        assert_eq!(available.unparsable, ["v1.0.0"]);
+        assert_eq!(available.warnings, ["moved"]);
+        assert_eq!(available.versions[0].protocols, ["5.0"]);
     }
 
     #[test]

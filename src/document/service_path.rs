@@ -15,19 +15,19 @@ pub struct ServicePath(String);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("it is not a path on the host")]
-pub struct NotOnHost;
+pub struct InvalidServicePath;
 
 impl FromStr for ServicePath {
-    type Err = NotOnHost;
+    type Err = InvalidServicePath;
 
-    fn from_str(text: &str) -> Result<Self, NotOnHost> {
-        let host: Url = "https://host.invalid/".parse().map_err(|_| NotOnHost)?;
-        let url = host.join(text).map_err(|_| NotOnHost)?;
+    fn from_str(text: &str) -> Result<Self, InvalidServicePath> {
+        let host: Url = "https://host.invalid/".parse().map_err(|_| InvalidServicePath)?;
+        let url = host.join(text).map_err(|_| InvalidServicePath)?;
         // Refuses any text that the parser changes.
         if url.origin() == host.origin() && url.path() == text {
             Ok(Self(text.to_owned()))
         } else {
-            Err(NotOnHost)
+            Err(InvalidServicePath)
         }
     }
 }
@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_paths_on_the_host_are_taken() {
+    fn only_paths_on_the_same_host_are_accepted() {
         for text in ["/", "/v1/providers/", "/api/registry/v1/providers"] {
             assert_eq!(text.parse::<ServicePath>().unwrap().to_string(), text);
         }
@@ -62,7 +62,7 @@ mod tests {
             "/v1/?x=1",
             "@evil.example/",
         ] {
-            assert_eq!(text.parse::<ServicePath>(), Err(NotOnHost), "{text}");
+            assert_eq!(text.parse::<ServicePath>(), Err(InvalidServicePath), "{text}");
         }
     }
 }

@@ -8,13 +8,13 @@ use url::{Host, Url};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{}", self.reason())]
-pub enum BadServiceUrl {
+pub enum ServiceUrlError {
     NotAUrl,
     Scheme,
     UserInformation,
 }
 
-impl BadServiceUrl {
+impl ServiceUrlError {
     /// The reason, for use after a colon.
     pub fn reason(self) -> &'static str {
         match self {
@@ -27,23 +27,23 @@ impl BadServiceUrl {
 
 /// Resolves `value` against `base`, the final URL of the discovery document. The fragment is
 /// removed.
-pub fn resolve_service_url(base: &Url, value: &str) -> Result<Url, BadServiceUrl> {
+pub fn resolve_service_url(base: &Url, value: &str) -> Result<Url, ServiceUrlError> {
     if has_colon_without_scheme(value) {
-        return Err(BadServiceUrl::NotAUrl);
+        return Err(ServiceUrlError::NotAUrl);
     }
-    let mut url = base.join(value).map_err(|_| BadServiceUrl::NotAUrl)?;
+    let mut url = base.join(value).map_err(|_| ServiceUrlError::NotAUrl)?;
     if !matches!(url.scheme(), "http" | "https") {
-        return Err(BadServiceUrl::Scheme);
+        return Err(ServiceUrlError::Scheme);
     }
     if !url.username().is_empty() || url.password().is_some() {
-        return Err(BadServiceUrl::UserInformation);
+        return Err(ServiceUrlError::UserInformation);
     }
     url.set_fragment(None);
     Ok(url)
 }
 
 /// Whether data sent to `url` stays secret: it uses https or leads to this machine.
-pub fn keeps_secrets(url: &Url) -> bool {
+pub fn is_https_or_loopback(url: &Url) -> bool {
     url.scheme() == "https" || is_loopback(url)
 }
 
@@ -74,8 +74,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn secrets_are_kept_over_tls_or_loopback_only() {
-        for (text, may) in [
+    fn only_https_and_loopback_urls_are_secure() {
+        for (text, expected) in [
             ("https://example.com", true),
             ("http://example.com", false),
             ("http://localhost:1", true),
@@ -84,7 +84,7 @@ mod tests {
             ("http://localhost.example.com", false),
             ("http://10.0.0.1", false),
         ] {
-            assert_eq!(keeps_secrets(&text.parse().unwrap()), may, "{text}");
+            assert_eq!(is_https_or_loopback(&text.parse().unwrap()), expected, "{text}");
         }
     }
 }

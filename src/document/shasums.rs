@@ -13,7 +13,7 @@
 //! - *A blank line*, which crashes the tools: skipped.
 //! - *A line over 64 KiB*, at which the tools silently stop reading: treated as malformed.
 //! - *Megabytes of tiny lines*, which would take much more memory than the document: lines beyond
-//!   [`MOST_LINES`] are treated as malformed.
+//!   [`MAX_LINES`] are treated as malformed.
 
 use std::collections::BTreeMap;
 use std::str;
@@ -22,10 +22,10 @@ use super::PackageId;
 use crate::failure::{Classification, Classify, ExitCode};
 use crate::hash::{PackageHash, Sha256Digest};
 
-const LONGEST_LINE: usize = 64 * 1024;
+const MAX_LINE_LEN: usize = 64 * 1024;
 
-/// As many valid lines as fit into [`Shasums::LARGEST`].
-const MOST_LINES: usize = 4096;
+/// As many valid lines as fit into [`Shasums::MAX_BYTES`].
+const MAX_LINES: usize = 4096;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Shasums {
@@ -45,36 +45,41 @@ struct Line {
 
 /// The file names that a source may use for a package.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum FileNames {
+pub enum FilenamePolicy {
     /// Only names that match the package.
     #[default]
-    OfPackage,
+    MustMatch,
     /// Any name that does not stand for another package, if the document has none that matches the
     /// package (`--trust-filenames`).
     Any,
 }
 
-impl FileNames {
-    /// Fails unless a source may call the package `filename`. `has_usual` says whether its document
+impl FilenamePolicy {
+    /// Fails unless a source may call the package `filename`. `has_matching_name` says whether its document
     /// has a name that matches the package.
     pub fn check(
         self,
         id: &PackageId,
         filename: &str,
-        has_usual: impl FnOnce() -> bool,
+        has_matching_name: impl FnOnce() -> bool,
     ) -> Result<(), ShasumsError> {
-        let is_allowed = || self == Self::Any && !id.is_other(filename) && !has_usual();
-        if id.is_named(filename) || is_allowed() {
+        let is_allowed = || {
+            self == Self::Any && !id.is_filename_of_other_package(filename) && !has_matching_name()
+        };
+        if id.matches_filename(filename) || is_allowed() {
             return Ok(());
         }
-        Err(ShasumsError::OtherName { filename: filename.to_owned(), expected: id.archive_name() })
+        Err(ShasumsError::FilenameMismatch {
+            filename: filename.to_owned(),
+            expected: id.archive_name(),
+        })
     }
 }
 
 impl Shasums {
     /// The maximum size of a document or its signature in bytes. A version has at most a few dozen
     /// packages, and a line takes about 130 bytes.
-    pub const LARGEST: u64 = 256 << 10;
+    pub const MAX_BYTES: u64 = 256 << 10;
 
     /// Reads a document. This never fails: an invalid line is only reported when it is needed.
     ///
@@ -86,21 +91,21 @@ impl Shasums {
         for (number, line) in
             lines.filter(|line| !line.iter().all(|byte| is_blank(*byte))).enumerate()
         {
-            if number == MOST_LINES {
+            if number == MAX_LINES {
                 sums.digests = None;
                 break;
             }
-            sums.take(number, line);
+            sums.add_line(number, line);
         }
         sums
     }
 
-    fn take(&mut self, number: usize, line: &[u8]) {
+    fn add_line(&mut self, number: usize, line: &[u8]) {
         let mut fields = line.split(|byte| is_blank(*byte)).filter(|field| !field.is_empty());
         let first = fields.next().unwrap_or_default();
         let digest = str::from_utf8(first).ok().and_then(|text| text.parse().ok());
         let name = fields.next();
-        let is_well_formed = name.is_some() && line.len() <= LONGEST_LINE;
+        let is_well_formed = name.is_some() && line.len() <= MAX_LINE_LEN;
         match (&mut self.digests, digest) {
             (Some(digests), Some(digest)) if is_well_formed => digests.push(digest),
             (digests, _) => *digests = None,
@@ -116,26 +121,27 @@ impl Shasums {
         &self,
         id: &PackageId,
         filename: &str,
-        names: FileNames,
+        policy: FilenamePolicy,
     ) -> Result<Sha256Digest, ShasumsError> {
-        names.check(id, filename, || self.digest_of_package(id).is_some())?;
-        self.digest_of(filename)
+        policy.check(id, filename, || self.find_package_digest(id).is_some())?;
+        self.file_digest(filename)
     }
 
     /// The digest of the file with the canonical name, or else of the first whose name matches the
     /// package.
-    pub fn digest_of_package(&self, id: &PackageId) -> Option<Sha256Digest> {
-        let is_wanted = |name: &[u8]| str::from_utf8(name).is_ok_and(|name| id.is_named(name));
-        let lines = self.files.iter().filter(|(name, _)| is_wanted(name)).map(|(_, line)| line);
+    pub fn find_package_digest(&self, id: &PackageId) -> Option<Sha256Digest> {
+        let is_match =
+            |name: &[u8]| str::from_utf8(name).is_ok_and(|name| id.matches_filename(name));
+        let lines = self.files.iter().filter(|(name, _)| is_match(name)).map(|(_, line)| line);
         let canonical = self.files.get(id.archive_name().as_bytes());
         canonical.or_else(|| lines.min_by_key(|line| line.number))?.digest.as_ref().ok().copied()
     }
 
     /// The digest of `filename`, from the first line with exactly this name.
-    pub fn digest_of(&self, filename: &str) -> Result<Sha256Digest, ShasumsError> {
+    pub fn file_digest(&self, filename: &str) -> Result<Sha256Digest, ShasumsError> {
         match self.files.get(filename.as_bytes()).map(|line| &line.digest) {
             Some(Ok(digest)) => Ok(*digest),
-            Some(Err(text)) => Err(ShasumsError::NoDigest {
+            Some(Err(text)) => Err(ShasumsError::InvalidDigest {
                 filename: filename.to_owned(),
                 text: text.to_string(),
             }),
@@ -143,7 +149,7 @@ impl Shasums {
         }
     }
 
-    /// The digests of all files by name, as returned by [`Self::digest_of`].
+    /// The digests of all files by name, as returned by [`Self::file_digest`].
     pub fn digests(&self) -> BTreeMap<&[u8], Sha256Digest> {
         let files = self.files.iter();
         files.filter_map(|(name, line)| Some((&**name, *line.digest.as_ref().ok()?))).collect()
@@ -163,8 +169,8 @@ fn is_blank(byte: u8) -> bool {
 
 /// Shortens the text in place of a digest, for messages.
 fn shorten(text: &str) -> String {
-    const LONGEST: usize = 80;
-    match text.char_indices().nth(LONGEST) {
+    const MAX_LEN: usize = 80;
+    match text.char_indices().nth(MAX_LEN) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),
     }
@@ -176,14 +182,14 @@ pub enum ShasumsError {
     #[error("the SHA256SUMS document does not list `{}`", filename.escape_debug())]
     NotListed { filename: String },
     #[error("the source calls the archive `{}`, which does not match this package; expected `{expected}`", filename.escape_debug())]
-    OtherName {
+    FilenameMismatch {
         /// The name that the source uses.
         filename: String,
         /// The canonical name.
         expected: String,
     },
     #[error("the SHA256SUMS document has `{text}` for `{filename}`, which is not a SHA-256 digest")]
-    NoDigest {
+    InvalidDigest {
         filename: String,
         /// The text in place of the digest, shortened.
         text: String,
@@ -193,10 +199,10 @@ pub enum ShasumsError {
 impl Classify for ShasumsError {
     fn classify(&self) -> Classification {
         ExitCode::Verification.hint(match self {
-            Self::OtherName { .. } => {
+            Self::FilenameMismatch { .. } => {
                 "this may be an old release that was published as a new version; if the publisher confirms the name, `--trust-filenames` accepts it, unless the release also has the expected file"
             }
-            Self::NotListed { .. } | Self::NoDigest { .. } => {
+            Self::NotListed { .. } | Self::InvalidDigest { .. } => {
                 "the source contradicts itself; report this to its operator"
             }
         })
@@ -217,7 +223,7 @@ mod tests {
     #[test]
     fn first_of_two_lines_for_one_file_decides() {
         let document = shasums(&format!("{ONE}  a.zip\n{TWO}  a.zip\n"));
-        assert_eq!(document.digest_of("a.zip"), Ok(ONE.parse().unwrap()));
+        assert_eq!(document.file_digest("a.zip"), Ok(ONE.parse().unwrap()));
         let first = [(&b"a.zip"[..], ONE.parse().unwrap())];
         assert_eq!(document.digests(), first.into_iter().collect());
     }
@@ -226,7 +232,7 @@ mod tests {
     fn names_that_only_look_alike_do_not_count() {
         let document =
             shasums(&format!("{ONE} *a.zip\n{ONE}  ./a.zip\n{ONE}  A.zip\n{ONE}  a.zip.sig\n"));
-        let error = document.digest_of("a.zip").unwrap_err();
+        let error = document.file_digest("a.zip").unwrap_err();
         let message = "the SHA256SUMS document does not list `a.zip`";
         assert_eq!(error.to_string(), message);
     }
@@ -241,24 +247,24 @@ mod tests {
         let name = package("1.0.0").archive_name();
         let document = shasums(&format!("{ONE}  {name}\n{TWO}  renamed.zip\n"));
         let (old, new) = (package("1.0.0"), package("2.0.0"));
-        let digest = |id, name, names| document.digest_for(id, name, names).ok();
+        let digest = |id, name, policy| document.digest_for(id, name, policy).ok();
         let (one, two) = (ONE.parse().ok(), TWO.parse().ok());
-        assert_eq!(digest(&old, &name, FileNames::OfPackage), one);
-        assert_eq!(digest(&new, &name, FileNames::OfPackage), None);
-        assert_eq!(digest(&new, "renamed.zip", FileNames::OfPackage), None);
-        assert_eq!(digest(&new, "renamed.zip", FileNames::Any), two);
+        assert_eq!(digest(&old, &name, FilenamePolicy::MustMatch), one);
+        assert_eq!(digest(&new, &name, FilenamePolicy::MustMatch), None);
+        assert_eq!(digest(&new, "renamed.zip", FilenamePolicy::MustMatch), None);
+        assert_eq!(digest(&new, "renamed.zip", FilenamePolicy::Any), two);
         // The document has the right name, so no other one is accepted.
-        assert_eq!(digest(&old, "renamed.zip", FileNames::Any), None);
+        assert_eq!(digest(&old, "renamed.zip", FilenamePolicy::Any), None);
     }
 
     #[test]
-    fn one_line_of_another_shape_takes_all_hashes_away() {
+    fn one_malformed_line_invalidates_all_hashes() {
         let good = format!("{ONE}  a.zip\n");
         assert_eq!(shasums(&good).package_hashes().map(|hashes| hashes.len()), Some(1));
         for bad in ["# comment", "abcd b.zip", ONE, &format!("{TWO}0 b.zip")] {
             let document = shasums(&format!("{good}{bad}\n"));
             assert_eq!(document.package_hashes(), None, "{bad}");
-            assert!(document.digest_of("a.zip").is_ok(), "{bad}");
+            assert!(document.file_digest("a.zip").is_ok(), "{bad}");
         }
     }
 
@@ -274,25 +280,25 @@ mod tests {
     #[test]
     fn tiny_lines_do_not_fill_the_memory() {
         let mut lines = vec![format!("{ONE}  a.zip")];
-        lines.extend((0..2 * MOST_LINES).map(|number| format!("a {number}")));
+        lines.extend((0..2 * MAX_LINES).map(|number| format!("a {number}")));
         let document = shasums(&lines.join("\n"));
-        assert_eq!(document.files.len(), MOST_LINES);
+        assert_eq!(document.files.len(), MAX_LINES);
         assert_eq!(document.package_hashes(), None);
-        assert!(document.digest_of("a.zip").is_ok());
+        assert!(document.file_digest("a.zip").is_ok());
     }
 
     #[test]
-    fn overlong_line_takes_all_hashes_away() {
-        let document = shasums(&format!("{ONE}  a.zip{}\n", " x".repeat(LONGEST_LINE)));
+    fn overlong_line_invalidates_all_hashes() {
+        let document = shasums(&format!("{ONE}  a.zip{}\n", " x".repeat(MAX_LINE_LEN)));
         assert_eq!(document.package_hashes(), None);
-        assert!(document.digest_of("a.zip").is_ok());
+        assert!(document.file_digest("a.zip").is_ok());
     }
 
     #[test]
-    fn bytes_that_are_no_text_are_refused_in_short() {
+    fn binary_garbage_gives_a_short_error() {
         let mut document = vec![0xff; 10_000];
         document.extend_from_slice(b"  a.zip\n");
-        let error = Shasums::parse(&document).digest_of("a.zip").unwrap_err();
+        let error = Shasums::parse(&document).file_digest("a.zip").unwrap_err();
         assert!(error.to_string().len() < 500, "{error}");
     }
 }

@@ -22,7 +22,7 @@ use crate::hash::PackageHash;
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct VersionDocument {
     /// The archive of each available platform.
-    #[serde(default, deserialize_with = "archives")]
+    #[serde(default, deserialize_with = "deserialize_archives")]
     pub archives: BTreeMap<Platform, ArchiveEntry>,
 }
 
@@ -62,15 +62,15 @@ impl VersionDocument {
 }
 
 /// Skips the members whose keys are not platforms, whatever their values are.
-fn archives<'de, D: Deserializer<'de>>(
+fn deserialize_archives<'de, D: Deserializer<'de>>(
     value: D,
 ) -> Result<BTreeMap<Platform, ArchiveEntry>, D::Error> {
-    value.deserialize_any(Archives)
+    value.deserialize_any(ArchivesVisitor)
 }
 
-struct Archives;
+struct ArchivesVisitor;
 
-impl<'de> Visitor<'de> for Archives {
+impl<'de> Visitor<'de> for ArchivesVisitor {
     type Value = BTreeMap<Platform, ArchiveEntry>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -97,7 +97,7 @@ impl<'de> Visitor<'de> for Archives {
 mod tests {
     use super::*;
 
-    fn refused(document: &str) -> String {
+    fn parse_error(document: &str) -> String {
         VersionDocument::parse(document.as_bytes()).unwrap_err().to_string()
     }
 
@@ -114,20 +114,26 @@ mod tests {
     #[test]
     fn null_archive_is_refused_with_its_platform() {
         let message = "`archives.linux_amd64` is invalid";
-        assert_eq!(refused(r#"{"archives":{"linux_amd64":null}}"#), message);
+        assert_eq!(parse_error(r#"{"archives":{"linux_amd64":null}}"#), message);
     }
 
     #[test]
     fn archives_without_url_or_with_bare_hashes_are_refused() {
         let message = "`archives.linux_amd64` is invalid";
-        assert_eq!(refused(r#"{"archives":{"linux_amd64":{"hashes":[]}}}"#), message);
+        assert_eq!(parse_error(r#"{"archives":{"linux_amd64":{"hashes":[]}}}"#), message);
         let message = "`archives.linux_amd64.hashes[0]` is invalid";
-        assert_eq!(refused(r#"{"archives":{"linux_amd64":{"url":"a","hashes":["x"]}}}"#), message);
-        assert_eq!(refused(r#"{"archives":{"linux_amd64":{"url":"a","hashes":[1]}}}"#), message);
+        assert_eq!(
+            parse_error(r#"{"archives":{"linux_amd64":{"url":"a","hashes":["x"]}}}"#),
+            message
+        );
+        assert_eq!(
+            parse_error(r#"{"archives":{"linux_amd64":{"url":"a","hashes":[1]}}}"#),
+            message
+        );
     }
 
     #[test]
-    fn platforms_that_leave_their_directory_are_no_archives() {
+    fn invalid_platform_keys_are_skipped() {
         let text = br#"{"archives":{"../x_amd64":{"url":"a"},"linux_amd64/..":{"url":"a"}}}"#;
         assert!(VersionDocument::parse(text).unwrap().archives.is_empty());
     }

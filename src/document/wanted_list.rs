@@ -17,24 +17,24 @@ use crate::version::Version;
 
 const FORMAT_VERSION: &str = "1.0";
 /// The name of a root module is a path in its repository. Others may have written the list.
-const LONGEST_NAME: usize = 300;
+const MAX_NAME_LEN: usize = 300;
 
 /// Versions by provider.
-pub type WantedVersions = BTreeMap<ProviderAddr, BTreeSet<Version>>;
+pub type RetainedVersions = BTreeMap<ProviderAddr, BTreeSet<Version>>;
 
 /// What runs want.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Wants {
-    pub providers: WantedVersions,
+pub struct Retention {
+    pub providers: RetainedVersions,
     /// What needs them, as far as it has a name: root modules, lock files and project files.
-    pub by: BTreeMap<String, WantedVersions>,
+    pub by: BTreeMap<String, RetainedVersions>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct WantedList {
+pub struct RetentionList {
     /// When the run was.
     pub date: Timestamp,
-    pub wants: Wants,
+    pub wants: Retention,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -49,29 +49,29 @@ struct Document {
 /// Versions by provider, as text.
 type Texts = BTreeMap<String, Vec<String>>;
 
-impl Wants {
-    pub fn absorb(&mut self, other: Self) {
-        absorb(&mut self.providers, other.providers);
+impl Retention {
+    pub fn merge(&mut self, other: Self) {
+        merge(&mut self.providers, other.providers);
         for (name, versions) in other.by {
-            absorb(self.by.entry(name).or_default(), versions);
+            merge(self.by.entry(name).or_default(), versions);
         }
     }
 }
 
-fn absorb(versions: &mut WantedVersions, other: WantedVersions) {
+fn merge(versions: &mut RetainedVersions, other: RetainedVersions) {
     for (addr, other) in other {
         versions.entry(addr).or_default().extend(other);
     }
 }
 
-impl WantedList {
+impl RetentionList {
     /// Names that do not parse are left out: they name nothing that a mirror has.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         let document: Document = from_slice(document)?;
         check_format_version(&document.format_version)?;
-        let by = document.by.into_iter().filter(|(name, _)| name.len() <= LONGEST_NAME);
+        let by = document.by.into_iter().filter(|(name, _)| name.len() <= MAX_NAME_LEN);
         let by = by.map(|(name, wanted)| (name, versions(&wanted)));
-        let wants = Wants { providers: versions(&document.providers), by: by.collect() };
+        let wants = Retention { providers: versions(&document.providers), by: by.collect() };
         Ok(Self { date: document.date, wants })
     }
 
@@ -87,13 +87,14 @@ impl WantedList {
 
     /// The name of the list, which is the same whenever the same versions are wanted.
     pub fn name(&self) -> String {
-        let digest = Sha256Digest::of(json!(texts(&self.wants.providers)).to_string().as_bytes());
+        let digest =
+            Sha256Digest::compute(json!(texts(&self.wants.providers)).to_string().as_bytes());
         format!("{digest}.json")
     }
 }
 
-fn versions(texts: &Texts) -> WantedVersions {
-    let mut providers = WantedVersions::new();
+fn versions(texts: &Texts) -> RetainedVersions {
+    let mut providers = RetainedVersions::new();
     for (addr, versions) in texts {
         if let Ok(addr) = ProviderAddr::parse_canonical(addr) {
             let versions = versions.iter().filter_map(|it| it.parse().ok());
@@ -103,7 +104,7 @@ fn versions(texts: &Texts) -> WantedVersions {
     providers
 }
 
-fn texts(providers: &WantedVersions) -> Texts {
+fn texts(providers: &RetainedVersions) -> Texts {
     let texts = |versions: &BTreeSet<Version>| versions.iter().map(ToString::to_string).collect();
     providers.iter().map(|(addr, versions)| (addr.to_string(), texts(versions))).collect()
 }
@@ -116,12 +117,13 @@ mod tests {
     fn list_is_read_as_it_was_written_and_named_by_its_versions() {
         let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
         let versions = BTreeSet::from([Version::new(1, 0, 0), Version::new(1, 10, 0)]);
-        let providers = WantedVersions::from([(addr, versions)]);
+        let providers = RetainedVersions::from([(addr, versions)]);
         let by = BTreeMap::from([("infra/prod".to_owned(), providers.clone())]);
-        let list = WantedList { date: Timestamp::UNIX_EPOCH, wants: Wants { providers, by } };
-        assert_eq!(WantedList::parse(list.render().as_bytes()).unwrap(), list);
-        let later = WantedList { date: Timestamp::MAX, ..list.clone() };
-        let other = WantedList { wants: Wants::default(), ..list.clone() };
+        let list =
+            RetentionList { date: Timestamp::UNIX_EPOCH, wants: Retention { providers, by } };
+        assert_eq!(RetentionList::parse(list.render().as_bytes()).unwrap(), list);
+        let later = RetentionList { date: Timestamp::MAX, ..list.clone() };
+        let other = RetentionList { wants: Retention::default(), ..list.clone() };
         assert!(later.name() == list.name() && other.name() != list.name());
     }
 }

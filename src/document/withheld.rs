@@ -13,16 +13,16 @@ use serde_json::json;
 
 use super::JsonError;
 use super::json::from_slice;
-use super::project_file::minute;
+use super::project_file::format_utc_minute;
 use super::record::check_format_version;
 
 const FORMAT_VERSION: &str = "1.0";
-const LONGEST_REASON: usize = 300;
+const MAX_REASON_LEN: usize = 300;
 
 /// Why a version is not listed.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
-pub enum Withheld {
+pub enum Yanked {
     /// A project file denied it.
     Denied { reason: Option<String> },
     /// It was too new to be mirrored. If another run has mirrored it, it is listed.
@@ -35,10 +35,10 @@ pub enum Withheld {
 struct Document {
     format_version: String,
     #[serde(flatten)]
-    withheld: Withheld,
+    withheld: Yanked,
 }
 
-impl Withheld {
+impl Yanked {
     /// What a project file with this reason says.
     pub fn denied(reason: Option<&str>) -> Self {
         Self::Denied { reason: reason.map(printable) }
@@ -66,22 +66,22 @@ impl Withheld {
     }
 
     pub fn render(&self) -> String {
-        let (format_version, withheld) = (FORMAT_VERSION.to_owned(), self.clone());
-        format!("{:#}", json!(Document { format_version, withheld }))
+        let (format_version, yanked) = (FORMAT_VERSION.to_owned(), self.clone());
+        format!("{:#}", json!(Document { format_version, withheld: yanked }))
     }
 }
 
 fn printable(reason: &str) -> String {
-    reason.chars().filter(|it| !it.is_control()).take(LONGEST_REASON).collect()
+    reason.chars().filter(|it| !it.is_control()).take(MAX_REASON_LEN).collect()
 }
 
-impl fmt::Display for Withheld {
+impl fmt::Display for Yanked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Denied { reason: Some(reason) } => write!(f, "denied: {reason}"),
             Self::Denied { reason: None } => f.write_str("denied"),
             Self::HeldBack { until: Some(until) } => {
-                write!(f, "held back until {}, because it is too new", minute(*until))
+                write!(f, "held back until {}, because it is too new", format_utc_minute(*until))
             }
             Self::HeldBack { until: None } => f.write_str("held back, because it is too new"),
             Self::Pruned { .. } => f.write_str("no longer in this mirror"),
@@ -91,36 +91,35 @@ impl fmt::Display for Withheld {
 
 /// One sentence for each reason, for users who install the provider or module. Each names a few versions, since
 /// there may be thousands.
-pub fn withheld_sentences<V: fmt::Display>(withheld: &BTreeMap<V, Withheld>) -> Vec<String> {
-    const MOST_NAMES: usize = 10;
-    sentences(withheld, MOST_NAMES, ["is", "are"])
+pub fn describe_yanked<V: fmt::Display>(yanked: &BTreeMap<V, Yanked>) -> Vec<String> {
+    const MAX_NAMES: usize = 10;
+    sentences(yanked, MAX_NAMES, ["is", "are"])
 }
 
 /// The same about what is new in a mirror, with all versions.
-pub fn withheld_from_now_on<V: fmt::Display>(withheld: &BTreeMap<V, Withheld>) -> String {
-    sentences(withheld, usize::MAX, ["is", "are"]).join("; ")
+pub fn describe_newly_yanked<V: fmt::Display>(yanked: &BTreeMap<V, Yanked>) -> String {
+    sentences(yanked, usize::MAX, ["is", "are"]).join("; ")
 }
 
 /// The same about what no longer holds.
-pub fn withheld_before<V: fmt::Display>(withheld: &BTreeMap<V, Withheld>) -> String {
-    sentences(withheld, usize::MAX, ["was", "were"]).join("; ")
+pub fn describe_restored<V: fmt::Display>(yanked: &BTreeMap<V, Yanked>) -> String {
+    sentences(yanked, usize::MAX, ["was", "were"]).join("; ")
 }
 
 fn sentences<V: fmt::Display>(
-    withheld: &BTreeMap<V, Withheld>,
-    most_names: usize,
+    yanked: &BTreeMap<V, Yanked>,
+    max_names: usize,
     [one, several]: [&str; 2],
 ) -> Vec<String> {
-    let mut by_reason: BTreeMap<&Withheld, Vec<&V>> = BTreeMap::new();
-    for (version, reason) in withheld.iter().rev() {
+    let mut by_reason: BTreeMap<&Yanked, Vec<&V>> = BTreeMap::new();
+    for (version, reason) in yanked.iter().rev() {
         // Whoever locked a pruned version learns of it from the tool.
-        if !matches!(reason, Withheld::Pruned { .. }) {
+        if !matches!(reason, Yanked::Pruned { .. }) {
             by_reason.entry(reason).or_default().push(version);
         }
     }
-    let sentence = |(reason, versions): (&Withheld, Vec<&V>)| {
-        let names: Vec<String> =
-            versions.iter().take(most_names).map(ToString::to_string).collect();
+    let sentence = |(reason, versions): (&Yanked, Vec<&V>)| {
+        let names: Vec<String> = versions.iter().take(max_names).map(ToString::to_string).collect();
         let more = versions.len() - names.len();
         let more = if more == 0 { String::new() } else { format!(" and {more} more") };
         let verb = if versions.len() == 1 { one } else { several };
@@ -137,39 +136,39 @@ mod tests {
     #[test]
     fn document_is_read_as_it_was_written() {
         let at = "2026-12-01T10:00:00Z".parse().unwrap();
-        for withheld in [
-            Withheld::Denied { reason: Some("deletes buckets".to_owned()) },
-            Withheld::Denied { reason: None },
-            Withheld::HeldBack { until: Some(at) },
-            Withheld::Pruned { at },
+        for yanked in [
+            Yanked::Denied { reason: Some("deletes buckets".to_owned()) },
+            Yanked::Denied { reason: None },
+            Yanked::HeldBack { until: Some(at) },
+            Yanked::Pruned { at },
         ] {
-            assert_eq!(Withheld::parse(withheld.render().as_bytes()).unwrap(), withheld);
+            assert_eq!(Yanked::parse(yanked.render().as_bytes()).unwrap(), yanked);
         }
-        assert!(Withheld::parse(br#"{"format_version":"2.0","kind":"denied"}"#).is_err());
-        assert!(Withheld::parse(br#"{"format_version":"1.0","kind":"perfect"}"#).is_err());
+        assert!(Yanked::parse(br#"{"format_version":"2.0","kind":"denied"}"#).is_err());
+        assert!(Yanked::parse(br#"{"format_version":"1.0","kind":"perfect"}"#).is_err());
     }
 
     #[test]
     fn reason_cannot_write_to_the_terminal() {
         let text = "a\u{1b}[2Jb\n\u{9b}c".to_owned();
-        let evil = Withheld::Denied { reason: Some(text.clone()) };
-        let read = Withheld::parse(evil.render().as_bytes()).unwrap();
+        let evil = Yanked::Denied { reason: Some(text.clone()) };
+        let read = Yanked::parse(evil.render().as_bytes()).unwrap();
         assert_eq!(read.to_string(), "denied: a[2Jbc");
-        assert_eq!(read, Withheld::denied(Some(&text)));
+        assert_eq!(read, Yanked::denied(Some(&text)));
     }
 
     #[test]
     fn versions_with_one_reason_share_a_sentence() {
-        let denied = Withheld::Denied { reason: Some("deletes buckets".to_owned()) };
+        let denied = Yanked::Denied { reason: Some("deletes buckets".to_owned()) };
         let until = "2026-12-01T10:00:00Z".parse().ok();
-        let withheld = BTreeMap::from([
+        let yanked = BTreeMap::from([
             (Version::new(1, 0, 0), denied.clone()),
             (Version::new(1, 1, 0), denied),
-            (Version::new(1, 2, 0), Withheld::HeldBack { until }),
-            (Version::new(0, 9, 0), Withheld::Pruned { at: Timestamp::UNIX_EPOCH }),
+            (Version::new(1, 2, 0), Yanked::HeldBack { until }),
+            (Version::new(0, 9, 0), Yanked::Pruned { at: Timestamp::UNIX_EPOCH }),
         ]);
         assert_eq!(
-            withheld_sentences(&withheld),
+            describe_yanked(&yanked),
             [
                 "1.1.0, 1.0.0 are denied: deletes buckets",
                 "1.2.0 is held back until 2026-12-01 10:00 UTC, because it is too new",

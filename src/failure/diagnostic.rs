@@ -41,7 +41,7 @@ pub struct Location {
     /// Starts at 1, and counts characters.
     pub column: Option<usize>,
     /// Whether a link leads to the file from the repository, which does not contain it.
-    pub is_outside: bool,
+    pub is_external: bool,
     /// The line itself; `None` if the file must not be quoted.
     pub snippet: Option<Snippet>,
 }
@@ -49,7 +49,7 @@ pub struct Location {
 impl Location {
     /// A whole line, without its text.
     pub fn new(file: impl AsRef<Path>, line: usize) -> Self {
-        Self { file: file.as_ref().into(), line, column: None, is_outside: false, snippet: None }
+        Self { file: file.as_ref().into(), line, column: None, is_external: false, snippet: None }
     }
 }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 /// Beyond this many bytes of a line, a column counts bytes. A generated file can be a single line
 /// with thousands of blocks.
-const LONG_LINE: usize = 1000;
+const LONG_LINE_BYTES: usize = 1000;
 
 /// A position in a text. Lines and columns are counted from 1, columns in characters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -49,7 +49,8 @@ impl SourceText {
     pub fn position(&self, offset: usize) -> Position {
         let line = self.0.line_starts.partition_point(|start| *start <= offset);
         let start = self.0.line_starts[line - 1];
-        let before = self.0.text.get(start..offset).filter(|before| before.len() <= LONG_LINE);
+        let before =
+            self.0.text.get(start..offset).filter(|before| before.len() <= LONG_LINE_BYTES);
         Position { line, column: before.map_or(offset - start, |it| it.chars().count()) + 1 }
     }
 
@@ -83,9 +84,9 @@ impl Snippet {
         let start = *line_starts.get(line.checked_sub(1)?)?;
         let end = line_starts.get(line).copied().unwrap_or(text.len());
         let line = text[start..end].trim_end_matches(['\r', '\n']);
-        let marked = line.char_indices().nth(column.saturating_sub(1).min(LONG_LINE + 1));
+        let marked = line.char_indices().nth(column.saturating_sub(1).min(LONG_LINE_BYTES + 1));
         let offset = marked.map_or(line.len(), |(offset, _)| offset);
-        (offset <= LONG_LINE).then_some((line, offset))
+        (offset <= LONG_LINE_BYTES).then_some((line, offset))
     }
 }
 
@@ -130,10 +131,10 @@ mod tests {
 
     #[test]
     fn a_snippet_is_one_line_unless_the_marker_is_far_into_it() {
-        let source = SourceText::new(format!("a\r\né=b\r\n{}", "x".repeat(2 * LONG_LINE)));
+        let source = SourceText::new(format!("a\r\né=b\r\n{}", "x".repeat(2 * LONG_LINE_BYTES)));
         let snippet = |offset| source.snippet(source.position(offset));
         assert_eq!(snippet(5).unmasked_line(), Some(("é=b", 2)));
         assert_eq!(snippet(1).unmasked_line(), Some(("a", 1)));
-        assert_eq!(snippet(2 * LONG_LINE).unmasked_line(), None);
+        assert_eq!(snippet(2 * LONG_LINE_BYTES).unmasked_line(), None);
     }
 }

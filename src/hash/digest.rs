@@ -12,7 +12,7 @@ use crate::failure::{Classification, Classify, ExitCode};
 pub struct Sha256Digest(pub [u8; 32]);
 
 impl Sha256Digest {
-    pub fn of(bytes: &[u8]) -> Self {
+    pub fn compute(bytes: &[u8]) -> Self {
         Self(Sha256::digest(bytes).into())
     }
 }
@@ -83,9 +83,9 @@ mod tests {
     #[test]
     fn refuses_other_lengths_and_characters() {
         let long = format!("{TEXT}00");
-        let foreign = TEXT.replace('7', "g");
-        let wide = format!("{}é", &TEXT[2..]);
-        for text in ["", &TEXT[1..], &TEXT[2..], &long, &foreign, &wide] {
+        let non_hex = TEXT.replace('7', "g");
+        let non_ascii = format!("{}é", &TEXT[2..]);
+        for text in ["", &TEXT[1..], &TEXT[2..], &long, &non_hex, &non_ascii] {
             assert!(text.parse::<Sha256Digest>().is_err(), "{text}");
         }
     }

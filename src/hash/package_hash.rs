@@ -47,7 +47,7 @@ impl PackageHash {
 
     /// Whether the value is well-formed: the base64 of 32 bytes for `h1:`, 64 lower-case hex digits
     /// for `zh:`. Always true for unknown schemes.
-    pub fn is_possible(&self) -> bool {
+    pub fn is_well_formed(&self) -> bool {
         let value = self.0.split_once(':').map_or("", |(_, value)| value);
         match self.scheme() {
             HashScheme::H1 => STANDARD.decode(value).is_ok_and(|bytes| bytes.len() == 32),
@@ -117,9 +117,9 @@ mod tests {
     }
 
     #[test]
-    fn hashes_that_no_package_can_have_are_told() {
+    fn malformed_hashes_are_detected() {
         let hex = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
-        for (text, is_possible) in [
+        for (text, is_well_formed) in [
             ("h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=", true),
             ("h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU", false),
             ("h1:aGVsbG8=", false),
@@ -130,7 +130,7 @@ mod tests {
             ("h9:whatever", true),
         ] {
             let hash: PackageHash = text.parse().unwrap();
-            assert_eq!(hash.is_possible(), is_possible, "{text}");
+            assert_eq!(hash.is_well_formed(), is_well_formed, "{text}");
         }
     }
 
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn hashes_of_no_files_are_the_known_ones() {
+    fn hashes_of_empty_input_match_known_values() {
         let hex = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
         let digest: Sha256Digest = hex.parse().unwrap();
         let h1 = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";

@@ -30,14 +30,14 @@ use crate::address::unescape;
 
 /// What a request may use. Each value includes the ones before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Access {
-    Public,
+pub enum AccessLevel {
+    PublicNetwork,
     /// Private networks, too.
-    Network,
+    PrivateNetwork,
     /// The login for exactly this host and port, too.
-    HostLogin,
+    HostCredentials,
     /// All logins, and the client certificate.
-    Everything,
+    Full,
 }
 
 /// Who chose a URL.
@@ -46,19 +46,19 @@ pub enum SpecifiedBy {
     #[default]
     User,
     /// A registry, a server, or a module from someone else.
-    Others,
+    ThirdParty,
 }
 
 /// What happens to the downloaded files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Purpose {
+pub enum DownloadPurpose {
     /// They stay on this machine.
     #[default]
-    Own,
+    LocalUse,
     /// They are published (`mirror`).
-    Published,
+    Publish,
     /// They are published, and the URLs come from the mirror itself (`verify --fix`).
-    Mended,
+    Repair,
 }
 
 /// A value of `--allow-host`: `HOST[:PORT][/PATH]`.
@@ -94,7 +94,7 @@ impl AllowedHost {
     fn contains(&self, url: &Url) -> bool {
         let port = url.port_or_known_default().or(url.scheme().contains("ssh").then_some(22));
         url.host_str().is_some_and(|host| host.eq_ignore_ascii_case(&self.host))
-            && self.port.is_none_or(|own| Some(own) == port)
+            && self.port.is_none_or(|allowed_port| Some(allowed_port) == port)
             && (self.path.is_empty() || segments(url).is_some_and(|it| it.starts_with(&self.path)))
     }
 }
@@ -125,125 +125,146 @@ impl AllowedHosts {
 
 #[derive(Debug, Default)]
 pub struct AccessRules {
-    purpose: Purpose,
+    purpose: DownloadPurpose,
     allowed: AllowedHosts,
     /// The servers for which the user has a token, as `HOST` for the default port or `HOST:PORT`.
-    with_token: BTreeSet<String>,
+    hosts_with_token: BTreeSet<String>,
     /// The servers that the user has named, with their schemes. Only a certificate proves that a name
     /// still leads to the server that the user meant, and ssh on a host says nothing about its web server.
-    named: Mutex<BTreeSet<String>>,
+    user_origins: Mutex<BTreeSet<String>>,
     /// The registries that only modules of others need, in the same form.
-    needed_by_others: Mutex<BTreeSet<String>>,
+    third_party_registries: Mutex<BTreeSet<String>>,
 }
 
 impl AccessRules {
-    pub fn new(purpose: Purpose, allowed: AllowedHosts) -> Self {
+    pub fn new(purpose: DownloadPurpose, allowed: AllowedHosts) -> Self {
         Self { purpose, allowed, ..Self::default() }
     }
 
     /// The same rules for a user who has tokens for these servers.
     #[must_use]
     pub fn with_tokens(self, servers: impl IntoIterator<Item = Url>) -> Self {
-        Self { with_token: servers.into_iter().filter_map(|url| place(&url)).collect(), ..self }
+        Self {
+            hosts_with_token: servers.into_iter().filter_map(|url| host_and_port(&url)).collect(),
+            ..self
+        }
     }
 
-    pub fn purpose(&self) -> Purpose {
+    pub fn purpose(&self) -> DownloadPurpose {
         self.purpose
     }
 
     /// Remembers a URL as chosen by the user.
-    pub fn note_own(&self, url: &Url) {
-        add(&self.named, url);
+    pub fn add_user_origin(&self, url: &Url) {
+        insert_origin(&self.user_origins, url);
         let mut encrypted = url.clone();
         if url.scheme() == "http" && encrypted.set_scheme("https").is_ok() {
-            add(&self.named, &encrypted);
+            insert_origin(&self.user_origins, &encrypted);
         }
     }
 
     /// Remembers that a module of others needs the registry at `url`.
-    pub fn note_registry_of_others(&self, url: &Url) {
-        add(&self.needed_by_others, url);
+    pub fn add_third_party_registry(&self, url: &Url) {
+        insert_origin(&self.third_party_registries, url);
     }
 
     /// Who chose the registry at `url`. Unless files are published, this is the user, except if only
     /// modules of others need it.
-    pub fn namer_of_registry(&self, url: &Url) -> SpecifiedBy {
-        let is_of_others = self.purpose != Purpose::Own || has(&self.needed_by_others, url);
-        if is_of_others && !self.is_own(url) { SpecifiedBy::Others } else { SpecifiedBy::User }
+    pub fn registry_specified_by(&self, url: &Url) -> SpecifiedBy {
+        let is_third_party = self.purpose != DownloadPurpose::LocalUse
+            || contains_origin(&self.third_party_registries, url);
+        if is_third_party && !self.is_user_origin(url) {
+            SpecifiedBy::ThirdParty
+        } else {
+            SpecifiedBy::User
+        }
     }
 
-    pub fn access(&self, by: SpecifiedBy, url: &Url) -> Access {
-        match (by, self.purpose) {
-            (_, _) if self.allowed.contains(url) => Access::Everything,
-            (_, Purpose::Own | Purpose::Published) if self.has_token(url) => Access::Everything,
-            (SpecifiedBy::User, Purpose::Own | Purpose::Published) => Access::Everything,
-            (_, Purpose::Own) if self.is_own(url) => Access::Everything,
-            (_, Purpose::Own) => Access::HostLogin,
-            (_, Purpose::Published | Purpose::Mended) if self.is_own(url) => Access::Network,
-            (_, Purpose::Published | Purpose::Mended) => Access::Public,
+    pub fn access(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
+        match (specified_by, self.purpose) {
+            (_, _) if self.allowed.contains(url) => AccessLevel::Full,
+            (_, DownloadPurpose::LocalUse | DownloadPurpose::Publish) if self.has_token(url) => {
+                AccessLevel::Full
+            }
+            (SpecifiedBy::User, DownloadPurpose::LocalUse | DownloadPurpose::Publish) => {
+                AccessLevel::Full
+            }
+            (_, DownloadPurpose::LocalUse) if self.is_user_origin(url) => AccessLevel::Full,
+            (_, DownloadPurpose::LocalUse) => AccessLevel::HostCredentials,
+            (_, DownloadPurpose::Publish | DownloadPurpose::Repair) if self.is_user_origin(url) => {
+                AccessLevel::PrivateNetwork
+            }
+            (_, DownloadPurpose::Publish | DownloadPurpose::Repair) => AccessLevel::PublicNetwork,
         }
     }
 
     /// Whether git gets the user's settings and credentials for the repository at `url`. A token for
     /// its host does not count: many organisations share a git server.
-    pub fn allows_git_credentials(&self, by: SpecifiedBy, url: &Url) -> bool {
+    pub fn allows_git_credentials(&self, specified_by: SpecifiedBy, url: &Url) -> bool {
         match self.purpose {
-            Purpose::Own => true,
-            Purpose::Published => by == SpecifiedBy::User || self.allowed.contains(url),
-            Purpose::Mended => self.allowed.contains(url),
+            DownloadPurpose::LocalUse => true,
+            DownloadPurpose::Publish => {
+                specified_by == SpecifiedBy::User || self.allowed.contains(url)
+            }
+            DownloadPurpose::Repair => self.allowed.contains(url),
         }
     }
 
     /// Like [`Self::access`]. The user's cloud credentials are not for every bucket on a server that they name.
-    pub fn access_to_bucket(&self, by: SpecifiedBy, url: &Url) -> Access {
-        let most = match self.purpose {
-            _ if by == SpecifiedBy::User || self.allowed.contains(url) => Access::Everything,
-            Purpose::Own => Access::HostLogin,
-            Purpose::Published | Purpose::Mended => Access::Network,
+    pub fn access_to_bucket(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
+        let max_access = match self.purpose {
+            _ if specified_by == SpecifiedBy::User || self.allowed.contains(url) => {
+                AccessLevel::Full
+            }
+            DownloadPurpose::LocalUse => AccessLevel::HostCredentials,
+            DownloadPurpose::Publish | DownloadPurpose::Repair => AccessLevel::PrivateNetwork,
         };
-        self.access(by, url).min(most)
+        self.access(specified_by, url).min(max_access)
     }
 
     /// What a request may use if another server gets the answer, as with the token server of an OCI
     /// registry. `receiver` is what requests to that server may use.
-    pub fn access_on_behalf_of(&self, receiver: Access, url: &Url) -> Access {
-        match (receiver == Access::Everything, self.allowed.contains(url)) {
-            (true, true) => Access::Everything,
-            (true, false) => self.access(SpecifiedBy::Others, url).min(Access::Network),
-            (false, true) => Access::Network,
-            (false, false) => Access::Public,
+    pub fn access_on_behalf_of(&self, receiver: AccessLevel, url: &Url) -> AccessLevel {
+        match (receiver == AccessLevel::Full, self.allowed.contains(url)) {
+            (true, true) => AccessLevel::Full,
+            (true, false) => {
+                self.access(SpecifiedBy::ThirdParty, url).min(AccessLevel::PrivateNetwork)
+            }
+            (false, true) => AccessLevel::PrivateNetwork,
+            (false, false) => AccessLevel::PublicNetwork,
         }
     }
 
     /// Whether to send the registry at `url` its token.
     pub fn allows_token(&self, url: &Url) -> bool {
-        self.purpose != Purpose::Mended || self.allowed.contains(url)
+        self.purpose != DownloadPurpose::Repair || self.allowed.contains(url)
     }
 
     fn has_token(&self, url: &Url) -> bool {
-        url.scheme() == "https" && place(url).is_some_and(|it| self.with_token.contains(&it))
+        url.scheme() == "https"
+            && host_and_port(url).is_some_and(|it| self.hosts_with_token.contains(&it))
     }
 
-    fn is_own(&self, url: &Url) -> bool {
-        has(&self.named, url)
+    fn is_user_origin(&self, url: &Url) -> bool {
+        contains_origin(&self.user_origins, url)
     }
 }
 
-fn add(places: &Mutex<BTreeSet<String>>, url: &Url) {
-    places.lock().extend(server(url));
+fn insert_origin(origins: &Mutex<BTreeSet<String>>, url: &Url) {
+    origins.lock().extend(origin(url));
 }
 
-fn has(places: &Mutex<BTreeSet<String>>, url: &Url) -> bool {
-    let places = places.lock();
-    server(url).is_some_and(|it| places.contains(&it))
+fn contains_origin(origins: &Mutex<BTreeSet<String>>, url: &Url) -> bool {
+    let origins = origins.lock();
+    origin(url).is_some_and(|it| origins.contains(&it))
 }
 
-fn server(url: &Url) -> Option<String> {
-    Some(format!("{}://{}", url.scheme(), place(url)?))
+fn origin(url: &Url) -> Option<String> {
+    Some(format!("{}://{}", url.scheme(), host_and_port(url)?))
 }
 
 /// `HOST:PORT`, or `HOST` for the default port.
-pub fn place(url: &Url) -> Option<String> {
+pub fn host_and_port(url: &Url) -> Option<String> {
     let host = url.host_str()?;
     Some(match url.port() {
         Some(port) => format!("{host}:{port}"),
@@ -287,63 +308,71 @@ mod tests {
     }
 
     #[test]
-    fn who_named_an_address_decides_what_it_may_use() {
-        use Access::{Everything, HostLogin, Network, Public};
-        for (by, url, own, published) in [
-            (SpecifiedBy::User, "https://a.corp/", Everything, Everything),
-            (SpecifiedBy::Others, "https://a.corp/", HostLogin, Public),
-            (SpecifiedBy::Others, "https://own.corp/", Everything, Network),
-            (SpecifiedBy::Others, "https://own.corp:8443/", HostLogin, Public),
-            (SpecifiedBy::Others, "http://own.corp/", HostLogin, Public),
-            (SpecifiedBy::Others, "ssh://own.corp/", HostLogin, Public),
-            (SpecifiedBy::Others, "ssh://git@ssh.corp/", Everything, Network),
-            (SpecifiedBy::Others, "https://ssh.corp/", HostLogin, Public),
-            (SpecifiedBy::Others, "https://sub.own.corp/", HostLogin, Public),
-            (SpecifiedBy::Others, "ssh://git@git.corp:22/", Everything, Everything),
-            (SpecifiedBy::Others, "https://forge.corp:8443/", Everything, Everything),
-            (SpecifiedBy::Others, "https://forge.corp/", HostLogin, Public),
-            (SpecifiedBy::Others, "https://web.corp/", Everything, Everything),
-            (SpecifiedBy::Others, "http://web.corp/", HostLogin, Public),
+    fn access_level_depends_on_who_specified_the_url() {
+        use AccessLevel::{Full, HostCredentials, PrivateNetwork, PublicNetwork};
+        for (specified_by, url, own, published) in [
+            (SpecifiedBy::User, "https://a.corp/", Full, Full),
+            (SpecifiedBy::ThirdParty, "https://a.corp/", HostCredentials, PublicNetwork),
+            (SpecifiedBy::ThirdParty, "https://own.corp/", Full, PrivateNetwork),
+            (SpecifiedBy::ThirdParty, "https://own.corp:8443/", HostCredentials, PublicNetwork),
+            (SpecifiedBy::ThirdParty, "http://own.corp/", HostCredentials, PublicNetwork),
+            (SpecifiedBy::ThirdParty, "ssh://own.corp/", HostCredentials, PublicNetwork),
+            (SpecifiedBy::ThirdParty, "ssh://git@ssh.corp/", Full, PrivateNetwork),
+            (SpecifiedBy::ThirdParty, "https://ssh.corp/", HostCredentials, PublicNetwork),
+            (SpecifiedBy::ThirdParty, "https://sub.own.corp/", HostCredentials, PublicNetwork),
+            (SpecifiedBy::ThirdParty, "ssh://git@git.corp:22/", Full, Full),
+            (SpecifiedBy::ThirdParty, "https://forge.corp:8443/", Full, Full),
+            (SpecifiedBy::ThirdParty, "https://forge.corp/", HostCredentials, PublicNetwork),
+            (SpecifiedBy::ThirdParty, "https://web.corp/", Full, Full),
+            (SpecifiedBy::ThirdParty, "http://web.corp/", HostCredentials, PublicNetwork),
         ] {
-            for (purpose, expected) in [(Purpose::Own, own), (Purpose::Published, published)] {
+            for (purpose, expected) in
+                [(DownloadPurpose::LocalUse, own), (DownloadPurpose::Publish, published)]
+            {
                 let allowed = ["git.corp", "forge.corp:8443", "web.corp:443"].map(allowed);
                 let rules = AccessRules::new(purpose, allowed.into_iter().collect());
-                rules.note_own(&"https://own.corp/x".parse().unwrap());
-                rules.note_own(&"ssh://git@ssh.corp/x".parse().unwrap());
-                assert_eq!(rules.access(by, &url.parse().unwrap()), expected, "{by:?} {url}");
+                rules.add_user_origin(&"https://own.corp/x".parse().unwrap());
+                rules.add_user_origin(&"ssh://git@ssh.corp/x".parse().unwrap());
+                assert_eq!(
+                    rules.access(specified_by, &url.parse().unwrap()),
+                    expected,
+                    "{specified_by:?} {url}"
+                );
             }
         }
     }
 
     #[test]
-    fn registries_that_only_modules_of_others_need_are_not_the_users() {
-        let rules = AccessRules::new(Purpose::Own, AllowedHosts::default());
+    fn registries_needed_only_by_third_party_modules_are_third_party() {
+        let rules = AccessRules::new(DownloadPurpose::LocalUse, AllowedHosts::default());
         let [own, both, others] = ["own", "both", "others"]
             .map(|host| format!("https://{host}.corp/").parse::<Url>().unwrap());
         for url in [&both, &others] {
-            rules.note_registry_of_others(url);
+            rules.add_third_party_registry(url);
         }
-        rules.note_own(&both);
-        for (url, by) in
-            [(own, SpecifiedBy::User), (both, SpecifiedBy::User), (others, SpecifiedBy::Others)]
+        rules.add_user_origin(&both);
+        for (url, specified_by) in
+            [(own, SpecifiedBy::User), (both, SpecifiedBy::User), (others, SpecifiedBy::ThirdParty)]
         {
-            assert_eq!(rules.namer_of_registry(&url), by, "{url}");
+            assert_eq!(rules.registry_specified_by(&url), specified_by, "{url}");
         }
     }
 
     #[test]
-    fn addresses_in_a_mirror_are_never_the_users_own() {
-        let rules =
-            AccessRules::new(Purpose::Mended, AllowedHosts::from_iter([allowed("git.corp")]));
-        rules.note_own(&"https://own.corp/".parse().unwrap());
+    fn urls_in_a_mirror_never_count_as_user_specified() {
+        let rules = AccessRules::new(
+            DownloadPurpose::Repair,
+            AllowedHosts::from_iter([allowed("git.corp")]),
+        );
+        rules.add_user_origin(&"https://own.corp/".parse().unwrap());
         for (url, access, allows_token) in [
-            ("https://a.corp/", Access::Public, false),
-            ("https://own.corp/", Access::Network, false),
-            ("https://git.corp/", Access::Everything, true),
+            ("https://a.corp/", AccessLevel::PublicNetwork, false),
+            ("https://own.corp/", AccessLevel::PrivateNetwork, false),
+            ("https://git.corp/", AccessLevel::Full, true),
         ] {
             let url = url.parse().unwrap();
             assert_eq!(rules.access(SpecifiedBy::User, &url), access, "{url}");
-            assert_eq!(rules.access(SpecifiedBy::Others, &url), access, "{url}");
+            assert_eq!(rules.access(SpecifiedBy::ThirdParty, &url), access, "{url}");
             assert_eq!(rules.allows_token(&url), allows_token, "{url}");
         }
     }
@@ -355,49 +384,62 @@ mod tests {
             AccessRules::new(purpose, AllowedHosts::default()).with_tokens([server.clone()])
         };
         for (url, access) in [
-            ("https://forge.corp/a.zip", Access::Everything),
-            ("https://forge.corp:8443/", Access::Public),
-            ("http://forge.corp/", Access::Public),
-            ("git://forge.corp/", Access::Public),
+            ("https://forge.corp/a.zip", AccessLevel::Full),
+            ("https://forge.corp:8443/", AccessLevel::PublicNetwork),
+            ("http://forge.corp/", AccessLevel::PublicNetwork),
+            ("git://forge.corp/", AccessLevel::PublicNetwork),
         ] {
             let url = url.parse().unwrap();
             assert_eq!(
-                rules(Purpose::Published).access(SpecifiedBy::Others, &url),
+                rules(DownloadPurpose::Publish).access(SpecifiedBy::ThirdParty, &url),
                 access,
                 "{url}"
             );
-            assert_eq!(rules(Purpose::Mended).access(SpecifiedBy::Others, &url), Access::Public);
+            assert_eq!(
+                rules(DownloadPurpose::Repair).access(SpecifiedBy::ThirdParty, &url),
+                AccessLevel::PublicNetwork
+            );
         }
-        let access = rules(Purpose::Published).access_to_bucket(SpecifiedBy::Others, &server);
-        assert_eq!(access, Access::Network);
+        let access =
+            rules(DownloadPurpose::Publish).access_to_bucket(SpecifiedBy::ThirdParty, &server);
+        assert_eq!(access, AccessLevel::PrivateNetwork);
     }
 
     #[test]
-    fn a_server_cannot_have_the_certificate_shown_to_another_one_on_its_behalf() {
-        use Access::{Everything, HostLogin, Network, Public};
-        let rules =
-            AccessRules::new(Purpose::Own, AllowedHosts::from_iter([allowed("allowed.corp")]));
-        rules.note_own(&"https://own.corp".parse().unwrap());
-        for (url, for_users, for_others) in [
-            ("https://own.corp", Network, Public),
-            ("https://a.corp", Network, Public),
-            ("https://allowed.corp", Everything, Network),
+    fn server_cannot_have_the_client_certificate_sent_to_another_server() {
+        use AccessLevel::{Full, HostCredentials, PrivateNetwork, PublicNetwork};
+        let rules = AccessRules::new(
+            DownloadPurpose::LocalUse,
+            AllowedHosts::from_iter([allowed("allowed.corp")]),
+        );
+        rules.add_user_origin(&"https://own.corp".parse().unwrap());
+        for (url, for_user, for_third_party) in [
+            ("https://own.corp", PrivateNetwork, PublicNetwork),
+            ("https://a.corp", PrivateNetwork, PublicNetwork),
+            ("https://allowed.corp", Full, PrivateNetwork),
         ] {
             let access = |receiver| rules.access_on_behalf_of(receiver, &url.parse().unwrap());
-            assert_eq!([access(Everything), access(HostLogin)], [for_users, for_others], "{url}");
+            assert_eq!(
+                [access(Full), access(HostCredentials)],
+                [for_user, for_third_party],
+                "{url}"
+            );
         }
     }
 
     #[test]
     fn naming_a_server_does_not_allow_its_buckets() {
-        let rules =
-            AccessRules::new(Purpose::Own, AllowedHosts::from_iter([allowed("allowed.corp")]));
-        for (url, access) in
-            [("https://own.corp", Access::HostLogin), ("https://allowed.corp", Access::Everything)]
-        {
+        let rules = AccessRules::new(
+            DownloadPurpose::LocalUse,
+            AllowedHosts::from_iter([allowed("allowed.corp")]),
+        );
+        for (url, access) in [
+            ("https://own.corp", AccessLevel::HostCredentials),
+            ("https://allowed.corp", AccessLevel::Full),
+        ] {
             let url = url.parse().unwrap();
-            rules.note_own(&url);
-            assert_eq!(rules.access_to_bucket(SpecifiedBy::Others, &url), access, "{url}");
+            rules.add_user_origin(&url);
+            assert_eq!(rules.access_to_bucket(SpecifiedBy::ThirdParty, &url), access, "{url}");
         }
     }
 }

@@ -8,12 +8,12 @@ use crate::secret::RedactedUrl;
 /// A response with any status, after following redirects. The body is complete and within the size
 /// limit.
 #[derive(Debug, Clone)]
-pub struct Answer {
+pub struct Response {
     pub status: u16,
     /// The URL that sent the response, after redirects. Relative URLs in the body start from it.
     pub final_url: Url,
     /// Every requested URL, including redirects. The final URL is last.
-    pub hops: Vec<RedactedUrl>,
+    pub redirect_chain: Vec<RedactedUrl>,
     /// The `Content-Type`, as sent.
     pub content_type: Option<String>,
     /// The `Content-Length`, if sent for a body that is not compressed.
@@ -24,10 +24,10 @@ pub struct Answer {
     pub body: Vec<u8>,
     /// Whether the token was sent to the final URL.
     pub token_sent: bool,
-    pub tries: u32,
+    pub attempts: u32,
 }
 
-impl Answer {
+impl Response {
     /// The first value of the header `name`, which must be in lower case.
     pub fn header(&self, name: &str) -> Option<&str> {
         self.headers.iter().find(|(other, _)| other == name).map(|(_, value)| value.as_str())
@@ -39,13 +39,13 @@ impl Answer {
 }
 
 /// The headers with text values.
-pub(super) fn texts(headers: &HeaderMap) -> Vec<(String, String)> {
+pub(super) fn header_pairs(headers: &HeaderMap) -> Vec<(String, String)> {
     headers
         .iter()
         .filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.to_owned())))
         .collect()
 }
 
-pub(super) fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+pub(super) fn header_str<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     headers.get(name)?.to_str().ok()
 }

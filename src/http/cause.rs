@@ -7,10 +7,10 @@ use std::time::Duration;
 
 /// Kinds of network errors.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TransportKind {
+pub enum TransportErrorKind {
     Dns,
     /// No server is listening.
-    Refused,
+    ConnectionRefused,
     /// There is no route to the network or host.
     Unreachable,
     /// The proxy did not establish a connection.
@@ -20,9 +20,9 @@ pub enum TransportKind {
     /// The server's certificate has another problem: expired, wrong host name, ...
     Certificate,
     /// The server's certificate has an unsupported form, such as X.509 version 1.
-    UnusualCertificate,
+    UnsupportedCertificate,
     /// The server requires a client certificate.
-    ClientCertificate,
+    ClientCertificateRequired,
     /// Any other TLS error.
     Tls,
     ConnectTimeout,
@@ -31,43 +31,43 @@ pub enum TransportKind {
     /// The whole request took too long.
     TimedOut,
     /// The connection ended before the response was complete.
-    Cut,
+    Truncated,
     /// The request cannot be sent, usually because its URL is too long.
-    Invalid,
+    InvalidRequest,
     Other,
 }
 
-impl TransportKind {
+impl TransportErrorKind {
     /// Whether a retry may succeed. Certificates do not change between two attempts.
-    pub(super) fn is_passing(self) -> bool {
+    pub(super) fn is_transient(self) -> bool {
         !matches!(
             self,
             Self::UnknownIssuer
                 | Self::Certificate
-                | Self::UnusualCertificate
-                | Self::ClientCertificate
-                | Self::Invalid
+                | Self::UnsupportedCertificate
+                | Self::ClientCertificateRequired
+                | Self::InvalidRequest
         )
     }
 
-    fn phrase(self) -> &'static str {
+    fn description(self) -> &'static str {
         match self {
             Self::Dns => "the host name could not be resolved",
-            Self::Refused => "the connection was refused",
+            Self::ConnectionRefused => "the connection was refused",
             Self::Unreachable => "the host is unreachable",
             Self::Proxy => "cannot connect through the proxy",
             Self::UnknownIssuer => {
                 "the server's certificate was issued by an authority that is not trusted"
             }
             Self::Certificate => "the server's certificate is not valid",
-            Self::UnusualCertificate => "the server's certificate has an unsupported form",
-            Self::ClientCertificate => "the server requires a client certificate",
+            Self::UnsupportedCertificate => "the server's certificate has an unsupported form",
+            Self::ClientCertificateRequired => "the server requires a client certificate",
             Self::Tls => "the TLS handshake failed",
             Self::ConnectTimeout => "connecting took too long",
             Self::Stalled => "the server stopped sending data",
             Self::TimedOut => "the response took too long",
-            Self::Cut => "the connection ended before the response was complete",
-            Self::Invalid => "the request is too long or not valid",
+            Self::Truncated => "the connection ended before the response was complete",
+            Self::InvalidRequest => "the request is too long or not valid",
             Self::Other => "the request failed",
         }
     }
@@ -77,9 +77,9 @@ impl TransportKind {
 /// library.
 #[derive(Debug)]
 pub struct TransportError {
-    kind: TransportKind,
+    kind: TransportErrorKind,
     detail: Option<Detail>,
-    is_end_of_input: bool,
+    is_unexpected_eof: bool,
 }
 
 /// The innermost message of the libraries.
@@ -87,62 +87,62 @@ pub struct TransportError {
 struct Detail(String);
 
 impl TransportError {
-    pub fn kind(&self) -> TransportKind {
+    pub fn kind(&self) -> TransportErrorKind {
         self.kind
     }
 
     /// Converts an error of the HTTP library.
-    pub(super) fn of(error: &reqwest::Error) -> Self {
+    pub(super) fn from_reqwest(error: &reqwest::Error) -> Self {
         Self {
-            kind: kind_of(error),
-            detail: detail_of(error),
-            is_end_of_input: is_end_of_input(error),
+            kind: classify(error),
+            detail: innermost_detail(error),
+            is_unexpected_eof: is_unexpected_eof(error),
         }
     }
 
     /// Whether the only problem was that the connection was closed early, without a TCP error.
-    pub(super) fn is_end_of_input(&self) -> bool {
-        self.is_end_of_input
+    pub(super) fn is_unexpected_eof(&self) -> bool {
+        self.is_unexpected_eof
     }
 
     pub(super) fn no_address() -> Self {
-        Self { kind: TransportKind::Dns, detail: None, is_end_of_input: false }
+        Self { kind: TransportErrorKind::Dns, detail: None, is_unexpected_eof: false }
     }
 
     /// One of our own timeouts, after `limit`.
-    pub(super) fn timeout(kind: TransportKind, limit: Duration) -> Self {
+    pub(super) fn timeout(kind: TransportErrorKind, limit: Duration) -> Self {
         Self {
             kind,
             detail: Some(Detail(format!("the limit is {limit:?}"))),
-            is_end_of_input: false,
+            is_unexpected_eof: false,
         }
     }
 
     /// A body that ended early without a connection error.
-    pub(super) fn cut(got: u64, expected: u64) -> Self {
+    pub(super) fn truncated(got: u64, expected: u64) -> Self {
         let detail = Detail(format!("got {got} of {expected} bytes"));
-        Self { kind: TransportKind::Cut, detail: Some(detail), is_end_of_input: false }
+        Self { kind: TransportErrorKind::Truncated, detail: Some(detail), is_unexpected_eof: false }
     }
 
     /// A body that arrives so slowly that it would take forever.
-    pub(super) fn trickle() -> Self {
+    pub(super) fn too_slow() -> Self {
         Self {
-            kind: TransportKind::Stalled,
+            kind: TransportErrorKind::Stalled,
             detail: Some(Detail("receiving only a few bytes per second".to_owned())),
-            is_end_of_input: false,
+            is_unexpected_eof: false,
         }
     }
 
     /// A partial response that does not continue the existing part.
     pub(super) fn wrong_range() -> Self {
         let detail = Detail("the server did not send the requested range".to_owned());
-        Self { kind: TransportKind::Cut, detail: Some(detail), is_end_of_input: false }
+        Self { kind: TransportErrorKind::Truncated, detail: Some(detail), is_unexpected_eof: false }
     }
 }
 
 impl fmt::Display for TransportError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.kind.phrase())
+        f.write_str(self.kind.description())
     }
 }
 
@@ -174,81 +174,88 @@ fn causes(error: &reqwest::Error) -> Vec<&(dyn Error + 'static)> {
 }
 
 /// The last cause is the most specific. Those above it only add variants of "error while".
-fn detail_of(error: &reqwest::Error) -> Option<Detail> {
+fn innermost_detail(error: &reqwest::Error) -> Option<Detail> {
     let last = causes(error).last()?.to_string();
     // Some messages of the TLS library end with a link to its documentation.
-    let words = last.split(": https://").next().unwrap_or_default();
-    Some(Detail(words.to_owned()))
+    let message = last.split(": https://").next().unwrap_or_default();
+    Some(Detail(message.to_owned()))
 }
 
-fn kind_of(error: &reqwest::Error) -> TransportKind {
+fn classify(error: &reqwest::Error) -> TransportErrorKind {
     let causes = causes(error);
     let find_tls = |cause: &&(dyn Error + 'static)| cause.downcast_ref::<rustls::Error>().cloned();
     if let Some(tls) = causes.iter().find_map(find_tls) {
-        return kind_of_tls(&tls);
+        return classify_tls(&tls);
     }
     if error.is_dns() {
-        return TransportKind::Dns;
+        return TransportErrorKind::Dns;
     }
     if error.is_timeout() {
-        let connecting = error.is_connect();
-        return if connecting { TransportKind::ConnectTimeout } else { TransportKind::Stalled };
+        let is_connecting = error.is_connect();
+        return if is_connecting {
+            TransportErrorKind::ConnectTimeout
+        } else {
+            TransportErrorKind::Stalled
+        };
     }
     let io = causes.iter().find_map(|cause| cause.downcast_ref::<io::Error>());
     match io {
-        Some(io) => kind_of_io(io.kind()),
+        Some(io) => classify_io(io.kind()),
         // Errors while connecting are I/O errors, except those from talking to a proxy.
-        None if error.is_connect() => TransportKind::Proxy,
-        None if error.is_builder() => TransportKind::Invalid,
+        None if error.is_connect() => TransportErrorKind::Proxy,
+        None if error.is_builder() => TransportErrorKind::InvalidRequest,
         // The remaining errors are violations of HTTP, and connections that ended early.
-        None if error.is_request() || error.is_body() || error.is_decode() => TransportKind::Cut,
-        None => TransportKind::Other,
+        None if error.is_request() || error.is_body() || error.is_decode() => {
+            TransportErrorKind::Truncated
+        }
+        None => TransportErrorKind::Other,
     }
 }
 
-fn is_end_of_input(error: &reqwest::Error) -> bool {
+fn is_unexpected_eof(error: &reqwest::Error) -> bool {
     let causes = causes(error);
     let mut io = causes.iter().filter_map(|cause| cause.downcast_ref::<io::Error>());
     io.any(|io| io.kind() == io::ErrorKind::UnexpectedEof)
 }
 
-fn kind_of_tls(error: &rustls::Error) -> TransportKind {
-    let demand = rustls::Error::AlertReceived(rustls::AlertDescription::CertificateRequired);
-    if *error == demand {
-        return TransportKind::ClientCertificate;
+fn classify_tls(error: &rustls::Error) -> TransportErrorKind {
+    let certificate_required =
+        rustls::Error::AlertReceived(rustls::AlertDescription::CertificateRequired);
+    if *error == certificate_required {
+        return TransportErrorKind::ClientCertificateRequired;
     }
     let rustls::Error::InvalidCertificate(reason) = error else {
-        return TransportKind::Tls;
+        return TransportErrorKind::Tls;
     };
     // The verifier uses `Other` for errors that have no name in the protocol.
     if matches!(reason, rustls::CertificateError::Other(_)) {
-        return TransportKind::UnusualCertificate;
+        return TransportErrorKind::UnsupportedCertificate;
     }
     // If a private authority was replaced by one with the same name, the signature is invalid.
     if matches!(
         reason,
         rustls::CertificateError::UnknownIssuer | rustls::CertificateError::BadSignature
     ) {
-        TransportKind::UnknownIssuer
+        TransportErrorKind::UnknownIssuer
     } else {
-        TransportKind::Certificate
+        TransportErrorKind::Certificate
     }
 }
 
-fn kind_of_io(kind: io::ErrorKind) -> TransportKind {
+fn classify_io(kind: io::ErrorKind) -> TransportErrorKind {
     use io::ErrorKind::{
         AddrNotAvailable, BrokenPipe, ConnectionAborted, ConnectionRefused, ConnectionReset,
         HostUnreachable, NetworkUnreachable, UnexpectedEof,
     };
 
     if kind == ConnectionRefused {
-        TransportKind::Refused
+        TransportErrorKind::ConnectionRefused
     } else if [NetworkUnreachable, HostUnreachable, AddrNotAvailable].contains(&kind) {
-        TransportKind::Unreachable
+        TransportErrorKind::Unreachable
     } else if [ConnectionReset, ConnectionAborted, BrokenPipe, UnexpectedEof].contains(&kind) {
-        TransportKind::Cut
+        TransportErrorKind::Truncated
     } else {
-        TransportKind::Other
+        TransportErrorKind::Other
     }
 }
 
@@ -257,41 +264,49 @@ mod tests {
     use super::*;
 
     #[test]
-    fn prints_what_happened_and_keeps_the_words_below_as_source() {
-        let error = TransportError::cut(3, 10);
+    fn displays_the_kind_and_keeps_the_detail_as_source() {
+        let error = TransportError::truncated(3, 10);
         assert_eq!(error.to_string(), "the connection ended before the response was complete");
         assert_eq!(error.source().unwrap().to_string(), "got 3 of 10 bytes");
     }
 
     #[test]
-    fn certificates_are_not_tried_again() {
-        for kind in [TransportKind::UnknownIssuer, TransportKind::Certificate] {
-            assert!(!kind.is_passing());
+    fn certificate_errors_are_not_retried() {
+        for kind in [TransportErrorKind::UnknownIssuer, TransportErrorKind::Certificate] {
+            assert!(!kind.is_transient());
         }
-        for kind in [TransportKind::Dns, TransportKind::Refused, TransportKind::Cut] {
-            assert!(kind.is_passing());
+        for kind in [
+            TransportErrorKind::Dns,
+            TransportErrorKind::ConnectionRefused,
+            TransportErrorKind::Truncated,
+        ] {
+            assert!(kind.is_transient());
         }
     }
 
     #[test]
-    fn tls_errors_are_sorted() {
+    fn tls_errors_are_classified() {
         use rustls::{CertificateError, Error, OtherError};
 
-        let webpki_words = || io::Error::other("UnsupportedCertVersion");
+        let webpki_error = || io::Error::other("UnsupportedCertVersion");
 
         for (error, kind) in [
-            (CertificateError::UnknownIssuer, TransportKind::UnknownIssuer),
-            (CertificateError::Expired, TransportKind::Certificate),
-            (CertificateError::NotValidForName, TransportKind::Certificate),
+            (CertificateError::UnknownIssuer, TransportErrorKind::UnknownIssuer),
+            (CertificateError::Expired, TransportErrorKind::Certificate),
+            (CertificateError::NotValidForName, TransportErrorKind::Certificate),
             (
-                CertificateError::Other(OtherError(std::sync::Arc::new(webpki_words()))),
-                TransportKind::UnusualCertificate,
+                CertificateError::Other(OtherError(std::sync::Arc::new(webpki_error()))),
+                TransportErrorKind::UnsupportedCertificate,
             ),
         ] {
-            assert_eq!(kind_of_tls(&Error::InvalidCertificate(error)), kind);
+            assert_eq!(classify_tls(&Error::InvalidCertificate(error)), kind);
         }
-        assert_eq!(kind_of_tls(&Error::DecryptError), TransportKind::Tls);
-        let demand = Error::AlertReceived(rustls::AlertDescription::CertificateRequired);
-        assert_eq!(kind_of_tls(&demand), TransportKind::ClientCertificate);
+        assert_eq!(classify_tls(&Error::DecryptError), TransportErrorKind::Tls);
+        let certificate_required =
+            Error::AlertReceived(rustls::AlertDescription::CertificateRequired);
+        assert_eq!(
+            classify_tls(&certificate_required),
+            TransportErrorKind::ClientCertificateRequired
+        );
     }
 }

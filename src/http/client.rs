@@ -9,15 +9,16 @@ use rustls::ClientConfig;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use url::Url;
 
-use crate::http::access::place;
+use crate::http::access::host_and_port;
 use crate::http::disk_reservation::DiskReservations;
-use crate::http::host_budget::{HostBudget, HostBudgets};
-use crate::http::network::{PublicResolver, addresses, is_inner_address};
+use crate::http::host_budget::{HostRateLimiters, RateLimiter};
+use crate::http::network::{PublicResolver, is_private_ip, resolve_host};
 use crate::http::pieces;
 use crate::http::realm;
-use crate::http::roots::{Certificates, LazyCertificates};
+use crate::http::roots::{LazyTlsConfigs, TlsConfigs};
 use crate::http::{
-    Access, AccessRules, ClientOptions, HttpError, Login, ProxyUrl, SpecifiedBy, TransportError,
+    AccessLevel, AccessRules, BasicCredentials, ClientOptions, HttpError, ProxyUrl, SpecifiedBy,
+    TransportError,
 };
 use crate::secret::RedactedUrl;
 
@@ -26,21 +27,21 @@ use crate::secret::RedactedUrl;
 pub struct Client {
     inner: Arc<Inner>,
     /// Who chose the URLs of the requests.
-    by: SpecifiedBy,
+    specified_by: SpecifiedBy,
     /// The server that gets what the requests return.
     receiver: Option<Arc<Url>>,
-    /// Whether downloads use [`ClientOptions::logins`].
-    uses_logins: bool,
+    /// Whether downloads use [`ClientOptions::netrc_credentials`].
+    uses_netrc: bool,
 }
 
 #[derive(Debug)]
 struct Inner {
-    documents: Pool,
-    packages: Pool,
-    budgets: HostBudgets,
+    document_pool: Pool,
+    package_pool: Pool,
+    rate_limiters: HostRateLimiters,
     reservations: DiskReservations,
     /// The shares of running downloads in the memory for all.
-    shares: Arc<Semaphore>,
+    memory_permits: Arc<Semaphore>,
     options: ClientOptions,
 }
 
@@ -50,56 +51,60 @@ enum Protocol {
     Any,
     /// HTTP/1.1 with one connection per request. All streams of an HTTP/2 connection share one
     /// window and one TCP connection, which slows down large transfers.
-    OneByOne,
+    Http1Only,
 }
 
 /// How a request is sent. Each combination has its own connections.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Way {
-    access: Access,
+struct PoolKey {
+    access: AccessLevel,
     proxy: Option<ProxyUrl>,
 }
 
 #[derive(Debug)]
 pub(super) struct Pool {
     protocol: Protocol,
-    certificates: Arc<LazyCertificates>,
-    clients: Mutex<Vec<(Way, reqwest::Client)>>,
+    certificates: Arc<LazyTlsConfigs>,
+    clients: Mutex<Vec<(PoolKey, reqwest::Client)>>,
 }
 
 impl Pool {
-    fn new(protocol: Protocol, certificates: &Arc<LazyCertificates>) -> Self {
+    fn new(protocol: Protocol, certificates: &Arc<LazyTlsConfigs>) -> Self {
         Self { protocol, certificates: Arc::clone(certificates), clients: Mutex::default() }
     }
 
-    fn client(&self, way: Way, options: &ClientOptions) -> Result<reqwest::Client, HttpError> {
+    fn client(&self, key: PoolKey, options: &ClientOptions) -> Result<reqwest::Client, HttpError> {
         let mut clients = self.clients.lock();
-        if let Some((_, client)) = clients.iter().find(|(known, _)| *known == way) {
+        if let Some((_, client)) = clients.iter().find(|(existing, _)| *existing == key) {
             return Ok(client.clone());
         }
-        let built = self.build(&way, options, self.certificates.get(options)?);
+        let built = self.build(&key, options, self.certificates.get(options)?);
         let client = built.map_err(|error| HttpError::Setup { source: error.into() })?;
-        clients.push((way, client.clone()));
+        clients.push((key, client.clone()));
         Ok(client)
     }
 
     fn build(
         &self,
-        way: &Way,
+        key: &PoolKey,
         options: &ClientOptions,
-        certificates: Certificates,
+        certificates: TlsConfigs,
     ) -> reqwest::Result<reqwest::Client> {
-        let mut tls: ClientConfig = match way.access {
-            Access::Everything => certificates.with_identity,
-            Access::HostLogin | Access::Network | Access::Public => certificates.anonymous,
+        let mut tls: ClientConfig = match key.access {
+            AccessLevel::Full => certificates.with_identity,
+            AccessLevel::HostCredentials
+            | AccessLevel::PrivateNetwork
+            | AccessLevel::PublicNetwork => certificates.anonymous,
         };
         let mut builder = reqwest::Client::builder()
             .user_agent(options.user_agent())
             .redirect(reqwest::redirect::Policy::none())
             .connect_timeout(options.connect_timeout);
-        builder = match &way.proxy {
+        builder = match &key.proxy {
             Some(proxy) => builder.proxy(proxy.to_proxy()?),
-            None if way.access == Access::Public => builder.no_proxy().dns_resolver(PublicResolver),
+            None if key.access == AccessLevel::PublicNetwork => {
+                builder.no_proxy().dns_resolver(PublicResolver)
+            }
             None => builder.no_proxy(),
         };
         tls.alpn_protocols = vec![b"http/1.1".to_vec()];
@@ -114,41 +119,41 @@ impl Pool {
 
 /// Timeouts for the steps of one attempt.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Limits {
+pub(super) struct AttemptTimeouts {
     /// From sending the request to receiving the head of the response.
-    pub(super) head: Duration,
+    pub(super) response_head: Duration,
     /// Between two parts of a body.
-    pub(super) silence: Duration,
+    pub(super) stall: Duration,
 }
 
 impl Client {
     pub fn new(options: ClientOptions) -> Result<Self, HttpError> {
         let certificates = Arc::default();
         let inner = Inner {
-            documents: Pool::new(Protocol::Any, &certificates),
-            packages: Pool::new(Protocol::OneByOne, &certificates),
-            budgets: HostBudgets::default(),
+            document_pool: Pool::new(Protocol::Any, &certificates),
+            package_pool: Pool::new(Protocol::Http1Only, &certificates),
+            rate_limiters: HostRateLimiters::default(),
             reservations: DiskReservations::default(),
-            shares: Arc::new(Semaphore::new(pieces::SHARES)),
+            memory_permits: Arc::new(Semaphore::new(pieces::MEMORY_PERMITS)),
             options,
         };
-        if inner.options.has_own_settings() {
+        if inner.options.has_custom_settings() {
             // Reports invalid ones now rather than at the first request.
-            let way = Way { access: Access::Everything, proxy: None };
-            inner.documents.client(way, &inner.options)?;
+            let key = PoolKey { access: AccessLevel::Full, proxy: None };
+            inner.document_pool.client(key, &inner.options)?;
         }
         Ok(Self {
             inner: Arc::new(inner),
-            by: SpecifiedBy::User,
+            specified_by: SpecifiedBy::User,
             receiver: None,
-            uses_logins: true,
+            uses_netrc: true,
         })
     }
 
-    /// The same client for URLs chosen by `by`.
+    /// The same client for URLs chosen by `specified_by`.
     #[must_use]
-    pub fn specified_by(&self, by: SpecifiedBy) -> Self {
-        Self { by, ..self.clone() }
+    pub fn with_specified_by(&self, specified_by: SpecifiedBy) -> Self {
+        Self { specified_by, ..self.clone() }
     }
 
     /// The same client for URLs that the server at `receiver` names, and whose answers it gets.
@@ -159,81 +164,83 @@ impl Client {
 
     /// The same client for downloads that get no login from `.netrc`.
     #[must_use]
-    pub fn without_logins(&self) -> Self {
-        Self { uses_logins: false, ..self.clone() }
+    pub fn without_netrc(&self) -> Self {
+        Self { uses_netrc: false, ..self.clone() }
     }
 
     /// Who chose the URLs of the requests.
-    pub fn by(&self) -> SpecifiedBy {
-        self.by
+    pub fn specified_by(&self) -> SpecifiedBy {
+        self.specified_by
     }
 
     /// What requests may use, depending on who chose their URL.
-    pub fn rules(&self) -> &AccessRules {
+    pub fn access_rules(&self) -> &AccessRules {
         &self.inner.options.access
     }
 
-    /// What a request for `url` may use if `by` chose the URL. If that is only the public network,
+    /// What a request for `url` may use if `specified_by` chose the URL. If that is only the public network,
     /// also returns the addresses of the host, as far as this machine can resolve them.
-    pub async fn admit(
+    pub async fn check_access(
         &self,
         url: &Url,
-        by: SpecifiedBy,
-    ) -> Result<(Access, Vec<IpAddr>), HttpError> {
-        let rules = self.rules();
-        let access = match self.receiver.as_deref().filter(|it| !realm::is_same(it, url)) {
-            Some(receiver) => rules.access_on_behalf_of(rules.access(self.by, receiver), url),
-            None => rules.access(by, url),
+        specified_by: SpecifiedBy,
+    ) -> Result<(AccessLevel, Vec<IpAddr>), HttpError> {
+        let rules = self.access_rules();
+        let access = match self.receiver.as_deref().filter(|it| !realm::is_same_origin(it, url)) {
+            Some(receiver) => {
+                rules.access_on_behalf_of(rules.access(self.specified_by, receiver), url)
+            }
+            None => rules.access(specified_by, url),
         };
-        if access != Access::Public {
+        if access != AccessLevel::PublicNetwork {
             return Ok((access, Vec::new()));
         }
-        let found = addresses(url).await;
-        if found.is_empty() && self.inner.options.proxies.for_url(url).is_none() {
+        let ips = resolve_host(url).await;
+        if ips.is_empty() && self.inner.options.proxies.for_url(url).is_none() {
             return Err(HttpError::Transport {
-                url: RedactedUrl::of(url),
-                tries: 1,
+                url: RedactedUrl::new(url),
+                attempts: 1,
                 source: TransportError::no_address(),
             });
         }
-        if found.iter().any(is_inner_address) {
-            return Err(HttpError::InnerNetwork {
-                url: RedactedUrl::of(url),
-                place: place(url).unwrap_or_default(),
+        if ips.iter().any(is_private_ip) {
+            return Err(HttpError::PrivateNetwork {
+                url: RedactedUrl::new(url),
+                host: host_and_port(url).unwrap_or_default(),
             });
         }
-        Ok((access, found))
+        Ok((access, ips))
     }
 
-    /// The client for a request to `url`, which `by` chose. Every request gets its client here.
+    /// The client for a request to `url`, which `specified_by` chose. Every request gets its client here.
     pub(super) async fn client_for(
         &self,
         pool: &Pool,
         url: &Url,
-        by: SpecifiedBy,
+        specified_by: SpecifiedBy,
     ) -> Result<reqwest::Client, HttpError> {
         let options = &self.inner.options;
         if options.is_offline {
-            let url = RedactedUrl::of(url);
+            let url = RedactedUrl::new(url);
             return Err(HttpError::Offline { url });
         }
-        let (access, _) = self.admit(url, by).await?;
-        pool.client(Way { access, proxy: options.proxies.for_url(url).cloned() }, options)
+        let (access, _) = self.check_access(url, specified_by).await?;
+        pool.client(PoolKey { access, proxy: options.proxies.for_url(url).cloned() }, options)
     }
 
     /// The pool for small responses.
-    pub(super) fn documents(&self) -> &Pool {
-        &self.inner.documents
+    pub(super) fn document_pool(&self) -> &Pool {
+        &self.inner.document_pool
     }
 
     /// The pool for large responses.
-    pub(super) fn packages(&self) -> &Pool {
-        &self.inner.packages
+    pub(super) fn package_pool(&self) -> &Pool {
+        &self.inner.package_pool
     }
 
     /// The request limit of the host of `url`.
-    pub(super) fn budget(&self, url: &Url) -> Arc<HostBudget> {
-        self.inner.budgets.of(url)
+    pub(super) fn rate_limiter(&self, url: &Url) -> Arc<RateLimiter> {
+        self.inner.rate_limiters.for_url(url)
     }
 
     /// The disk space that running downloads still need.
@@ -242,13 +249,13 @@ impl Client {
     }
 
     /// Takes `count` shares in the memory for downloads, if there are so many left.
-    pub(super) fn shares(&self, count: u32) -> Option<OwnedSemaphorePermit> {
-        Arc::clone(&self.inner.shares).try_acquire_many_owned(count).ok()
+    pub(super) fn try_acquire_memory(&self, count: u32) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.inner.memory_permits).try_acquire_many_owned(count).ok()
     }
 
     /// How long the rest of a package may take on one connection.
-    pub(super) fn slow_after(&self) -> Duration {
-        self.inner.options.slow_after
+    pub(super) fn parallel_threshold(&self) -> Duration {
+        self.inner.options.parallel_threshold
     }
 
     /// The timeout for a whole document.
@@ -257,13 +264,16 @@ impl Client {
     }
 
     /// The user names and passwords for downloads.
-    pub(super) fn logins(&self) -> &[Login] {
-        if self.uses_logins { &self.inner.options.logins } else { &[] }
+    pub(super) fn netrc_credentials(&self) -> &[BasicCredentials] {
+        if self.uses_netrc { &self.inner.options.netrc_credentials } else { &[] }
     }
 
-    pub(super) fn limits(&self) -> Limits {
-        let silence = self.inner.options.stall_timeout;
-        Limits { head: self.inner.options.connect_timeout.saturating_add(silence), silence }
+    pub(super) fn timeouts(&self) -> AttemptTimeouts {
+        let stall = self.inner.options.stall_timeout;
+        AttemptTimeouts {
+            response_head: self.inner.options.connect_timeout.saturating_add(stall),
+            stall,
+        }
     }
 }
 

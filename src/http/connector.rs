@@ -24,17 +24,17 @@ use reqwest::header::HeaderMap;
 use reqwest::{Method, Response};
 use url::{Host, Url};
 
-use crate::document::keeps_secrets;
-use crate::http::exchange::{AttemptError, SLOWEST_UPLOAD, receive};
-use crate::http::object_listing::{has_usable_token, without_directories};
-use crate::http::{Client, HttpError, SpecifiedBy, TransportError, TransportKind};
+use crate::document::is_https_or_loopback;
+use crate::http::exchange::{AttemptError, MIN_UPLOAD_BYTES_PER_SEC, receive_with_timeout};
+use crate::http::object_listing::{has_valid_continuation_token, remove_directory_markers};
+use crate::http::{Client, HttpError, SpecifiedBy, TransportError, TransportErrorKind};
 use crate::secret::{RedactedUrl, Secret};
 
 /// Only a cloud's own machines have a server for credentials, and it is beside them.
-const CREDENTIALS_WAIT: Duration = Duration::from_secs(2);
+const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A page of a listing has up to 5000 names of 1 KiB each, with a few details.
-const ANSWER_CAP: u64 = 32 << 20;
+const MAX_RESPONSE_SIZE: u64 = 32 << 20;
 
 /// For `with_http_connector` of the library's stores.
 #[derive(Debug)]
@@ -60,7 +60,7 @@ impl HttpService for Service {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, StoreHttpError> {
         self.send(request).await.map_err(|error| {
             let error = error.into_error(1);
-            StoreHttpError::new(kind_of(&error), error)
+            StoreHttpError::new(store_error_kind(&error), error)
         })
     }
 }
@@ -70,83 +70,87 @@ impl Service {
         let (head, body) = request.into_parts();
         let url = head.uri.to_string().parse::<Url>();
         let url = url.map_err(|error| HttpError::Setup { source: error.into() })?;
-        if !self.allows_http && !keeps_secrets(&url) {
-            return Err(HttpError::PlainBucket { url: RedactedUrl::of(&url) }.into());
+        if !self.allows_http && !is_https_or_loopback(&url) {
+            return Err(HttpError::InsecureBucketUrl { url: RedactedUrl::new(&url) }.into());
         }
         let client = &self.client;
-        if is_beside(&url) && client.by() == SpecifiedBy::Others {
+        if is_metadata_endpoint(&url) && client.specified_by() == SpecifiedBy::ThirdParty {
             return Err(HttpError::NoBucketCredentials.into());
         }
         let size = body.content_length() as u64;
-        let limit = if is_beside(&url) {
-            CREDENTIALS_WAIT
+        let timeout = if is_metadata_endpoint(&url) {
+            METADATA_TIMEOUT
         } else {
-            client.limits().head + Duration::from_secs(size / SLOWEST_UPLOAD)
+            client.timeouts().response_head + Duration::from_secs(size / MIN_UPLOAD_BYTES_PER_SEC)
         };
-        let sender = client.client_for(client.packages(), &url, client.by()).await?;
-        tracing::info!("{} `{}`", head.method, RedactedUrl::of(&url));
+        let http_client =
+            client.client_for(client.package_pool(), &url, client.specified_by()).await?;
+        tracing::info!("{} `{}`", head.method, RedactedUrl::new(&url));
         let is_get = head.method == Method::GET;
         let form = body.as_bytes().filter(|_| head.method == Method::POST);
-        let secrets = secrets_of(&url, &head.headers, form.map_or(&[], |it| it));
-        let sending = sender.request(head.method, url.clone()).headers(head.headers);
-        let sending = sending.body(reqwest::Body::wrap(body)).send();
-        let response = match receive(sending, &url, TransportKind::Stalled, limit).await {
-            Err(error) if is_beside(&url) => {
-                tracing::info!(
-                    "no credentials from `{}`: {}",
-                    RedactedUrl::of(&url),
-                    error.reason()
-                );
-                return Err(HttpError::NoBucketCredentials.into());
-            }
-            response => response?,
-        };
+        let secrets = request_secrets(&url, &head.headers, form.map_or(&[], |it| it));
+        let pending = http_client.request(head.method, url.clone()).headers(head.headers);
+        let pending = pending.body(reqwest::Body::wrap(body)).send();
+        let response =
+            match receive_with_timeout(pending, &url, TransportErrorKind::Stalled, timeout).await {
+                Err(error) if is_metadata_endpoint(&url) => {
+                    tracing::info!(
+                        "no credentials from `{}`: {}",
+                        RedactedUrl::new(&url),
+                        error.reason()
+                    );
+                    return Err(HttpError::NoBucketCredentials.into());
+                }
+                response => response?,
+            };
         let (status, headers) = (response.status(), response.headers().clone());
-        tracing::info!("{} from `{}`", status.as_u16(), RedactedUrl::of(&url));
-        if is_beside(&url) && !status.is_success() {
+        tracing::info!("{} from `{}`", status.as_u16(), RedactedUrl::new(&url));
+        if is_metadata_endpoint(&url) && !status.is_success() {
             return Err(HttpError::NoBucketCredentials.into());
         }
         if status.is_redirection() {
             let region = headers.get("x-amz-bucket-region").and_then(|it| it.to_str().ok());
-            return Err(HttpError::BucketElsewhere { region: region.map(str::to_owned) }.into());
+            return Err(HttpError::BucketRedirect { region: region.map(str::to_owned) }.into());
         }
         let body = if is_get && status.is_success() && !is_listing(&url) {
-            let body = reqwest::Body::from(response).map_err(move |error| broken(&url, &error));
+            let body = reqwest::Body::from(response).map_err(move |error| body_error(&url, &error));
             HttpResponseBody::new(body)
         } else if status.is_success() {
             self.read(response, &url).await?.into()
         } else {
-            without_secrets(&self.read(response, &url).await?, &secrets).into()
+            redact_error_body(&self.read(response, &url).await?, &secrets).into()
         };
-        let mut answer = HttpResponse::new(body);
-        *answer.status_mut() = status;
-        *answer.headers_mut() = headers;
-        Ok(answer)
+        let mut store_response = HttpResponse::new(body);
+        *store_response.status_mut() = status;
+        *store_response.headers_mut() = headers;
+        Ok(store_response)
     }
 
     /// Reads an answer that the library would read without a limit.
     async fn read(&self, mut response: Response, url: &Url) -> Result<String, AttemptError> {
-        let (silence, mut answer) = (self.client.limits().silence, Vec::new());
-        let too_large =
-            || HttpError::TooLarge { url: RedactedUrl::of(url), cap: ANSWER_CAP }.into();
-        while let Some(part) =
-            receive(response.chunk(), url, TransportKind::Stalled, silence).await?
+        let (stall_timeout, mut body) = (self.client.timeouts().stall, Vec::new());
+        let too_large = || {
+            HttpError::TooLarge { url: RedactedUrl::new(url), max_size: MAX_RESPONSE_SIZE }.into()
+        };
+        while let Some(chunk) =
+            receive_with_timeout(response.chunk(), url, TransportErrorKind::Stalled, stall_timeout)
+                .await?
         {
-            answer.extend_from_slice(&part);
-            if answer.len() as u64 > ANSWER_CAP {
+            body.extend_from_slice(&chunk);
+            if body.len() as u64 > MAX_RESPONSE_SIZE {
                 return Err(too_large());
             }
         }
-        let answer = String::from_utf8_lossy(&answer);
-        if !has_usable_token(&answer) {
+        let body = String::from_utf8_lossy(&body);
+        if !has_valid_continuation_token(&body) {
             return Err(too_large());
         }
-        Ok(if is_listing(url) { without_directories(&answer) } else { answer.into_owned() })
+        Ok(if is_listing(url) { remove_directory_markers(&body) } else { body.into_owned() })
     }
 }
 
 /// The tokens and signatures in a request, and the secrets in the `form` that asks for a token.
-fn secrets_of(url: &Url, headers: &HeaderMap, form: &[u8]) -> Vec<Secret> {
+fn request_secrets(url: &Url, headers: &HeaderMap, form: &[u8]) -> Vec<Secret> {
     const KEYS: [&str; 6] = [
         "sig",
         "WebIdentityToken",
@@ -163,9 +167,9 @@ fn secrets_of(url: &Url, headers: &HeaderMap, form: &[u8]) -> Vec<Secret> {
 }
 
 /// The code and message of an error. After these, S3 repeats the request in several encodings.
-fn without_secrets(error: &str, secrets: &[Secret]) -> Vec<u8> {
+fn redact_error_body(error: &str, secrets: &[Secret]) -> Vec<u8> {
     let start = error.split_inclusive("</Message>").next().filter(|it| it.contains("<Code>"));
-    secrets.iter().fold(start.unwrap_or(error).into(), |text, secret| secret.masked_in(text))
+    secrets.iter().fold(start.unwrap_or(error).into(), |text, secret| secret.redact_bytes(text))
 }
 
 /// Whether the answer is a list of objects. All others to `GET` are objects, which the library does not
@@ -175,7 +179,7 @@ fn is_listing(url: &Url) -> bool {
 }
 
 /// Whether the host is one that gives credentials to a cloud's own machines.
-fn is_beside(url: &Url) -> bool {
+fn is_metadata_endpoint(url: &Url) -> bool {
     match url.host() {
         Some(Host::Ipv4(address)) => Ipv4Addr::is_link_local(&address),
         Some(Host::Domain(name)) => name == "metadata.google.internal" || name == "metadata",
@@ -183,30 +187,35 @@ fn is_beside(url: &Url) -> bool {
     }
 }
 
-fn broken(url: &Url, error: &reqwest::Error) -> StoreHttpError {
-    let (url, source) = (RedactedUrl::of(url), TransportError::of(error));
-    StoreHttpError::new(HttpErrorKind::Interrupted, HttpError::Transport { url, tries: 1, source })
+fn body_error(url: &Url, error: &reqwest::Error) -> StoreHttpError {
+    let (url, source) = (RedactedUrl::new(url), TransportError::from_reqwest(error));
+    StoreHttpError::new(
+        HttpErrorKind::Interrupted,
+        HttpError::Transport { url, attempts: 1, source },
+    )
 }
 
 /// The kind decides whether the library repeats the request.
-fn kind_of(error: &HttpError) -> HttpErrorKind {
+fn store_error_kind(error: &HttpError) -> HttpErrorKind {
     match error.transport_kind() {
         Some(
-            TransportKind::Dns
-            | TransportKind::Refused
-            | TransportKind::Unreachable
-            | TransportKind::Proxy
-            | TransportKind::Tls
-            | TransportKind::ConnectTimeout,
+            TransportErrorKind::Dns
+            | TransportErrorKind::ConnectionRefused
+            | TransportErrorKind::Unreachable
+            | TransportErrorKind::Proxy
+            | TransportErrorKind::Tls
+            | TransportErrorKind::ConnectTimeout,
         ) => HttpErrorKind::Connect,
-        Some(TransportKind::Stalled | TransportKind::TimedOut) => HttpErrorKind::Timeout,
-        Some(TransportKind::Cut) => HttpErrorKind::Interrupted,
-        Some(TransportKind::Invalid | TransportKind::Other) => HttpErrorKind::Request,
+        Some(TransportErrorKind::Stalled | TransportErrorKind::TimedOut) => HttpErrorKind::Timeout,
+        Some(TransportErrorKind::Truncated) => HttpErrorKind::Interrupted,
+        Some(TransportErrorKind::InvalidRequest | TransportErrorKind::Other) => {
+            HttpErrorKind::Request
+        }
         Some(
-            TransportKind::UnknownIssuer
-            | TransportKind::Certificate
-            | TransportKind::UnusualCertificate
-            | TransportKind::ClientCertificate,
+            TransportErrorKind::UnknownIssuer
+            | TransportErrorKind::Certificate
+            | TransportErrorKind::UnsupportedCertificate
+            | TransportErrorKind::ClientCertificateRequired,
         )
         | None => HttpErrorKind::Unknown,
     }
@@ -220,16 +229,19 @@ mod tests {
     use crate::http::ClientOptions;
 
     #[tokio::test]
-    async fn addresses_of_others_never_lead_to_a_server_for_credentials() {
+    async fn third_party_urls_never_reach_a_metadata_endpoint() {
         let options = ClientOptions { is_offline: true, ..ClientOptions::default() };
         let client = Client::new(options).unwrap();
-        for (by, is_tried) in [(SpecifiedBy::User, true), (SpecifiedBy::Others, false)] {
+        for (specified_by, is_attempted) in
+            [(SpecifiedBy::User, true), (SpecifiedBy::ThirdParty, false)]
+        {
             for host in ["169.254.169.254", "169.254.170.2", "metadata.google.internal"] {
-                let service = Service { client: client.specified_by(by), allows_http: true };
+                let service =
+                    Service { client: client.with_specified_by(specified_by), allows_http: true };
                 let mut request = HttpRequest::new(HttpRequestBody::empty());
                 *request.uri_mut() = format!("http://{host}/latest").parse().unwrap();
                 let error = service.send(request).await.unwrap_err().into_error(1);
-                assert_eq!(matches!(error, HttpError::Offline { .. }), is_tried, "{host}");
+                assert_eq!(matches!(error, HttpError::Offline { .. }), is_attempted, "{host}");
             }
         }
     }
@@ -238,7 +250,7 @@ mod tests {
     fn errors_do_not_repeat_credentials() {
         let mut headers = HeaderMap::new();
         headers.insert("x-amz-security-token", "session-token".parse().unwrap());
-        let secrets = secrets_of(
+        let secrets = request_secrets(
             &"https://h/?sig=signature".parse().unwrap(),
             &headers,
             b"a=b&client_secret=word",
@@ -246,7 +258,7 @@ mod tests {
         let error =
             "<Code>C</Code><Message>session-token signature word</Message><Bytes>73 65</Bytes>";
         assert_eq!(
-            without_secrets(error, &secrets),
+            redact_error_body(error, &secrets),
             b"<Code>C</Code><Message>*** *** ***</Message>"
         );
     }

@@ -11,55 +11,58 @@ use tokio::fs::File;
 use tokio::io::{AsyncReadExt, AsyncSeekExt};
 
 /// How much of a file is in memory.
-const PIECE: u64 = 256 << 10;
+const CHUNK_SIZE: u64 = 256 << 10;
 
 /// What a request sends. Each try sends it from the start.
 #[derive(Debug, Clone, Default)]
-pub enum Content {
+pub enum RequestBody {
     #[default]
-    Nothing,
+    Empty,
     Bytes(Bytes),
-    Part {
+    FileRange {
         file: PathBuf,
         range: Range<u64>,
     },
 }
 
-impl Content {
+impl RequestBody {
     pub fn size(&self) -> u64 {
         match self {
-            Self::Nothing => 0,
+            Self::Empty => 0,
             Self::Bytes(bytes) => bytes.len() as u64,
-            Self::Part { range, .. } => range.end - range.start,
+            Self::FileRange { range, .. } => range.end - range.start,
         }
     }
 
-    pub(super) fn body(&self) -> Body {
+    pub(super) fn to_reqwest(&self) -> Body {
         match self {
-            Self::Nothing => Body::default(),
+            Self::Empty => Body::default(),
             Self::Bytes(bytes) => bytes.clone().into(),
-            Self::Part { file, range } => {
-                Body::wrap_stream(stream::try_unfold((None, file.clone(), range.clone()), next))
-            }
+            Self::FileRange { file, range } => Body::wrap_stream(stream::try_unfold(
+                (None, file.clone(), range.clone()),
+                read_next_chunk,
+            )),
         }
     }
 }
 
-type Rest = (Option<File>, PathBuf, Range<u64>);
+type ReadState = (Option<File>, PathBuf, Range<u64>);
 
-async fn next((file, path, left): Rest) -> std::io::Result<Option<(Bytes, Rest)>> {
-    if left.is_empty() {
+async fn read_next_chunk(
+    (file, path, remaining): ReadState,
+) -> std::io::Result<Option<(Bytes, ReadState)>> {
+    if remaining.is_empty() {
         return Ok(None);
     }
     let mut file = if let Some(file) = file {
         file
     } else {
         let mut file = File::open(&path).await?;
-        file.seek(SeekFrom::Start(left.start)).await?;
+        file.seek(SeekFrom::Start(remaining.start)).await?;
         file
     };
-    let size = PIECE.min(left.end - left.start);
-    let mut piece = BytesMut::zeroed(usize::try_from(size).unwrap_or_default());
-    file.read_exact(&mut piece).await?;
-    Ok(Some((piece.freeze(), (Some(file), path, left.start + size..left.end))))
+    let size = CHUNK_SIZE.min(remaining.end - remaining.start);
+    let mut chunk = BytesMut::zeroed(usize::try_from(size).unwrap_or_default());
+    file.read_exact(&mut chunk).await?;
+    Ok(Some((chunk.freeze(), (Some(file), path, remaining.start + size..remaining.end))))
 }

@@ -15,15 +15,15 @@ pub(super) struct DiskReservations(Arc<AtomicU64>);
 /// The number of bytes that one download still has to write.
 #[derive(Debug)]
 pub(super) struct DiskReservation {
-    all: DiskReservations,
-    rest: u64,
+    total: DiskReservations,
+    remaining: u64,
 }
 
 impl DiskReservations {
     /// Reserves `bytes` for a file at `path`.
     pub(super) fn reserve(&self, path: &Path, bytes: u64) -> Result<DiskReservation, DiskError> {
         let before = self.0.fetch_add(bytes, Ordering::Relaxed);
-        let reservation = DiskReservation { all: self.clone(), rest: bytes };
+        let reservation = DiskReservation { total: self.clone(), remaining: bytes };
         require_space(path, before.saturating_add(bytes))?;
         Ok(reservation)
     }
@@ -32,15 +32,15 @@ impl DiskReservations {
 impl DiskReservation {
     /// Releases `bytes` that have been written.
     pub(super) fn release(&mut self, bytes: u64) {
-        let released = bytes.min(self.rest);
-        self.rest -= released;
-        self.all.0.fetch_sub(released, Ordering::Relaxed);
+        let released = bytes.min(self.remaining);
+        self.remaining -= released;
+        self.total.0.fetch_sub(released, Ordering::Relaxed);
     }
 }
 
 impl Drop for DiskReservation {
     fn drop(&mut self) {
-        self.release(self.rest);
+        self.release(self.remaining);
     }
 }
 
@@ -68,12 +68,12 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn what_does_not_fit_is_refused_and_not_counted() {
+    fn failed_reservation_is_not_counted() {
         let root = tempfile::tempdir().unwrap();
         let reservations = DiskReservations::default();
-        let held = reservations.reserve(root.path(), 1).unwrap();
+        let reservation = reservations.reserve(root.path(), 1).unwrap();
         assert!(reservations.reserve(root.path(), u64::MAX / 2).is_err());
         assert_eq!(reserved(&reservations), 1);
-        drop(held);
+        drop(reservation);
     }
 }

@@ -5,31 +5,31 @@ use url::Url;
 
 use crate::disk::TempFile;
 use crate::hash::Sha256Digest;
-use crate::http::transfer::{Transfer, Transferred};
-use crate::http::{Client, HttpError, Origin, RetryPolicy};
+use crate::http::transfer::{Transfer, TransferOutcome};
+use crate::http::{Client, HttpError, RangeSource, RetryPolicy};
 use crate::secret::{RedactedUrl, Secret};
 
 /// Receives the progress of a download.
-pub trait Progress: Send + Sync {
+pub trait DownloadProgress: Send + Sync {
     /// The server announced a total of `bytes`. Called again whenever the download starts over.
-    fn announce(&self, bytes: u64);
+    fn set_total(&self, bytes: u64);
 
     /// `bytes` more have arrived.
-    fn add(&self, bytes: u64);
+    fn advance(&self, bytes: u64);
 
     /// `bytes` are there from an earlier run.
     fn resume(&self, bytes: u64) {
-        self.add(bytes);
+        self.advance(bytes);
     }
 
     /// The download starts over from 0 bytes.
     fn restart(&self);
 
     /// A download with a known digest is at byte `offset`, and its server may send other parts as well.
-    fn divisible(&self, _origin: Origin, _offset: u64) {}
+    fn on_ranges_available(&self, _source: RangeSource, _offset: u64) {}
 
     /// Waits until `wait` is done. An implementation can let other tasks run in the meantime.
-    fn rest<'a>(&'a self, wait: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
+    fn while_waiting<'a>(&'a self, wait: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
         wait
     }
 }
@@ -38,10 +38,10 @@ pub trait Progress: Send + Sync {
 #[derive(Debug, Clone, Copy, Default)]
 pub struct NoProgress;
 
-impl Progress for NoProgress {
-    fn announce(&self, _bytes: u64) {}
+impl DownloadProgress for NoProgress {
+    fn set_total(&self, _bytes: u64) {}
 
-    fn add(&self, _bytes: u64) {}
+    fn advance(&self, _bytes: u64) {}
 
     fn restart(&self) {}
 }
@@ -49,7 +49,7 @@ impl Progress for NoProgress {
 /// A request for a package. Registry tokens are not sent for providers (facts/providers 2.8), and
 /// for modules only if the registry itself serves the package (facts/modules 2.4). User information
 /// in the URL, or the entry for its host in
-/// [`ClientOptions::logins`](crate::http::ClientOptions::logins), is sent to that host as basic
+/// [`ClientOptions::netrc_credentials`](crate::http::ClientOptions::netrc_credentials), is sent to that host as basic
 /// authentication.
 #[derive(Debug, Clone)]
 pub struct DownloadRequest {
@@ -62,14 +62,14 @@ pub struct DownloadRequest {
     /// The token for the host of `url`. Redirects drop it as for documents.
     pub bearer: Option<Secret>,
     /// The maximum size in bytes.
-    pub cap: u64,
+    pub max_size: u64,
     pub max_redirects: usize,
     pub retry: RetryPolicy,
 }
 
 /// A downloaded package that has not been verified.
 #[derive(Debug, Clone)]
-pub struct Downloaded {
+pub struct DownloadedFile {
     pub digest: Sha256Digest,
     pub size: u64,
     /// The URL that sent the package, after redirects.
@@ -90,18 +90,19 @@ impl Client {
         &self,
         request: &DownloadRequest,
         target: &TempFile,
-        progress: &dyn Progress,
-    ) -> Result<Downloaded, HttpError> {
-        let request = &DownloadRequest { url: self.logged_in(&request.url), ..request.clone() };
+        progress: &dyn DownloadProgress,
+    ) -> Result<DownloadedFile, HttpError> {
+        let request =
+            &DownloadRequest { url: self.url_with_credentials(&request.url), ..request.clone() };
         if let Some(digest) = request.digest {
-            let transfer = Transfer::go_on(self, request, target, progress)?;
-            let Transferred { downloaded, is_pieced } = transfer.run().await?;
-            if !is_pieced || downloaded.digest == digest {
+            let transfer = Transfer::resume(self, request, target, progress)?;
+            let TransferOutcome { downloaded, is_multipart } = transfer.run().await?;
+            if !is_multipart || downloaded.digest == digest {
                 return Ok(downloaded);
             }
             tracing::info!(
                 "the parts of `{}` do not match, starting over",
-                RedactedUrl::of(&request.url)
+                RedactedUrl::new(&request.url)
             );
             progress.restart();
         }

@@ -7,9 +7,9 @@ use tokio::runtime::{Builder, Runtime};
 
 /// Drives requests on the thread that needs their answers.
 #[derive(Debug, Clone, Copy)]
-pub struct Driver(&'static Runtime);
+pub struct BlockingRuntime(&'static Runtime);
 
-impl Driver {
+impl BlockingRuntime {
     /// Requests have a runtime of their own, so that those in progress can end while the main one shuts
     /// down.
     pub fn new() -> io::Result<Self> {
@@ -21,7 +21,7 @@ impl Driver {
         Ok(Self(RUNTIME.get_or_init(|| runtime)))
     }
 
-    pub fn wait<T>(self, request: impl Future<Output = T>) -> T {
+    pub fn block_on<T>(self, request: impl Future<Output = T>) -> T {
         tokio::task::block_in_place(|| self.0.block_on(request))
     }
 }

@@ -9,13 +9,13 @@ use bytes::Bytes;
 use flate2::write::MultiGzDecoder;
 use reqwest::header::HeaderMap;
 
-use crate::http::answer::text;
+use crate::http::answer::header_str;
 
 /// How many bytes are decoded at once. They expand to 4 MiB at most, so the caller can apply its
 /// size limit in time (promise 8).
-const STEP: usize = 4 << 10;
+const DECODE_CHUNK_SIZE: usize = 4 << 10;
 
-pub(super) struct Gunzip {
+pub(super) struct GzipDecoder {
     decoder: MultiGzDecoder<Vec<u8>>,
     /// Received, but not decoded yet.
     input: Bytes,
@@ -23,10 +23,10 @@ pub(super) struct Gunzip {
     has_started: bool,
 }
 
-impl Gunzip {
+impl GzipDecoder {
     /// A decoder, if a response with these headers needs one.
     pub(super) fn for_headers(headers: &HeaderMap) -> Option<Self> {
-        let is_gzip = text(headers, "content-encoding")?.eq_ignore_ascii_case("gzip");
+        let is_gzip = header_str(headers, "content-encoding")?.eq_ignore_ascii_case("gzip");
         is_gzip.then(|| Self {
             decoder: MultiGzDecoder::new(Vec::new()),
             input: Bytes::new(),
@@ -44,8 +44,8 @@ impl Gunzip {
     }
 
     /// Decodes a part of the input. The result may be empty.
-    pub(super) fn step(&mut self) -> io::Result<Bytes> {
-        self.decoder.write_all(&self.input.split_to(self.input.len().min(STEP)))?;
+    pub(super) fn decode_chunk(&mut self) -> io::Result<Bytes> {
+        self.decoder.write_all(&self.input.split_to(self.input.len().min(DECODE_CHUNK_SIZE)))?;
         self.decoder.flush()?;
         Ok(std::mem::take(self.decoder.get_mut()).into())
     }

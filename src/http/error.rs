@@ -6,36 +6,36 @@ use std::path::PathBuf;
 
 use crate::disk::DiskError;
 use crate::failure::{Classification, Classify, ExitCode};
-use crate::http::{TransportError, TransportKind};
+use crate::http::{TransportError, TransportErrorKind};
 use crate::secret::RedactedUrl;
 
 #[derive(Debug, thiserror::Error)]
 pub enum HttpError {
     /// No attempt got a complete response.
-    #[error("no complete response from `{url}`{}", after(*tries))]
+    #[error("no complete response from `{url}`{}", attempts_suffix(*attempts))]
     Transport {
         /// After redirects, the last URL.
         url: RedactedUrl,
-        tries: u32,
+        attempts: u32,
         /// The reason of the last failure.
         source: TransportError,
     },
     /// The status is not the one expected for a package.
-    #[error("`{url}` responded with status {status}{}", after(*tries))]
+    #[error("`{url}` responded with status {status}{}", attempts_suffix(*attempts))]
     UnexpectedStatus {
         url: RedactedUrl,
         /// The status of the last attempt.
         status: u16,
-        tries: u32,
+        attempts: u32,
     },
-    #[error("`{url}` sends more than the allowed {cap} bytes")]
+    #[error("`{url}` sends more than the allowed {max_size} bytes")]
     TooLarge {
         url: RedactedUrl,
         /// The limit in bytes.
-        cap: u64,
+        max_size: u64,
     },
     /// The size differs from the announced one.
-    #[error("`{url}` has {} bytes instead of {expected}", at_least(*got, *expected))]
+    #[error("`{url}` has {} bytes instead of {expected}", format_received_size(*got, *expected))]
     SizeMismatch {
         url: RedactedUrl,
         /// The announced size in bytes.
@@ -45,11 +45,11 @@ pub enum HttpError {
     },
     #[error("`{url}` responded with the content encoding `gzip`, but the body is not valid gzip")]
     ContentEncoding { url: RedactedUrl, source: std::io::Error },
-    #[error("more than {limit} redirects: {}", chain(hops))]
+    #[error("more than {limit} redirects: {}", format_redirect_chain(redirect_chain))]
     TooManyRedirects {
         limit: usize,
         /// All URLs in order. The last one was not requested.
-        hops: Vec<RedactedUrl>,
+        redirect_chain: Vec<RedactedUrl>,
     },
     /// A redirect from https to http on another host, or to another scheme.
     #[error("`{from}` redirects to `{to}`, which is not safe to follow")]
@@ -60,17 +60,17 @@ pub enum HttpError {
     Offline { url: RedactedUrl },
     /// A public document contains a URL that is only reachable from this network.
     #[error("`{url}` is on a private network, and you did not name it yourself")]
-    InnerNetwork {
+    PrivateNetwork {
         url: RedactedUrl,
         /// The host, with the port if it is not the default.
-        place: String,
+        host: String,
     },
     /// A setting such as `AWS_ENDPOINT_URL` has such an URL.
     #[error("`{url}` is a bucket's address without TLS")]
-    PlainBucket { url: RedactedUrl },
+    InsecureBucketUrl { url: RedactedUrl },
     /// Requests are signed for one address and region, so redirects are not followed.
-    #[error("the server redirects to another address{}", for_region(region.as_deref()))]
-    BucketElsewhere {
+    #[error("the server redirects to another address{}", region_suffix(region.as_deref()))]
+    BucketRedirect {
         /// Where the bucket is, if the server says so.
         region: Option<String>,
     },
@@ -104,29 +104,29 @@ pub enum HttpError {
 
 impl HttpError {
     /// The kind of network error, if this is one.
-    pub fn transport_kind(&self) -> Option<TransportKind> {
+    pub fn transport_kind(&self) -> Option<TransportErrorKind> {
         if let Self::Transport { source, .. } = self { Some(source.kind()) } else { None }
     }
 }
 
-fn after(tries: u32) -> String {
-    if tries > 1 { format!(" after {tries} tries") } else { String::new() }
+fn attempts_suffix(attempts: u32) -> String {
+    if attempts > 1 { format!(" after {attempts} tries") } else { String::new() }
 }
 
-fn for_region(region: Option<&str>) -> String {
+fn region_suffix(region: Option<&str>) -> String {
     region.map_or_else(String::new, |region| format!(", because the bucket is in `{region}`"))
 }
 
-fn at_least(got: u64, expected: u64) -> String {
+fn format_received_size(got: u64, expected: u64) -> String {
     if got > expected { format!("at least {got}") } else { got.to_string() }
 }
 
-fn chain(hops: &[RedactedUrl]) -> String {
-    let mut shown: Vec<String> = hops.iter().map(|hop| format!("`{hop}`")).collect();
+fn format_redirect_chain(redirect_chain: &[RedactedUrl]) -> String {
+    let mut urls: Vec<String> = redirect_chain.iter().map(|hop| format!("`{hop}`")).collect();
     // In a loop, list each URL only once.
     let mut seen = BTreeSet::new();
-    shown.retain(|hop| seen.insert(hop.clone()));
-    shown.join(", ")
+    urls.retain(|hop| seen.insert(hop.clone()));
+    urls.join(", ")
 }
 
 impl Classify for HttpError {
@@ -149,11 +149,11 @@ impl Classify for HttpError {
             | Self::UnsupportedScheme { .. } => {
                 ExitCode::Remote.hint("the server is misconfigured; contact its operator")
             }
-            Self::PlainBucket { .. } => ExitCode::Local
+            Self::InsecureBucketUrl { .. } => ExitCode::Local
                 .hint("use its https address, or allow http with `AWS_ALLOW_HTTP=true`"),
-            Self::BucketElsewhere { .. } => ExitCode::Remote.into(),
+            Self::BucketRedirect { .. } => ExitCode::Remote.into(),
             Self::NoBucketCredentials => ExitCode::Authentication.into(),
-            Self::InnerNetwork { place, .. } => ExitCode::Remote.hint(allow_hint(place)),
+            Self::PrivateNetwork { host, .. } => ExitCode::Remote.hint(allow_host_hint(host)),
             Self::Offline { .. } => ExitCode::NotFound.into(),
             Self::NoCertificate { .. } | Self::BadCertificate { .. } => ExitCode::Local
                 .hint("`--ca-file` and `--client-cert` need certificates in PEM format"),
@@ -165,41 +165,45 @@ impl Classify for HttpError {
 }
 
 /// The hint on how to allow requests to a host that others have chosen.
-pub fn allow_hint(place: &str) -> String {
+pub fn allow_host_hint(host: &str) -> String {
     format!(
-        "if you trust it, pass `--allow-host {place}` (with `mirror`, all its users can then read what comes from there)"
+        "if you trust it, pass `--allow-host {host}` (with `mirror`, all its users can then read what comes from there)"
     )
 }
 
-fn transport_hint(kind: TransportKind) -> Option<&'static str> {
+fn transport_hint(kind: TransportErrorKind) -> Option<&'static str> {
     match kind {
-        TransportKind::Dns => Some("check the spelling of the host name and the DNS settings"),
-        TransportKind::Refused | TransportKind::Unreachable | TransportKind::ConnectTimeout => {
+        TransportErrorKind::Dns => Some("check the spelling of the host name and the DNS settings"),
+        TransportErrorKind::ConnectionRefused
+        | TransportErrorKind::Unreachable
+        | TransportErrorKind::ConnectTimeout => {
             Some("check the host and port, and `HTTPS_PROXY` if you need a proxy")
         }
-        TransportKind::Proxy => Some("check `HTTPS_PROXY`, or add the host to `NO_PROXY`"),
-        TransportKind::UnknownIssuer => Some(
+        TransportErrorKind::Proxy => Some("check `HTTPS_PROXY`, or add the host to `NO_PROXY`"),
+        TransportErrorKind::UnknownIssuer => Some(
             "to trust a self-signed certificate or a private authority, set `SSL_CERT_FILE` as for the tools, or pass `--ca-file PEM`",
         ),
-        TransportKind::TimedOut => {
+        TransportErrorKind::TimedOut => {
             Some("to allow more time, set `TF_REGISTRY_CLIENT_TIMEOUT=SECONDS`")
         }
-        TransportKind::Stalled => Some(
+        TransportErrorKind::Stalled => Some(
             "try again later, or give a slow server more time with `PROVENDER_STALL_TIMEOUT=SECONDS`",
         ),
-        TransportKind::Cut => {
+        TransportErrorKind::Truncated => {
             Some("try again later; if it keeps failing, check proxies and firewalls")
         }
-        TransportKind::ClientCertificate => Some(
+        TransportErrorKind::ClientCertificateRequired => Some(
             "use one with `--client-cert PEM` and `--client-key PEM`; a server that you did not name also needs `--allow-host HOST`",
         ),
-        TransportKind::UnusualCertificate => Some(
+        TransportErrorKind::UnsupportedCertificate => Some(
             "the server needs an X.509 version 3 certificate with a `subjectAltName` and without unknown critical extensions",
         ),
-        TransportKind::Certificate => {
+        TransportErrorKind::Certificate => {
             Some("check the clock of this machine, and the host name in the certificate")
         }
-        TransportKind::Tls | TransportKind::Invalid | TransportKind::Other => None,
+        TransportErrorKind::Tls
+        | TransportErrorKind::InvalidRequest
+        | TransportErrorKind::Other => None,
     }
 }
 

@@ -9,88 +9,105 @@ use reqwest::header::{
 };
 use url::Url;
 
-use crate::http::answer::text;
+use crate::http::answer::header_str;
 use crate::http::client::Pool;
-use crate::http::encoding::Gunzip;
-use crate::http::login::secrets_of;
+use crate::http::encoding::GzipDecoder;
+use crate::http::login::url_secrets;
 use crate::http::realm;
-use crate::http::retry::{asked_wait, is_passing_status};
-use crate::http::{Client, Content, HttpError, SpecifiedBy, TransportError, TransportKind};
+use crate::http::retry::{is_transient_status, parse_retry_after};
+use crate::http::{
+    Client, HttpError, RequestBody, SpecifiedBy, TransportError, TransportErrorKind,
+};
 use crate::secret::{RedactedUrl, Secret};
 
-pub(super) struct Outgoing<'a> {
+pub(super) struct OutgoingRequest<'a> {
     pub(super) method: Method,
     pub(super) url: &'a Url,
     pub(super) headers: HeaderMap,
     pub(super) bearer: Option<&'a Secret>,
-    pub(super) content: Content,
+    pub(super) body: RequestBody,
     pub(super) max_redirects: usize,
 }
 
 /// Slower connections need too long for large packages.
-pub(super) const SLOWEST_UPLOAD: u64 = 32 << 10;
+pub(super) const MIN_UPLOAD_BYTES_PER_SEC: u64 = 32 << 10;
 
-impl<'a> Outgoing<'a> {
+impl<'a> OutgoingRequest<'a> {
     pub(super) fn get(
         url: &'a Url,
         headers: HeaderMap,
         bearer: Option<&'a Secret>,
         max_redirects: usize,
     ) -> Self {
-        Self { method: Method::GET, url, headers, bearer, content: Content::Nothing, max_redirects }
+        Self { method: Method::GET, url, headers, bearer, body: RequestBody::Empty, max_redirects }
     }
 
     /// The time that sending the body may take.
-    pub(super) fn time_to_send(&self) -> Duration {
-        Duration::from_secs(self.content.size() / SLOWEST_UPLOAD)
+    pub(super) fn upload_timeout(&self) -> Duration {
+        Duration::from_secs(self.body.size() / MIN_UPLOAD_BYTES_PER_SEC)
     }
 }
 
 /// The head of the final response. The body has not been read yet.
-pub(super) struct Reply {
+pub(super) struct ResponseStream {
     pub(super) response: reqwest::Response,
     pub(super) url: Url,
     /// All requested URLs, the final one last.
-    pub(super) hops: Vec<RedactedUrl>,
+    pub(super) redirect_chain: Vec<RedactedUrl>,
     pub(super) token_sent: bool,
     /// Who chose the final URL.
-    pub(super) by: SpecifiedBy,
-    gunzip: Option<Gunzip>,
+    pub(super) specified_by: SpecifiedBy,
+    decoder: Option<GzipDecoder>,
 }
 
-impl Reply {
+impl ResponseStream {
     /// The response to a request for `url` without a token or redirects.
-    pub(super) fn new(response: reqwest::Response, url: Url, by: SpecifiedBy) -> Self {
-        let gunzip = Gunzip::for_headers(response.headers());
-        Self { hops: vec![RedactedUrl::of(&url)], response, url, token_sent: false, by, gunzip }
+    pub(super) fn new(response: reqwest::Response, url: Url, specified_by: SpecifiedBy) -> Self {
+        let decoder = GzipDecoder::for_headers(response.headers());
+        Self {
+            redirect_chain: vec![RedactedUrl::new(&url)],
+            response,
+            url,
+            token_sent: false,
+            specified_by,
+            decoder,
+        }
     }
 
     /// Whether lengths and ranges in the headers refer to compressed bytes.
     pub(super) fn is_compressed(&self) -> bool {
-        self.gunzip.is_some()
+        self.decoder.is_some()
     }
 
     /// The length of the decoded body, if it is known in advance.
-    pub(super) fn length(&self) -> Option<u64> {
+    pub(super) fn content_length(&self) -> Option<u64> {
         self.response.content_length().filter(|_| !self.is_compressed())
     }
 
-    /// The next part of the decoded body, which may be empty. Waits for at most `silence`.
-    pub(super) async fn chunk(&mut self, silence: Duration) -> Result<Option<Bytes>, AttemptError> {
-        let next = receive(self.response.chunk(), &self.url, TransportKind::Stalled, silence);
-        let Some(gunzip) = &mut self.gunzip else {
+    /// The next part of the decoded body, which may be empty. Waits for at most `stall_timeout`.
+    pub(super) async fn chunk(
+        &mut self,
+        stall_timeout: Duration,
+    ) -> Result<Option<Bytes>, AttemptError> {
+        let next = receive_with_timeout(
+            self.response.chunk(),
+            &self.url,
+            TransportErrorKind::Stalled,
+            stall_timeout,
+        );
+        let Some(decoder) = &mut self.decoder else {
             return next.await;
         };
         let invalid =
-            |source| HttpError::ContentEncoding { url: RedactedUrl::of(&self.url), source };
-        if gunzip.needs_input() {
+            |source| HttpError::ContentEncoding { url: RedactedUrl::new(&self.url), source };
+        if decoder.needs_input() {
             let Some(input) = next.await? else {
-                gunzip.finish().map_err(invalid)?;
+                decoder.finish().map_err(invalid)?;
                 return Ok(None);
             };
-            gunzip.feed(input);
+            decoder.feed(input);
         }
-        Ok(Some(gunzip.step().map_err(invalid)?))
+        Ok(Some(decoder.decode_chunk().map_err(invalid)?))
     }
 }
 
@@ -100,55 +117,57 @@ pub(super) enum AttemptError {
     /// A retry may help, depending on the kind.
     Transport { url: RedactedUrl, source: TransportError },
     /// An unexpected status, and the wait that the server requests.
-    Status { url: RedactedUrl, status: u16, asked: Option<Duration> },
+    Status { url: RedactedUrl, status: u16, retry_after: Option<Duration> },
     /// A retry would fail in the same way.
-    Final(HttpError),
+    Permanent(HttpError),
 }
 
 impl AttemptError {
     /// The error that an answer with `status` and this `Retry-After` is.
-    pub(super) fn of_status(url: &Url, status: u16, retry_after: Option<&str>) -> Self {
-        let asked = asked_wait(status, retry_after, SystemTime::now());
-        Self::Status { url: RedactedUrl::of(url), status, asked }
+    pub(super) fn from_status(url: &Url, status: u16, retry_after_header: Option<&str>) -> Self {
+        let retry_after = parse_retry_after(status, retry_after_header, SystemTime::now());
+        Self::Status { url: RedactedUrl::new(url), status, retry_after }
     }
 
-    pub(super) fn is_passing(&self) -> bool {
+    pub(super) fn is_transient(&self) -> bool {
         match self {
-            Self::Transport { source, .. } => source.kind().is_passing(),
-            Self::Status { status, .. } => is_passing_status(*status),
-            Self::Final(_) => false,
+            Self::Transport { source, .. } => source.kind().is_transient(),
+            Self::Status { status, .. } => is_transient_status(*status),
+            Self::Permanent(_) => false,
         }
     }
 
-    pub(super) fn asked_wait(&self) -> Option<Duration> {
+    pub(super) fn retry_after(&self) -> Option<Duration> {
         match self {
-            Self::Status { asked, .. } => *asked,
-            Self::Transport { .. } | Self::Final(_) => None,
+            Self::Status { retry_after, .. } => *retry_after,
+            Self::Transport { .. } | Self::Permanent(_) => None,
         }
     }
 
     /// Whether the host has too many requests, and not another problem.
     pub(super) fn is_rate_limit(&self) -> bool {
         match self {
-            Self::Status { status, asked, .. } => *status == 429 || asked.is_some(),
-            Self::Transport { .. } | Self::Final(_) => false,
+            Self::Status { status, retry_after, .. } => *status == 429 || retry_after.is_some(),
+            Self::Transport { .. } | Self::Permanent(_) => false,
         }
     }
 
     /// Whether the only problem was that the connection ended.
-    pub(super) fn is_end_of_input(&self) -> bool {
+    pub(super) fn is_unexpected_eof(&self) -> bool {
         match self {
-            Self::Transport { source, .. } => source.is_end_of_input(),
-            Self::Status { .. } | Self::Final(_) => false,
+            Self::Transport { source, .. } => source.is_unexpected_eof(),
+            Self::Status { .. } | Self::Permanent(_) => false,
         }
     }
 
-    /// The error to return after `tries` attempts.
-    pub(super) fn into_error(self, tries: u32) -> HttpError {
+    /// The error to return after `attempts` attempts.
+    pub(super) fn into_error(self, attempts: u32) -> HttpError {
         match self {
-            Self::Transport { url, source } => HttpError::Transport { url, tries, source },
-            Self::Status { url, status, .. } => HttpError::UnexpectedStatus { url, status, tries },
-            Self::Final(error) => error,
+            Self::Transport { url, source } => HttpError::Transport { url, attempts, source },
+            Self::Status { url, status, .. } => {
+                HttpError::UnexpectedStatus { url, status, attempts }
+            }
+            Self::Permanent(error) => error,
         }
     }
 
@@ -157,45 +176,49 @@ impl AttemptError {
         match self {
             Self::Transport { source, .. } => source.to_string(),
             Self::Status { status, .. } => format!("status {status}"),
-            Self::Final(error) => error.to_string(),
+            Self::Permanent(error) => error.to_string(),
         }
     }
 }
 
 impl<E: Into<HttpError>> From<E> for AttemptError {
     fn from(error: E) -> Self {
-        Self::Final(error.into())
+        Self::Permanent(error.into())
     }
 }
 
 /// Sends `request` and follows redirects according to the rules in the module's documentation.
-pub(super) async fn exchange(
+pub(super) async fn send_following_redirects(
     client: &Client,
     pool: &Pool,
-    request: &Outgoing<'_>,
-) -> Result<Reply, AttemptError> {
+    request: &OutgoingRequest<'_>,
+) -> Result<ResponseStream, AttemptError> {
     realm::check_scheme(request.url)?;
     let mut url = request.url.clone();
     let mut bearer = request.bearer;
-    let mut by = client.by();
-    let mut hops = vec![RedactedUrl::of(&url)];
+    let mut specified_by = client.specified_by();
+    let mut redirect_chain = vec![RedactedUrl::new(&url)];
     loop {
-        let sender = client.client_for(pool, &url, by).await?;
-        let limit = client.limits().head + request.time_to_send();
-        let response = send(request, &sender, &url, bearer, limit).await?;
-        let Some(target) = redirect(&response, &url, &request.method)? else {
-            return Ok(Reply {
-                hops,
+        let http_client = client.client_for(pool, &url, specified_by).await?;
+        let timeout = client.timeouts().response_head + request.upload_timeout();
+        let response = send(request, &http_client, &url, bearer, timeout).await?;
+        let Some(target) = redirect_location(&response, &url, &request.method)? else {
+            return Ok(ResponseStream {
+                redirect_chain,
                 token_sent: bearer.is_some(),
-                ..Reply::new(response, url, by)
+                ..ResponseStream::new(response, url, specified_by)
             });
         };
-        hops.push(RedactedUrl::of(&target));
-        if hops.len() > request.max_redirects + 1 {
-            return Err(HttpError::TooManyRedirects { limit: request.max_redirects, hops }.into());
+        redirect_chain.push(RedactedUrl::new(&target));
+        if redirect_chain.len() > request.max_redirects + 1 {
+            return Err(HttpError::TooManyRedirects {
+                limit: request.max_redirects,
+                redirect_chain,
+            }
+            .into());
         }
-        if !realm::is_same(&url, &target) {
-            by = SpecifiedBy::Others;
+        if !realm::is_same_origin(&url, &target) {
+            specified_by = SpecifiedBy::ThirdParty;
             // Once dropped, the token is never sent again, even if a later redirect leads back to
             // its host.
             bearer = None;
@@ -206,7 +229,7 @@ pub(super) async fn exchange(
 
 /// The target of a redirect. A redirect without `Location` is treated like any other response, and so is
 /// one that would turn another method into GET.
-fn redirect(
+fn redirect_location(
     response: &reqwest::Response,
     url: &Url,
     method: &Method,
@@ -225,11 +248,11 @@ fn redirect(
 }
 
 async fn send(
-    request: &Outgoing<'_>,
+    request: &OutgoingRequest<'_>,
     client: &reqwest::Client,
     url: &Url,
     token: Option<&Secret>,
-    limit: Duration,
+    timeout: Duration,
 ) -> Result<reqwest::Response, AttemptError> {
     let (method, mut headers) = (request.method.clone(), request.headers.clone());
     headers.entry(ACCEPT_ENCODING).or_insert(HeaderValue::from_static("identity"));
@@ -240,17 +263,17 @@ async fn send(
         let _ = target.set_username("");
         let _ = target.set_password(None);
     }
-    tracing::info!("{method} `{}`", RedactedUrl::of(url));
-    let mut sending = client.request(method, target).headers(headers);
-    if !matches!(request.content, Content::Nothing) {
+    tracing::info!("{method} `{}`", RedactedUrl::new(url));
+    let mut pending = client.request(method, target).headers(headers);
+    if !matches!(request.body, RequestBody::Empty) {
         // The library does not know the size of a stream.
-        sending = sending.header(CONTENT_LENGTH, request.content.size());
-        sending = sending.body(request.content.body());
+        pending = pending.header(CONTENT_LENGTH, request.body.size());
+        pending = pending.body(request.body.to_reqwest());
     }
-    let sending = sending.send();
-    let response = receive(sending, url, TransportKind::Stalled, limit).await?;
-    for secret in token.cloned().into_iter().chain(secrets_of(url)) {
-        response.headers().values().for_each(|value| secret.hide_if_in(value.as_bytes()));
+    let pending = pending.send();
+    let response = receive_with_timeout(pending, url, TransportErrorKind::Stalled, timeout).await?;
+    for secret in token.cloned().into_iter().chain(url_secrets(url)) {
+        response.headers().values().for_each(|value| secret.register_if_in(value.as_bytes()));
     }
     log_head(&response, url);
     Ok(response)
@@ -264,22 +287,22 @@ fn bearer_header(token: &Secret) -> Result<HeaderValue, HttpError> {
 }
 
 /// Waits for the next part of a response, for at most `limit`.
-pub(super) async fn receive<T>(
+pub(super) async fn receive_with_timeout<T>(
     part: impl Future<Output = Result<T, reqwest::Error>>,
     url: &Url,
-    kind: TransportKind,
-    limit: Duration,
+    kind: TransportErrorKind,
+    timeout: Duration,
 ) -> Result<T, AttemptError> {
-    let fault = |source| AttemptError::Transport { url: RedactedUrl::of(url), source };
-    match tokio::time::timeout(limit, part).await {
+    let transport_error = |source| AttemptError::Transport { url: RedactedUrl::new(url), source };
+    match tokio::time::timeout(timeout, part).await {
         Ok(Ok(part)) => Ok(part),
-        Ok(Err(error)) => Err(fault(TransportError::of(&error))),
-        Err(_) => Err(fault(TransportError::timeout(kind, limit))),
+        Ok(Err(error)) => Err(transport_error(TransportError::from_reqwest(&error))),
+        Err(_) => Err(transport_error(TransportError::timeout(kind, timeout))),
     }
 }
 
 /// The headers that help with debugging and are not meant for secrets.
-const SHOWN_HEADERS: [&str; 12] = [
+const LOGGED_HEADERS: [&str; 12] = [
     "accept-ranges",
     "age",
     "content-encoding",
@@ -296,9 +319,9 @@ const SHOWN_HEADERS: [&str; 12] = [
 
 fn log_head(response: &reqwest::Response, url: &Url) {
     let status = response.status().as_u16();
-    tracing::info!("{status} from `{}` ({:?})", RedactedUrl::of(url), response.version());
-    for name in SHOWN_HEADERS {
-        if let Some(value) = text(response.headers(), name) {
+    tracing::info!("{status} from `{}` ({:?})", RedactedUrl::new(url), response.version());
+    for name in LOGGED_HEADERS {
+        if let Some(value) = header_str(response.headers(), name) {
             tracing::debug!("  {name}: {value}");
         }
     }

@@ -6,27 +6,31 @@ use reqwest::Method;
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, HeaderMap, HeaderName, HeaderValue};
 use url::Url;
 
-use super::login::secrets_of;
-use crate::http::answer::{text, texts};
-use crate::http::client::Limits;
-use crate::http::exchange::{AttemptError, Outgoing, Reply, exchange};
-use crate::http::retry::is_passing_status;
-use crate::http::tries::Tries;
-use crate::http::{Answer, Client, Content, HttpError, RetryPolicy, TransportError, TransportKind};
+use super::login::url_secrets;
+use crate::http::answer::{header_pairs, header_str};
+use crate::http::client::AttemptTimeouts;
+use crate::http::exchange::{
+    AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
+};
+use crate::http::retry::is_transient_status;
+use crate::http::tries::Attempts;
+use crate::http::{
+    Client, HttpError, RequestBody, Response, RetryPolicy, TransportError, TransportErrorKind,
+};
 use crate::secret::{RedactedUrl, Secret};
 
 /// The body of an error response is only shown to the user, so the rest is not needed.
-const ERROR_BODY_CAP: u64 = 64 << 10;
+const MAX_ERROR_BODY_SIZE: u64 = 64 << 10;
 
 /// What to do if a body exceeds the limit without having announced it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Overflow {
+pub enum OverflowPolicy {
     /// The request fails.
     #[default]
-    Refuse,
+    Fail,
     /// The body is cut off, as service discovery requires (facts/providers 1.9). A body that
     /// announces too many bytes is still refused.
-    Cut,
+    Truncate,
 }
 
 #[derive(Debug, Clone)]
@@ -39,29 +43,33 @@ pub struct GetRequest<'a> {
     /// Further headers. They are also sent to the targets of redirects, so they must not be secret.
     pub headers: Vec<(&'static str, String)>,
     /// The maximum size of the body in bytes.
-    pub cap: u64,
-    pub overflow: Overflow,
+    pub max_size: u64,
+    pub overflow: OverflowPolicy,
     pub max_redirects: usize,
     pub retry: RetryPolicy,
 }
 
 impl GetRequest<'_> {
-    /// A request for `url` with a body of at most `cap` bytes, without a token, with up to ten
+    /// A request for `url` with a body of at most `max_size` bytes, without a token, with up to ten
     /// redirects and no retries.
-    pub fn new(url: Url, cap: u64) -> Self {
+    pub fn new(url: Url, max_size: u64) -> Self {
         Self {
             url,
             accept: None,
             bearer: None,
             headers: Vec::new(),
-            cap,
-            overflow: Overflow::Refuse,
+            max_size,
+            overflow: OverflowPolicy::Fail,
             max_redirects: 10,
             retry: RetryPolicy::none(),
         }
     }
 
-    fn outgoing(&self, method: Method, content: Content) -> Result<Outgoing<'_>, HttpError> {
+    fn to_outgoing(
+        &self,
+        method: Method,
+        body: RequestBody,
+    ) -> Result<OutgoingRequest<'_>, HttpError> {
         let mut headers = HeaderMap::new();
         if method == Method::GET {
             headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("gzip"));
@@ -70,140 +78,150 @@ impl GetRequest<'_> {
             headers.insert(ACCEPT, HeaderValue::from_static(accept));
         }
         for (name, value) in &self.headers {
-            let bad = || HttpError::BadHeader { name: (*name).to_owned() };
-            let key = HeaderName::from_bytes(name.as_bytes()).map_err(|_| bad())?;
-            headers.insert(key, HeaderValue::from_str(value).map_err(|_| bad())?);
+            let header_error = || HttpError::BadHeader { name: (*name).to_owned() };
+            let key = HeaderName::from_bytes(name.as_bytes()).map_err(|_| header_error())?;
+            headers.insert(key, HeaderValue::from_str(value).map_err(|_| header_error())?);
         }
-        let outgoing = Outgoing::get(&self.url, headers, self.bearer, self.max_redirects);
-        Ok(Outgoing { method, content, ..outgoing })
+        let outgoing = OutgoingRequest::get(&self.url, headers, self.bearer, self.max_redirects);
+        Ok(OutgoingRequest { method, body, ..outgoing })
     }
 }
 
 impl Client {
     /// Gets a document. After the last retry, any status is returned as a response.
-    pub async fn get(&self, request: &GetRequest<'_>) -> Result<Answer, HttpError> {
-        self.send(Method::GET, Content::Nothing, request).await
+    pub async fn get(&self, request: &GetRequest<'_>) -> Result<Response, HttpError> {
+        self.send(Method::GET, RequestBody::Empty, request).await
     }
 
     /// Like [`Self::get`], with another method and a body. Repeating the request must do no harm.
     pub async fn send(
         &self,
         method: Method,
-        content: Content,
+        body: RequestBody,
         request: &GetRequest<'_>,
-    ) -> Result<Answer, HttpError> {
-        let outgoing = request.outgoing(method, content)?;
-        let mut tries = Tries::of(self, &request.url, request.retry);
+    ) -> Result<Response, HttpError> {
+        let outgoing = request.to_outgoing(method, body)?;
+        let mut attempts = Attempts::new(self, &request.url, request.retry);
         loop {
-            let admission = tries.admission().await;
+            let permit = attempts.acquire_permit().await;
             let result = self.get_once(&outgoing, request).await;
-            let pause = match &result {
-                Ok(answer) if is_passing_status(answer.status) => {
-                    let retry_after = answer.header("retry-after");
-                    let error =
-                        AttemptError::of_status(&answer.final_url, answer.status, retry_after);
-                    tries.pause_after(&error)
+            let delay = match &result {
+                Ok(response) if is_transient_status(response.status) => {
+                    let retry_after = response.header("retry-after");
+                    let error = AttemptError::from_status(
+                        &response.final_url,
+                        response.status,
+                        retry_after,
+                    );
+                    attempts.record_failure(&error)
                 }
                 Ok(_) => {
-                    tries.succeeded();
+                    attempts.record_success();
                     None
                 }
-                Err(error) => tries.pause_after(error),
+                Err(error) => attempts.record_failure(error),
             };
-            let Some(pause) = pause else {
+            let Some(delay) = delay else {
                 return result
-                    .map(|answer| Answer { tries: tries.count, ..answer })
-                    .map_err(|error| error.into_error(tries.count));
+                    .map(|response| Response { attempts: attempts.count, ..response })
+                    .map_err(|error| error.into_error(attempts.count));
             };
-            drop(admission);
-            tokio::time::sleep(pause).await;
+            drop(permit);
+            tokio::time::sleep(delay).await;
         }
     }
 
     async fn get_once(
         &self,
-        outgoing: &Outgoing<'_>,
+        outgoing: &OutgoingRequest<'_>,
         request: &GetRequest<'_>,
-    ) -> Result<Answer, AttemptError> {
-        let limits = self.limits();
+    ) -> Result<Response, AttemptError> {
+        let timeouts = self.timeouts();
         let work = async {
-            let reply = exchange(self, self.documents(), outgoing).await?;
+            let stream = send_following_redirects(self, self.document_pool(), outgoing).await?;
             if outgoing.method == Method::HEAD {
                 // Its `Content-Length` is that of a body which is not sent, so no limit applies.
-                return Ok(without_body(&reply));
+                return Ok(response_without_body(&stream));
             }
-            let mut answer = read_answer(reply, request.cap, request.overflow, limits).await?;
-            let secrets = request.bearer.cloned().into_iter().chain(secrets_of(&request.url));
+            let mut response =
+                read_response(stream, request.max_size, request.overflow, timeouts).await?;
+            let secrets = request.bearer.cloned().into_iter().chain(url_secrets(&request.url));
             for secret in secrets {
-                if answer.is_success() {
-                    secret.hide_if_in(&answer.body);
+                if response.is_success() {
+                    secret.register_if_in(&response.body);
                 } else {
                     // The body of an error is only used in messages.
-                    answer.body = secret.masked_in(answer.body);
+                    response.body = secret.redact_bytes(response.body);
                 }
             }
-            Ok(answer)
+            Ok(response)
         };
-        let limit = self.request_timeout().map(|limit| limit + outgoing.time_to_send());
-        within(limit, &request.url, work).await
+        let timeout = self.request_timeout().map(|timeout| timeout + outgoing.upload_timeout());
+        with_timeout(timeout, &request.url, work).await
     }
 }
 
-pub(super) async fn within<T>(
-    limit: Option<Duration>,
+pub(super) async fn with_timeout<T>(
+    timeout: Option<Duration>,
     url: &Url,
     work: impl Future<Output = Result<T, AttemptError>>,
 ) -> Result<T, AttemptError> {
-    let Some(limit) = limit else {
+    let Some(timeout) = timeout else {
         return work.await;
     };
-    tokio::time::timeout(limit, work).await.unwrap_or_else(|_| {
-        let source = TransportError::timeout(TransportKind::TimedOut, limit);
-        Err(AttemptError::Transport { url: RedactedUrl::of(url), source })
+    tokio::time::timeout(timeout, work).await.unwrap_or_else(|_| {
+        let source = TransportError::timeout(TransportErrorKind::TimedOut, timeout);
+        Err(AttemptError::Transport { url: RedactedUrl::new(url), source })
     })
 }
 
 /// Reads the body, up to its size limit.
-pub(super) async fn read_answer(
-    mut reply: Reply,
-    cap: u64,
-    overflow: Overflow,
-    limits: Limits,
-) -> Result<Answer, AttemptError> {
-    let mut answer = without_body(&reply);
-    if !answer.is_success() {
+pub(super) async fn read_response(
+    mut stream: ResponseStream,
+    max_size: u64,
+    overflow: OverflowPolicy,
+    timeouts: AttemptTimeouts,
+) -> Result<Response, AttemptError> {
+    let mut response = response_without_body(&stream);
+    if !response.is_success() {
         // Report the status, even if the body is odd, endless or incomplete.
-        answer.body = read_error_body(&mut reply, cap, limits).await;
-        return Ok(answer);
+        response.body = read_error_body(&mut stream, max_size, timeouts).await;
+        return Ok(response);
     }
-    if answer.content_length.is_some_and(|length| length > cap) {
-        return Err(HttpError::TooLarge { url: RedactedUrl::of(&reply.url), cap }.into());
+    if response.content_length.is_some_and(|length| length > max_size) {
+        return Err(HttpError::TooLarge { url: RedactedUrl::new(&stream.url), max_size }.into());
     }
-    answer.body = read_body(&mut reply, cap, overflow, limits).await?;
-    Ok(answer)
+    response.body = read_body(&mut stream, max_size, overflow, timeouts).await?;
+    Ok(response)
 }
 
-fn without_body(reply: &Reply) -> Answer {
-    let headers = reply.response.headers();
-    Answer {
-        status: reply.response.status().as_u16(),
-        final_url: reply.url.clone(),
-        hops: reply.hops.clone(),
-        content_type: text(headers, "content-type").map(str::to_owned),
-        content_length: reply.length(),
-        headers: texts(headers),
+fn response_without_body(stream: &ResponseStream) -> Response {
+    let headers = stream.response.headers();
+    Response {
+        status: stream.response.status().as_u16(),
+        final_url: stream.url.clone(),
+        redirect_chain: stream.redirect_chain.clone(),
+        content_type: header_str(headers, "content-type").map(str::to_owned),
+        content_length: stream.content_length(),
+        headers: header_pairs(headers),
         body: Vec::new(),
-        token_sent: reply.token_sent,
-        tries: 1,
+        token_sent: stream.token_sent,
+        attempts: 1,
     }
 }
 
-async fn read_error_body(reply: &mut Reply, cap: u64, limits: Limits) -> Vec<u8> {
-    let body = read_body(reply, cap.min(ERROR_BODY_CAP), Overflow::Cut, limits).await;
+async fn read_error_body(
+    stream: &mut ResponseStream,
+    max_size: u64,
+    timeouts: AttemptTimeouts,
+) -> Vec<u8> {
+    let body =
+        read_body(stream, max_size.min(MAX_ERROR_BODY_SIZE), OverflowPolicy::Truncate, timeouts)
+            .await;
     body.unwrap_or_else(|error| {
         tracing::info!(
             "cannot read the body from `{}`: {}",
-            RedactedUrl::of(&reply.url),
+            RedactedUrl::new(&stream.url),
             error.reason()
         );
         Vec::new()
@@ -211,27 +229,29 @@ async fn read_error_body(reply: &mut Reply, cap: u64, limits: Limits) -> Vec<u8>
 }
 
 async fn read_body(
-    reply: &mut Reply,
-    cap: u64,
-    overflow: Overflow,
-    limits: Limits,
+    stream: &mut ResponseStream,
+    max_size: u64,
+    overflow: OverflowPolicy,
+    timeouts: AttemptTimeouts,
 ) -> Result<Vec<u8>, AttemptError> {
     let mut body = Vec::new();
-    let ends_with_connection = ends_with_connection(&reply.response);
+    let ends_with_connection = ends_with_connection(&stream.response);
     loop {
-        let bytes = match reply.chunk(limits.silence).await {
+        let bytes = match stream.chunk(timeouts.stall).await {
             Ok(Some(bytes)) => bytes,
             Ok(None) => return Ok(body),
             // The parser of the document will notice if it is incomplete.
-            Err(error) if ends_with_connection && error.is_end_of_input() => return Ok(body),
+            Err(error) if ends_with_connection && error.is_unexpected_eof() => return Ok(body),
             Err(error) => return Err(error),
         };
         body.extend_from_slice(&bytes);
-        if body.len() as u64 > cap {
-            if overflow == Overflow::Refuse {
-                return Err(HttpError::TooLarge { url: RedactedUrl::of(&reply.url), cap }.into());
+        if body.len() as u64 > max_size {
+            if overflow == OverflowPolicy::Fail {
+                return Err(
+                    HttpError::TooLarge { url: RedactedUrl::new(&stream.url), max_size }.into()
+                );
             }
-            body.truncate(usize::try_from(cap).unwrap_or(usize::MAX));
+            body.truncate(usize::try_from(max_size).unwrap_or(usize::MAX));
             return Ok(body);
         }
     }

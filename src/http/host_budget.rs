@@ -16,13 +16,13 @@ use tokio::time::{Instant, sleep_until};
 use url::Url;
 
 #[derive(Debug, Default)]
-pub(super) struct HostBudgets {
-    hosts: Mutex<HashMap<String, Arc<HostBudget>>>,
+pub(super) struct HostRateLimiters {
+    hosts: Mutex<HashMap<String, Arc<RateLimiter>>>,
 }
 
-impl HostBudgets {
+impl HostRateLimiters {
     /// The budget for the host and port of `url`.
-    pub(super) fn of(&self, url: &Url) -> Arc<HostBudget> {
+    pub(super) fn for_url(&self, url: &Url) -> Arc<RateLimiter> {
         let port = url.port_or_known_default().unwrap_or_default();
         let host = format!("{}:{port}", url.host_str().unwrap_or_default());
         let mut hosts = self.hosts.lock();
@@ -31,88 +31,88 @@ impl HostBudgets {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct HostBudget {
+pub(super) struct RateLimiter {
     state: Mutex<State>,
     changed: Notify,
 }
 
 /// The maximum number of successful responses needed to raise the limit by one.
-const MOST_CAUTION: usize = 64;
+const MAX_THRESHOLD: usize = 64;
 
 #[derive(Debug)]
 struct State {
-    at_once: usize,
+    max_in_flight: usize,
     in_flight: usize,
     not_before: Option<Instant>,
-    /// Successful responses since `at_once` last changed, and how many are needed to raise it.
-    praise: usize,
-    caution: usize,
+    /// Successful responses since `max_in_flight` last changed, and how many are needed to raise it.
+    successes: usize,
+    threshold: usize,
     /// Whether packages may be fetched in pieces.
-    serves_pieces: bool,
+    supports_ranges: bool,
 }
 
 impl Default for State {
     fn default() -> Self {
         Self {
-            at_once: usize::MAX,
+            max_in_flight: usize::MAX,
             in_flight: 0,
             not_before: None,
-            praise: 0,
-            caution: 0,
-            serves_pieces: true,
+            successes: 0,
+            threshold: 0,
+            supports_ranges: true,
         }
     }
 }
 
 /// When the next request may be sent.
 #[derive(Debug, PartialEq, Eq)]
-enum Turn {
+enum Readiness {
     Now,
     At(Instant),
-    AfterAnother,
+    AfterRelease,
 }
 
 /// Permission for one request. Dropping it lets another request start.
 #[derive(Debug)]
-pub(super) struct Admission {
-    budget: Arc<HostBudget>,
+pub(super) struct Permit {
+    limiter: Arc<RateLimiter>,
 }
 
-impl HostBudget {
+impl RateLimiter {
     /// Waits until another request may be sent.
-    pub(super) async fn admission(self: Arc<Self>) -> Admission {
+    pub(super) async fn acquire(self: Arc<Self>) -> Permit {
         loop {
             let changed = self.changed.notified();
-            let turn = self.state().turn(Instant::now());
-            match turn {
-                Turn::Now => {
-                    return Admission { budget: self.clone() };
+            let readiness = self.state().try_acquire(Instant::now());
+            match readiness {
+                Readiness::Now => {
+                    return Permit { limiter: self.clone() };
                 }
-                Turn::At(time) => sleep_until(time).await,
-                Turn::AfterAnother => changed.await,
+                Readiness::At(time) => sleep_until(time).await,
+                Readiness::AfterRelease => changed.await,
             }
         }
     }
 
     /// The host has reported too many requests, and asks to wait for this time.
-    pub(super) fn exceeded(&self, wait: Duration) {
+    pub(super) fn record_rate_limit(&self, wait: Duration) {
         let now = Instant::now();
-        self.state().exceeded(now, now + wait);
+        self.state().record_rate_limit(now, now + wait);
     }
 
     /// The host has responded without reporting a limit.
-    pub(super) fn succeeded(&self) {
-        self.state().succeeded();
+    pub(super) fn record_success(&self) {
+        self.state().record_success();
         self.changed.notify_waiters();
     }
 
     /// Whether packages may be fetched in pieces: no piece has failed so far.
-    pub(super) fn serves_pieces(&self) -> bool {
-        self.state().serves_pieces
+    pub(super) fn supports_ranges(&self) -> bool {
+        self.state().supports_ranges
     }
 
-    pub(super) fn refuse_pieces(&self) {
-        self.state().serves_pieces = false;
+    pub(super) fn disable_ranges(&self) {
+        self.state().supports_ranges = false;
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -121,40 +121,40 @@ impl HostBudget {
 }
 
 impl State {
-    fn exceeded(&mut self, now: Instant, until: Instant) {
-        self.at_once = (self.at_once.min(self.in_flight) / 2).max(1);
-        self.praise = 0;
+    fn record_rate_limit(&mut self, now: Instant, until: Instant) {
+        self.max_in_flight = (self.max_in_flight.min(self.in_flight) / 2).max(1);
+        self.successes = 0;
         // Reports about requests that were sent together count as one.
         if self.not_before.is_none_or(|time| time <= now) {
-            self.caution = (self.caution * 2).clamp(1, MOST_CAUTION);
+            self.threshold = (self.threshold * 2).clamp(1, MAX_THRESHOLD);
         }
-        self.not_before = Some(self.not_before.map_or(until, |known| known.max(until)));
+        self.not_before = Some(self.not_before.map_or(until, |current| current.max(until)));
     }
 
-    fn succeeded(&mut self) {
-        self.praise += 1;
-        if self.praise >= self.caution {
-            self.praise = 0;
-            self.at_once = self.at_once.saturating_add(1);
+    fn record_success(&mut self) {
+        self.successes += 1;
+        if self.successes >= self.threshold {
+            self.successes = 0;
+            self.max_in_flight = self.max_in_flight.saturating_add(1);
         }
     }
 
-    fn turn(&mut self, now: Instant) -> Turn {
+    fn try_acquire(&mut self, now: Instant) -> Readiness {
         if let Some(time) = self.not_before.filter(|time| *time > now) {
-            return Turn::At(time);
+            return Readiness::At(time);
         }
-        if self.in_flight >= self.at_once {
-            return Turn::AfterAnother;
+        if self.in_flight >= self.max_in_flight {
+            return Readiness::AfterRelease;
         }
         self.in_flight += 1;
-        Turn::Now
+        Readiness::Now
     }
 }
 
-impl Drop for Admission {
+impl Drop for Permit {
     fn drop(&mut self) {
-        self.budget.state().in_flight -= 1;
-        self.budget.changed.notify_waiters();
+        self.limiter.state().in_flight -= 1;
+        self.limiter.changed.notify_waiters();
     }
 }
 
@@ -164,76 +164,76 @@ mod tests {
 
     use super::*;
 
-    fn ready(budget: &Arc<HostBudget>) -> Option<Admission> {
-        Arc::clone(budget).admission().now_or_never()
+    fn acquire_now(limiter: &Arc<RateLimiter>) -> Option<Permit> {
+        Arc::clone(limiter).acquire().now_or_never()
     }
 
     #[test]
-    fn limited_host_waits_as_long_as_it_asks() {
+    fn rate_limited_host_waits_for_retry_after() {
         let (mut state, now) = (State::default(), Instant::now());
         let seconds = |count| now + Duration::from_secs(count);
-        state.exceeded(now, seconds(20));
-        state.exceeded(now, seconds(5));
-        assert_eq!(state.turn(now), Turn::At(seconds(20)));
-        assert_eq!(state.turn(seconds(19)), Turn::At(seconds(20)));
-        assert_eq!(state.turn(seconds(20)), Turn::Now);
+        state.record_rate_limit(now, seconds(20));
+        state.record_rate_limit(now, seconds(5));
+        assert_eq!(state.try_acquire(now), Readiness::At(seconds(20)));
+        assert_eq!(state.try_acquire(seconds(19)), Readiness::At(seconds(20)));
+        assert_eq!(state.try_acquire(seconds(20)), Readiness::Now);
     }
 
     #[tokio::test]
-    async fn ports_and_hosts_have_budgets_of_their_own() {
-        let budgets = HostBudgets::default();
-        let of = |url: &str| budgets.of(&url.parse().unwrap());
-        of("https://example.com/a").exceeded(Duration::from_secs(60));
-        assert!(ready(&of("https://example.com:443/b")).is_none());
-        assert!(ready(&of("https://example.com:8443/a")).is_some());
-        assert!(ready(&of("https://other.example.com/a")).is_some());
+    async fn each_host_and_port_has_its_own_limiter() {
+        let limiters = HostRateLimiters::default();
+        let limiter_for = |url: &str| limiters.for_url(&url.parse().unwrap());
+        limiter_for("https://example.com/a").record_rate_limit(Duration::from_secs(60));
+        assert!(acquire_now(&limiter_for("https://example.com:443/b")).is_none());
+        assert!(acquire_now(&limiter_for("https://example.com:8443/a")).is_some());
+        assert!(acquire_now(&limiter_for("https://other.example.com/a")).is_some());
     }
 
     #[test]
-    fn limited_host_has_half_as_many_at_once_until_it_answers() {
-        let budget = Arc::new(HostBudget::default());
-        let mut held: Vec<_> = (0..8).filter_map(|_| ready(&budget)).collect();
-        assert_eq!(held.len(), 8);
-        budget.exceeded(Duration::ZERO);
-        assert!(ready(&budget).is_none());
-        held.truncate(3);
-        held.extend(ready(&budget));
-        assert_eq!(held.len(), 4, "half of eight");
-        assert!(ready(&budget).is_none());
-        budget.succeeded();
-        held.extend(ready(&budget));
-        assert_eq!(held.len(), 5);
+    fn rate_limit_halves_concurrency_until_requests_succeed() {
+        let limiter = Arc::new(RateLimiter::default());
+        let mut permits: Vec<_> = (0..8).filter_map(|_| acquire_now(&limiter)).collect();
+        assert_eq!(permits.len(), 8);
+        limiter.record_rate_limit(Duration::ZERO);
+        assert!(acquire_now(&limiter).is_none());
+        permits.truncate(3);
+        permits.extend(acquire_now(&limiter));
+        assert_eq!(permits.len(), 4, "half of eight");
+        assert!(acquire_now(&limiter).is_none());
+        limiter.record_success();
+        permits.extend(acquire_now(&limiter));
+        assert_eq!(permits.len(), 5);
     }
 
     #[test]
-    fn host_that_complains_again_is_tried_less_often() {
+    fn repeated_rate_limits_slow_down_recovery() {
         let (mut state, now) = (State::default(), Instant::now());
         let wait = Duration::from_secs(1);
-        let answers_until_one_more = |state: &mut State| {
-            let before = state.at_once;
+        let successes_until_raise = |state: &mut State| {
+            let before = state.max_in_flight;
             (1..=1000).find(|_| {
-                state.succeeded();
-                state.at_once > before
+                state.record_success();
+                state.max_in_flight > before
             })
         };
-        let mut answers = Vec::new();
-        for wave in 0..8 {
-            let sent = now + 2 * wave * wait;
-            state.exceeded(sent, sent + wait);
-            state.exceeded(sent, sent + wait);
-            answers.extend(answers_until_one_more(&mut state));
+        let mut counts = Vec::new();
+        for round in 0..8 {
+            let sent = now + 2 * round * wait;
+            state.record_rate_limit(sent, sent + wait);
+            state.record_rate_limit(sent, sent + wait);
+            counts.extend(successes_until_raise(&mut state));
         }
-        assert_eq!(answers, [1, 2, 4, 8, 16, 32, 64, 64]);
+        assert_eq!(counts, [1, 2, 4, 8, 16, 32, 64, 64]);
     }
 
     #[tokio::test]
-    async fn who_waits_for_another_is_woken() {
-        let budget = Arc::new(HostBudget::default());
-        let held = ready(&budget).unwrap();
-        budget.exceeded(Duration::ZERO);
-        let waiting = tokio::spawn(Arc::clone(&budget).admission());
+    async fn dropping_a_permit_wakes_a_waiter() {
+        let limiter = Arc::new(RateLimiter::default());
+        let permit = acquire_now(&limiter).unwrap();
+        limiter.record_rate_limit(Duration::ZERO);
+        let waiting = tokio::spawn(Arc::clone(&limiter).acquire());
         tokio::task::yield_now().await;
-        drop(held);
+        drop(permit);
         waiting.await.unwrap();
     }
 }

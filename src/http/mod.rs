@@ -62,26 +62,27 @@ mod verifier;
 mod watch;
 
 pub use access::{
-    Access, AccessRules, AllowedHost, AllowedHosts, Purpose, SpecifiedBy, place as place_of,
+    AccessLevel, AccessRules, AllowedHost, AllowedHosts, DownloadPurpose, SpecifiedBy,
+    host_and_port,
 };
-pub use answer::Answer;
-pub use cause::{TransportError, TransportKind};
+pub use answer::Response;
+pub use cause::{TransportError, TransportErrorKind};
 pub use client::Client;
 pub use connector::BucketConnector;
-pub use content::Content;
-pub use download::{DownloadRequest, Downloaded, NoProgress, Progress};
-pub use driver::Driver;
-pub use error::{HttpError, allow_hint};
-pub use get::{GetRequest, Overflow};
-pub use login::set_login;
-pub use memo::Memo;
+pub use content::RequestBody;
+pub use download::{DownloadProgress, DownloadRequest, DownloadedFile, NoProgress};
+pub use driver::BlockingRuntime;
+pub use error::{HttpError, allow_host_hint};
+pub use get::{GetRequest, OverflowPolicy};
+pub use login::set_userinfo;
+pub use memo::SingleFlightCache;
 pub use no_proxy::NoProxy;
-pub use options::{ClientIdentity, ClientOptions, Login};
-pub use pieces::Origin;
+pub use options::{BasicCredentials, ClientIdentity, ClientOptions};
+pub use pieces::RangeSource;
 pub use post::PostRequest;
 pub use proxy::{Proxies, ProxyUrl};
-pub use realm::{is_same as is_same_realm, may_refer_to};
+pub use realm::{is_safe_reference, is_same_origin};
 pub use reqwest::Method;
 pub use retry::RetryPolicy;
 pub use trust_store::TrustStore;
-pub use watch::Watch;
+pub use watch::SpeedMonitor;

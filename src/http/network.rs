@@ -9,15 +9,15 @@ use tokio::net::lookup_host;
 use url::{Host, Url};
 
 /// The addresses of the host of `url`. Empty if it cannot be resolved.
-pub(super) async fn addresses(url: &Url) -> Vec<IpAddr> {
+pub(super) async fn resolve_host(url: &Url) -> Vec<IpAddr> {
     match url.host() {
         Some(Host::Ipv4(address)) => vec![address.into()],
         Some(Host::Ipv6(address)) => vec![address.into()],
         // Some programs resolve these names without DNS.
         Some(Host::Domain(name)) if is_localhost(name) => vec![Ipv4Addr::LOCALHOST.into()],
         Some(Host::Domain(name)) => {
-            let found = lookup_host((name, 0)).await;
-            found.map_or_else(|_| Vec::new(), |found| found.map(|it| it.ip()).collect())
+            let resolved = lookup_host((name, 0)).await;
+            resolved.map_or_else(|_| Vec::new(), |resolved| resolved.map(|it| it.ip()).collect())
         }
         None => Vec::new(),
     }
@@ -30,7 +30,7 @@ fn is_localhost(name: &str) -> bool {
 
 /// IPv4 networks that are not public: those in IANA's special-purpose registry, and one address of
 /// Azure.
-const INNER_V4: [Ipv4Net; 15] = [
+const PRIVATE_V4: [Ipv4Net; 15] = [
     v4([0, 0, 0, 0], 8),        // this network
     v4([10, 0, 0, 0], 8),       // private
     v4([100, 64, 0, 0], 10),    // carrier-grade NAT
@@ -48,10 +48,10 @@ const INNER_V4: [Ipv4Net; 15] = [
     v4([224, 0, 0, 0], 3),      // multicast and reserved
 ];
 
-/// All public IPv6 addresses, except those in [`INNER_V6`].
+/// All public IPv6 addresses, except those in [`PRIVATE_V6`].
 const PUBLIC_V6: Ipv6Net = v6([0x2000, 0], 3);
 
-const INNER_V6: [Ipv6Net; 3] = [
+const PRIVATE_V6: [Ipv6Net; 3] = [
     v6([0x2001, 0], 23),     // protocol assignments, Teredo
     v6([0x2001, 0xdb8], 32), // documentation
     v6([0x3fff, 0], 20),     // documentation
@@ -65,19 +65,20 @@ const fn v6([first, second]: [u16; 2], prefix: u8) -> Ipv6Net {
     Ipv6Net::new_assert(Ipv6Addr::new(first, second, 0, 0, 0, 0, 0, 0), prefix)
 }
 
-pub(super) fn is_inner_address(address: &IpAddr) -> bool {
-    let address = meant(*address);
+pub(super) fn is_private_ip(address: &IpAddr) -> bool {
+    let address = unwrap_embedded_ipv4(*address);
     let is_special = match address {
-        IpAddr::V4(address) => INNER_V4.iter().any(|inner| inner.contains(&address)),
+        IpAddr::V4(address) => PRIVATE_V4.iter().any(|network| network.contains(&address)),
         IpAddr::V6(address) => {
-            !PUBLIC_V6.contains(&address) || INNER_V6.iter().any(|inner| inner.contains(&address))
+            !PUBLIC_V6.contains(&address)
+                || PRIVATE_V6.iter().any(|network| network.contains(&address))
         }
     };
-    is_special || own_address_towards(address).is_ok_and(|own| is_neighbour(own, address))
+    is_special || local_address_for(address).is_ok_and(|local| is_same_subnet(local, address))
 }
 
 /// Some IPv6 addresses contain an IPv4 address and stand for it.
-fn meant(address: IpAddr) -> IpAddr {
+fn unwrap_embedded_ipv4(address: IpAddr) -> IpAddr {
     let IpAddr::V6(v6) = address else {
         return address;
     };
@@ -92,7 +93,7 @@ fn meant(address: IpAddr) -> IpAddr {
 }
 
 /// The address of this machine that `address` would see. Connecting a UDP socket sends nothing.
-fn own_address_towards(address: IpAddr) -> std::io::Result<IpAddr> {
+fn local_address_for(address: IpAddr) -> std::io::Result<IpAddr> {
     let any: IpAddr = match address {
         IpAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
         IpAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
@@ -102,9 +103,9 @@ fn own_address_towards(address: IpAddr) -> std::io::Result<IpAddr> {
     Ok(socket.local_addr()?.ip())
 }
 
-/// Whether `address` is this machine, which has the address `own`, or is in the same small network.
-fn is_neighbour(own: IpAddr, address: IpAddr) -> bool {
-    IpNet::new_assert(own, if own.is_ipv4() { 24 } else { 64 }).contains(&address)
+/// Whether `address` is this machine, which has the address `local`, or is in the same small network.
+fn is_same_subnet(local: IpAddr, address: IpAddr) -> bool {
+    IpNet::new_assert(local, if local.is_ipv4() { 24 } else { 64 }).contains(&address)
 }
 
 /// Resolves names, but fails if any address is not public. This way, a name cannot resolve to
@@ -115,11 +116,11 @@ pub(super) struct PublicResolver;
 impl Resolve for PublicResolver {
     fn resolve(&self, name: Name) -> Resolving {
         Box::pin(async move {
-            let found: Vec<SocketAddr> = lookup_host((name.as_str(), 0)).await?.collect();
-            if found.iter().any(|it| is_inner_address(&it.ip())) {
+            let resolved: Vec<SocketAddr> = lookup_host((name.as_str(), 0)).await?.collect();
+            if resolved.iter().any(|it| is_private_ip(&it.ip())) {
                 return Err("the name resolves to a private address".into());
             }
-            Ok(Box::new(found.into_iter()) as Addrs)
+            Ok(Box::new(resolved.into_iter()) as Addrs)
         })
     }
 }
@@ -129,7 +130,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn servers_of_this_machine_and_of_private_networks_are_inner() {
+    async fn loopback_and_private_networks_are_private() {
         for (url, expected) in [
             ("https://127.0.0.1/", true),
             ("https://0x7f.1/", true),
@@ -172,24 +173,24 @@ mod tests {
             ("https://[2606:2800:21f::1]/", false),
             ("https://no-such-host.invalid/", false),
         ] {
-            let found = addresses(&url.parse().unwrap()).await;
-            assert_eq!(found.iter().any(is_inner_address), expected, "{url}");
+            let resolved = resolve_host(&url.parse().unwrap()).await;
+            assert_eq!(resolved.iter().any(is_private_ip), expected, "{url}");
         }
     }
 
     #[test]
-    fn this_machine_and_its_neighbours_are_inner_whatever_their_addresses() {
-        for (own, address, expected) in [
+    fn local_subnet_is_private_even_with_public_addresses() {
+        for (local, address, expected) in [
             ("5.9.1.10", "5.9.1.10", true),
             ("5.9.1.10", "5.9.1.77", true),
             ("5.9.1.10", "5.9.2.10", false),
             ("2a01:4f8:1:2::5", "2a01:4f8:1:2::77", true),
             ("2a01:4f8:1:2::5", "2a01:4f8:1:3::5", false),
         ] {
-            let is_neighbour = is_neighbour(own.parse().unwrap(), address.parse().unwrap());
-            assert_eq!(is_neighbour, expected, "{own} {address}");
+            let is_same_subnet = is_same_subnet(local.parse().unwrap(), address.parse().unwrap());
+            assert_eq!(is_same_subnet, expected, "{local} {address}");
         }
-        let own = own_address_towards(Ipv4Addr::LOCALHOST.into());
-        assert_eq!(own.unwrap(), Ipv4Addr::LOCALHOST);
+        let local = local_address_for(Ipv4Addr::LOCALHOST.into());
+        assert_eq!(local.unwrap(), Ipv4Addr::LOCALHOST);
     }
 }

@@ -7,22 +7,22 @@ use url::{Host, Url};
 
 /// The value of `NO_PROXY`. Invalid entries are ignored.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct NoProxy(Vec<Exception>);
+pub struct NoProxy(Vec<NoProxyEntry>);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Exception {
-    host: Pattern,
+struct NoProxyEntry {
+    host: HostPattern,
     /// `None` means every port.
     port: Option<u16>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Pattern {
-    Every,
+enum HostPattern {
+    Any,
     /// `example.com`: the host and its subdomains.
     Domain(String),
     /// `.example.com` and `*.example.com`: only subdomains. Stored with the leading dot.
-    Below(String),
+    Subdomains(String),
     /// A single address, or a network if the prefix is shorter than the address.
     Network(IpNet),
 }
@@ -31,35 +31,35 @@ impl NoProxy {
     /// Parses a comma-separated list.
     pub fn parse(text: &str) -> Self {
         let entries = text.split(',').map(str::trim);
-        Self(entries.filter_map(exception).collect())
+        Self(entries.filter_map(parse_entry).collect())
     }
 
     /// Whether to reach the host of `url` without a proxy.
-    pub(super) fn names(&self, url: &Url) -> bool {
+    pub(super) fn matches(&self, url: &Url) -> bool {
         let port = url.port_or_known_default();
-        let fits = |it: &Exception| it.port.is_none() || it.port == port;
-        let mut for_port = self.0.iter().filter(|it| fits(it));
-        url.host().is_some_and(|host| for_port.any(|it| it.host.is(&host)))
+        let matches_port = |it: &NoProxyEntry| it.port.is_none() || it.port == port;
+        let mut for_port = self.0.iter().filter(|it| matches_port(it));
+        url.host().is_some_and(|host| for_port.any(|it| it.host.matches(&host)))
     }
 }
 
-fn exception(text: &str) -> Option<Exception> {
-    if let Some(host) = address(text) {
-        return Some(Exception { host, port: None });
+fn parse_entry(text: &str) -> Option<NoProxyEntry> {
+    if let Some(host) = parse_network(text) {
+        return Some(NoProxyEntry { host, port: None });
     }
     let (host, port) = match text.rsplit_once(':') {
         Some((host, "")) => (host, None),
         Some((host, port)) => (host, Some(port.parse().ok()?)),
         None => (text, None),
     };
-    let host = match address(host) {
+    let host = match parse_network(host) {
         Some(host) => host,
-        None => name(host)?,
+        None => parse_domain(host)?,
     };
-    Some(Exception { host, port })
+    Some(NoProxyEntry { host, port })
 }
 
-fn address(text: &str) -> Option<Pattern> {
+fn parse_network(text: &str) -> Option<HostPattern> {
     let (text, bits) = match text.split_once('/') {
         Some((text, bits)) => (text, Some(bits.parse::<u8>().ok()?)),
         None => (text, None),
@@ -67,31 +67,31 @@ fn address(text: &str) -> Option<Pattern> {
     let text = text.strip_prefix('[').and_then(|it| it.strip_suffix(']')).unwrap_or(text);
     let address: IpAddr = text.parse().ok()?;
     let network = bits.map_or(Ok(address.into()), |bits| IpNet::new(address, bits));
-    network.ok().map(Pattern::Network)
+    network.ok().map(HostPattern::Network)
 }
 
-fn name(text: &str) -> Option<Pattern> {
+fn parse_domain(text: &str) -> Option<HostPattern> {
     let text = idna::domain_to_ascii(text).unwrap_or_else(|_| text.to_ascii_lowercase());
     match text.strip_prefix('*').unwrap_or(&text) {
-        "" => text.starts_with('*').then_some(Pattern::Every),
-        below if below.starts_with('.') => Some(Pattern::Below(below.to_owned())),
+        "" => text.starts_with('*').then_some(HostPattern::Any),
+        suffix if suffix.starts_with('.') => Some(HostPattern::Subdomains(suffix.to_owned())),
         _ if text.starts_with('*') => None,
-        domain => Some(Pattern::Domain(domain.to_owned())),
+        domain => Some(HostPattern::Domain(domain.to_owned())),
     }
 }
 
-impl Pattern {
-    fn is(&self, host: &Host<&str>) -> bool {
+impl HostPattern {
+    fn matches(&self, host: &Host<&str>) -> bool {
         match (self, host) {
-            (Self::Every, _) => true,
+            (Self::Any, _) => true,
             (Self::Domain(domain), Host::Domain(host)) => {
                 let rest = host.strip_suffix(domain.as_str());
                 rest.is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
             }
-            (Self::Below(domain), Host::Domain(host)) => host.ends_with(domain.as_str()),
+            (Self::Subdomains(domain), Host::Domain(host)) => host.ends_with(domain.as_str()),
             (Self::Network(network), Host::Ipv4(host)) => network.contains(&IpAddr::V4(*host)),
             (Self::Network(network), Host::Ipv6(host)) => network.contains(&IpAddr::V6(*host)),
-            (Self::Domain(_) | Self::Below(_), Host::Ipv4(_) | Host::Ipv6(_))
+            (Self::Domain(_) | Self::Subdomains(_), Host::Ipv4(_) | Host::Ipv6(_))
             | (Self::Network(..), Host::Domain(_)) => false,
         }
     }
@@ -102,8 +102,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hosts_are_excepted_as_by_the_tools() {
-        for (list, url, is_named) in [
+    fn hosts_match_as_in_the_tools() {
+        for (list, url, expected) in [
             ("example.com", "https://example.com/", true),
             ("Example.com", "https://a.example.com/", true),
             ("example.com", "https://notexample.com/", false),
@@ -129,8 +129,8 @@ mod tests {
             ("", "https://example.com/", false),
             (" , ", "https://example.com/", false),
         ] {
-            let names = NoProxy::parse(list).names(&url.parse().unwrap());
-            assert_eq!(names, is_named, "`{list}` and `{url}`");
+            let actual = NoProxy::parse(list).matches(&url.parse().unwrap());
+            assert_eq!(actual, expected, "`{list}` and `{url}`");
         }
     }
 }

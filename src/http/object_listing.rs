@@ -7,11 +7,12 @@
 const ENTRIES: [[&str; 2]; 2] = [["Contents", "Key"], ["Blob", "Name"]];
 
 /// Removes the objects whose keys end with a slash.
-pub(super) fn without_directories(listing: &str) -> String {
+pub(super) fn remove_directory_markers(listing: &str) -> String {
     ENTRIES.iter().fold(listing.to_owned(), |listing, [entry, key]| {
         let (mut kept, mut rest) = (String::with_capacity(listing.len()), listing.as_str());
-        while let Some((before, found, after)) = element(rest, entry) {
-            let is_directory = element(found, key).is_some_and(|(_, key, _)| key.ends_with('/'));
+        while let Some((before, content, after)) = split_element(rest, entry) {
+            let is_directory =
+                split_element(content, key).is_some_and(|(_, key, _)| key.ends_with('/'));
             let end = if is_directory { before.len() } else { rest.len() - after.len() };
             kept.push_str(&rest[..end]);
             rest = after;
@@ -21,15 +22,15 @@ pub(super) fn without_directories(listing: &str) -> String {
 }
 
 /// Whether the library can ask for the next page. It would panic if the address became too long.
-pub(super) fn has_usable_token(listing: &str) -> bool {
+pub(super) fn has_valid_continuation_token(listing: &str) -> bool {
     /// In bytes. Those of the known stores are much shorter.
-    const LONGEST: usize = 8192;
-    let tokens = ["NextContinuationToken", "NextMarker"].map(|name| element(listing, name));
-    tokens.iter().flatten().all(|(_, token, _)| token.len() <= LONGEST)
+    const MAX_TOKEN_LEN: usize = 8192;
+    let tokens = ["NextContinuationToken", "NextMarker"].map(|name| split_element(listing, name));
+    tokens.iter().flatten().all(|(_, token, _)| token.len() <= MAX_TOKEN_LEN)
 }
 
 /// What is before the first element with this name, in it and after it.
-fn element<'t>(text: &'t str, name: &str) -> Option<(&'t str, &'t str, &'t str)> {
+fn split_element<'t>(text: &'t str, name: &str) -> Option<(&'t str, &'t str, &'t str)> {
     let (before, rest) = text.split_once(&format!("<{name}>"))?;
     let (content, after) = rest.split_once(&format!("</{name}>"))?;
     Some((before, content, after))
@@ -48,12 +49,15 @@ mod tests {
         let kept = [contents("a"), prefix, contents("b/c d"), blob("a&amp;b")];
         let [first, second, third, fourth] = kept.clone();
         let mixed = [contents("a/"), first, second, third, contents("b//"), blob("c/"), fourth];
-        assert_eq!(without_directories(&all(&mixed)), all(&kept));
+        assert_eq!(remove_directory_markers(&all(&mixed)), all(&kept));
     }
 
     #[test]
     fn long_tokens_are_noticed() {
         let page = |length| format!("<L><NextMarker>{}</NextMarker></L>", "x".repeat(length));
-        assert!(has_usable_token(&page(1000)) && !has_usable_token(&page(70_000)));
+        assert!(
+            has_valid_continuation_token(&page(1000))
+                && !has_valid_continuation_token(&page(70_000))
+        );
     }
 }

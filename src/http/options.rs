@@ -17,10 +17,10 @@ pub struct ClientIdentity {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Login {
+pub struct BasicCredentials {
     /// `HOST` or `HOST:PORT` as in URLs; `None` for every host.
-    pub place: Option<String>,
-    pub name: String,
+    pub host: Option<String>,
+    pub username: String,
     pub password: Secret,
 }
 
@@ -33,13 +33,13 @@ pub struct ClientOptions {
     pub client_identity: Option<ClientIdentity>,
     /// User names and passwords, only for package downloads. The first match is used; entries
     /// without a host only if no other matches.
-    pub logins: Vec<Login>,
+    pub netrc_credentials: Vec<BasicCredentials>,
     /// The timeout for connecting, including TLS.
     pub connect_timeout: Duration,
     /// How long a server may send nothing.
     pub stall_timeout: Duration,
     /// If the rest of a package would take longer than this, it is fetched over several connections.
-    pub slow_after: Duration,
+    pub parallel_threshold: Duration,
     /// The timeout for one attempt to get a document, from connecting to the last byte. Packages
     /// have no such limit. Set by `TF_REGISTRY_CLIENT_TIMEOUT`.
     pub request_timeout: Option<Duration>,
@@ -59,10 +59,10 @@ impl Default for ClientOptions {
             trust_store: TrustStore::new(None, None),
             ca_files: Vec::new(),
             client_identity: None,
-            logins: Vec::new(),
+            netrc_credentials: Vec::new(),
             connect_timeout: Duration::from_secs(10),
             stall_timeout: Duration::from_secs(30),
-            slow_after: Duration::from_secs(2),
+            parallel_threshold: Duration::from_secs(2),
             request_timeout: Some(Duration::from_secs(10)),
             user_agent_suffix: None,
             proxies: Proxies::default(),
@@ -74,7 +74,7 @@ impl Default for ClientOptions {
 
 impl ClientOptions {
     /// Whether the user chose something that may turn out to be invalid.
-    pub(super) fn has_own_settings(&self) -> bool {
+    pub(super) fn has_custom_settings(&self) -> bool {
         !self.ca_files.is_empty()
             || self.client_identity.is_some()
             || self.user_agent_suffix.is_some()

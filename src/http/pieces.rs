@@ -28,28 +28,30 @@ use tokio::task::JoinHandle;
 use tracing::Instrument;
 use url::Url;
 
-use crate::http::exchange::{AttemptError, Outgoing, Reply, exchange};
-use crate::http::host_budget::HostBudget;
+use crate::http::exchange::{
+    AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
+};
+use crate::http::host_budget::RateLimiter;
 use crate::http::resume::{ContentRange, Validator};
-use crate::http::watch::Watch;
+use crate::http::watch::SpeedMonitor;
 use crate::http::{Client, TransportError};
 use crate::secret::{RedactedUrl, Secret};
 
 /// Large enough that the time between two requests hardly counts.
-pub(super) const PIECE: u64 = 2 << 20;
+pub(super) const RANGE_SIZE: u64 = 2 << 20;
 
 const CONNECTIONS: usize = 4;
 
 /// The memory for downloads is divided into shares: one for each download, and several more for one
 /// in pieces. While many packages are on their way, none is fetched in pieces.
-pub(super) const SHARES: usize = 16;
-const SHARES_FOR_PIECES: u32 = 8;
+pub(super) const MEMORY_PERMITS: usize = 16;
+const RANGE_DOWNLOAD_PERMITS: u32 = 8;
 
 /// Bytes are passed on in parts of this size, because their receiver limits their number.
-const PART: usize = 256 << 10;
+const CHUNK_SIZE: usize = 256 << 10;
 
 /// The server that sends a package, and what identifies the file there.
-pub struct Origin {
+pub struct RangeSource {
     pub(super) client: Client,
     pub(super) url: Url,
     pub(super) bearer: Option<Secret>,
@@ -58,19 +60,19 @@ pub struct Origin {
     pub(super) total: u64,
 }
 
-impl Origin {
-    /// The server that sent `reply`, and nothing that it was not allowed to get.
-    pub(super) fn of(
+impl RangeSource {
+    /// The server that sent `stream`, and nothing that it was not allowed to get.
+    pub(super) fn new(
         client: &Client,
-        reply: &Reply,
+        stream: &ResponseStream,
         bearer: Option<&Secret>,
         validator: &Validator,
         total: u64,
     ) -> Self {
         Self {
-            client: client.specified_by(reply.by),
-            url: reply.url.clone(),
-            bearer: bearer.filter(|_| reply.token_sent).cloned(),
+            client: client.with_specified_by(stream.specified_by),
+            url: stream.url.clone(),
+            bearer: bearer.filter(|_| stream.token_sent).cloned(),
             validator: validator.clone(),
             total,
         }
@@ -82,170 +84,182 @@ impl Origin {
     }
 
     /// The last `count` bytes of the package; `None` if the server does not send them.
-    pub async fn end(&self, count: u64) -> Option<Bytes> {
-        if !self.budget().serves_pieces() {
+    pub async fn fetch_tail(&self, count: u64) -> Option<Bytes> {
+        if !self.rate_limiter().supports_ranges() {
             return None;
         }
-        let end = self.fetch(self.total.saturating_sub(count)..self.total).await;
-        let end = end.inspect_err(|error| {
-            tracing::info!("no end of `{}`: {}", RedactedUrl::of(&self.url), error.reason());
-            self.budget().refuse_pieces();
+        let tail = self.fetch(self.total.saturating_sub(count)..self.total).await;
+        let tail = tail.inspect_err(|error| {
+            tracing::info!("no end of `{}`: {}", RedactedUrl::new(&self.url), error.reason());
+            self.rate_limiter().disable_ranges();
         });
-        end.ok()
+        tail.ok()
     }
 
-    fn budget(&self) -> Arc<HostBudget> {
-        self.client.budget(&self.url)
+    fn rate_limiter(&self) -> Arc<RateLimiter> {
+        self.client.rate_limiter(&self.url)
     }
 
     async fn fetch(&self, range: Range<u64>) -> Result<Bytes, AttemptError> {
         // A host that limits requests gets no additional ones.
-        let _admission = self.budget().admission().now_or_never().ok_or_else(|| self.refused())?;
+        let _permit =
+            self.rate_limiter().acquire().now_or_never().ok_or_else(|| self.wrong_range_error())?;
         let mut headers = HeaderMap::new();
-        self.validator.ask_piece(&mut headers, &range);
+        self.validator.request_range(&mut headers, &range);
         let bearer = self.bearer.as_ref();
-        let outgoing = Outgoing::get(&self.url, headers, bearer, 0);
-        let reply = exchange(&self.client, self.client.packages(), &outgoing).await?;
-        let headers = reply.response.headers();
+        let outgoing = OutgoingRequest::get(&self.url, headers, bearer, 0);
+        let stream =
+            send_following_redirects(&self.client, self.client.package_pool(), &outgoing).await?;
+        let headers = stream.response.headers();
         let (first, last, total) = (range.start, range.end - 1, Some(self.total));
-        let is_piece = reply.response.status() == 206
-            && !reply.is_compressed()
-            && ContentRange::of(headers) == Some(ContentRange { first, last, total })
-            && self.validator.fits(headers);
-        if is_piece { self.read(reply, range.end - range.start).await } else { Err(self.refused()) }
+        let is_requested_range = stream.response.status() == 206
+            && !stream.is_compressed()
+            && ContentRange::from_headers(headers) == Some(ContentRange { first, last, total })
+            && self.validator.matches(headers);
+        if is_requested_range {
+            self.read(stream, range.end - range.start).await
+        } else {
+            Err(self.wrong_range_error())
+        }
     }
 
-    async fn read(&self, mut reply: Reply, size: u64) -> Result<Bytes, AttemptError> {
-        let silence = self.client.limits().silence;
-        let mut watch = Watch::start(0);
-        let mut piece = BytesMut::with_capacity(usize::try_from(size).unwrap_or_default());
+    async fn read(&self, mut stream: ResponseStream, size: u64) -> Result<Bytes, AttemptError> {
+        let stall_timeout = self.client.timeouts().stall;
+        let mut monitor = SpeedMonitor::start(0);
+        let mut buffer = BytesMut::with_capacity(usize::try_from(size).unwrap_or_default());
         loop {
-            let part = reply.chunk(silence).await?;
-            piece.extend_from_slice(part.as_deref().unwrap_or_default());
-            let come = piece.len() as u64;
-            if come > size || watch.is_trickle(come, silence) || part.is_none() && come < size {
-                return Err(self.refused());
+            let chunk = stream.chunk(stall_timeout).await?;
+            buffer.extend_from_slice(chunk.as_deref().unwrap_or_default());
+            let received = buffer.len() as u64;
+            if received > size
+                || monitor.is_too_slow(received, stall_timeout)
+                || chunk.is_none() && received < size
+            {
+                return Err(self.wrong_range_error());
             }
-            if part.is_none() {
-                return Ok(piece.freeze());
+            if chunk.is_none() {
+                return Ok(buffer.freeze());
             }
         }
     }
 
-    fn refused(&self) -> AttemptError {
+    fn wrong_range_error(&self) -> AttemptError {
         AttemptError::Transport {
-            url: RedactedUrl::of(&self.url),
+            url: RedactedUrl::new(&self.url),
             source: TransportError::wrong_range(),
         }
     }
 }
 
 /// A request for a piece. Dropping it ends the request.
-struct Piece {
-    request: JoinHandle<Result<Bytes, AttemptError>>,
-    has_arrived: Arc<AtomicBool>,
+struct RangeRequest {
+    task: JoinHandle<Result<Bytes, AttemptError>>,
+    is_complete: Arc<AtomicBool>,
 }
 
-impl Piece {
-    fn request(origin: &Arc<Origin>, range: Range<u64>) -> Self {
-        let (origin, has_arrived) = (Arc::clone(origin), Arc::new(AtomicBool::new(false)));
-        let arrived = Arc::clone(&has_arrived);
-        let request = async move {
-            let piece = origin.fetch(range).await?;
-            arrived.store(true, Ordering::Relaxed);
-            Ok(piece)
+impl RangeRequest {
+    fn spawn(source: &Arc<RangeSource>, range: Range<u64>) -> Self {
+        let (source, is_complete) = (Arc::clone(source), Arc::new(AtomicBool::new(false)));
+        let completed = Arc::clone(&is_complete);
+        let task = async move {
+            let bytes = source.fetch(range).await?;
+            completed.store(true, Ordering::Relaxed);
+            Ok(bytes)
         };
-        Self { request: tokio::spawn(request.in_current_span()), has_arrived }
+        Self { task: tokio::spawn(task.in_current_span()), is_complete }
     }
 }
 
-impl Drop for Piece {
+impl Drop for RangeRequest {
     fn drop(&mut self) {
-        self.request.abort();
+        self.task.abort();
     }
 }
 
 /// The pieces of a package from a certain offset on.
-pub(super) struct Pieces {
-    origin: Arc<Origin>,
+pub(super) struct RangeDownload {
+    source: Arc<RangeSource>,
     start: u64,
     /// Where the next piece to request starts.
     end: u64,
-    queue: VecDeque<Piece>,
+    queue: VecDeque<RangeRequest>,
     /// The rest of the piece whose turn it is.
     current: Bytes,
-    _shares: OwnedSemaphorePermit,
+    _memory_permit: OwnedSemaphorePermit,
 }
 
-impl Pieces {
+impl RangeDownload {
     /// Requests the first pieces, while another connection continues at `offset`. Returns `None` if
     /// the rest is short, the host has failed to send pieces, or many other downloads are running.
-    pub(super) fn request(origin: Origin, offset: u64) -> Option<Self> {
-        let start = offset + 2 * PIECE;
-        if start + CONNECTIONS as u64 * PIECE > origin.total || !origin.budget().serves_pieces() {
+    pub(super) fn try_start(source: RangeSource, offset: u64) -> Option<Self> {
+        let start = offset + 2 * RANGE_SIZE;
+        if start + CONNECTIONS as u64 * RANGE_SIZE > source.total
+            || !source.rate_limiter().supports_ranges()
+        {
             return None;
         }
-        let shares = origin.client.shares(SHARES_FOR_PIECES)?;
+        let permit = source.client.try_acquire_memory(RANGE_DOWNLOAD_PERMITS)?;
         tracing::info!(
             "fetching `{}` over {CONNECTIONS} connections",
-            RedactedUrl::of(&origin.url)
+            RedactedUrl::new(&source.url)
         );
-        let mut pieces = Self {
-            origin: Arc::new(origin),
+        let mut download = Self {
+            source: Arc::new(source),
             start,
             end: start,
             queue: VecDeque::new(),
             current: Bytes::new(),
-            _shares: shares,
+            _memory_permit: permit,
         };
-        pieces.fill(CONNECTIONS - 1);
-        Some(pieces)
+        download.fill_queue(CONNECTIONS - 1);
+        Some(download)
     }
 
     /// How many bytes the first connection still has to deliver when it is at `offset`.
-    pub(super) fn distance(&self, offset: u64) -> usize {
+    pub(super) fn bytes_until_start(&self, offset: u64) -> usize {
         usize::try_from(self.start.saturating_sub(offset)).unwrap_or(usize::MAX)
     }
 
     /// Whether all requested pieces have arrived.
-    pub(super) fn have_arrived(&self) -> bool {
-        self.queue.iter().all(|piece| piece.has_arrived.load(Ordering::Relaxed))
+    pub(super) fn is_ready(&self) -> bool {
+        self.queue.iter().all(|request| request.is_complete.load(Ordering::Relaxed))
     }
 
     /// Leaves the first piece to the first connection, which was faster.
-    pub(super) fn overtaken(mut self) -> Option<Self> {
+    pub(super) fn skip_first(mut self) -> Option<Self> {
         self.queue.pop_front();
-        self.start += PIECE;
+        self.start += RANGE_SIZE;
         if self.queue.is_empty() {
-            self.give_up("the others are not faster");
+            self.abandon("the others are not faster");
             return None;
         }
         Some(self)
     }
 
     /// The next bytes, or `None` at the end of the package.
-    pub(super) async fn next(&mut self) -> Result<Option<Bytes>, AttemptError> {
+    pub(super) async fn next_chunk(&mut self) -> Result<Option<Bytes>, AttemptError> {
         if self.current.is_empty() {
-            self.fill(CONNECTIONS);
-            let Some(mut piece) = self.queue.pop_front() else { return Ok(None) };
-            self.current =
-                (&mut piece.request).await.unwrap_or_else(|_| Err(self.origin.refused()))?;
+            self.fill_queue(CONNECTIONS);
+            let Some(mut request) = self.queue.pop_front() else { return Ok(None) };
+            self.current = (&mut request.task)
+                .await
+                .unwrap_or_else(|_| Err(self.source.wrong_range_error()))?;
         }
-        Ok(Some(self.current.split_to(PART.min(self.current.len()))))
+        Ok(Some(self.current.split_to(CHUNK_SIZE.min(self.current.len()))))
     }
 
     /// Fetches no more pieces from this host.
-    pub(super) fn give_up(self, reason: &str) {
-        let url = RedactedUrl::of(&self.origin.url);
+    pub(super) fn abandon(self, reason: &str) {
+        let url = RedactedUrl::new(&self.source.url);
         tracing::info!("continuing `{url}` over one connection: {reason}");
-        self.origin.budget().refuse_pieces();
+        self.source.rate_limiter().disable_ranges();
     }
 
-    fn fill(&mut self, most: usize) {
-        while self.queue.len() < most && self.end < self.origin.total {
-            let range = self.end..self.origin.total.min(self.end + PIECE);
+    fn fill_queue(&mut self, max_len: usize) {
+        while self.queue.len() < max_len && self.end < self.source.total {
+            let range = self.end..self.source.total.min(self.end + RANGE_SIZE);
             self.end = range.end;
-            self.queue.push_back(Piece::request(&self.origin, range));
+            self.queue.push_back(RangeRequest::spawn(&self.source, range));
         }
     }
 }

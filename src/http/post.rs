@@ -3,10 +3,10 @@
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_TYPE};
 use url::{Url, form_urlencoded};
 
-use crate::http::exchange::{Reply, receive};
-use crate::http::get::{read_answer, within};
+use crate::http::exchange::{ResponseStream, receive_with_timeout};
+use crate::http::get::{read_response, with_timeout};
 use crate::http::realm;
-use crate::http::{Answer, Client, HttpError, Overflow, TransportKind};
+use crate::http::{Client, HttpError, OverflowPolicy, Response, TransportErrorKind};
 use crate::secret::RedactedUrl;
 
 /// A form for the token endpoint of `login.v1`.
@@ -20,21 +20,21 @@ pub struct PostRequest<'a> {
     /// Names and values, in the order to send them.
     pub fields: &'a [(&'a str, &'a str)],
     /// The maximum size of the response in bytes.
-    pub cap: u64,
+    pub max_size: u64,
 }
 
 impl Client {
     /// Sends a form and returns the response with any status.
-    pub async fn post_form(&self, request: &PostRequest<'_>) -> Result<Answer, HttpError> {
+    pub async fn post_form(&self, request: &PostRequest<'_>) -> Result<Response, HttpError> {
         realm::check_scheme(&request.url)?;
         let form =
             form_urlencoded::Serializer::new(String::new()).extend_pairs(request.fields).finish();
-        let limits = self.limits();
-        tracing::info!("POST `{}`", RedactedUrl::of(&request.url));
-        let client = self.client_for(self.documents(), &request.url, self.by());
+        let timeouts = self.timeouts();
+        tracing::info!("POST `{}`", RedactedUrl::new(&request.url));
+        let client = self.client_for(self.document_pool(), &request.url, self.specified_by());
         let client = client.await?;
         let work = async {
-            let sending = client
+            let pending = client
                 .post(request.url.clone())
                 .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
                 .header(ACCEPT, "application/json")
@@ -42,11 +42,17 @@ impl Client {
                 .body(form)
                 .send();
             let url = request.url.clone();
-            let response = receive(sending, &url, TransportKind::Stalled, limits.head).await?;
-            let reply = Reply::new(response, url, self.by());
-            read_answer(reply, request.cap, Overflow::Refuse, limits).await
+            let response = receive_with_timeout(
+                pending,
+                &url,
+                TransportErrorKind::Stalled,
+                timeouts.response_head,
+            )
+            .await?;
+            let stream = ResponseStream::new(response, url, self.specified_by());
+            read_response(stream, request.max_size, OverflowPolicy::Fail, timeouts).await
         };
-        let answer = within(self.request_timeout(), &request.url, work).await;
-        answer.map_err(|error| error.into_error(1))
+        let result = with_timeout(self.request_timeout(), &request.url, work).await;
+        result.map_err(|error| error.into_error(1))
     }
 }

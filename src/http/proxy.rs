@@ -12,13 +12,13 @@ use crate::secret::Secret;
 pub struct Proxies {
     pub https: Option<ProxyUrl>,
     pub http: Option<ProxyUrl>,
-    pub exceptions: NoProxy,
+    pub no_proxy: NoProxy,
 }
 
 impl Proxies {
     pub(super) fn for_url(&self, url: &Url) -> Option<&ProxyUrl> {
         let proxy = if url.scheme() == "https" { &self.https } else { &self.http };
-        proxy.as_ref().filter(|_| !is_loopback(url) && !self.exceptions.names(url))
+        proxy.as_ref().filter(|_| !is_loopback(url) && !self.no_proxy.matches(url))
     }
 }
 
@@ -41,14 +41,14 @@ impl ProxyUrl {
             "socks4a" => "socks4a",
             _ => "http",
         };
-        let (login, server) = match rest.rsplit_once('@') {
-            Some((login, server)) => {
-                let (user, password) = login.split_once(':').unwrap_or((login, ""));
-                (format!("{}:{}@", escaped(user), escaped(password)), server)
+        let (userinfo, server) = match rest.rsplit_once('@') {
+            Some((userinfo, server)) => {
+                let (user, password) = userinfo.split_once(':').unwrap_or((userinfo, ""));
+                (format!("{}:{}@", escape_userinfo(user), escape_userinfo(password)), server)
             }
             None => (String::new(), rest),
         };
-        let url = Url::parse(&format!("{scheme}://{login}{server}")).ok()?;
+        let url = Url::parse(&format!("{scheme}://{userinfo}{server}")).ok()?;
         url.has_host().then(|| Self(Secret::new(url)))
     }
 
@@ -58,7 +58,7 @@ impl ProxyUrl {
 }
 
 /// Escapes all special characters, and keeps the escapes that `text` already has.
-fn escaped(text: &str) -> String {
+fn escape_userinfo(text: &str) -> String {
     escape_component(&unescape(text).unwrap_or_else(|| text.into()))
 }
 
@@ -87,8 +87,8 @@ mod tests {
 
     #[test]
     fn proxy_is_chosen_by_scheme_and_never_for_loopback() {
-        let (https, exceptions) = (ProxyUrl::parse("proxy.corp"), NoProxy::parse(".inner.corp"));
-        let proxies = Proxies { https, http: None, exceptions };
+        let (https, no_proxy) = (ProxyUrl::parse("proxy.corp"), NoProxy::parse(".inner.corp"));
+        let proxies = Proxies { https, http: None, no_proxy };
         for (url, has_proxy) in [
             ("https://example.com/", true),
             ("https://inner.corp/", true),

@@ -6,14 +6,14 @@ use crate::http::HttpError;
 use crate::secret::RedactedUrl;
 
 /// Whether both URLs have exactly the same scheme, host and port.
-pub fn is_same(one: &Url, other: &Url) -> bool {
+pub fn is_same_origin(one: &Url, other: &Url) -> bool {
     one.origin() == other.origin()
 }
 
 /// Whether the server at `from` may refer to `to`. From https, it may only lead to plain http on
 /// its own host, as servers behind a load balancer do; that logs a warning. Elsewhere, anyone on
 /// the network could replace a package or read a token (promises 3 to 5).
-pub fn may_refer_to(from: &Url, to: &Url) -> bool {
+pub fn is_safe_reference(from: &Url, to: &Url) -> bool {
     if from.scheme() != "https" || to.scheme() == "https" {
         return true;
     }
@@ -30,7 +30,7 @@ pub fn may_refer_to(from: &Url, to: &Url) -> bool {
 pub(super) fn check_scheme(url: &Url) -> Result<(), HttpError> {
     match url.scheme() {
         "http" | "https" => Ok(()),
-        _ => Err(HttpError::UnsupportedScheme { url: RedactedUrl::of(url) }),
+        _ => Err(HttpError::UnsupportedScheme { url: RedactedUrl::new(url) }),
     }
 }
 
@@ -38,12 +38,12 @@ pub(super) fn check_scheme(url: &Url) -> Result<(), HttpError> {
 pub(super) fn redirect_target(base: &Url, location: &[u8]) -> Result<Url, HttpError> {
     let target = std::str::from_utf8(location).ok().and_then(|text| base.join(text).ok());
     let Some(target) = target else {
-        return Err(HttpError::BadRedirect { from: RedactedUrl::of(base) });
+        return Err(HttpError::BadRedirect { from: RedactedUrl::new(base) });
     };
-    if matches!(target.scheme(), "http" | "https") && may_refer_to(base, &target) {
+    if matches!(target.scheme(), "http" | "https") && is_safe_reference(base, &target) {
         return Ok(target);
     }
-    Err(HttpError::InsecureRedirect { from: RedactedUrl::of(base), to: RedactedUrl::of(&target) })
+    Err(HttpError::InsecureRedirect { from: RedactedUrl::new(base), to: RedactedUrl::new(&target) })
 }
 
 #[cfg(test)]
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn realms_differ_by_scheme_host_and_port() {
+    fn origins_differ_by_scheme_host_and_port() {
         let base = url("https://example.com/a");
         for (other, same) in [
             ("https://example.com:443/b?c", true),
@@ -65,7 +65,7 @@ mod tests {
             ("https://sub.example.com", false),
             ("https://example.com.evil.test", false),
         ] {
-            assert_eq!(is_same(&base, &url(other)), same, "{other}");
+            assert_eq!(is_same_origin(&base, &url(other)), same, "{other}");
         }
     }
 
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_redirect_that_is_no_url() {
+    fn refuses_redirect_to_an_invalid_url() {
         for location in [&b"https://"[..], b"http://[", b"\xff"] {
             let error = redirect_target(&url("http://example.com/"), location);
             assert!(matches!(error, Err(HttpError::BadRedirect { .. })), "{location:?}");

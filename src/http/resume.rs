@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use reqwest::header::{HeaderMap, HeaderValue, IF_RANGE, RANGE};
 
-use crate::http::answer::text;
+use crate::http::answer::header_str;
 
 /// Identifies a file byte for byte: a strong entity tag or a date.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -12,54 +12,56 @@ pub(super) struct Validator(HeaderValue);
 
 impl Validator {
     /// The validator of a complete response, if it has one that is strong enough.
-    pub(super) fn of(headers: &HeaderMap) -> Option<Self> {
-        if text(headers, "accept-ranges").is_some_and(|units| units.eq_ignore_ascii_case("none")) {
+    pub(super) fn from_headers(headers: &HeaderMap) -> Option<Self> {
+        if header_str(headers, "accept-ranges")
+            .is_some_and(|units| units.eq_ignore_ascii_case("none"))
+        {
             return None;
         }
         match headers.get("etag") {
             Some(tag) if tag.as_bytes().starts_with(b"\"") => Some(Self(tag.clone())),
             // With a weak tag, the server does not guarantee the same bytes.
             Some(_) => None,
-            None => Self::of_date(headers),
+            None => Self::from_last_modified(headers),
         }
     }
 
     /// A date is strong if it is at least a second old, because the file cannot have changed again
     /// within that second.
-    fn of_date(headers: &HeaderMap) -> Option<Self> {
-        let modified = httpdate::parse_http_date(text(headers, "last-modified")?).ok()?;
-        let now = httpdate::parse_http_date(text(headers, "date")?).ok()?;
+    fn from_last_modified(headers: &HeaderMap) -> Option<Self> {
+        let modified = httpdate::parse_http_date(header_str(headers, "last-modified")?).ok()?;
+        let now = httpdate::parse_http_date(header_str(headers, "date")?).ok()?;
         let age = now.duration_since(modified).ok()?;
         (age.as_secs() >= 1).then(|| headers.get("last-modified").cloned().map(Self))?
     }
 
     /// Adds the headers to request everything from `offset` on, if the file is still the same.
-    pub(super) fn ask_rest(&self, headers: &mut HeaderMap, offset: u64) {
-        ask_rest(headers, offset);
+    pub(super) fn request_from_offset(&self, headers: &mut HeaderMap, offset: u64) {
+        request_from_offset(headers, offset);
         headers.insert(IF_RANGE, self.0.clone());
     }
 
     /// Adds the headers to request the bytes in `range`, if the file is still the same.
-    pub(super) fn ask_piece(&self, headers: &mut HeaderMap, range: &Range<u64>) {
-        ask_range(headers, &format!("{}-{}", range.start, range.end - 1));
+    pub(super) fn request_range(&self, headers: &mut HeaderMap, range: &Range<u64>) {
+        insert_range_header(headers, &format!("{}-{}", range.start, range.end - 1));
         headers.insert(IF_RANGE, self.0.clone());
     }
 
     /// Whether a partial response belongs to the same file, according to its headers.
-    pub(super) fn fits(&self, headers: &HeaderMap) -> bool {
+    pub(super) fn matches(&self, headers: &HeaderMap) -> bool {
         ["etag", "last-modified"].iter().all(|name| {
-            let is_ours = (*name == "etag") == self.0.as_bytes().starts_with(b"\"");
-            !is_ours || headers.get(*name).is_none_or(|value| *value == self.0)
+            let is_same_kind = (*name == "etag") == self.0.as_bytes().starts_with(b"\"");
+            !is_same_kind || headers.get(*name).is_none_or(|value| *value == self.0)
         })
     }
 }
 
 /// Adds the header to request everything from `offset` on, even if the file has changed.
-pub(super) fn ask_rest(headers: &mut HeaderMap, offset: u64) {
-    ask_range(headers, &format!("{offset}-"));
+pub(super) fn request_from_offset(headers: &mut HeaderMap, offset: u64) {
+    insert_range_header(headers, &format!("{offset}-"));
 }
 
-fn ask_range(headers: &mut HeaderMap, range: &str) {
+fn insert_range_header(headers: &mut HeaderMap, range: &str) {
     // Without the header, the server sends the whole file, which also works.
     if let Ok(range) = HeaderValue::from_str(&format!("bytes={range}")) {
         headers.insert(RANGE, range);
@@ -75,30 +77,30 @@ pub(super) struct ContentRange {
 }
 
 impl ContentRange {
-    pub(super) fn of(headers: &HeaderMap) -> Option<Self> {
-        let (unit, range) = text(headers, "content-range")?.trim().split_once(' ')?;
+    pub(super) fn from_headers(headers: &HeaderMap) -> Option<Self> {
+        let (unit, range) = header_str(headers, "content-range")?.trim().split_once(' ')?;
         let (bounds, total) = range.trim().split_once('/')?;
         let (first, last) = bounds.split_once('-')?;
         let range = Self {
-            first: number(first)?,
-            last: number(last)?,
-            total: if total == "*" { None } else { Some(number(total)?) },
+            first: parse_number(first)?,
+            last: parse_number(last)?,
+            total: if total == "*" { None } else { Some(parse_number(total)?) },
         };
-        let is_sound = range.first <= range.last && range.last < range.total.unwrap_or(u64::MAX);
-        (unit.eq_ignore_ascii_case("bytes") && is_sound).then_some(range)
+        let is_valid = range.first <= range.last && range.last < range.total.unwrap_or(u64::MAX);
+        (unit.eq_ignore_ascii_case("bytes") && is_valid).then_some(range)
     }
 
     /// Whether the range starts at `offset` and ends at the end of a file of `total` bytes, if that
     /// is known.
-    pub(super) fn continues(&self, offset: u64, total: Option<u64>) -> bool {
+    pub(super) fn is_remainder(&self, offset: u64, total: Option<u64>) -> bool {
         let total = total.or(self.total);
         self.first == offset
-            && self.total.is_none_or(|own| Some(own) == total)
+            && self.total.is_none_or(|total_size| Some(total_size) == total)
             && total.is_none_or(|total| self.last + 1 == total)
     }
 }
 
-fn number(text: &str) -> Option<u64> {
+fn parse_number(text: &str) -> Option<u64> {
     let is_digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     is_digits.then(|| text.parse().ok())?
 }
@@ -109,7 +111,7 @@ mod tests {
 
     const NOW: (&str, &str) = ("date", "Sun, 06 Nov 1994 08:49:37 GMT");
 
-    fn head(pairs: &[(&'static str, &'static str)]) -> HeaderMap {
+    fn header_map(pairs: &[(&'static str, &'static str)]) -> HeaderMap {
         pairs
             .iter()
             .map(|(name, value)| (name.parse().unwrap(), HeaderValue::from_static(value)))
@@ -131,16 +133,16 @@ mod tests {
             (vec![], None),
         ] {
             let expected = expected.map(|text| Validator(HeaderValue::from_static(text)));
-            assert_eq!(Validator::of(&head(&pairs)), expected, "{pairs:?}");
+            assert_eq!(Validator::from_headers(&header_map(&pairs)), expected, "{pairs:?}");
         }
     }
 
     #[test]
     fn content_ranges_are_read_strictly() {
-        let range = |value| ContentRange::of(&head(&[("content-range", value)]));
-        let sound = ContentRange { first: 5, last: 9, total: Some(10) };
-        assert_eq!(range("bytes 5-9/10"), Some(sound));
-        assert_eq!(range("bytes 5-9/*"), Some(ContentRange { total: None, ..sound }));
+        let range = |value| ContentRange::from_headers(&header_map(&[("content-range", value)]));
+        let valid = ContentRange { first: 5, last: 9, total: Some(10) };
+        assert_eq!(range("bytes 5-9/10"), Some(valid));
+        assert_eq!(range("bytes 5-9/*"), Some(ContentRange { total: None, ..valid }));
         for value in [
             "bytes 9-5/10",
             "bytes 5-10/10",
@@ -155,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_exact_rest_continues() {
+    fn only_the_exact_remainder_is_accepted() {
         let range = |first, last, total| ContentRange { first, last, total };
         for (range, continues) in [
             (range(5, 9, Some(10)), true),
@@ -165,17 +167,17 @@ mod tests {
             (range(5, 8, Some(10)), false),
             (range(5, 10, Some(11)), false),
         ] {
-            assert_eq!(range.continues(5, Some(10)), continues, "{range:?}");
+            assert_eq!(range.is_remainder(5, Some(10)), continues, "{range:?}");
         }
-        assert!(range(5, 9, Some(10)).continues(5, None));
-        assert!(!range(5, 8, Some(10)).continues(5, None));
+        assert!(range(5, 9, Some(10)).is_remainder(5, None));
+        assert!(!range(5, 8, Some(10)).is_remainder(5, None));
     }
 
     #[test]
-    fn partial_answer_with_another_tag_does_not_fit() {
-        let validator = Validator::of(&head(&[("etag", "\"a\"")])).unwrap();
-        assert!(validator.fits(&head(&[("etag", "\"a\"")])));
-        assert!(validator.fits(&head(&[NOW])));
-        assert!(!validator.fits(&head(&[("etag", "\"b\"")])));
+    fn partial_response_with_another_etag_does_not_match() {
+        let validator = Validator::from_headers(&header_map(&[("etag", "\"a\"")])).unwrap();
+        assert!(validator.matches(&header_map(&[("etag", "\"a\"")])));
+        assert!(validator.matches(&header_map(&[NOW])));
+        assert!(!validator.matches(&header_map(&[("etag", "\"b\"")])));
     }
 }

@@ -13,85 +13,89 @@ pub struct RetryPolicy {
     /// The number of attempts after the first.
     pub retries: u32,
     /// The wait before the first retry. It doubles each time.
-    pub base: Duration,
+    pub base_delay: Duration,
     /// The longest wait, unless the server asks for one.
-    pub cap: Duration,
+    pub max_delay: Duration,
     /// The longest wait that a server may ask for.
-    pub patience: Duration,
+    pub max_retry_after: Duration,
 }
 
 impl RetryPolicy {
     pub const fn none() -> Self {
-        Self::of(0)
+        Self::new(0)
     }
 
     /// Retries after 1 s, 2 s, 4 s and so on, up to 30 s.
-    pub const fn of(retries: u32) -> Self {
+    pub const fn new(retries: u32) -> Self {
         Self {
             retries,
-            base: Duration::from_secs(1),
-            cap: Duration::from_secs(30),
-            patience: Duration::from_secs(60),
+            base_delay: Duration::from_secs(1),
+            max_delay: Duration::from_secs(30),
+            max_retry_after: Duration::from_secs(60),
         }
     }
 
     /// Retries after 0.5 s, 1 s, 2 s and so on. The waits are shorter because the host name may be
     /// misspelled.
-    pub const fn of_discovery(retries: u32) -> Self {
-        Self { base: Duration::from_millis(500), ..Self::of(retries) }
+    pub const fn for_discovery(retries: u32) -> Self {
+        Self { base_delay: Duration::from_millis(500), ..Self::new(retries) }
     }
 
     /// Whether a server asks for a longer wait than is reasonable. Retrying earlier would only
     /// prolong its rate limit.
-    pub(super) fn is_too_long(&self, url: &Url, asked: Option<Duration>) -> bool {
-        let too_long = asked.filter(|&asked| asked > self.patience);
-        if let Some(asked) = too_long {
+    pub(super) fn exceeds_max_retry_after(&self, url: &Url, retry_after: Option<Duration>) -> bool {
+        let too_long = retry_after.filter(|&retry_after| retry_after > self.max_retry_after);
+        if let Some(retry_after) = too_long {
             tracing::warn!(
-                "`{}` asks to wait {asked:.0?}, which is longer than {:.0?}: not retrying",
-                RedactedUrl::of(url),
-                self.patience
+                "`{}` asks to wait {retry_after:.0?}, which is longer than {:.0?}: not retrying",
+                RedactedUrl::new(url),
+                self.max_retry_after
             );
         }
         too_long.is_some()
     }
 
-    /// How long to wait after `tries` failed attempts. Logs the wait with the `reason` for it.
-    pub(super) fn announced_pause(
+    /// How long to wait after `attempts` failed attempts. Logs the wait with the `reason` for it.
+    pub(super) fn next_delay(
         &self,
         url: &Url,
-        tries: u32,
+        attempts: u32,
         reason: &str,
-        asked: Option<Duration>,
+        retry_after: Option<Duration>,
     ) -> Duration {
-        let wait = self.wait(tries, asked, random());
+        let delay = self.delay(attempts, retry_after, random());
         tracing::info!(
-            "`{}`: {reason}; retrying in {wait:.1?} ({} of {} retries)",
-            RedactedUrl::of(url),
-            tries,
+            "`{}`: {reason}; retrying in {delay:.1?} ({} of {} retries)",
+            RedactedUrl::new(url),
+            attempts,
             self.retries
         );
-        wait
+        delay
     }
 
-    /// The wait after `tries` failed attempts. Unless the server asks for a wait, up to half of it
+    /// The wait after `attempts` failed attempts. Unless the server asks for a wait, up to half of it
     /// is random, so that clients that failed together do not retry together.
-    fn wait(&self, tries: u32, asked: Option<Duration>, random: u32) -> Duration {
-        if let Some(asked) = asked {
-            return asked;
+    fn delay(&self, attempts: u32, retry_after: Option<Duration>, random: u32) -> Duration {
+        if let Some(retry_after) = retry_after {
+            return retry_after;
         }
-        let factor = 2u32.saturating_pow(tries.saturating_sub(1));
-        let half = self.base.saturating_mul(factor).min(self.cap) / 2;
+        let factor = 2u32.saturating_pow(attempts.saturating_sub(1));
+        let half = self.base_delay.saturating_mul(factor).min(self.max_delay) / 2;
         half + half.mul_f64(f64::from(random) / f64::from(u32::MAX))
     }
 }
 
 /// Whether a status may be temporary: 429, and 5xx except 501.
-pub(super) fn is_passing_status(status: u16) -> bool {
+pub(super) fn is_transient_status(status: u16) -> bool {
     status == 429 || (500..=599).contains(&status) && status != 501
 }
 
 /// The wait requested by `Retry-After` with status 429 or 503: seconds, or an HTTP date.
-pub(super) fn asked_wait(status: u16, value: Option<&str>, now: SystemTime) -> Option<Duration> {
+pub(super) fn parse_retry_after(
+    status: u16,
+    value: Option<&str>,
+    now: SystemTime,
+) -> Option<Duration> {
     let value = value.filter(|_| matches!(status, 429 | 503))?.trim();
     if !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_digit()) {
         // A number that does not fit is longer than any reasonable wait.
@@ -112,26 +116,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn waits_double_up_to_the_cap() {
-        let policy = RetryPolicy::of(9);
-        for (tries, longest) in [(1, 1), (2, 2), (3, 4), (5, 16), (6, 30), (7, 30), (99, 30)] {
-            let longest = Duration::from_secs(longest);
-            assert_eq!(policy.wait(tries, None, u32::MAX), longest);
-            assert_eq!(policy.wait(tries, None, 0), longest / 2);
+    fn delays_double_up_to_the_maximum() {
+        let policy = RetryPolicy::new(9);
+        for (attempts, max_delay) in [(1, 1), (2, 2), (3, 4), (5, 16), (6, 30), (7, 30), (99, 30)] {
+            let max_delay = Duration::from_secs(max_delay);
+            assert_eq!(policy.delay(attempts, None, u32::MAX), max_delay);
+            assert_eq!(policy.delay(attempts, None, 0), max_delay / 2);
         }
     }
 
     #[test]
-    fn asked_wait_replaces_ours_unless_it_is_beyond_patience() {
-        let policy = RetryPolicy::of(1);
-        let wait = |seconds| policy.wait(1, Some(Duration::from_secs(seconds)), 0).as_secs();
-        assert_eq!(wait(0), 0);
-        assert_eq!(wait(45), 45);
+    fn retry_after_replaces_the_backoff_unless_it_is_too_long() {
+        let policy = RetryPolicy::new(1);
+        let delay = |seconds| policy.delay(1, Some(Duration::from_secs(seconds)), 0).as_secs();
+        assert_eq!(delay(0), 0);
+        assert_eq!(delay(45), 45);
         let url: Url = "https://example.com/".parse().unwrap();
-        let is_too_long = |seconds| policy.is_too_long(&url, Some(Duration::from_secs(seconds)));
-        assert!(!is_too_long(60));
-        assert!(is_too_long(61));
-        assert!(!policy.is_too_long(&url, None));
+        let exceeds_max_retry_after =
+            |seconds| policy.exceeds_max_retry_after(&url, Some(Duration::from_secs(seconds)));
+        assert!(!exceeds_max_retry_after(60));
+        assert!(exceeds_max_retry_after(61));
+        assert!(!policy.exceeds_max_retry_after(&url, None));
     }
 
     #[test]
@@ -149,19 +154,19 @@ mod tests {
             (429, None, None),
         ] {
             let expected = expected.map(Duration::from_secs);
-            assert_eq!(asked_wait(status, value, now), expected, "{value:?}");
+            assert_eq!(parse_retry_after(status, value, now), expected, "{value:?}");
         }
-        let endless = Some("99999999999999999999999");
-        assert_eq!(asked_wait(429, endless, now), Some(Duration::MAX));
+        let huge = Some("99999999999999999999999");
+        assert_eq!(parse_retry_after(429, huge, now), Some(Duration::MAX));
     }
 
     #[test]
-    fn passing_statuses() {
+    fn only_429_and_most_5xx_are_transient() {
         for status in [429, 500, 502, 503, 504, 599] {
-            assert!(is_passing_status(status), "{status}");
+            assert!(is_transient_status(status), "{status}");
         }
         for status in [200, 204, 302, 400, 404, 410, 501, 600] {
-            assert!(!is_passing_status(status), "{status}");
+            assert!(!is_transient_status(status), "{status}");
         }
     }
 }

@@ -10,55 +10,56 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 
 use crate::disk::read_capped;
-use crate::http::algorithms::provider;
-use crate::http::trust_store::CA_FILE_CAP;
-use crate::http::verifier::Verifier;
+use crate::http::algorithms::crypto_provider;
+use crate::http::trust_store::MAX_CA_FILE_SIZE;
+use crate::http::verifier::CertificateVerifier;
 use crate::http::{ClientIdentity, ClientOptions, HttpError};
 
 /// The certificates, loaded for the first request. That takes longer than a whole run without one.
 #[derive(Debug, Default)]
-pub(super) struct LazyCertificates(Mutex<Option<Certificates>>);
+pub(super) struct LazyTlsConfigs(Mutex<Option<TlsConfigs>>);
 
-impl LazyCertificates {
-    pub(super) fn get(&self, options: &ClientOptions) -> Result<Certificates, HttpError> {
+impl LazyTlsConfigs {
+    pub(super) fn get(&self, options: &ClientOptions) -> Result<TlsConfigs, HttpError> {
         let mut loaded = self.0.lock();
         if let Some(loaded) = &*loaded {
             return Ok(loaded.clone());
         }
-        Ok(loaded.insert(Certificates::load(options)?).clone())
+        Ok(loaded.insert(TlsConfigs::load(options)?).clone())
     }
 }
 
 #[derive(Debug, Clone)]
-pub(super) struct Certificates {
+pub(super) struct TlsConfigs {
     /// For servers that may see the client certificate.
     pub(super) with_identity: ClientConfig,
     /// For all other servers.
     pub(super) anonymous: ClientConfig,
 }
 
-impl Certificates {
+impl TlsConfigs {
     /// Trusts the system's certificates and the user's CA files.
     fn load(options: &ClientOptions) -> Result<Self, HttpError> {
-        let verifier = Arc::new(verifier(options)?);
-        let anonymous = config(&verifier, None)?;
+        let verifier = Arc::new(build_verifier(options)?);
+        let anonymous = build_config(&verifier, None)?;
         let with_identity = match &options.client_identity {
-            Some(identity) => config(&verifier, Some(identity))?,
+            Some(identity) => build_config(&verifier, Some(identity))?,
             None => anonymous.clone(),
         };
         Ok(Self { with_identity, anonymous })
     }
 }
 
-fn verifier(options: &ClientOptions) -> Result<Verifier, HttpError> {
-    let mut verifier = Verifier::new(provider().signature_verification_algorithms);
+fn build_verifier(options: &ClientOptions) -> Result<CertificateVerifier, HttpError> {
+    let mut verifier =
+        CertificateVerifier::new(crypto_provider().signature_verification_algorithms);
     for certificate in options.trust_store.certificates() {
         if let Err(error) = verifier.trust(certificate) {
             tracing::debug!("skipping a CA certificate of the system: {error}");
         }
     }
     for path in &options.ca_files {
-        add_file(&mut verifier, path)?;
+        add_ca_file(&mut verifier, path)?;
     }
     if verifier.count() == 0 {
         tracing::warn!(
@@ -68,19 +69,20 @@ fn verifier(options: &ClientOptions) -> Result<Verifier, HttpError> {
     Ok(verifier)
 }
 
-fn config(
-    verifier: &Arc<Verifier>,
+fn build_config(
+    verifier: &Arc<CertificateVerifier>,
     identity: Option<&ClientIdentity>,
 ) -> Result<ClientConfig, HttpError> {
-    let config = ClientConfig::builder_with_provider(Arc::new(provider()))
+    let config = ClientConfig::builder_with_provider(Arc::new(crypto_provider()))
         .with_safe_default_protocol_versions()
         .map_err(|error| HttpError::Setup { source: error.into() })?
         .dangerous()
-        .with_custom_certificate_verifier(Arc::<Verifier>::clone(verifier));
+        .with_custom_certificate_verifier(Arc::<CertificateVerifier>::clone(verifier));
     let Some(identity) = identity else {
         return Ok(config.with_no_client_auth());
     };
-    let (chain, key) = (certificates(&identity.certificate)?, private_key(&identity.key)?);
+    let (chain, key) =
+        (read_certificates(&identity.certificate)?, read_private_key(&identity.key)?);
     config.with_client_auth_cert(chain, key).map_err(|error| HttpError::BadIdentity {
         certificate: identity.certificate.clone(),
         key: identity.key.clone(),
@@ -88,8 +90,8 @@ fn config(
     })
 }
 
-fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpError> {
-    let bytes = read_capped(path, CA_FILE_CAP)?;
+fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpError> {
+    let bytes = read_capped(path, MAX_CA_FILE_SIZE)?;
     let certificates = CertificateDer::pem_slice_iter(&bytes).collect::<Result<Vec<_>, _>>();
     let certificates = certificates.map_err(|error| HttpError::BadCertificate {
         path: path.to_owned(),
@@ -102,14 +104,14 @@ fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpError> 
 }
 
 /// The first private key of a PEM file. Errors leave out the details, which may be secret.
-fn private_key(path: &Path) -> Result<PrivateKeyDer<'static>, HttpError> {
-    let bytes = read_capped(path, CA_FILE_CAP)?;
+fn read_private_key(path: &Path) -> Result<PrivateKeyDer<'static>, HttpError> {
+    let bytes = read_capped(path, MAX_CA_FILE_SIZE)?;
     PrivateKeyDer::from_pem_slice(&bytes)
         .map_err(|_| HttpError::NoPrivateKey { path: path.to_owned() })
 }
 
-fn add_file(verifier: &mut Verifier, path: &Path) -> Result<(), HttpError> {
-    for certificate in certificates(path)? {
+fn add_ca_file(verifier: &mut CertificateVerifier, path: &Path) -> Result<(), HttpError> {
+    for certificate in read_certificates(path)? {
         verifier.trust(certificate).map_err(|error| HttpError::BadCertificate {
             path: path.to_owned(),
             source: error.into(),
@@ -123,21 +125,21 @@ mod tests {
     use super::*;
     use crate::failure::{Classify, ExitCode};
 
-    fn empty() -> Verifier {
-        Verifier::new(provider().signature_verification_algorithms)
+    fn empty_verifier() -> CertificateVerifier {
+        CertificateVerifier::new(crypto_provider().signature_verification_algorithms)
     }
 
     #[test]
     fn refuses_ca_file_without_usable_certificates() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("ca.pem");
-        let mut roots = empty();
-        assert!(matches!(add_file(&mut roots, &path), Err(HttpError::Disk(_))));
+        let mut roots = empty_verifier();
+        assert!(matches!(add_ca_file(&mut roots, &path), Err(HttpError::Disk(_))));
         std::fs::write(&path, "no PEM at all").unwrap();
-        assert!(matches!(add_file(&mut roots, &path), Err(HttpError::NoCertificate { .. })));
+        assert!(matches!(add_ca_file(&mut roots, &path), Err(HttpError::NoCertificate { .. })));
         let garbage = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
         std::fs::write(&path, garbage).unwrap();
-        assert!(matches!(add_file(&mut roots, &path), Err(HttpError::BadCertificate { .. })));
+        assert!(matches!(add_ca_file(&mut roots, &path), Err(HttpError::BadCertificate { .. })));
         assert_eq!(roots.count(), 0);
     }
 
@@ -150,8 +152,8 @@ mod tests {
             rcgen::generate_simple_self_signed(names).unwrap().cert.pem()
         };
         std::fs::write(&path, format!("comment\n{}\n{}", pem("a.test"), pem("b.test"))).unwrap();
-        let mut roots = empty();
-        add_file(&mut roots, &path).unwrap();
+        let mut roots = empty_verifier();
+        add_ca_file(&mut roots, &path).unwrap();
         assert_eq!(roots.count(), 2);
     }
 
@@ -169,19 +171,19 @@ mod tests {
         let certificate = write("certificate.pem", &own.cert.pem());
         let key = write("key.pem", &own.signing_key.serialize_pem());
         let other_key = write("other.pem", &other.signing_key.serialize_pem());
-        let built = |certificate: &Path, key: &Path| {
+        let build = |certificate: &Path, key: &Path| {
             let identity =
                 ClientIdentity { certificate: certificate.to_owned(), key: key.to_owned() };
-            config(&Arc::new(empty()), Some(&identity)).map(drop)
+            build_config(&Arc::new(empty_verifier()), Some(&identity)).map(drop)
         };
-        assert!(built(&certificate, &key).is_ok());
-        let error = built(&certificate, &other_key).unwrap_err();
+        assert!(build(&certificate, &key).is_ok());
+        let error = build(&certificate, &other_key).unwrap_err();
         assert!(matches!(error, HttpError::BadIdentity { .. }), "{error}");
-        let error = built(&certificate, &certificate).unwrap_err();
+        let error = build(&certificate, &certificate).unwrap_err();
         assert!(matches!(error, HttpError::NoPrivateKey { .. }), "{error}");
-        let error = built(&key, &key).unwrap_err();
+        let error = build(&key, &key).unwrap_err();
         assert!(matches!(error, HttpError::NoCertificate { .. }), "{error}");
-        let error = built(&root.path().join("none"), &key).unwrap_err();
+        let error = build(&root.path().join("none"), &key).unwrap_err();
         assert_eq!(error.exit_code(), ExitCode::Local);
     }
 }

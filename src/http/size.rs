@@ -4,29 +4,29 @@ use reqwest::Method;
 use reqwest::header::HeaderMap;
 use url::Url;
 
-use crate::http::answer::text;
-use crate::http::exchange::{Outgoing, exchange};
-use crate::http::get::within;
-use crate::http::tries::Tries;
+use crate::http::answer::header_str;
+use crate::http::exchange::{OutgoingRequest, send_following_redirects};
+use crate::http::get::with_timeout;
+use crate::http::tries::Attempts;
 use crate::http::{Client, HttpError, RetryPolicy};
 
 impl Client {
     /// The size of the package at `url`, if its server announces it. May use what a download of it
     /// may use, and tries once.
-    pub async fn announced_size(
+    pub async fn content_length(
         &self,
         url: &Url,
         max_redirects: usize,
     ) -> Result<Option<u64>, HttpError> {
-        let url = self.logged_in(url);
-        let _admission = Tries::of(self, &url, RetryPolicy::none()).admission().await;
+        let url = self.url_with_credentials(url);
+        let _permit = Attempts::new(self, &url, RetryPolicy::none()).acquire_permit().await;
         let headers = HeaderMap::new();
-        let outgoing = Outgoing::get(&url, headers, None, max_redirects);
-        let outgoing = Outgoing { method: Method::HEAD, ..outgoing };
-        let asking = exchange(self, self.packages(), &outgoing);
-        let reply = within(self.request_timeout(), &url, asking).await;
-        let response = reply.map_err(|error| error.into_error(1))?.response;
-        let length = text(response.headers(), "content-length");
+        let outgoing = OutgoingRequest::get(&url, headers, None, max_redirects);
+        let outgoing = OutgoingRequest { method: Method::HEAD, ..outgoing };
+        let pending = send_following_redirects(self, self.package_pool(), &outgoing);
+        let stream = with_timeout(self.request_timeout(), &url, pending).await;
+        let response = stream.map_err(|error| error.into_error(1))?.response;
+        let length = header_str(response.headers(), "content-length");
         Ok(length.filter(|_| response.status().is_success()).and_then(|text| text.parse().ok()))
     }
 }

@@ -6,51 +6,51 @@ use std::time::Duration;
 use url::Url;
 
 use crate::http::exchange::AttemptError;
-use crate::http::host_budget::{Admission, HostBudget};
+use crate::http::host_budget::{Permit, RateLimiter};
 use crate::http::{Client, RetryPolicy};
 
-pub(super) struct Tries<'a> {
+pub(super) struct Attempts<'a> {
     url: &'a Url,
     retry: RetryPolicy,
-    budget: Arc<HostBudget>,
+    rate_limiter: Arc<RateLimiter>,
     /// The number of this try.
     pub(super) count: u32,
     /// How many failed tries count against the retries.
-    failed: u32,
+    failures: u32,
 }
 
-impl<'a> Tries<'a> {
-    pub(super) fn of(client: &Client, url: &'a Url, retry: RetryPolicy) -> Self {
-        Self { url, retry, budget: client.budget(url), count: 1, failed: 0 }
+impl<'a> Attempts<'a> {
+    pub(super) fn new(client: &Client, url: &'a Url, retry: RetryPolicy) -> Self {
+        Self { url, retry, rate_limiter: client.rate_limiter(url), count: 1, failures: 0 }
     }
 
     /// Waits until the host takes one more request.
-    pub(super) fn admission(&self) -> impl Future<Output = Admission> + Send + use<> {
-        Arc::clone(&self.budget).admission()
+    pub(super) fn acquire_permit(&self) -> impl Future<Output = Permit> + Send + use<> {
+        Arc::clone(&self.rate_limiter).acquire()
     }
 
-    pub(super) fn succeeded(&self) {
-        self.budget.succeeded();
+    pub(super) fn record_success(&self) {
+        self.rate_limiter.record_success();
     }
 
-    /// Counts only `failed` of the tries so far, as later ones made progress.
-    pub(super) fn forgive(&mut self, failed: u32) {
-        self.failed = failed;
+    /// Counts only `failures` of the tries so far, as later ones made progress.
+    pub(super) fn reset_failures(&mut self, failures: u32) {
+        self.failures = failures;
     }
 
     /// How long to wait after `error` before the next try; `None` if another try is useless.
-    pub(super) fn pause_after(&mut self, error: &AttemptError) -> Option<Duration> {
-        self.failed += 1;
-        let asked = error.asked_wait();
-        let is_over = self.failed > self.retry.retries || !error.is_passing();
-        if is_over || self.retry.is_too_long(self.url, asked) {
+    pub(super) fn record_failure(&mut self, error: &AttemptError) -> Option<Duration> {
+        self.failures += 1;
+        let retry_after = error.retry_after();
+        let is_final = self.failures > self.retry.retries || !error.is_transient();
+        if is_final || self.retry.exceeds_max_retry_after(self.url, retry_after) {
             return None;
         }
-        let pause = self.retry.announced_pause(self.url, self.failed, &error.reason(), asked);
+        let delay = self.retry.next_delay(self.url, self.failures, &error.reason(), retry_after);
         if error.is_rate_limit() {
-            self.budget.exceeded(pause);
+            self.rate_limiter.record_rate_limit(delay);
         }
         self.count += 1;
-        Some(pause)
+        Some(delay)
     }
 }

@@ -12,7 +12,7 @@ use rustls_pki_types::pem::PemObject;
 use crate::disk::read_capped;
 
 /// Large enough for any bundle of CA certificates.
-pub(super) const CA_FILE_CAP: u64 = 16 << 20;
+pub(super) const MAX_CA_FILE_SIZE: u64 = 16 << 20;
 
 /// Where distributions keep their bundle. The first that exists counts.
 const BUNDLES: [&str; 7] = [
@@ -27,7 +27,7 @@ const BUNDLES: [&str; 7] = [
 
 const DIRS: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 
-const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
+const PEM_HEADER: &str = "-----BEGIN CERTIFICATE-----";
 
 #[derive(Debug, Clone)]
 pub struct TrustStore {
@@ -55,10 +55,10 @@ impl TrustStore {
             }
             return loaded.certs;
         }
-        self.certificates_in_files()
+        self.read_certificate_files()
     }
 
-    fn certificates_in_files(&self) -> Vec<CertificateDer<'static>> {
+    fn read_certificate_files(&self) -> Vec<CertificateDer<'static>> {
         let entries = self.dirs.iter().flat_map(std::fs::read_dir).flatten().flatten();
         let files = entries.map(|entry| entry.path()).filter(|path| path.is_file());
         let bundle = self.bundles.iter().find(|path| path.exists());
@@ -69,18 +69,19 @@ impl TrustStore {
         }
         files.sort();
         files.dedup();
-        files.iter().flat_map(|file| certificates_in(file)).collect()
+        files.iter().flat_map(|file| read_certificates(file)).collect()
     }
 }
 
-fn certificates_in(path: &Path) -> Vec<CertificateDer<'static>> {
-    let bytes = read_capped(path, CA_FILE_CAP).unwrap_or_else(|error| {
+fn read_certificates(path: &Path) -> Vec<CertificateDer<'static>> {
+    let bytes = read_capped(path, MAX_CA_FILE_SIZE).unwrap_or_else(|error| {
         tracing::info!("skipping CA certificates: {error}");
         Vec::new()
     });
     // Each block is parsed alone, so that a damaged one does not hide the next.
-    let parse = |block: &str| CertificateDer::from_pem_slice([BEGIN, block].concat().as_bytes());
-    String::from_utf8_lossy(&bytes).split(BEGIN).skip(1).flat_map(parse).collect()
+    let parse =
+        |block: &str| CertificateDer::from_pem_slice([PEM_HEADER, block].concat().as_bytes());
+    String::from_utf8_lossy(&bytes).split(PEM_HEADER).skip(1).flat_map(parse).collect()
 }
 
 #[cfg(test)]
@@ -89,11 +90,11 @@ mod tests {
 
     #[test]
     fn each_variable_replaces_only_its_own_list() {
-        let usual = TrustStore::new(None, None);
+        let default_store = TrustStore::new(None, None);
         let with_file = TrustStore::new(Some("a"), None);
         let with_dir = TrustStore::new(None, Some("b"));
-        assert_eq!((with_file.bundles, with_file.dirs), (vec!["a".into()], usual.dirs));
-        assert_eq!((with_dir.bundles, with_dir.dirs), (usual.bundles, vec!["b".into()]));
+        assert_eq!((with_file.bundles, with_file.dirs), (vec!["a".into()], default_store.dirs));
+        assert_eq!((with_dir.bundles, with_dir.dirs), (default_store.bundles, vec!["b".into()]));
     }
 
     #[test]
@@ -116,7 +117,7 @@ mod tests {
         let dirs = std::env::join_paths(dirs).unwrap();
         for (bundle, count) in [("bundle", 4), ("missing", 2), ("one", 2)] {
             let store = TrustStore::new(root.path().join(bundle).to_str(), dirs.to_str());
-            assert_eq!(store.certificates_in_files().len(), count, "{bundle}");
+            assert_eq!(store.read_certificate_files().len(), count, "{bundle}");
         }
     }
 }

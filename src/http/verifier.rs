@@ -17,14 +17,14 @@ use rustls_pki_types::{
 };
 
 #[derive(Debug)]
-pub(super) struct Verifier {
+pub(super) struct CertificateVerifier {
     roots: RootCertStore,
     /// All trusted certificates, also those of servers, which cannot issue others.
     trusted: HashSet<CertificateDer<'static>>,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
-impl Verifier {
+impl CertificateVerifier {
     /// Trusts no certificate yet.
     pub(super) fn new(algorithms: WebPkiSupportedAlgorithms) -> Self {
         Self { roots: RootCertStore::empty(), trusted: HashSet::new(), algorithms }
@@ -34,7 +34,7 @@ impl Verifier {
         if !self.trusted.contains(&certificate) {
             // `webpki` lets every root issue certificates, so the others are only parsed (promise 5).
             let mut discarded = RootCertStore::empty();
-            let roots = if is_authority(&certificate) { &mut self.roots } else { &mut discarded };
+            let roots = if is_ca(&certificate) { &mut self.roots } else { &mut discarded };
             roots.add(certificate.clone())?;
             self.trusted.insert(certificate);
         }
@@ -52,7 +52,7 @@ impl Verifier {
         now: UnixTime,
     ) -> Result<(), Error> {
         let edited = CertificateDer::from(without_ca_flag(leaf));
-        let adapt = |&inner| OverOriginal { inner, edited: &edited, original: leaf };
+        let adapt = |&inner| OriginalBytesVerifier { inner, edited: &edited, original: leaf };
         let adapted: Vec<_> = self.algorithms.all.iter().map(adapt).collect();
         let algorithms: Vec<&dyn SignatureVerificationAlgorithm> =
             adapted.iter().map(|it| it as _).collect();
@@ -67,7 +67,7 @@ impl Verifier {
     }
 }
 
-impl ServerCertVerifier for Verifier {
+impl ServerCertVerifier for CertificateVerifier {
     fn verify_server_cert(
         &self,
         leaf: &CertificateDer<'_>,
@@ -80,7 +80,7 @@ impl ServerCertVerifier for Verifier {
         // the certificate itself have passed.
         let is_trusted = self.trusted.contains(leaf);
         match self.verify_chain(leaf, if is_trusted { &[] } else { intermediates }, now) {
-            Err(Error::InvalidCertificate(reason)) if is_trusted && is_about_issuer(&reason) => {}
+            Err(Error::InvalidCertificate(reason)) if is_trusted && is_issuer_error(&reason) => {}
             verified => verified?,
         }
         verify_server_name(&ParsedCertificate::try_from(leaf)?, name)?;
@@ -110,7 +110,7 @@ impl ServerCertVerifier for Verifier {
     }
 }
 
-fn is_about_issuer(reason: &CertificateError) -> bool {
+fn is_issuer_error(reason: &CertificateError) -> bool {
     matches!(
         reason,
         CertificateError::UnknownIssuer
@@ -121,7 +121,7 @@ fn is_about_issuer(reason: &CertificateError) -> bool {
 }
 
 /// Whether a certificate has `CA:TRUE`, or is of version 1, which has no such flag.
-fn is_authority(certificate: &[u8]) -> bool {
+fn is_ca(certificate: &[u8]) -> bool {
     const VERSION_TAG: u8 = 0xa0;
     let signed = sequence_content(certificate).and_then(sequence_content);
     signed.is_some_and(|it| it.first() != Some(&VERSION_TAG))
@@ -158,13 +158,13 @@ fn without_ca_flag(certificate: &[u8]) -> Vec<u8> {
 
 /// Verifies the signature of an edited certificate over the bytes that its issuer has signed.
 #[derive(Debug)]
-struct OverOriginal<'a> {
+struct OriginalBytesVerifier<'a> {
     inner: &'a dyn SignatureVerificationAlgorithm,
     edited: &'a [u8],
     original: &'a [u8],
 }
 
-impl SignatureVerificationAlgorithm for OverOriginal<'_> {
+impl SignatureVerificationAlgorithm for OriginalBytesVerifier<'_> {
     fn verify_signature(
         &self,
         key: &[u8],
@@ -195,10 +195,11 @@ mod tests {
     use rustls_pki_types::pem::PemObject;
 
     use super::*;
-    use crate::http::algorithms::provider;
+    use crate::http::algorithms::crypto_provider;
 
     fn accepts(trusted: &CertificateDer<'static>, leaf: &CertificateDer<'_>, name: &str) -> bool {
-        let mut verifier = Verifier::new(provider().signature_verification_algorithms);
+        let mut verifier =
+            CertificateVerifier::new(crypto_provider().signature_verification_algorithms);
         verifier.trust(trusted.clone()).unwrap();
         let name = name.try_into().unwrap();
         let in_2033 = UnixTime::since_unix_epoch(std::time::Duration::from_secs(2_000_000_000));
@@ -225,9 +226,11 @@ mod tests {
             expired.not_after = rcgen::date_time_ymd(2001, 1, 1);
             for_clients.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
             for (params, is_valid) in [(valid, true), (expired, false), (for_clients, false)] {
-                let own = params.self_signed(&key).unwrap();
+                let self_signed = params.self_signed(&key).unwrap();
                 let from_ca = params.signed_by(&key, &issuer).unwrap();
-                for (trusted, leaf) in [(&own, &own), (&from_ca, &from_ca), (&root, &from_ca)] {
+                for (trusted, leaf) in
+                    [(&self_signed, &self_signed), (&from_ca, &from_ca), (&root, &from_ca)]
+                {
                     assert_eq!(accepts(trusted.der(), leaf.der(), "a.test"), is_valid);
                     assert!(!accepts(trusted.der(), leaf.der(), "b.test"));
                     assert!(!accepts(impostor.der(), leaf.der(), "a.test"));

@@ -3,39 +3,45 @@
 use std::time::{Duration, Instant};
 
 /// Distinguishes a slow server from one that only keeps the connection open: a package must arrive
-/// at `LEAST` bytes or more per stall timeout.
-pub struct Watch {
-    began: Instant,
-    first: u64,
-    since: Instant,
-    offset: u64,
+/// at `MIN_BYTES_PER_PERIOD` bytes or more per stall timeout.
+pub struct SpeedMonitor {
+    started_at: Instant,
+    start_offset: u64,
+    period_start: Instant,
+    period_offset: u64,
 }
 
-impl Watch {
-    const LEAST: u64 = 64 << 10;
+impl SpeedMonitor {
+    const MIN_BYTES_PER_PERIOD: u64 = 64 << 10;
     /// How many bytes show the speed of a connection.
-    const TELLING: u64 = 1 << 20;
+    const MIN_SAMPLE_BYTES: u64 = 1 << 20;
 
     pub fn start(offset: u64) -> Self {
         let now = Instant::now();
-        Self { began: now, first: offset, since: now, offset }
+        Self { started_at: now, start_offset: offset, period_start: now, period_offset: offset }
     }
 
     /// Whether the rest of a file of `total` bytes would take longer than `limit` at the speed so
     /// far.
-    pub(super) fn is_slow(&self, offset: u64, total: u64, limit: Duration) -> bool {
-        let (come, rest) = (offset.saturating_sub(self.first), total.saturating_sub(offset));
-        let needed = self.began.elapsed().as_nanos().saturating_mul(rest.into());
-        come >= Self::TELLING && needed > limit.as_nanos().saturating_mul(come.into())
+    pub(super) fn would_take_longer_than(&self, offset: u64, total: u64, limit: Duration) -> bool {
+        let (received, remaining) =
+            (offset.saturating_sub(self.start_offset), total.saturating_sub(offset));
+        let needed = self.started_at.elapsed().as_nanos().saturating_mul(remaining.into());
+        received >= Self::MIN_SAMPLE_BYTES
+            && needed > limit.as_nanos().saturating_mul(received.into())
     }
 
     /// Whether less has come in the last `period` than from any honest server.
-    pub fn is_trickle(&mut self, offset: u64, period: Duration) -> bool {
-        if self.since.elapsed() < period {
+    pub fn is_too_slow(&mut self, offset: u64, period: Duration) -> bool {
+        if self.period_start.elapsed() < period {
             return false;
         }
-        let came = offset.saturating_sub(self.offset);
-        *self = Self { began: self.began, first: self.first, ..Self::start(offset) };
-        came < Self::LEAST
+        let received = offset.saturating_sub(self.period_offset);
+        *self = Self {
+            started_at: self.started_at,
+            start_offset: self.start_offset,
+            ..Self::start(offset)
+        };
+        received < Self::MIN_BYTES_PER_PERIOD
     }
 }

@@ -1,18 +1,18 @@
 //! Whether a command changes files.
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Effect {
+pub enum WriteMode {
     Write,
     /// `--dry-run` and `--check`: what would change is only reported.
-    Preview,
+    DryRun,
 }
 
-impl Effect {
+impl WriteMode {
     /// A text about what changes, for a run that may change nothing.
-    pub(in crate::ops) fn announced(self, change: &str) -> String {
+    pub(in crate::ops) fn describe(self, change: &str) -> String {
         match self {
             Self::Write => change.to_owned(),
-            Self::Preview => format!("without `--dry-run`, {change}"),
+            Self::DryRun => format!("without `--dry-run`, {change}"),
         }
     }
 }

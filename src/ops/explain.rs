@@ -7,11 +7,11 @@ use crate::address::{Hostname, Platform, ProviderAddr};
 use crate::config::ProviderRequest;
 use crate::document::PackageId;
 use crate::failure::{Diagnostic, with_causes};
-use crate::ops::packages::selection::{Candidates, versions_error};
+use crate::ops::packages::selection::{VersionCandidates, versions_error};
 use crate::ops::results::outcome::package_error;
 use crate::registry::{DiscoveryClient, ServiceId};
 use crate::secret::RedactedUrl;
-use crate::source::{ChainLink, ReleasePolicy, Source, SourceChain};
+use crate::source::{ChainedSource, PackageSource, ReleasePolicy, SourceChain};
 use crate::version::Version;
 
 #[derive(Debug)]
@@ -21,14 +21,14 @@ pub struct ExplainRequest {
     pub platform: Platform,
     pub policy: Arc<ReleasePolicy>,
     /// The plugin's directory, if `dev_overrides` sets one.
-    pub overridden: Option<PathBuf>,
+    pub dev_override: Option<PathBuf>,
 }
 
 #[derive(Debug)]
 pub struct Explanation {
     pub addr: ProviderAddr,
     /// The plugin's directory, if `dev_overrides` sets one. Nothing is installed then.
-    pub overridden: Option<PathBuf>,
+    pub dev_override: Option<PathBuf>,
     /// All installation methods, in the order in which they are tried.
     pub methods: Vec<ExplainedMethod>,
     /// The version that would be selected without a lock file.
@@ -43,7 +43,7 @@ pub struct ExplainedMethod {
     /// Description of the method, with file and line if it is configured.
     pub name: String,
     /// Whether the method applies to this provider.
-    pub is_asked: bool,
+    pub is_applicable: bool,
     /// Why the method applies or not.
     pub reason: String,
     /// `None` if the method does not apply or failed.
@@ -51,10 +51,10 @@ pub struct ExplainedMethod {
     /// Why the method has no answer.
     pub failure: Option<String>,
     /// Location of the selected version's package, if it would come from here.
-    pub serves: Option<String>,
+    pub package_location: Option<String>,
     /// Whether `terraform` and `tofu` would fail here, because the method lacks the selected
     /// version.
-    pub stops_the_tools: bool,
+    pub fails_in_tools: bool,
 }
 
 /// The result of service discovery for a host.
@@ -63,7 +63,7 @@ pub struct ExplainedHost {
     pub host: Hostname,
     /// Every URL on the way to the discovery document, including redirects; empty if no request was
     /// made.
-    pub hops: Vec<RedactedUrl>,
+    pub redirect_chain: Vec<RedactedUrl>,
     /// The URL of the provider registry.
     pub registry: Option<RedactedUrl>,
     /// Why there is no registry.
@@ -75,59 +75,67 @@ pub struct ExplainedHost {
 pub async fn explain(chain: &SourceChain, request: &ExplainRequest) -> Explanation {
     let addr = &request.request.addr;
     let mut methods = Vec::new();
-    for link in chain.links() {
-        methods.push(explained(link, addr).await);
+    for link in chain.sources() {
+        methods.push(explain_method(link, addr).await);
     }
     let mut explanation = Explanation {
         addr: addr.clone(),
-        overridden: request.overridden.clone(),
+        dev_override: request.dev_override.clone(),
         methods,
         version: None,
         error: None,
     };
-    match select(chain, request).await {
+    match select_version(chain, request).await {
         Ok(version) => {
             explanation.version = Some(version.clone());
             explanation.error =
-                find_server(chain, request, version, &mut explanation.methods).await.err();
+                find_serving_method(chain, request, version, &mut explanation.methods).await.err();
         }
         Err(error) => explanation.error = Some(error),
     }
     explanation
 }
 
-async fn explained(link: &ChainLink, addr: &ProviderAddr) -> ExplainedMethod {
-    let service = link.rule.service(addr).await;
+async fn explain_method(link: &ChainedSource, addr: &ProviderAddr) -> ExplainedMethod {
+    let service = link.filter.evaluate(addr).await;
     let mut method = ExplainedMethod {
         name: link.name.clone(),
-        is_asked: service.is_served,
+        is_applicable: service.is_served,
         reason: service.reason,
         version_count: None,
         failure: None,
-        serves: None,
-        stops_the_tools: false,
+        package_location: None,
+        fails_in_tools: false,
     };
-    if method.is_asked {
+    if method.is_applicable {
         match link.source.available_versions(addr).await {
-            Ok(answer) => method.version_count = Some(answer.versions.len()),
-            Err(error) if error.is_absence() => method.failure = Some(error.to_string()),
+            Ok(available) => method.version_count = Some(available.versions.len()),
+            Err(error) if error.is_not_found() => method.failure = Some(error.to_string()),
             Err(error) => method.failure = Some(with_causes(&error)),
         }
     }
     method
 }
 
-async fn select(chain: &SourceChain, request: &ExplainRequest) -> Result<Version, Diagnostic> {
+async fn select_version(
+    chain: &SourceChain,
+    request: &ExplainRequest,
+) -> Result<Version, Diagnostic> {
     let (addr, constraints) = (&request.request.addr, &request.request.constraints);
-    let answer = chain.available_versions(addr).await;
-    let answer = answer.map_err(|source| versions_error(addr, source))?;
-    let candidates =
-        Candidates { source: chain, policy: &request.policy, addr, answer: &answer, locked: None };
-    candidates.newest(constraints).await
+    let available = chain.available_versions(addr).await;
+    let available = available.map_err(|source| versions_error(addr, source))?;
+    let candidates = VersionCandidates {
+        source: chain,
+        policy: &request.policy,
+        addr,
+        available: &available,
+        locked: None,
+    };
+    candidates.select_newest(constraints).await
 }
 
 /// Finds the first method that has the package, as an installation does.
-async fn find_server(
+async fn find_serving_method(
     chain: &SourceChain,
     request: &ExplainRequest,
     version: Version,
@@ -138,32 +146,38 @@ async fn find_server(
         version,
         platform: request.platform.clone(),
     };
-    let failed = |source| package_error("find", &id, source);
-    for (link, method) in chain.links().iter().zip(methods) {
-        if !method.is_asked {
+    let to_error = |source| package_error("find", &id, source);
+    for (link, method) in chain.sources().iter().zip(methods) {
+        if !method.is_applicable {
             continue;
         }
         match link.source.package_meta(&id).await {
             Ok(meta) => {
-                method.serves = Some(meta.location.to_string());
+                method.package_location = Some(meta.location.to_string());
                 return Ok(());
             }
-            Err(error) if error.is_absence() => method.stops_the_tools = error.stops_the_tools(),
-            Err(error) => return Err(failed(error)),
+            Err(error) if error.is_not_found() => {
+                method.fails_in_tools = error.is_fatal_for_terraform()
+            }
+            Err(error) => return Err(to_error(error)),
         }
     }
-    chain.package_meta(&id).await.map(drop).map_err(failed)
+    chain.package_meta(&id).await.map(drop).map_err(to_error)
 }
 
 pub async fn explain_host(discovery: &DiscoveryClient, host: &Hostname) -> ExplainedHost {
-    let mut explained =
-        ExplainedHost { host: host.clone(), hops: Vec::new(), registry: None, failure: None };
+    let mut explained = ExplainedHost {
+        host: host.clone(),
+        redirect_chain: Vec::new(),
+        registry: None,
+        failure: None,
+    };
     match discovery.services(host).await {
         Err(error) => explained.failure = Some(with_causes(&error)),
         Ok(services) => {
-            explained.hops = services.hops().to_vec();
+            explained.redirect_chain = services.redirect_chain().to_vec();
             match services.url(ServiceId::PROVIDERS_V1) {
-                Ok(url) => explained.registry = Some(RedactedUrl::of(&url)),
+                Ok(url) => explained.registry = Some(RedactedUrl::new(&url)),
                 Err(error) => explained.failure = Some(with_causes(&error)),
             }
         }

@@ -7,18 +7,18 @@ use jiff::Timestamp;
 
 use crate::address::{CallKey, ProviderAddr};
 use crate::config::RootModule;
-use crate::document::{PackageId, Withheld};
+use crate::document::{PackageId, Yanked};
 use crate::failure::Diagnostic;
-use crate::ops::blocking::on_blocking_pool;
+use crate::ops::blocking::run_blocking;
 use crate::ops::modules::binding::read_module_lock;
-use crate::ops::modules::place::ModulesPlace;
+use crate::ops::modules::place::ModulesDir;
 use crate::ops::roots::lock_file::read_locks;
 use crate::ops::{Action, ModuleOutcome, PackageOutcome, Summary};
-use crate::secret::masked_url;
-use crate::source::{FilesystemMirrorSource, LayoutUse, Source};
+use crate::secret::redact_url;
+use crate::source::{AcceptedLayouts, FilesystemMirrorSource, PackageSource};
 use crate::store::{
-    MirrorError, MirrorInventory, MirrorStore, ModuleInventory, ModuleMirror, PresentCheck,
-    WantedDates,
+    LastRequests, MirrorError, MirrorInventory, MirrorStore, ModuleInventory, ModuleMirror,
+    PresentCheck,
 };
 use crate::version::Version;
 
@@ -44,15 +44,18 @@ pub async fn list_root(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnost
 async fn list_providers(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
     let locks = read_locks(root)?;
     let dir = root.data_dir.join("providers");
-    let inventory =
-        if dir.is_there()? { MirrorInventory::of(&dir)? } else { MirrorInventory::default() };
+    let inventory = if dir.checked_exists()? {
+        MirrorInventory::read(&dir)?
+    } else {
+        MirrorInventory::default()
+    };
     let all: BTreeSet<&ProviderAddr> =
         locks.providers.keys().chain(inventory.providers.keys()).collect();
-    let source = FilesystemMirrorSource::new(dir.unchecked(), LayoutUse::Any);
+    let source = FilesystemMirrorSource::new(dir.unchecked(), AcceptedLayouts::Any);
     let mut listed = Vec::new();
     for addr in all {
         let installed = match source.available_versions(addr).await {
-            Ok(answer) => answer.versions.iter().map(|it| it.version.to_string()).collect(),
+            Ok(available) => available.versions.iter().map(|it| it.version.to_string()).collect(),
             Err(error) => {
                 tracing::debug!("{error}");
                 Vec::new()
@@ -66,7 +69,7 @@ async fn list_providers(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnos
 
 fn list_modules(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
     let lock = read_module_lock(root)?.unwrap_or_default();
-    let manifest = ModulesPlace::of(root).read(root.tool)?;
+    let manifest = ModulesDir::for_root(root).read_manifest(root.tool)?;
     let is_local = |source: &str| source.is_empty() || source.starts_with('.');
     let mut installed = manifest.records;
     installed.retain(|_, record| !is_local(&record.source));
@@ -75,7 +78,7 @@ fn list_modules(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
         let (locked, record) = (lock.calls.get(key), installed.get(key));
         let source = locked.map(|it| &it.source).or(record.map(|it| &it.source));
         ListedPackage {
-            address: source.map(|it| masked_url(it)).unwrap_or_default(),
+            address: source.map(|it| redact_url(it)).unwrap_or_default(),
             key: Some(key.to_string()),
             locked: locked.map(|it| version_or_yes(it.version.as_ref())),
             installed: record.iter().map(|it| version_or_yes(it.version.as_ref())).collect(),
@@ -97,17 +100,17 @@ pub struct ListedMirror {
     /// When versions were signed, according to the records.
     pub signed: BTreeMap<(ProviderAddr, Version), Timestamp>,
     /// When a run of `mirror` last wanted a version.
-    pub wanted: WantedDates,
+    pub last_requested: LastRequests,
     /// What clients do not see: address, version and reason.
-    pub withheld: Vec<(String, String, Withheld)>,
+    pub withheld: Vec<(String, String, Yanked)>,
 }
 
 pub async fn list_mirror(store: &MirrorStore) -> Result<ListedMirror, Diagnostic> {
     let store = store.clone();
-    on_blocking_pool(move || held(&store)).await
+    run_blocking(move || read_mirror(&store)).await
 }
 
-fn held(store: &MirrorStore) -> Result<ListedMirror, Diagnostic> {
+fn read_mirror(store: &MirrorStore) -> Result<ListedMirror, Diagnostic> {
     let (inventory, modules) = (store.inventory()?, store.module_inventory()?);
     if inventory.is_empty() && modules.is_empty() {
         return Err(inventory.no_mirror(&store.root()));
@@ -115,29 +118,31 @@ fn held(store: &MirrorStore) -> Result<ListedMirror, Diagnostic> {
     let mut listed = ListedMirror::default();
     let summary = &mut listed.summary;
     for (addr, provider) in &inventory.providers {
-        let proofs = store.proofs(addr)?;
-        for (version, records) in proofs.records() {
+        let verified = store.verifier(addr)?;
+        for (version, records) in verified.catalog() {
             let signed = records.iter().filter_map(|it| it.record.signed_at).max();
             let signed = signed.and_then(|it| Timestamp::from_second(i64::try_from(it).ok()?).ok());
             listed.signed.extend(signed.map(|signed| ((addr.clone(), version.clone()), signed)));
         }
         // A lock file may have brought a version that is too new for others.
-        let mut withheld = store.withheld(addr)?;
-        withheld.retain(|version, why| why.is_hidden() || !proofs.records().contains_key(version));
+        let mut withheld = store.yanked(addr)?;
+        withheld.retain(|version, reason| {
+            reason.is_hidden() || !verified.catalog().contains_key(version)
+        });
         let keys: BTreeSet<_> = provider.archives.keys().chain(provider.unpacked.keys()).collect();
-        let is_hidden = |version| withheld.get(version).is_some_and(Withheld::is_hidden);
+        let is_hidden = |version| withheld.get(version).is_some_and(Yanked::is_hidden);
         for (version, platform) in keys.into_iter().filter(|(version, _)| !is_hidden(version)) {
             let (version, platform) = (version.clone(), platform.clone());
             let id = PackageId { addr: addr.clone(), version, platform };
-            let kept = store.present(&id, &proofs);
-            let size = kept.as_ref().map(|kept| kept.size);
-            let verdict = kept.map(|kept| kept.verdict);
-            summary.packages.push(PackageOutcome::done(id, Action::Kept, verdict, size));
+            let present = store.find_present(&id, &verified);
+            let size = present.as_ref().map(|present| present.size);
+            let verdict = present.map(|present| present.verdict);
+            summary.packages.push(PackageOutcome::new(id, Action::Kept, verdict, size));
         }
-        listed.withheld.extend(rows_of(addr, withheld));
+        listed.withheld.extend(withheld_rows(addr, withheld));
     }
     listed.add_modules(&store.modules(), &modules)?;
-    listed.wanted = store.last_wanted()?;
+    listed.last_requested = store.last_requests()?;
     Ok(listed)
 }
 
@@ -148,33 +153,35 @@ impl ListedMirror {
         mirror: &ModuleMirror,
         modules: &ModuleInventory,
     ) -> Result<(), MirrorError> {
-        for addr in &modules.withheld {
-            self.withheld.extend(rows_of(addr, mirror.withheld(addr)?));
+        for addr in &modules.yanked {
+            self.withheld.extend(withheld_rows(addr, mirror.yanked(addr)?));
         }
         let summary = &mut self.summary;
         for (addr, version, _) in &modules.modules {
             let present = mirror.present_module(addr, version, PresentCheck::Size)?;
-            if let Some(evidence) = present
-                && mirror.is_offered(addr, version, &evidence)?
+            if let Some(entry) = present
+                && mirror.is_published(addr, version, &entry)?
             {
-                summary.modules.push(module(addr, Some(version.to_string())));
+                summary.modules.push(module_outcome(addr, Some(version.to_string())));
             }
         }
-        summary.modules.extend(modules.repositories.iter().map(|(place, _)| module(place, None)));
-        for (place, file) in &modules.archives {
-            let is_redirection = || {
-                let evidence = mirror.evidence_of(file)?;
-                Ok::<_, MirrorError>(evidence.file.is_none() && evidence.location.is_some())
+        summary.modules.extend(
+            modules.repositories.iter().map(|(location, _)| module_outcome(location, None)),
+        );
+        for (location, file) in &modules.archives {
+            let is_redirect = || {
+                let entry = mirror.read_archive_entry(file)?;
+                Ok::<_, MirrorError>(entry.file.is_none() && entry.location.is_some())
             };
-            if mirror.present_archive(place, PresentCheck::Size)?.is_some() || is_redirection()? {
-                summary.modules.push(module(place, None));
+            if mirror.present_archive(location, PresentCheck::Size)?.is_some() || is_redirect()? {
+                summary.modules.push(module_outcome(location, None));
             }
         }
         Ok(())
     }
 }
 
-fn module(addr: &dyn ToString, version: Option<String>) -> ModuleOutcome {
+fn module_outcome(addr: &dyn ToString, version: Option<String>) -> ModuleOutcome {
     ModuleOutcome {
         key: String::new(),
         source: addr.to_string(),
@@ -185,10 +192,10 @@ fn module(addr: &dyn ToString, version: Option<String>) -> ModuleOutcome {
     }
 }
 
-fn rows_of<V: ToString>(
+fn withheld_rows<V: ToString>(
     addr: &impl ToString,
-    withheld: BTreeMap<V, Withheld>,
-) -> impl Iterator<Item = (String, String, Withheld)> {
+    withheld: BTreeMap<V, Yanked>,
+) -> impl Iterator<Item = (String, String, Yanked)> {
     let addr = addr.to_string();
-    withheld.into_iter().map(move |(version, why)| (addr.clone(), version.to_string(), why))
+    withheld.into_iter().map(move |(version, reason)| (addr.clone(), version.to_string(), reason))
 }

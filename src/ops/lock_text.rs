@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::disk::{self, Boundary, BoundaryError, DiskError, LinkedFile};
+use crate::disk::{self, DiskError, LinkedFile, ReadRoot, ReadRootError};
 use crate::document::{HclFileError, LOCK_FILE_NAME, MAX_HCL_BYTES};
 use crate::failure::{Diagnostic, ExitCode, hint};
 
@@ -48,44 +48,49 @@ pub(in crate::ops) fn no_lock_file(path: &Path) -> Diagnostic {
 }
 
 /// The text of a lock file of either kind.
-pub(in crate::ops) struct LockText {
+pub(in crate::ops) struct LockFileText {
     /// Its lines end with `\n`, whatever the checkout has.
     pub(in crate::ops) text: String,
     /// Why the file is not part of the repository.
-    pub(in crate::ops) outside: Option<BoundaryError>,
+    pub(in crate::ops) outside_error: Option<ReadRootError>,
 }
 
-impl LockText {
-    /// Reads the file, if it exists. `within` is its repository, unless the user named the file.
+impl LockFileText {
+    /// Reads the file, if it exists. `read_root` is its repository, unless the user named the file.
     pub(in crate::ops) fn read(
         path: &Path,
-        within: Option<&Boundary>,
+        read_root: Option<&ReadRoot>,
     ) -> Result<Option<Self>, DiskError> {
         if !path.exists() {
             return Ok(None);
         }
-        let refused = |error| DiskError::on("read", path)(io::Error::other(error));
-        let LinkedFile { bytes, outside } = match within {
-            Some(within) => within.read_linked(path, MAX_HCL_BYTES).map_err(refused)?,
+        let to_error = |error| DiskError::wrap("read", path)(io::Error::other(error));
+        let LinkedFile { bytes, outside: outside_error } = match read_root {
+            Some(read_root) => {
+                read_root.read_following_links(path, MAX_HCL_BYTES).map_err(to_error)?
+            }
             None => LinkedFile { bytes: disk::read_capped(path, MAX_HCL_BYTES)?, outside: None },
         };
-        Ok(Some(Self { text: String::from_utf8_lossy(&bytes).replace("\r\n", "\n"), outside }))
+        Ok(Some(Self {
+            text: String::from_utf8_lossy(&bytes).replace("\r\n", "\n"),
+            outside_error,
+        }))
     }
 
     /// The error for the file at `path`, which cannot be parsed. It does not quote a file outside
     /// the repository (promise 5).
-    pub(in crate::ops) fn invalid(
+    pub(in crate::ops) fn redact_error(
         self,
         name: &'static str,
         path: &Path,
         source: HclFileError,
     ) -> LockFileError {
-        let Some(outside) = self.outside else {
+        let Some(outside_error) = self.outside_error else {
             let source = source.unquoted_if(path.is_symlink());
             return LockFileError::Invalid { name, path: path.to_owned(), source };
         };
         let error = ExitCode::Local.error(format!("the lock file `{}` is invalid", path.display()));
         let hint = "files outside the repository are not quoted; for details, replace the link with a copy";
-        LockFileError::Other(error.caused_by(&outside).hint(hint))
+        LockFileError::Other(error.caused_by(&outside_error).hint(hint))
     }
 }

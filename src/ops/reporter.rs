@@ -1,7 +1,7 @@
 //! How a use case reports progress, whatever displays it.
 //!
-//! Events of one package come in this order: `started`, then any number of `sized`, `advanced`,
-//! `resumed`, `restarted` and `stage`, then `finished`. Packages that need no work come as `finished` only.
+//! Events of one package come in this order: `on_download_start`, then any number of `on_download_size`, `on_download_progress`,
+//! `on_download_resume`, `on_download_restart` and `stage`, then `on_finish`. Packages that need no work come as `on_finish` only.
 //!
 //! Warnings are not reported here, but with `tracing::warn!`, as in all other modules.
 
@@ -12,7 +12,7 @@ use crate::ops::PackageOutcome;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stage {
     /// Hashes of the whole archive are computed.
-    Proving,
+    Verifying,
     /// Files are written.
     Unpacking,
 }
@@ -37,20 +37,20 @@ impl Warnings {
 /// Receives the events of a run, from several threads at once.
 pub trait Reporter: Send + Sync {
     /// The number of packages is known; some may turn out to be present already.
-    fn planned(&self, packages: usize);
+    fn on_plan(&self, packages: usize);
     /// The download begins.
-    fn started(&self, id: &PackageId);
+    fn on_download_start(&self, id: &PackageId);
     /// The size in bytes is known; can be called again, with the same or another size.
-    fn sized(&self, id: &PackageId, bytes: u64);
+    fn on_download_size(&self, id: &PackageId, bytes: u64);
     /// This many more bytes have arrived.
-    fn advanced(&self, id: &PackageId, bytes: u64);
+    fn on_download_progress(&self, id: &PackageId, bytes: u64);
     /// This many bytes are there from an earlier run.
-    fn resumed(&self, id: &PackageId, bytes: u64);
+    fn on_download_resume(&self, id: &PackageId, bytes: u64);
     /// The download starts again from the first byte.
-    fn restarted(&self, id: &PackageId);
+    fn on_download_restart(&self, id: &PackageId);
     fn stage(&self, id: &PackageId, stage: Stage);
     /// The package is done: installed, kept or failed.
-    fn finished(&self, outcome: &PackageOutcome);
+    fn on_finish(&self, outcome: &PackageOutcome);
     /// For messages that are worth a line in a normal run.
     fn note(&self, text: &str);
 }
@@ -60,13 +60,13 @@ pub trait Reporter: Send + Sync {
 pub struct SilentReporter;
 
 impl Reporter for SilentReporter {
-    fn planned(&self, _: usize) {}
-    fn started(&self, _: &PackageId) {}
-    fn sized(&self, _: &PackageId, _: u64) {}
-    fn advanced(&self, _: &PackageId, _: u64) {}
-    fn resumed(&self, _: &PackageId, _: u64) {}
-    fn restarted(&self, _: &PackageId) {}
+    fn on_plan(&self, _: usize) {}
+    fn on_download_start(&self, _: &PackageId) {}
+    fn on_download_size(&self, _: &PackageId, _: u64) {}
+    fn on_download_progress(&self, _: &PackageId, _: u64) {}
+    fn on_download_resume(&self, _: &PackageId, _: u64) {}
+    fn on_download_restart(&self, _: &PackageId) {}
     fn stage(&self, _: &PackageId, _: Stage) {}
-    fn finished(&self, _: &PackageOutcome) {}
+    fn on_finish(&self, _: &PackageOutcome) {}
     fn note(&self, _: &str) {}
 }

@@ -6,7 +6,7 @@ use std::fmt::Display;
 use tracing::Span;
 
 use crate::address::{ModuleSource, ProviderAddr};
-use crate::config::OpenCall;
+use crate::config::UnresolvedCall;
 use crate::document::PackageId;
 use crate::version::Version;
 
@@ -32,7 +32,7 @@ pub(super) fn package_span(PackageId { addr, version, platform }: &PackageId) ->
 
 /// The address of a module from a registry. Other sources are long and can contain secrets, so the
 /// key of the call stands for them: `module vpc`.
-pub(super) fn module_span(call: &OpenCall) -> Span {
+pub(super) fn module_span(call: &UnresolvedCall) -> Span {
     if let ModuleSource::Registry(module) = &call.source {
         return labelled_span(&module.addr);
     }

@@ -1,7 +1,7 @@
 //! Reading zip archives: the list of entries, and one walk over their contents that hashes as it
 //! reads.
 //!
-//! `h1_of_zip`, `inspect` and `unpack` share this reader, so what is hashed is what is unpacked. It
+//! `hash_zip`, `inspect` and `unpack` share this reader, so what is hashed is what is unpacked. It
 //! checks the archive itself, and [`SafePath`] checks the names.
 //!
 //! Attacks and answers:
@@ -29,7 +29,7 @@ use zip::{CompressionMethod, HasZipMetadata as _};
 use crate::disk::SafePath;
 
 use super::archive_error::ArchiveError;
-use super::arriving::{ArchiveBytes, ArchiveReader};
+use super::arriving::{ArchiveBytes, ArchiveCursor};
 
 const TYPE_MASK: u32 = 0o170_000;
 const DIRECTORY: u32 = 0o040_000;
@@ -37,12 +37,12 @@ const DOS_DIRECTORY: u32 = 0x10;
 
 /// Limits the entries of an archive, and also the files and directories that it creates.
 pub(super) const MAX_ENTRIES: u64 = 100_000;
-const MAX_NAMES: usize = 8 << 20;
-pub(super) const MAX_CONTENT: u64 = 8 << 30;
+const MAX_METADATA_SIZE: usize = 8 << 20;
+pub(super) const MAX_UNPACKED_SIZE: u64 = 8 << 30;
 
 /// An entry of the archive's central directory.
 #[derive(Debug)]
-pub(super) struct Entry {
+pub(super) struct ZipEntry {
     /// The raw bytes of the name.
     pub(super) name: Vec<u8>,
     pub(super) path: SafePath,
@@ -54,7 +54,7 @@ pub(super) struct Entry {
     pub(super) record: ZipFileEntry<'static>,
 }
 
-impl Entry {
+impl ZipEntry {
     /// Whether the entry unpacks to a directory. All others become regular files, also links.
     pub(super) fn is_directory(&self) -> bool {
         !self.has_content() || self.mode & TYPE_MASK == DIRECTORY
@@ -66,7 +66,7 @@ impl Entry {
     }
 
     /// The name, escaped and shortened for messages.
-    pub(super) fn display(&self) -> String {
+    pub(super) fn escaped_name(&self) -> String {
         display_name(&self.name)
     }
 
@@ -75,20 +75,20 @@ impl Entry {
         let CentralHeader { name, system, method, .. } = header;
         let entry = || display_name(&name);
         let path = SafePath::from_entry(&name)
-            .map_err(|problem| ArchiveError::HostileName { entry: entry(), problem })?;
+            .map_err(|problem| ArchiveError::UnsafeName { entry: entry(), problem })?;
         if record.encrypted() {
             return Err(ArchiveError::Encrypted { entry: entry() });
         }
         if ![CompressionMethod::STORE, CompressionMethod::DEFLATE].contains(&record.compression()) {
             return Err(ArchiveError::UnsupportedMethod { entry: entry(), method });
         }
-        let mode = mode(system, record.external_attributes());
+        let mode = unix_mode(system, record.external_attributes());
         Ok(Self { name, path, mode, size: record.size(), crc: record.crc32(), record })
     }
 }
 
 /// The mode of an entry as the tools read it, by the system that made it (APPNOTE 4.4.2).
-fn mode(system: u8, attributes: u32) -> u32 {
+fn unix_mode(system: u8, attributes: u32) -> u32 {
     match system {
         // Unix and macOS.
         3 | 19 => attributes >> 16,
@@ -124,85 +124,85 @@ impl CentralHeader {
 }
 
 /// An open archive whose central directory has been read and checked.
-pub(super) struct Archive {
+pub(super) struct ZipReader {
     path: PathBuf,
     bytes: ArchiveBytes,
-    entries: Vec<Entry>,
+    entries: Vec<ZipEntry>,
 }
 
-impl Archive {
+impl ZipReader {
     /// Opens an archive, then reads and checks its central directory.
     pub(super) fn open(path: &Path) -> Result<Self, ArchiveError> {
-        let bytes = File::open(path).and_then(ArchiveBytes::complete);
+        let bytes = File::open(path).and_then(ArchiveBytes::from_file);
         let bytes = bytes.map_err(|source| ArchiveError::Read { path: path.to_owned(), source })?;
-        let archive = Self::arriving(path, bytes)?;
-        archive.check_headers()?;
+        let archive = Self::open_streaming(path, bytes)?;
+        archive.check_local_headers()?;
         Ok(archive)
     }
 
-    /// Reads only the central directory. [`Self::check_arrived`] has to follow.
-    pub(super) fn arriving(path: &Path, bytes: ArchiveBytes) -> Result<Self, ArchiveError> {
-        let entries = list(path, &bytes)?;
+    /// Reads only the central directory. [`Self::finish_streaming`] has to follow.
+    pub(super) fn open_streaming(path: &Path, bytes: ArchiveBytes) -> Result<Self, ArchiveError> {
+        let entries = read_central_directory(path, &bytes)?;
         Ok(Self { path: path.to_owned(), bytes, entries })
     }
 
     /// Waits for the whole archive, and checks what needs all of it.
-    pub(super) fn check_arrived(&self) -> Result<(), ArchiveError> {
-        let end = self.bytes.check_end();
+    pub(super) fn finish_streaming(&self) -> Result<(), ArchiveError> {
+        let end = self.bytes.check_tail();
         end.map_err(|source| ArchiveError::Read { path: self.path.clone(), source })?;
-        self.check_headers()
+        self.check_local_headers()
     }
 
     /// All entries in the order of the central directory, including duplicates.
-    pub(super) fn entries(&self) -> &[Entry] {
+    pub(super) fn entries(&self) -> &[ZipEntry] {
         &self.entries
     }
 
     /// The sum of the declared sizes.
-    pub(super) fn size(&self) -> u64 {
+    pub(super) fn unpacked_size(&self) -> u64 {
         self.entries.iter().map(|entry| entry.size).sum()
     }
 
     /// The content of an entry as it is stored, which may be compressed.
-    pub(super) fn stored(&self, entry: &Entry) -> Result<impl Read, ArchiveError> {
+    pub(super) fn raw_content(&self, entry: &ZipEntry) -> Result<impl Read, ArchiveError> {
         Ok(self.bytes.reader(self.data_start(entry)?).take(entry.record.compressed_size()))
     }
 
     /// The offset of an entry's content. Reads its local header the first time.
-    fn data_start(&self, entry: &Entry) -> Result<u64, ArchiveError> {
+    fn data_start(&self, entry: &ZipEntry) -> Result<u64, ArchiveError> {
         let start = entry.record.get_metadata().data_start(&mut self.bytes.reader(0));
-        start.map_err(|error| no_zip(&self.path, error))
+        start.map_err(|error| classify_zip_error(&self.path, error))
     }
 
     /// Reads the local headers, and checks that no two entries share bytes.
-    fn check_headers(&self) -> Result<(), ArchiveError> {
+    fn check_local_headers(&self) -> Result<(), ArchiveError> {
         let mut ranges = Vec::with_capacity(self.entries.len());
         for entry in &self.entries {
             let end = self.data_start(entry)?.saturating_add(entry.record.compressed_size());
             ranges.push((entry.record.header_start(), end, entry));
         }
-        refuse_overlap(ranges)
+        check_no_overlap(ranges)
     }
 
     /// Refuses entries that share bytes according to the central directory alone, so that the
-    /// same bytes are not read many times before [`Self::check_arrived`].
-    pub(super) fn check_directory(&self) -> Result<(), ArchiveError> {
+    /// same bytes are not read many times before [`Self::finish_streaming`].
+    pub(super) fn check_central_directory(&self) -> Result<(), ArchiveError> {
         /// Without the name and the extra field.
         const LOCAL_HEADER: u64 = 30;
         let ranges = self.entries.iter().map(|entry| {
             let (start, size) = (entry.record.header_start(), entry.record.compressed_size());
             (start, start.saturating_add(size).saturating_add(LOCAL_HEADER), entry)
         });
-        refuse_overlap(ranges.collect())
+        check_no_overlap(ranges.collect())
     }
 }
 
 /// Refuses entries that share bytes. Each comes with its start and end.
-fn refuse_overlap(mut ranges: Vec<(u64, u64, &Entry)>) -> Result<(), ArchiveError> {
+fn check_no_overlap(mut ranges: Vec<(u64, u64, &ZipEntry)>) -> Result<(), ArchiveError> {
     ranges.sort_by_key(|(start, end, _)| (*start, *end));
     for (earlier, later) in ranges.iter().zip(ranges.iter().skip(1)) {
         if earlier.1 > later.0 {
-            return Err(ArchiveError::Overlap { entry: later.2.display() });
+            return Err(ArchiveError::Overlap { entry: later.2.escaped_name() });
         }
     }
     Ok(())
@@ -212,15 +212,18 @@ fn refuse_overlap(mut ranges: Vec<(u64, u64, &Entry)>) -> Result<(), ArchiveErro
 /// only if there is no directory at the declared offset.
 ///
 /// `ZipArchive` would keep only one of the entries that share a name, but `h1` counts them all.
-fn locate(bytes: &ArchiveBytes) -> ZipResult<ZipIterable<ArchiveReader<'_>>> {
+fn find_central_directory(bytes: &ArchiveBytes) -> ZipResult<ZipIterable<ArchiveCursor<'_>>> {
     let open = |archive_offset| ZipIterable::try_new(bytes.reader(0), Config { archive_offset });
     open(ArchiveOffset::Known(0)).or_else(|_| open(ArchiveOffset::Detect))
 }
 
 /// Reads the central directory and enforces the limits.
-fn list(path: &Path, bytes: &ArchiveBytes) -> Result<Vec<Entry>, ArchiveError> {
-    let invalid = |error| no_zip(path, error);
-    let mut zip = locate(bytes).map_err(invalid)?;
+fn read_central_directory(
+    path: &Path,
+    bytes: &ArchiveBytes,
+) -> Result<Vec<ZipEntry>, ArchiveError> {
+    let invalid = |error| classify_zip_error(path, error);
+    let mut zip = find_central_directory(bytes).map_err(invalid)?;
     let declared = zip.len();
     if declared as u64 > MAX_ENTRIES {
         return Err(ArchiveError::TooManyEntries { limit: MAX_ENTRIES });
@@ -233,12 +236,12 @@ fn list(path: &Path, bytes: &ArchiveBytes) -> Result<Vec<Entry>, ArchiveError> {
         end = Some(start + (CentralHeader::FIXED_SIZE + header.variable_size) as u64);
         names += header.variable_size;
         content = content.saturating_add(record.size());
-        entries.push(Entry::new(record, header)?);
-        if names > MAX_NAMES {
-            return Err(ArchiveError::TooMuchText { limit: MAX_NAMES });
+        entries.push(ZipEntry::new(record, header)?);
+        if names > MAX_METADATA_SIZE {
+            return Err(ArchiveError::MetadataTooLarge { limit: MAX_METADATA_SIZE });
         }
-        if content > MAX_CONTENT {
-            return Err(ArchiveError::TooLarge { limit: MAX_CONTENT });
+        if content > MAX_UNPACKED_SIZE {
+            return Err(ArchiveError::TooLarge { limit: MAX_UNPACKED_SIZE });
         }
     }
     // `zip` stops after the declared number of entries, whereas the tools read on.
@@ -253,24 +256,24 @@ fn list(path: &Path, bytes: &ArchiveBytes) -> Result<Vec<Entry>, ArchiveError> {
 }
 
 /// Separates errors of the operating system from errors in the archive.
-fn no_zip(path: &Path, error: ZipError) -> ArchiveError {
+fn classify_zip_error(path: &Path, error: ZipError) -> ArchiveError {
     let path = path.to_owned();
     if let ZipError::Io(source) = error {
         return match source.raw_os_error() {
             Some(_) => ArchiveError::Read { path, source },
-            None => ArchiveError::NoZip { path, source: source.into() },
+            None => ArchiveError::InvalidZip { path, source: source.into() },
         };
     }
-    ArchiveError::NoZip { path, source: error.into() }
+    ArchiveError::InvalidZip { path, source: error.into() }
 }
 
 /// Escapes a name from an archive for messages and cuts it after 100 characters.
 pub(super) fn display_name(name: &[u8]) -> String {
-    const SHOWN: usize = 100;
+    const MAX_CHARS: usize = 100;
     let text = String::from_utf8_lossy(name);
-    let mut shown: String = text.chars().take(SHOWN).flat_map(char::escape_debug).collect();
-    if text.chars().nth(SHOWN).is_some() {
-        shown.push('…');
+    let mut escaped: String = text.chars().take(MAX_CHARS).flat_map(char::escape_debug).collect();
+    if text.chars().nth(MAX_CHARS).is_some() {
+        escaped.push('…');
     }
-    shown
+    escaped
 }

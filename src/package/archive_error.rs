@@ -3,7 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
-use crate::disk::{self, NameProblem};
+use crate::disk::{self, UnsafePathReason};
 use crate::failure::{Classification, Classify, ExitCode};
 
 /// Why an archive cannot be hashed, inspected or unpacked. Entry names are escaped and shortened.
@@ -17,7 +17,7 @@ pub enum ArchiveError {
     DestinationNotEmpty { path: PathBuf },
     /// Also an archive that is truncated or contradicts itself.
     #[error("the archive is not a valid zip file")]
-    NoZip { path: PathBuf, source: Box<dyn std::error::Error + Send + Sync> },
+    InvalidZip { path: PathBuf, source: Box<dyn std::error::Error + Send + Sync> },
     #[error("the archive has more entries than the {declared} that it declares")]
     HiddenEntries { declared: usize },
     #[error("the archive is empty")]
@@ -26,7 +26,7 @@ pub enum ArchiveError {
     #[error("the archive has more than {limit} files and directories")]
     TooManyEntries { limit: u64 },
     #[error("the entry names and comments of the archive exceed {limit} bytes in total")]
-    TooMuchText { limit: usize },
+    MetadataTooLarge { limit: usize },
     #[error("the archive declares more than {limit} bytes of content")]
     TooLarge { limit: u64 },
     #[error("the content of entry `{entry}` overlaps that of another entry")]
@@ -36,8 +36,8 @@ pub enum ArchiveError {
     #[error("entry `{entry}` uses the unsupported compression method {method}")]
     UnsupportedMethod { entry: String, method: u16 },
     #[error("the content of entry `{entry}` is damaged")]
-    Damaged { entry: String, source: io::Error },
-    #[error("entry `{entry}` declares {declared} bytes but has {}", or_more(*got, *declared))]
+    CorruptEntry { entry: String, source: io::Error },
+    #[error("entry `{entry}` declares {declared} bytes but has {}", describe_size(*got, *declared))]
     SizeMismatch {
         entry: String,
         /// Bytes read. Reading stops one byte after the declared size.
@@ -47,7 +47,7 @@ pub enum ArchiveError {
     #[error("entry `{entry}` has CRC-32 {got:08x}, expected {declared:08x}")]
     ChecksumMismatch { entry: String, got: u32, declared: u32 },
     #[error("the name of entry `{entry}` {problem}")]
-    HostileName { entry: String, problem: NameProblem },
+    UnsafeName { entry: String, problem: UnsafePathReason },
     #[error("the archive has `{path}` both as a file and as a directory")]
     Collision { path: String },
     #[error("the archive has no executable named `terraform-provider-{ty}`")]
@@ -58,22 +58,22 @@ impl Classify for ArchiveError {
     fn classify(&self) -> Classification {
         match self {
             Self::Read { source, .. } | Self::Write { source, .. } => {
-                ExitCode::Local.hints(disk::hint(source))
+                ExitCode::Local.hints(disk::io_error_hint(source))
             }
             Self::DestinationNotEmpty { .. } => ExitCode::Local.into(),
-            Self::NoZip { .. }
+            Self::InvalidZip { .. }
             | Self::HiddenEntries { .. }
             | Self::Empty
             | Self::TooManyEntries { .. }
-            | Self::TooMuchText { .. }
+            | Self::MetadataTooLarge { .. }
             | Self::TooLarge { .. }
             | Self::Overlap { .. }
             | Self::Encrypted { .. }
             | Self::UnsupportedMethod { .. }
-            | Self::Damaged { .. }
+            | Self::CorruptEntry { .. }
             | Self::SizeMismatch { .. }
             | Self::ChecksumMismatch { .. }
-            | Self::HostileName { .. }
+            | Self::UnsafeName { .. }
             | Self::Collision { .. }
             | Self::NoExecutable { .. } => ExitCode::Verification
                 .hint("do not use this package: it was published broken or damaged in storage; report it to its source"),
@@ -81,6 +81,6 @@ impl Classify for ArchiveError {
     }
 }
 
-fn or_more(got: u64, declared: u64) -> String {
+fn describe_size(got: u64, declared: u64) -> String {
     if got > declared { "more".to_owned() } else { got.to_string() }
 }

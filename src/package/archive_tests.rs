@@ -7,16 +7,16 @@ use flate2::Crc;
 use tempfile::TempDir;
 
 use super::{
-    ArchiveError, Arrival, ArrivedContents, ArrivingArchive, PackageContents, h1_of_directory,
-    h1_of_zip, inspect, unpack,
+    ArchiveError, DownloadState, PackageContents, StreamedContents, StreamingArchive,
+    hash_directory, hash_zip, inspect, unpack,
 };
-use crate::disk::{NameProblem, RootedPath};
+use crate::disk::{RootedPath, UnsafePathReason};
 use crate::failure::{Classify as _, ExitCode};
 
 const PLUGIN: &str = "terraform-provider-net_v1.0.0";
 
 /// An entry whose every field an attacker may choose.
-struct Forged {
+struct RawEntry {
     name: Vec<u8>,
     local_name: Vec<u8>,
     /// The extra fields in the central directory.
@@ -28,13 +28,13 @@ struct Forged {
     flags: u16,
     method: u16,
     /// The offset of an earlier entry, to reuse its content.
-    shares: Option<u32>,
+    shared_offset: Option<u32>,
 }
 
-fn entry(name: impl AsRef<[u8]>, content: &[u8]) -> Forged {
+fn entry(name: impl AsRef<[u8]>, content: &[u8]) -> RawEntry {
     let mut crc = Crc::new();
     crc.update(content);
-    Forged {
+    RawEntry {
         name: name.as_ref().to_vec(),
         local_name: name.as_ref().to_vec(),
         extra: Vec::new(),
@@ -44,20 +44,20 @@ fn entry(name: impl AsRef<[u8]>, content: &[u8]) -> Forged {
         mode: 0o100_644,
         flags: 0,
         method: 0,
-        shares: None,
+        shared_offset: None,
     }
 }
 
-fn plugin() -> Forged {
+fn plugin() -> RawEntry {
     entry(PLUGIN, b"#!/bin/sh\n")
 }
 
-impl Forged {
+impl RawEntry {
     fn deflated(mut self) -> Self {
-        let mut packed =
+        let mut encoder =
             flate2::write::DeflateEncoder::new(Vec::new(), flate2::Compression::best());
-        std::io::Write::write_all(&mut packed, &self.content).unwrap();
-        self.content = packed.finish().unwrap();
+        std::io::Write::write_all(&mut encoder, &self.content).unwrap();
+        self.content = encoder.finish().unwrap();
         self.method = 8;
         self
     }
@@ -68,7 +68,7 @@ impl Forged {
     }
 
     /// The fields that both headers share, up to the length of the name.
-    fn common(&self, name: &[u8]) -> Vec<u8> {
+    fn common_header(&self, name: &[u8]) -> Vec<u8> {
         let size = u32::try_from(self.content.len()).unwrap();
         let mut bytes = Vec::new();
         for field in [20, self.flags, self.method, 0, 0] {
@@ -83,19 +83,19 @@ impl Forged {
 }
 
 /// Builds an archive of some entries; `count` overrides the number in the end record.
-fn bytes(entries: &[Forged], count: Option<u16>) -> Vec<u8> {
+fn build_zip(entries: &[RawEntry], count: Option<u16>) -> Vec<u8> {
     let (mut bytes, mut directory) = (Vec::new(), Vec::new());
     for entry in entries {
-        let offset = entry.shares.unwrap_or(u32::try_from(bytes.len()).unwrap());
-        if entry.shares.is_none() {
+        let offset = entry.shared_offset.unwrap_or(u32::try_from(bytes.len()).unwrap());
+        if entry.shared_offset.is_none() {
             bytes.extend(b"PK\x03\x04");
-            bytes.extend(entry.common(&entry.local_name));
+            bytes.extend(entry.common_header(&entry.local_name));
             bytes.extend([0, 0]);
             bytes.extend(&entry.local_name);
             bytes.extend(&entry.content);
         }
         directory.extend(b"PK\x01\x02\x14\x03");
-        directory.extend(entry.common(&entry.name));
+        directory.extend(entry.common_header(&entry.name));
         directory.extend(u16::try_from(entry.extra.len()).unwrap().to_le_bytes());
         directory.extend([0; 6]);
         directory.extend((entry.mode << 16).to_le_bytes());
@@ -115,19 +115,19 @@ fn bytes(entries: &[Forged], count: Option<u16>) -> Vec<u8> {
 }
 
 /// An archive in a temporary directory.
-struct Packed {
+struct TestArchive {
     directory: TempDir,
 }
 
-impl Packed {
+impl TestArchive {
     fn new(bytes: &[u8]) -> Self {
         let directory = tempfile::tempdir().unwrap();
         fs::write(directory.path().join("package.zip"), bytes).unwrap();
         Self { directory }
     }
 
-    fn of(entries: &[Forged]) -> Self {
-        Self::new(&bytes(entries, None))
+    fn from_entries(entries: &[RawEntry]) -> Self {
+        Self::new(&build_zip(entries, None))
     }
 
     fn path(&self) -> PathBuf {
@@ -142,154 +142,162 @@ impl Packed {
     fn unpack(&self) -> Result<PackageContents, ArchiveError> {
         let unpacked = unpack(&self.path(), &RootedPath::new(self.target()), "net");
         let bytes = fs::read(self.path()).unwrap();
-        let (arrived, files) = arriving(&bytes, &bytes, bytes.len() / 2);
-        let arrived = arrived.ok();
-        assert_eq!(arrived.as_ref().map(ArrivedContents::contents), unpacked.as_ref().ok());
-        if let Some(arrived) = arrived {
+        let (streamed, files) = read_streaming(&bytes, &bytes, bytes.len() / 2);
+        let streamed = streamed.ok();
+        assert_eq!(streamed.as_ref().map(StreamedContents::contents), unpacked.as_ref().ok());
+        if let Some(streamed) = streamed {
             let target = files.path().join("target");
-            arrived.move_to(&RootedPath::new(&target)).unwrap().unwrap();
-            assert_eq!(h1_of_directory(&target).unwrap(), arrived.contents().h1_directory);
-            assert_eq!(arrived.move_to(&RootedPath::new(&target)).unwrap(), None, "only once");
+            streamed.move_to(&RootedPath::new(&target)).unwrap().unwrap();
+            assert_eq!(hash_directory(&target).unwrap(), streamed.contents().h1_directory);
+            assert_eq!(streamed.move_to(&RootedPath::new(&target)).unwrap(), None, "only once");
         }
         unpacked
     }
 
     /// Checks that unpacking and inspecting fail for the same reason and leave nothing behind, and
     /// returns that reason.
-    fn refusal(&self) -> ArchiveError {
-        let refusal = self.unpack().unwrap_err();
+    fn expect_rejection(&self) -> ArchiveError {
+        let error = self.unpack().unwrap_err();
         let inspected = inspect(&self.path(), "net").unwrap_err();
-        assert_eq!(refusal.to_string(), inspected.to_string());
-        assert_eq!(refusal.exit_code(), ExitCode::Verification, "{refusal}");
+        assert_eq!(error.to_string(), inspected.to_string());
+        assert_eq!(error.exit_code(), ExitCode::Verification, "{error}");
         assert!(
             fs::read_dir(self.directory.path()).unwrap().count() <= 2,
             "something was written outside the target"
         );
-        refusal
+        error
     }
 }
 
 /// Reads a growing file that becomes `bytes`, after the last bytes of `announced`.
-fn arriving(
+fn read_streaming(
     bytes: &[u8],
     announced: &[u8],
     end: usize,
-) -> (Result<ArrivedContents, ArchiveError>, TempDir) {
+) -> (Result<StreamedContents, ArchiveError>, TempDir) {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("package.zip");
     let mut file = fs::File::create(&path).unwrap();
     let (total, end) = (announced.len() as u64, announced[announced.len() - end..].to_vec().into());
-    let archive = ArrivingArchive { path: path.clone(), total, end, arrival: Arrival::default() };
+    let archive = StreamingArchive {
+        path: path.clone(),
+        total_size: total,
+        tail: end,
+        download: DownloadState::default(),
+    };
     let staged = crate::disk::TempDir::create_beside(&RootedPath::new(&path)).unwrap();
-    let arrival = archive.arrival.clone();
+    let download = archive.download.clone();
     let read = std::thread::scope(|scope| {
         let reader = scope.spawn(move || archive.read("net", Some(staged)));
         for part in bytes.chunks(bytes.len() / 3 + 1) {
             std::io::Write::write_all(&mut file, part).unwrap();
             std::thread::sleep(std::time::Duration::from_millis(1));
         }
-        arrival.complete();
+        download.mark_complete();
         reader.join().unwrap()
     });
     (read, directory)
 }
 
 #[test]
-fn contents_of_another_archive_or_of_a_part_do_not_count() {
-    let package = bytes(&[plugin(), entry("a", &[b'a'; 900])], None);
-    let other = bytes(&[plugin(), entry("b", &[b'b'; 900])], None);
-    let read = |bytes, announced| arriving(bytes, announced, 200).0;
+fn streaming_rejects_a_mismatched_tail_or_truncated_file() {
+    let package = build_zip(&[plugin(), entry("a", &[b'a'; 900])], None);
+    let other = build_zip(&[plugin(), entry("b", &[b'b'; 900])], None);
+    let read = |bytes, announced| read_streaming(bytes, announced, 200).0;
     read(&package, &package).unwrap();
-    for refused in [read(&package, &other), read(&package[..500], &package)] {
-        refused.unwrap_err();
+    for result in [read(&package, &other), read(&package[..500], &package)] {
+        result.unwrap_err();
     }
 }
 
-fn problem(name: impl AsRef<[u8]>) -> Option<NameProblem> {
-    let refusal = Packed::of(&[plugin(), entry(name, b"x")]).refusal();
-    if let ArchiveError::HostileName { problem, .. } = refusal { Some(problem) } else { None }
+fn name_problem(name: impl AsRef<[u8]>) -> Option<UnsafePathReason> {
+    let error = TestArchive::from_entries(&[plugin(), entry(name, b"x")]).expect_rejection();
+    if let ArchiveError::UnsafeName { problem, .. } = error { Some(problem) } else { None }
 }
 
 #[test]
 fn unpacks_a_package_and_hashes_it_in_the_same_pass() {
-    let packed = Packed::of(&[
+    let archive = TestArchive::from_entries(&[
         entry("docs/", b"").with(|docs| docs.mode = 0o040_755),
         entry("docs/a.md", &vec![b'a'; 600_000]).deflated().with(|doc| doc.declared = 600_000),
         plugin(),
         entry("./LICENSE", b"free").with(|license| license.mode = 0o106_777),
         entry("empty//file", b""),
     ]);
-    let contents = packed.unpack().unwrap();
-    assert_eq!(contents.h1_directory, h1_of_directory(&packed.target()).unwrap());
-    assert_eq!(contents.h1_zip, h1_of_zip(&packed.path()).unwrap());
+    let contents = archive.unpack().unwrap();
+    assert_eq!(contents.h1_directory, hash_directory(&archive.target()).unwrap());
+    assert_eq!(contents.h1_zip, hash_zip(&archive.path()).unwrap());
     assert_ne!(contents.h1_zip, contents.h1_directory);
     assert_eq!((contents.unpacked_size, contents.file_count), (600_014, 4));
     assert_eq!(contents.executable, PLUGIN);
-    assert_eq!(fs::read(packed.target().join("docs/a.md")).unwrap(), vec![b'a'; 600_000]);
-    assert_eq!(inspect(&packed.path(), "net").unwrap(), contents);
+    assert_eq!(fs::read(archive.target().join("docs/a.md")).unwrap(), vec![b'a'; 600_000]);
+    assert_eq!(inspect(&archive.path(), "net").unwrap(), contents);
 }
 
 #[cfg(unix)]
 #[test]
 fn modes_lose_special_bits_and_the_plugin_is_executable() {
     use std::os::unix::fs::PermissionsExt as _;
-    let packed = Packed::of(&[
+    let archive = TestArchive::from_entries(&[
         plugin(),
         entry("suid", b"x").with(|file| file.mode = 0o106_777),
         entry("secret", b"x").with(|file| file.mode = 0o100_600),
     ]);
-    packed.unpack().unwrap();
-    let mode = |name: &str| fs::metadata(packed.target().join(name)).unwrap().permissions().mode();
+    archive.unpack().unwrap();
+    let mode = |name: &str| fs::metadata(archive.target().join(name)).unwrap().permissions().mode();
     assert_eq!(mode(PLUGIN) & 0o7111, 0o111);
     assert_eq!(mode("suid") & 0o7000, 0);
     assert_eq!(mode("secret") & 0o7111, 0);
 }
 
 #[test]
-fn refuses_names_that_lead_out_of_the_target() {
+fn rejects_path_traversal() {
     for name in ["../evil", "a/../../evil", "a/..", "..", "..\\evil", "a\\..\\evil", "/../evil"] {
-        assert_eq!(problem(name), Some(NameProblem::Traversal), "{name}");
+        assert_eq!(name_problem(name), Some(UnsafePathReason::Traversal), "{name}");
     }
     assert!(
-        Packed::of(&[plugin(), entry("..a/b..", b"x")]).unpack().is_ok(),
+        TestArchive::from_entries(&[plugin(), entry("..a/b..", b"x")]).unpack().is_ok(),
         "dots within a name are harmless"
     );
 }
 
 #[cfg(target_os = "linux")]
 #[test]
-fn odd_names_are_unpacked_below_the_target() {
+fn unusual_names_are_unpacked_below_the_target() {
     use std::os::unix::ffi::OsStrExt as _;
     for name in [&b"/etc/passwd"[..], b"C:/a", b"a\\b", b"\\a", b"Icon\r", b"a\tb", b"caf\xe9"] {
-        let packed = Packed::of(&[plugin(), entry(name, b"x")]);
-        packed.unpack().unwrap();
+        let archive = TestArchive::from_entries(&[plugin(), entry(name, b"x")]);
+        archive.unpack().unwrap();
         let relative = std::ffi::OsStr::from_bytes(name.strip_prefix(b"/").unwrap_or(name));
-        assert_eq!(fs::read(packed.target().join(relative)).unwrap(), b"x");
+        assert_eq!(fs::read(archive.target().join(relative)).unwrap(), b"x");
     }
 }
 
 #[test]
 fn refuses_line_feeds_and_nul_and_shows_them_escaped() {
-    assert_eq!(problem("a\0b"), Some(NameProblem::ControlCharacter));
-    let refusal = Packed::of(&[plugin(), entry("\x1b[2J\nx", b"")]).refusal();
+    assert_eq!(name_problem("a\0b"), Some(UnsafePathReason::ControlCharacter));
+    let error = TestArchive::from_entries(&[plugin(), entry("\x1b[2J\nx", b"")]).expect_rejection();
     let message = "the name of entry `\\u{1b}[2J\\nx` contains a NUL byte or a line feed";
-    assert_eq!(refusal.to_string(), message);
+    assert_eq!(error.to_string(), message);
 }
 
 #[test]
-fn refuses_names_that_are_empty_or_endless() {
-    assert_eq!(problem(""), Some(NameProblem::Empty));
-    assert_eq!(problem("."), Some(NameProblem::Empty));
-    assert_eq!(problem("n".repeat(1025)), Some(NameProblem::TooLong));
-    assert_eq!(problem("d/".repeat(100) + "x"), Some(NameProblem::TooLong));
+fn rejects_empty_and_overlong_names() {
+    assert_eq!(name_problem(""), Some(UnsafePathReason::Empty));
+    assert_eq!(name_problem("."), Some(UnsafePathReason::Empty));
+    assert_eq!(name_problem("n".repeat(1025)), Some(UnsafePathReason::TooLong));
+    assert_eq!(name_problem("d/".repeat(100) + "x"), Some(UnsafePathReason::TooLong));
 }
 
 #[test]
 fn links_and_devices_become_regular_files() {
     for mode in [0o120_777, 0o010_644, 0o020_644, 0o060_644, 0o140_644] {
-        let packed = Packed::of(&[plugin(), entry("link", b"/etc").with(|link| link.mode = mode)]);
-        packed.unpack().unwrap();
-        let path = packed.target().join("link");
+        let archive = TestArchive::from_entries(&[
+            plugin(),
+            entry("link", b"/etc").with(|link| link.mode = mode),
+        ]);
+        archive.unpack().unwrap();
+        let path = archive.target().join("link");
         assert!(path.symlink_metadata().unwrap().is_file(), "{mode:o}");
         assert_eq!(fs::read(path).unwrap(), b"/etc");
     }
@@ -299,31 +307,31 @@ fn links_and_devices_become_regular_files() {
 fn directory_is_marked_by_its_name_or_its_mode() {
     for (name, mode) in [("docs/", 0o120_777), ("docs/", 0o100_644), ("docs", 0o040_755)] {
         let docs = entry(name, b"/etc").with(|docs| docs.mode = mode);
-        let packed = Packed::of(&[plugin(), docs, entry("docs/a", b"x")]);
-        assert_eq!(packed.unpack().unwrap().file_count, 2);
-        assert!(packed.target().join("docs").symlink_metadata().unwrap().is_dir());
+        let archive = TestArchive::from_entries(&[plugin(), docs, entry("docs/a", b"x")]);
+        assert_eq!(archive.unpack().unwrap().file_count, 2);
+        assert!(archive.target().join("docs").symlink_metadata().unwrap().is_dir());
     }
 }
 
 #[test]
-fn last_entry_for_a_file_counts() {
-    let alone = Packed::of(&[plugin(), entry("README", b"2")]).unpack().unwrap();
-    let packed = Packed::of(&[
+fn last_entry_for_a_file_wins() {
+    let alone = TestArchive::from_entries(&[plugin(), entry("README", b"2")]).unpack().unwrap();
+    let archive = TestArchive::from_entries(&[
         entry(PLUGIN, b""),
         plugin(),
         entry("README", b"long"),
         entry("./README", b"2"),
     ]);
-    assert_eq!(packed.unpack().unwrap().h1_directory, alone.h1_directory);
+    assert_eq!(archive.unpack().unwrap().h1_directory, alone.h1_directory);
 }
 
 #[test]
 fn names_that_some_file_systems_merge_are_hashed_as_they_are_stored() {
     for (one, other) in [("README", "ReadMe"), ("caf\u{e9}", "cafe\u{301}"), ("docs/a", "Docs/b")] {
-        let packed = Packed::of(&[plugin(), entry(one, b"1"), entry(other, b"2")]);
-        let contents = packed.unpack().unwrap();
-        assert_eq!(contents.h1_directory, h1_of_directory(&packed.target()).unwrap());
-        assert_eq!(fs::read(packed.target().join(other)).unwrap(), b"2");
+        let archive = TestArchive::from_entries(&[plugin(), entry(one, b"1"), entry(other, b"2")]);
+        let contents = archive.unpack().unwrap();
+        assert_eq!(contents.h1_directory, hash_directory(&archive.target()).unwrap());
+        assert_eq!(fs::read(archive.target().join(other)).unwrap(), b"2");
     }
 }
 
@@ -331,25 +339,30 @@ fn names_that_some_file_systems_merge_are_hashed_as_they_are_stored() {
 fn refuses_a_file_or_link_where_another_entry_needs_a_directory() {
     for names in [["docs", "docs/a"], ["docs/a/b", "docs"], ["docs/", "docs"]] {
         let [one, other] = names.map(|name| entry(name, b"").with(|it| it.mode = 0o120_777));
-        let refusal = Packed::of(&[plugin(), one, other]).refusal();
-        assert_eq!(refusal.to_string(), "the archive has `docs` both as a file and as a directory");
+        let error = TestArchive::from_entries(&[plugin(), one, other]).expect_rejection();
+        assert_eq!(error.to_string(), "the archive has `docs` both as a file and as a directory");
     }
 }
 
 #[test]
 fn duplicate_names_are_hashed_twice_with_the_last_content() {
     let twice = |first: &[u8], last: &[u8]| {
-        h1_of_zip(&Packed::of(&[entry("a", first), entry("a", last)]).path()).unwrap()
+        hash_zip(&TestArchive::from_entries(&[entry("a", first), entry("a", last)]).path()).unwrap()
     };
     assert_eq!(twice(b"1", b"2"), twice(b"other", b"2"));
     assert_ne!(twice(b"1", b"2"), twice(b"2", b"1"));
-    assert_ne!(twice(b"2", b"2"), h1_of_zip(&Packed::of(&[entry("a", b"2")]).path()).unwrap());
+    assert_ne!(
+        twice(b"2", b"2"),
+        hash_zip(&TestArchive::from_entries(&[entry("a", b"2")]).path()).unwrap()
+    );
 }
 
 #[test]
 fn name_in_the_local_header_is_ignored() {
-    let named = |local: &str| entry("docs/a", b"x").with(|file| file.local_name = local.into());
-    let unpacked = |local| Packed::of(&[plugin(), named(local)]).unpack().unwrap();
+    let with_local_name =
+        |local: &str| entry("docs/a", b"x").with(|file| file.local_name = local.into());
+    let unpacked =
+        |local| TestArchive::from_entries(&[plugin(), with_local_name(local)]).unpack().unwrap();
     assert_eq!(unpacked("..\\evil"), unpacked("docs/a"));
 }
 
@@ -359,35 +372,36 @@ fn name_in_a_unicode_path_field_is_ignored() {
     // The field applies if it has the checksum of the name.
     let field = [&b"up\x06\0\x01"[..], &entry("", b"a").crc.to_le_bytes(), b"b"].concat();
     let renamed = entry("a", b"x").with(|file| file.extra = field);
-    let unpacked = |file| Packed::of(&[plugin(), file]).unpack().unwrap();
+    let unpacked = |file| TestArchive::from_entries(&[plugin(), file]).unpack().unwrap();
     assert_eq!(unpacked(renamed), unpacked(plain));
 }
 
 #[test]
 fn directory_at_the_declared_offset_wins_over_the_one_before_the_end_record() {
-    let [mut first, second] = ["a", "b"].map(|name| bytes(&[plugin(), entry(name, b"x")], None));
-    let expected = Packed::new(&first).unpack().unwrap();
+    let [mut first, second] =
+        ["a", "b"].map(|name| build_zip(&[plugin(), entry(name, b"x")], None));
+    let expected = TestArchive::new(&first).unpack().unwrap();
     first.truncate(first.len() - 22);
-    assert_eq!(Packed::new(&[first, second.clone()].concat()).unpack().unwrap(), expected);
-    let prefixed = Packed::new(&[b"#!/bin/sh\n", &second[..]].concat());
-    assert_eq!(prefixed.unpack().unwrap(), Packed::new(&second).unpack().unwrap());
+    assert_eq!(TestArchive::new(&[first, second.clone()].concat()).unpack().unwrap(), expected);
+    let prefixed = TestArchive::new(&[b"#!/bin/sh\n", &second[..]].concat());
+    assert_eq!(prefixed.unpack().unwrap(), TestArchive::new(&second).unpack().unwrap());
 }
 
 #[test]
 fn local_header_with_other_sizes_and_method_changes_nothing() {
-    let mut bytes = bytes(&[plugin().deflated(), entry("LICENSE", b"free")], None);
-    let sound = Packed::new(&bytes).unpack().unwrap();
+    let mut bytes = build_zip(&[plugin().deflated(), entry("LICENSE", b"free")], None);
+    let expected = TestArchive::new(&bytes).unpack().unwrap();
     // The method, time, checksum and sizes follow signature, version and flags.
     bytes[8..26].fill(0xff);
-    assert_eq!(Packed::new(&bytes).unpack().unwrap(), sound);
-    assert_eq!(h1_of_zip(&Packed::new(&bytes).path()).unwrap(), sound.h1_zip);
+    assert_eq!(TestArchive::new(&bytes).unpack().unwrap(), expected);
+    assert_eq!(hash_zip(&TestArchive::new(&bytes).path()).unwrap(), expected.h1_zip);
 }
 
 #[test]
 fn refuses_bomb_that_declares_less_than_it_holds() {
     let bomb = entry("bomb", &vec![0; 50 << 20]).deflated().with(|bomb| bomb.declared = 10);
-    let refusal = Packed::of(&[plugin(), bomb]).refusal();
-    assert!(matches!(refusal, ArchiveError::SizeMismatch { declared: 10, .. }), "{refusal}");
+    let error = TestArchive::from_entries(&[plugin(), bomb]).expect_rejection();
+    assert!(matches!(error, ArchiveError::SizeMismatch { declared: 10, .. }), "{error}");
 }
 
 #[test]
@@ -396,31 +410,37 @@ fn refuses_bomb_that_declares_more_than_any_package() {
     let bombs = ["a", "b", "c"].map(|name| {
         huge().with(|bomb| bomb.name = name.into()).with(|b| b.local_name = name.into())
     });
-    assert!(matches!(Packed::of(&bombs).refusal(), ArchiveError::TooLarge { .. }));
+    assert!(matches!(
+        TestArchive::from_entries(&bombs).expect_rejection(),
+        ArchiveError::TooLarge { .. }
+    ));
 }
 
 #[test]
 fn refuses_bomb_of_overlapping_entries() {
-    let overlapping = entry(PLUGIN, b"#!/bin/sh\n").with(|copy| copy.shares = Some(0));
-    let packed = Packed::of(&[plugin(), overlapping]);
-    assert!(matches!(packed.refusal(), ArchiveError::Overlap { .. }));
-    assert!(matches!(h1_of_zip(&packed.path()), Err(ArchiveError::Overlap { .. })));
+    let overlapping = entry(PLUGIN, b"#!/bin/sh\n").with(|copy| copy.shared_offset = Some(0));
+    let archive = TestArchive::from_entries(&[plugin(), overlapping]);
+    assert!(matches!(archive.expect_rejection(), ArchiveError::Overlap { .. }));
+    assert!(matches!(hash_zip(&archive.path()), Err(ArchiveError::Overlap { .. })));
     // Before anything but the end has arrived, too.
-    let bytes = fs::read(packed.path()).unwrap();
-    let refusal = arriving(&[], &bytes, bytes.len()).0.unwrap_err();
-    assert!(matches!(refusal, ArchiveError::Overlap { .. }), "{refusal}");
+    let bytes = fs::read(archive.path()).unwrap();
+    let error = read_streaming(&[], &bytes, bytes.len()).0.unwrap_err();
+    assert!(matches!(error, ArchiveError::Overlap { .. }), "{error}");
 }
 
 #[test]
-fn refuses_floods_of_entries_and_names() {
+fn rejects_too_many_entries_and_too_much_metadata() {
     let long = "n".repeat(1000);
-    let names: Vec<Forged> =
+    let names: Vec<RawEntry> =
         (0..9000).map(|number| entry(format!("{long}{number}"), b"")).collect();
-    assert!(matches!(Packed::of(&names).refusal(), ArchiveError::TooMuchText { .. }));
+    assert!(matches!(
+        TestArchive::from_entries(&names).expect_rejection(),
+        ArchiveError::MetadataTooLarge { .. }
+    ));
 
     // The zip64 end record, which counts in 64 bits, precedes the usual one.
-    let entries: Vec<Forged> = (0..100_001).map(|_| entry("a", b"")).collect();
-    let mut flood = bytes(&entries, Some(u16::MAX));
+    let entries: Vec<RawEntry> = (0..100_001).map(|_| entry("a", b"")).collect();
+    let mut flood = build_zip(&entries, Some(u16::MAX));
     let end = flood.split_off(flood.len() - 22);
     let (start, length) = (flood.len() as u64, 47 * 100_001);
     flood.extend([&b"PK\x06\x06"[..], &44_u64.to_le_bytes(), &[45, 0, 45, 0], &[0; 8]].concat());
@@ -429,32 +449,46 @@ fn refuses_floods_of_entries_and_names() {
     }
     flood.extend([&b"PK\x06\x07\0\0\0\0"[..], &start.to_le_bytes(), &[1, 0, 0, 0]].concat());
     flood.extend([&end[..8], &[0xff; 12], &[0, 0]].concat());
-    assert!(matches!(Packed::new(&flood).refusal(), ArchiveError::TooManyEntries { .. }));
+    assert!(matches!(
+        TestArchive::new(&flood).expect_rejection(),
+        ArchiveError::TooManyEntries { .. }
+    ));
 }
 
 #[test]
-fn refuses_few_names_with_many_directories_on_their_way() {
+fn parent_directories_count_toward_the_entry_limit() {
     let below = "a/".repeat(30);
     let names = (0..3300).map(|number| entry(format!("{number}/{below}x"), b""));
-    let forged: Vec<Forged> = std::iter::once(plugin()).chain(names).collect();
-    assert!(matches!(Packed::of(&forged).refusal(), ArchiveError::TooManyEntries { .. }));
+    let entries: Vec<RawEntry> = std::iter::once(plugin()).chain(names).collect();
+    assert!(matches!(
+        TestArchive::from_entries(&entries).expect_rejection(),
+        ArchiveError::TooManyEntries { .. }
+    ));
 }
 
 #[test]
 fn refuses_a_directory_with_hidden_or_missing_entries() {
-    let refusal = |count| Packed::new(&bytes(&[plugin(), entry("a", b"x")], Some(count))).refusal();
-    assert!(matches!(refusal(1), ArchiveError::HiddenEntries { declared: 1 }));
-    assert!(matches!(refusal(3), ArchiveError::NoZip { .. }));
+    let error = |count| {
+        TestArchive::new(&build_zip(&[plugin(), entry("a", b"x")], Some(count))).expect_rejection()
+    };
+    assert!(matches!(error(1), ArchiveError::HiddenEntries { declared: 1 }));
+    assert!(matches!(error(3), ArchiveError::InvalidZip { .. }));
 }
 
 #[test]
-fn refuses_content_that_does_not_fit_its_checksum() {
-    let refusal = Packed::of(&[plugin(), entry("a", b"x").with(|file| file.crc ^= 1)]).refusal();
-    assert!(matches!(refusal, ArchiveError::ChecksumMismatch { .. }));
-    let short = Packed::of(&[plugin(), entry("a", b"x").with(|file| file.declared = 2)]).refusal();
+fn rejects_content_that_does_not_match_its_checksum() {
+    let error = TestArchive::from_entries(&[plugin(), entry("a", b"x").with(|file| file.crc ^= 1)])
+        .expect_rejection();
+    assert!(matches!(error, ArchiveError::ChecksumMismatch { .. }));
+    let short =
+        TestArchive::from_entries(&[plugin(), entry("a", b"x").with(|file| file.declared = 2)])
+            .expect_rejection();
     assert!(matches!(short, ArchiveError::SizeMismatch { got: 1, declared: 2, .. }));
     let garbage = entry("a", b"\xff\xff\xff\xff").with(|file| file.method = 8);
-    assert!(matches!(Packed::of(&[plugin(), garbage]).refusal(), ArchiveError::Damaged { .. }));
+    assert!(matches!(
+        TestArchive::from_entries(&[plugin(), garbage]).expect_rejection(),
+        ArchiveError::CorruptEntry { .. }
+    ));
 }
 
 #[test]
@@ -462,43 +496,49 @@ fn refuses_encrypted_content_and_rare_methods() {
     for flags in [1, 0x41] {
         let secret = entry("a", b"x").with(|file| file.flags = flags);
         assert!(matches!(
-            Packed::of(&[plugin(), secret]).refusal(),
+            TestArchive::from_entries(&[plugin(), secret]).expect_rejection(),
             ArchiveError::Encrypted { .. }
         ));
     }
     for method in [1, 9, 12, 14, 93, 95, 99] {
-        let refusal =
-            Packed::of(&[plugin(), entry("a", b"x").with(|file| file.method = method)]).refusal();
-        assert!(matches!(refusal, ArchiveError::UnsupportedMethod { .. }), "{method}");
+        let error = TestArchive::from_entries(&[
+            plugin(),
+            entry("a", b"x").with(|file| file.method = method),
+        ])
+        .expect_rejection();
+        assert!(matches!(error, ArchiveError::UnsupportedMethod { .. }), "{method}");
     }
 }
 
 #[test]
-fn refuses_what_is_no_archive_or_cut_off() {
-    let whole = bytes(&[plugin()], None);
-    for cut in [0, 1, 30, whole.len() - 1] {
+fn rejects_invalid_and_truncated_archives() {
+    let intact = build_zip(&[plugin()], None);
+    for cut in [0, 1, 30, intact.len() - 1] {
         assert!(
-            matches!(Packed::new(&whole[..cut]).refusal(), ArchiveError::NoZip { .. }),
+            matches!(
+                TestArchive::new(&intact[..cut]).expect_rejection(),
+                ArchiveError::InvalidZip { .. }
+            ),
             "{cut}"
         );
     }
-    assert!(matches!(Packed::of(&[]).refusal(), ArchiveError::Empty));
+    assert!(matches!(TestArchive::from_entries(&[]).expect_rejection(), ArchiveError::Empty));
     let missing =
         unpack(Path::new("/no/such/file"), &RootedPath::new("/no/such/target"), "net").unwrap_err();
     assert_eq!(missing.exit_code(), ExitCode::Local);
 }
 
 #[test]
-fn no_damage_makes_the_reader_panic() {
-    let whole = bytes(
+fn corrupt_archives_do_not_cause_a_panic() {
+    let intact = build_zip(
         &[plugin(), entry("docs/a.md", &[7; 300]).deflated().with(|doc| doc.declared = 300)],
         None,
     );
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("package.zip");
-    for at in 0..whole.len() {
-        for damage in [0x00, 0xff, whole[at] ^ 1] {
-            let mut damaged = whole.clone();
+    for at in 0..intact.len() {
+        for damage in [0x00, 0xff, intact[at] ^ 1] {
+            let mut damaged = intact.clone();
             damaged[at] = damage;
             fs::write(&path, &damaged).unwrap();
             // Whether the archive is refused depends on the byte. The reader just has to return.
@@ -508,13 +548,13 @@ fn no_damage_makes_the_reader_panic() {
 }
 
 #[test]
-fn refuses_a_target_that_holds_something() {
-    let packed = Packed::of(&[plugin()]);
-    fs::create_dir(packed.target()).unwrap();
-    fs::write(packed.target().join("stray"), "").unwrap();
-    let refusal = unpack(&packed.path(), &RootedPath::new(packed.target()), "net").unwrap_err();
-    assert!(matches!(refusal, ArchiveError::DestinationNotEmpty { .. }));
-    assert_eq!(refusal.exit_code(), ExitCode::Local);
+fn rejects_a_non_empty_target() {
+    let archive = TestArchive::from_entries(&[plugin()]);
+    fs::create_dir(archive.target()).unwrap();
+    fs::write(archive.target().join("stray"), "").unwrap();
+    let error = unpack(&archive.path(), &RootedPath::new(archive.target()), "net").unwrap_err();
+    assert!(matches!(error, ArchiveError::DestinationNotEmpty { .. }));
+    assert_eq!(error.exit_code(), ExitCode::Local);
 }
 
 #[test]
@@ -535,9 +575,11 @@ fn finds_the_plugin_by_the_rule_of_the_tools() {
         (&["bin/terraform-provider-net"], None),
         (&["Terraform-Provider-Net"], None),
     ] {
-        let entries: Vec<Forged> = names.iter().map(|name| entry(name, name.as_bytes())).collect();
-        let found = Packed::of(&entries).unpack().ok().map(|contents| contents.executable);
-        assert_eq!(found.as_deref(), expected, "{names:?}");
+        let entries: Vec<RawEntry> =
+            names.iter().map(|name| entry(name, name.as_bytes())).collect();
+        let executable =
+            TestArchive::from_entries(&entries).unpack().ok().map(|contents| contents.executable);
+        assert_eq!(executable.as_deref(), expected, "{names:?}");
     }
 }
 
@@ -559,8 +601,8 @@ fn directory_hash_refuses_more_than_an_archive_may_have() {
     for fill in fills {
         let directory = tempfile::tempdir().unwrap();
         fill(directory.path());
-        let refused = h1_of_directory(directory.path());
-        assert!(matches!(refused, Err(DirectoryHashError::TooLarge { .. })));
+        let result = hash_directory(directory.path());
+        assert!(matches!(result, Err(DirectoryHashError::TooLarge { .. })));
     }
 }
 
@@ -572,26 +614,26 @@ fn directory_hash_refuses_pipes_directory_links_and_line_feeds() {
     let root = directory.path().join("root");
     fs::create_dir(&root).unwrap();
     std::os::unix::fs::symlink(directory.path(), root.join("link")).unwrap();
-    assert!(matches!(h1_of_directory(&root), Err(DirectoryHashError::NoFile { .. })));
+    assert!(matches!(hash_directory(&root), Err(DirectoryHashError::NotRegularFile { .. })));
     fs::remove_file(root.join("link")).unwrap();
 
     std::os::unix::fs::symlink("nowhere", root.join("link")).unwrap();
-    assert!(matches!(h1_of_directory(&root), Err(DirectoryHashError::Read { .. })));
+    assert!(matches!(hash_directory(&root), Err(DirectoryHashError::Read { .. })));
     fs::remove_file(root.join("link")).unwrap();
 
     let socket = std::os::unix::net::UnixListener::bind(root.join("socket")).unwrap();
-    assert!(matches!(h1_of_directory(&root), Err(DirectoryHashError::NoFile { .. })));
+    assert!(matches!(hash_directory(&root), Err(DirectoryHashError::NotRegularFile { .. })));
     drop(socket);
     fs::remove_file(root.join("socket")).unwrap();
 
     fs::write(root.join("a\nb"), "").unwrap();
-    let refusal = h1_of_directory(&root).unwrap_err();
-    assert!(matches!(refusal, DirectoryHashError::Name { .. }));
-    assert!(!refusal.to_string().contains('\n'));
+    let error = hash_directory(&root).unwrap_err();
+    assert!(matches!(error, DirectoryHashError::InvalidName { .. }));
+    assert!(!error.to_string().contains('\n'));
 }
 
 #[test]
-fn reads_what_another_writer_made() {
+fn reads_an_archive_written_by_the_zip_crate() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("package.zip");
     let mut writer = zip::ZipWriter::new(fs::File::create(&path).unwrap());

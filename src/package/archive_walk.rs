@@ -10,65 +10,73 @@ use zip::CompressionMethod;
 use crate::disk::{AlignedReader, ReadBuffer};
 use crate::hash::Sha256Digest;
 
-use super::archive::{Archive, Entry};
+use super::archive::{ZipEntry, ZipReader};
 use super::archive_error::ArchiveError;
-use super::content_sink::ContentSink;
+use super::content_sink::ContentWriter;
 
 /// Large enough to make system calls cheap, small enough to fit the processor's cache.
-const BUFFER: usize = 128 << 10;
+const BUFFER_SIZE: usize = 128 << 10;
 
 /// Where the walk writes contents.
-pub(super) trait Place {
+pub(super) trait EntrySink {
     type Writer: Write + Send + 'static;
 
     /// Opens the destination for the entry with this index, which has content.
     fn open(&mut self, index: usize) -> Result<Self::Writer, ArchiveError>;
 
     /// The error for a failed write to that entry's destination.
-    fn failed(&self, index: usize, source: io::Error) -> ArchiveError;
+    fn write_error(&self, index: usize, source: io::Error) -> ArchiveError;
 }
 
 /// Discards all content.
-pub(super) struct Nowhere;
+pub(super) struct DiscardSink;
 
-impl Place for Nowhere {
+impl EntrySink for DiscardSink {
     type Writer = io::Sink;
 
     fn open(&mut self, _: usize) -> Result<io::Sink, ArchiveError> {
         Ok(io::sink())
     }
 
-    fn failed(&self, _: usize, source: io::Error) -> ArchiveError {
+    fn write_error(&self, _: usize, source: io::Error) -> ArchiveError {
         ArchiveError::Write { path: PathBuf::new(), source }
     }
 }
 
-impl Archive {
+impl ZipReader {
     /// Reads every content once, writes it to its place, and returns the digests in entry order.
-    pub(super) fn walk(&self, place: &mut impl Place) -> Result<Vec<Sha256Digest>, ArchiveError> {
-        let mut buffer = ReadBuffer::new(BUFFER);
+    pub(super) fn extract(
+        &self,
+        sink: &mut impl EntrySink,
+    ) -> Result<Vec<Sha256Digest>, ArchiveError> {
+        let mut buffer = ReadBuffer::new(BUFFER_SIZE);
         let entries = self.entries().iter().enumerate();
-        entries.map(|(index, entry)| self.copy(index, entry, place, &mut buffer)).collect()
+        entries.map(|(index, entry)| self.extract_entry(index, entry, sink, &mut buffer)).collect()
     }
 
     /// Writes the content of an entry to its place, compares it with the central directory, and
     /// returns its digest.
-    fn copy(
+    fn extract_entry(
         &self,
         index: usize,
-        entry: &Entry,
-        place: &mut impl Place,
+        entry: &ZipEntry,
+        sink: &mut impl EntrySink,
         buffer: &mut ReadBuffer,
     ) -> Result<Sha256Digest, ArchiveError> {
         if !entry.has_content() {
             return Ok(Sha256Digest(Sha256::digest([]).into()));
         }
-        let writer = place.open(index)?;
-        let written = self.read_content(entry, |content| write(entry, content, writer, buffer))?;
-        let (digest, got) = written.map_err(|source| place.failed(index, source))?;
+        let writer = sink.open(index)?;
+        let written =
+            self.read_content(entry, |content| copy_content(entry, content, writer, buffer))?;
+        let (digest, got) = written.map_err(|source| sink.write_error(index, source))?;
         if got != entry.crc {
             let declared = entry.crc;
-            return Err(ArchiveError::ChecksumMismatch { entry: entry.display(), got, declared });
+            return Err(ArchiveError::ChecksumMismatch {
+                entry: entry.escaped_name(),
+                got,
+                declared,
+            });
         }
         Ok(digest)
     }
@@ -78,27 +86,27 @@ impl Archive {
     /// `zip` could inflate it, but only 8 KiB of input at a time.
     fn read_content<T>(
         &self,
-        entry: &Entry,
+        entry: &ZipEntry,
         read: impl FnOnce(&mut dyn Read) -> Result<T, ArchiveError>,
     ) -> Result<T, ArchiveError> {
-        let mut stored = self.stored(entry)?;
+        let mut raw = self.raw_content(entry)?;
         if entry.record.compression() == CompressionMethod::STORE {
-            return read(&mut stored);
+            return read(&mut raw);
         }
-        let size = usize::try_from(entry.record.compressed_size()).unwrap_or(BUFFER);
-        read(&mut DeflateDecoder::new(AlignedReader::new(stored, size.clamp(1, BUFFER))))
+        let size = usize::try_from(entry.record.compressed_size()).unwrap_or(BUFFER_SIZE);
+        read(&mut DeflateDecoder::new(AlignedReader::new(raw, size.clamp(1, BUFFER_SIZE))))
     }
 }
 
 /// Writes all content of an entry, and returns its digest and CRC-32. The inner result reports
 /// write errors.
-fn write(
-    entry: &Entry,
+fn copy_content(
+    entry: &ZipEntry,
     content: &mut dyn Read,
     writer: impl Write + Send + 'static,
     buffer: &mut ReadBuffer,
 ) -> Result<io::Result<(Sha256Digest, u32)>, ArchiveError> {
-    let mut sink = match ContentSink::start(writer, entry.size, buffer) {
+    let mut sink = match ContentWriter::start(writer, entry.size, buffer) {
         Ok(sink) => sink,
         Err(error) => return Ok(Err(error)),
     };
@@ -108,7 +116,9 @@ fn write(
             Ok(0) => break,
             Ok(count) => count,
             Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-            Err(source) => return Err(ArchiveError::Damaged { entry: entry.display(), source }),
+            Err(source) => {
+                return Err(ArchiveError::CorruptEntry { entry: entry.escaped_name(), source });
+            }
         };
         size += count as u64;
         if size > entry.size {
@@ -122,10 +132,10 @@ fn write(
     Ok(sink.finish())
 }
 
-fn check_size(entry: &Entry, got: u64) -> Result<(), ArchiveError> {
+fn check_size(entry: &ZipEntry, got: u64) -> Result<(), ArchiveError> {
     let declared = entry.size;
     if got == declared {
         return Ok(());
     }
-    Err(ArchiveError::SizeMismatch { entry: entry.display(), got, declared })
+    Err(ArchiveError::SizeMismatch { entry: entry.escaped_name(), got, declared })
 }

@@ -23,70 +23,70 @@ use parking_lot::Mutex;
 
 use crate::disk::{RootedPath, TempDir};
 
-use super::archive::Archive;
+use super::archive::ZipReader;
 use super::archive_error::ArchiveError;
 use super::unpack::{PackageContents, inspect_archive, unpack_archive, write_error};
 
 /// How often the reader looks whether more has arrived.
-const PAUSE: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// What became of a download. Clones share this.
 #[derive(Debug, Clone, Default)]
-pub struct Arrival(Arc<Ends>);
+pub struct DownloadState(Arc<DownloadFlags>);
 
 #[derive(Debug, Default)]
-struct Ends {
+struct DownloadFlags {
     is_complete: AtomicBool,
-    is_over: AtomicBool,
+    is_cancelled: AtomicBool,
 }
 
-impl Arrival {
+impl DownloadState {
     /// Nothing more will arrive.
-    pub fn complete(&self) {
+    pub fn mark_complete(&self) {
         self.0.is_complete.store(true, Ordering::Release);
     }
 
     /// What arrives is not needed, because the download failed or starts over.
-    pub fn end(&self) {
-        self.0.is_over.store(true, Ordering::Release);
+    pub fn cancel(&self) {
+        self.0.is_cancelled.store(true, Ordering::Release);
     }
 }
 
 /// An archive of which the beginning and the end are there.
 #[derive(Debug)]
-pub struct ArrivingArchive {
+pub struct StreamingArchive {
     pub path: PathBuf,
     /// The size of the complete archive.
-    pub total: u64,
+    pub total_size: u64,
     /// Its last bytes.
-    pub end: Bytes,
-    pub arrival: Arrival,
+    pub tail: Bytes,
+    pub download: DownloadState,
 }
 
-impl ArrivingArchive {
+impl StreamingArchive {
     /// Reads the whole archive as it arrives, and unpacks it into `dir` if there is one. Blocks.
-    pub fn read(self, ty: &str, dir: Option<TempDir>) -> Result<ArrivedContents, ArchiveError> {
+    pub fn read(self, ty: &str, dir: Option<TempDir>) -> Result<StreamedContents, ArchiveError> {
         let path = self.path.clone();
-        let archive = Archive::arriving(&path, ArchiveBytes::of(self)?)?;
-        archive.check_directory()?;
+        let archive = ZipReader::open_streaming(&path, ArchiveBytes::from_streaming(self)?)?;
+        archive.check_central_directory()?;
         let contents = match &dir {
             Some(dir) => unpack_archive(&archive, dir.path(), ty)?,
             None => inspect_archive(&archive, ty)?,
         };
-        archive.check_arrived()?;
-        Ok(ArrivedContents { contents, files: Mutex::new(dir) })
+        archive.finish_streaming()?;
+        Ok(StreamedContents { contents, files: Mutex::new(dir) })
     }
 }
 
 /// The contents of an archive that was read as it arrived.
 #[derive(Debug)]
-pub struct ArrivedContents {
+pub struct StreamedContents {
     contents: PackageContents,
     /// The unpacked files, until somebody takes them.
     files: Mutex<Option<TempDir>>,
 }
 
-impl ArrivedContents {
+impl StreamedContents {
     pub(super) fn contents(&self) -> &PackageContents {
         &self.contents
     }
@@ -100,14 +100,16 @@ impl ArrivedContents {
         let files = self.files.lock().take();
         let Some(files) = files else { return Ok(None) };
         let dest = dest.checked().map_err(write_error)?;
-        let failed = |source| ArchiveError::Write { path: dest.to_owned(), source };
-        fs::create_dir_all(dest).map_err(failed)?;
-        for (index, entry) in fs::read_dir(files.path().unchecked()).map_err(failed)?.enumerate() {
-            let entry = entry.map_err(failed)?;
+        let write_error = |source| ArchiveError::Write { path: dest.to_owned(), source };
+        fs::create_dir_all(dest).map_err(write_error)?;
+        for (index, entry) in
+            fs::read_dir(files.path().unchecked()).map_err(write_error)?.enumerate()
+        {
+            let entry = entry.map_err(write_error)?;
             match fs::rename(entry.path(), dest.join(entry.file_name())) {
                 // Perhaps on another disk.
                 Err(_) if index == 0 => return Ok(None),
-                renamed => renamed.map_err(failed)?,
+                renamed => renamed.map_err(write_error)?,
             }
         }
         Ok(Some(&self.contents))
@@ -120,43 +122,48 @@ pub(super) struct ArchiveBytes {
     file: File,
     size: u64,
     /// The last bytes, if the file may lack them, and the rest of the download.
-    arriving: Option<(Bytes, Arrival)>,
+    streaming: Option<(Bytes, DownloadState)>,
 }
 
 impl ArchiveBytes {
-    pub(super) fn complete(file: File) -> io::Result<Self> {
+    pub(super) fn from_file(file: File) -> io::Result<Self> {
         let size = file.metadata()?.len();
-        Ok(Self { file, size, arriving: None })
+        Ok(Self { file, size, streaming: None })
     }
 
-    fn of(archive: ArrivingArchive) -> Result<Self, ArchiveError> {
+    fn from_streaming(archive: StreamingArchive) -> Result<Self, ArchiveError> {
         let file = File::open(&archive.path)
             .map_err(|source| ArchiveError::Read { path: archive.path, source })?;
-        let arriving = Some((archive.end, archive.arrival));
-        Ok(Self { file, size: archive.total, arriving })
+        let streaming = Some((archive.tail, archive.download));
+        Ok(Self { file, size: archive.total_size, streaming })
     }
 
     /// A reader that starts at `position`.
-    pub(super) fn reader(&self, position: u64) -> ArchiveReader<'_> {
-        ArchiveReader { bytes: self, position }
+    pub(super) fn reader(&self, position: u64) -> ArchiveCursor<'_> {
+        ArchiveCursor { bytes: self, position }
     }
 
     /// Waits for the end of the file, and compares it with what arrived first.
-    pub(super) fn check_end(&self) -> io::Result<()> {
-        let Some((end, arrival)) = &self.arriving else { return Ok(()) };
-        let (mut got, mut count) = (vec![0; end.len()], 0);
+    pub(super) fn check_tail(&self) -> io::Result<()> {
+        let Some((tail, download)) = &self.streaming else { return Ok(()) };
+        let (mut got, mut count) = (vec![0; tail.len()], 0);
         while count < got.len() {
             let offset = self.size - (got.len() - count) as u64;
-            count += self.read_arrived(&mut got[count..], offset, arrival)?;
+            count += self.read_when_available(&mut got[count..], offset, download)?;
         }
-        if got == *end { Ok(()) } else { Err(io::Error::other("the end belongs to another file")) }
+        if got == *tail { Ok(()) } else { Err(io::Error::other("the end belongs to another file")) }
     }
 
     /// Reads at least one byte of the file, once it is there.
-    fn read_arrived(&self, buffer: &mut [u8], offset: u64, arrival: &Arrival) -> io::Result<usize> {
-        while !arrival.0.is_over.load(Ordering::Acquire) {
+    fn read_when_available(
+        &self,
+        buffer: &mut [u8],
+        offset: u64,
+        download: &DownloadState,
+    ) -> io::Result<usize> {
+        while !download.0.is_cancelled.load(Ordering::Acquire) {
             // The last bytes may arrive between the two.
-            let is_complete = arrival.0.is_complete.load(Ordering::Acquire);
+            let is_complete = download.0.is_complete.load(Ordering::Acquire);
             let count = read_at(&self.file, buffer, offset)?;
             if count > 0 || buffer.is_empty() {
                 return Ok(count);
@@ -164,7 +171,7 @@ impl ArchiveBytes {
             if is_complete {
                 return Err(io::Error::other("the file is shorter than announced"));
             }
-            sleep(PAUSE);
+            sleep(POLL_INTERVAL);
         }
         Err(io::Error::other("the download has ended"))
     }
@@ -173,26 +180,26 @@ impl ArchiveBytes {
         if offset >= self.size {
             return Ok(0);
         }
-        let Some((end, arrival)) = &self.arriving else {
+        let Some((tail, download)) = &self.streaming else {
             return read_at(&self.file, buffer, offset);
         };
-        let start = self.size - end.len() as u64;
+        let start = self.size - tail.len() as u64;
         let Some(skipped) = offset.checked_sub(start) else {
-            return self.read_arrived(buffer, offset, arrival);
+            return self.read_when_available(buffer, offset, download);
         };
-        let rest = usize::try_from(skipped).ok().and_then(|skipped| end.get(skipped..));
+        let rest = usize::try_from(skipped).ok().and_then(|skipped| tail.get(skipped..));
         rest.unwrap_or_default().read(buffer)
     }
 }
 
 /// A cursor over [`ArchiveBytes`]. Reading blocks until the bytes have arrived.
 #[derive(Debug)]
-pub(super) struct ArchiveReader<'a> {
+pub(super) struct ArchiveCursor<'a> {
     bytes: &'a ArchiveBytes,
     position: u64,
 }
 
-impl Read for ArchiveReader<'_> {
+impl Read for ArchiveCursor<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.bytes.read_at(buffer, self.position)?;
         self.position += count as u64;
@@ -200,7 +207,7 @@ impl Read for ArchiveReader<'_> {
     }
 }
 
-impl Seek for ArchiveReader<'_> {
+impl Seek for ArchiveCursor<'_> {
     fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
         let position = match to {
             SeekFrom::Start(offset) => Some(offset),

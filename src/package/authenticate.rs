@@ -1,7 +1,7 @@
 //! The check that turns a fetched package into a verified one (facts/providers 3.1, 2.12, 8.7).
 //!
 //! The signature of the SHA256SUMS document is not checked here. The document is the same for all
-//! platforms of a version, so it is verified once, into a [`SealedShasums`], before anything is
+//! platforms of a version, so it is verified once, into a [`VerifiedChecksums`], before anything is
 //! downloaded. `terraform` and `tofu` verify it last, so the only difference is which error appears
 //! first. The other checks keep their order.
 //!
@@ -23,12 +23,12 @@ use crate::failure::{Classification, Classify, ExitCode};
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
 
 use super::archive_error::ArchiveError;
-use super::shasums_seal::SealedShasums;
-use super::verified::{FetchedPackage, VerifiedPackage, known_or_computed};
+use super::shasums_seal::VerifiedChecksums;
+use super::verified::{FetchedPackage, VerifiedPackage, get_or_compute_h1};
 
 /// What the source of a package states about it.
 #[derive(Debug, Clone, Copy)]
-pub enum Expectation<'a> {
+pub enum PackageExpectation<'a> {
     Registry(RegistryExpectation<'a>),
     /// The hashes that a network mirror lists, possibly none.
     Mirror(&'a [PackageHash]),
@@ -39,18 +39,18 @@ pub enum Expectation<'a> {
 #[derive(Debug, Clone, Copy)]
 pub struct RegistryExpectation<'a> {
     /// The SHA256SUMS document with its signature verified.
-    pub shasums: &'a SealedShasums,
+    pub shasums: &'a VerifiedChecksums,
     /// The digest that the document lists for the package.
     pub listed: &'a Result<Sha256Digest, ShasumsError>,
     /// The `shasum` from the metadata.
     pub announced: Sha256Digest,
-    pub reported: Reported<'a>,
+    pub reported: ReportedEntry<'a>,
 }
 
 /// What `packages`, OpenTofu's addition to the registry metadata (facts 2.12), states about one
 /// platform.
 #[derive(Debug, Clone, Copy)]
-pub enum Reported<'a> {
+pub enum ReportedEntry<'a> {
     /// `packages` is missing or empty.
     Nothing,
     /// `packages` lacks this platform.
@@ -64,7 +64,7 @@ pub enum Reported<'a> {
 
 /// A contradiction between a package and what its source states about it.
 #[derive(Debug, thiserror::Error)]
-pub enum Mismatch {
+pub enum AuthenticationError {
     #[error("`packages` in the registry's response lacks this platform")]
     PlatformNotReported,
     #[error("the registry reports a size of {0} bytes")]
@@ -85,23 +85,27 @@ pub enum Mismatch {
     #[error(transparent)]
     NotListed(#[from] ShasumsError),
     #[error("the SHA256SUMS document lists `{listed}`, but the registry reports `{announced}`")]
-    Listed { listed: Sha256Digest, announced: Sha256Digest },
+    ChecksumsDisagree { listed: Sha256Digest, announced: Sha256Digest },
     #[error("the archive has SHA-256 `{got}`, expected `{expected}`")]
     Digest { got: Sha256Digest, expected: Sha256Digest },
-    #[error("the mirror lists only hashes of unknown schemes: {}", texts(.0))]
+    #[error("the mirror lists only hashes of unknown schemes: {}", format_hashes(.0))]
     NoKnownScheme(Vec<PackageHash>),
-    #[error("the archive has {}, but the mirror lists {}", texts(got), texts(expected))]
-    NoHashFits { got: Vec<PackageHash>, expected: Vec<PackageHash> },
+    #[error(
+        "the archive has {}, but the mirror lists {}",
+        format_hashes(got),
+        format_hashes(expected)
+    )]
+    NoMatchingHash { got: Vec<PackageHash>, expected: Vec<PackageHash> },
     #[error("the archive cannot be hashed")]
     Archive(#[source] ArchiveError),
 }
 
-impl Classify for Mismatch {
+impl Classify for AuthenticationError {
     fn classify(&self) -> Classification {
         match self {
             Self::Archive(error) => error.classify(),
             Self::NotListed(error) => error.classify(),
-            Self::Size { .. } | Self::Digest { .. } | Self::NoHashFits { .. } => {
+            Self::Size { .. } | Self::Digest { .. } | Self::NoMatchingHash { .. } => {
                 ExitCode::Verification.hint(
                     "a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source",
                 )
@@ -110,7 +114,7 @@ impl Classify for Mismatch {
             | Self::ReportedSize(_)
             | Self::NoReportedHash
             | Self::ReportedHash { .. }
-            | Self::Listed { .. }
+            | Self::ChecksumsDisagree { .. }
             | Self::NoKnownScheme(_) => ExitCode::Verification
                 .hint("the source contradicts itself; report this to its operator"),
         }
@@ -120,21 +124,21 @@ impl Classify for Mismatch {
 /// Checks a package against everything that its source states about it.
 pub fn authenticate(
     package: FetchedPackage,
-    expectation: Expectation<'_>,
-) -> Result<VerifiedPackage, Mismatch> {
-    authenticate_known(package, expectation, OnceLock::new())
+    expectation: PackageExpectation<'_>,
+) -> Result<VerifiedPackage, AuthenticationError> {
+    authenticate_with_h1(package, expectation, OnceLock::new())
 }
 
 /// Like [`authenticate`], for an archive whose `h1:` may already be known.
-pub(super) fn authenticate_known(
+pub(super) fn authenticate_with_h1(
     package: FetchedPackage,
-    expectation: Expectation<'_>,
+    expectation: PackageExpectation<'_>,
     h1_zip: OnceLock<PackageHash>,
-) -> Result<VerifiedPackage, Mismatch> {
+) -> Result<VerifiedPackage, AuthenticationError> {
     let outcome = match expectation {
-        Expectation::Registry(registry) => check_registry(&package, &registry),
-        Expectation::Mirror(hashes) => check_mirror(&package, hashes, &h1_zip),
-        Expectation::Nothing => Ok(Verdict::Unauthenticated),
+        PackageExpectation::Registry(registry) => check_registry(&package, &registry),
+        PackageExpectation::Mirror(hashes) => check_mirror(&package, hashes, &h1_zip),
+        PackageExpectation::Nothing => Ok(Verdict::Unauthenticated),
     };
     outcome.map(|verdict| VerifiedPackage::new(package, verdict, h1_zip))
 }
@@ -142,56 +146,66 @@ pub(super) fn authenticate_known(
 impl RegistryExpectation<'_> {
     /// The verdict for a package whose bytes match. Checks everything else that the registry
     /// states.
-    pub fn verdict(&self) -> Result<Verdict, Mismatch> {
+    pub fn verdict(&self) -> Result<Verdict, AuthenticationError> {
         let announced = self.announced;
         self.reported_size()?;
         check_reported(self.reported, announced)?;
         match self.listed.clone()? {
-            listed if listed != announced => Err(Mismatch::Listed { listed, announced }),
+            listed if listed != announced => {
+                Err(AuthenticationError::ChecksumsDisagree { listed, announced })
+            }
             _ => Ok(self.shasums.verdict()),
         }
     }
 
-    fn reported_size(&self) -> Result<Option<u64>, Mismatch> {
+    fn reported_size(&self) -> Result<Option<u64>, AuthenticationError> {
         let size = match self.reported {
-            Reported::Nothing => return Ok(None),
-            Reported::OtherPlatforms => return Err(Mismatch::PlatformNotReported),
-            Reported::Package { size, .. } => size,
+            ReportedEntry::Nothing => return Ok(None),
+            ReportedEntry::OtherPlatforms => return Err(AuthenticationError::PlatformNotReported),
+            ReportedEntry::Package { size, .. } => size,
         };
         let positive = u64::try_from(size).ok().filter(|size| *size > 0);
-        positive.map(Some).ok_or(Mismatch::ReportedSize(size))
+        positive.map(Some).ok_or(AuthenticationError::ReportedSize(size))
     }
 }
 
 fn check_registry(
     package: &FetchedPackage,
     registry: &RegistryExpectation<'_>,
-) -> Result<Verdict, Mismatch> {
+) -> Result<Verdict, AuthenticationError> {
     let verdict = registry.verdict()?;
     match registry.reported_size()? {
         Some(expected) if package.size != expected => {
-            return Err(Mismatch::Size { got: package.size, expected });
+            return Err(AuthenticationError::Size { got: package.size, expected });
         }
         Some(_) | None => {}
     }
     if package.digest != registry.announced {
-        return Err(Mismatch::Digest { got: package.digest, expected: registry.announced });
+        return Err(AuthenticationError::Digest {
+            got: package.digest,
+            expected: registry.announced,
+        });
     }
     Ok(verdict)
 }
 
 /// Checks `packages` (facts 2.12). Like `tofu`, this does not compare a reported `h1:`.
-fn check_reported(reported: Reported<'_>, announced: Sha256Digest) -> Result<(), Mismatch> {
-    let Reported::Package { hashes, .. } = reported else {
+fn check_reported(
+    reported: ReportedEntry<'_>,
+    announced: Sha256Digest,
+) -> Result<(), AuthenticationError> {
+    let ReportedEntry::Package { hashes, .. } = reported else {
         return Ok(());
     };
     let announced = PackageHash::zh(announced);
-    let mut archives = hashes.iter().filter(|hash| hash.scheme() == HashScheme::Zh).peekable();
-    if archives.peek().is_none() {
-        return Err(Mismatch::NoReportedHash);
+    let mut zh_hashes = hashes.iter().filter(|hash| hash.scheme() == HashScheme::Zh).peekable();
+    if zh_hashes.peek().is_none() {
+        return Err(AuthenticationError::NoReportedHash);
     }
-    match archives.find(|hash| **hash != announced) {
-        Some(reported) => Err(Mismatch::ReportedHash { reported: reported.clone(), announced }),
+    match zh_hashes.find(|hash| **hash != announced) {
+        Some(reported) => {
+            Err(AuthenticationError::ReportedHash { reported: reported.clone(), announced })
+        }
         None => Ok(()),
     }
 }
@@ -201,26 +215,28 @@ fn check_mirror(
     package: &FetchedPackage,
     hashes: &[PackageHash],
     h1_zip: &OnceLock<PackageHash>,
-) -> Result<Verdict, Mismatch> {
+) -> Result<Verdict, AuthenticationError> {
     if hashes.is_empty() {
         return Ok(Verdict::Unauthenticated);
     }
-    let lists = |scheme| hashes.iter().any(|hash| hash.scheme() == scheme);
-    if !lists(HashScheme::Zh) && !lists(HashScheme::H1) {
-        return Err(Mismatch::NoKnownScheme(hashes.to_vec()));
+    let has_scheme = |scheme| hashes.iter().any(|hash| hash.scheme() == scheme);
+    if !has_scheme(HashScheme::Zh) && !has_scheme(HashScheme::H1) {
+        return Err(AuthenticationError::NoKnownScheme(hashes.to_vec()));
     }
     let mut got = vec![PackageHash::zh(package.digest)];
-    if !hashes.contains(&got[0]) && lists(HashScheme::H1) {
-        got.push(known_or_computed(h1_zip, &package.path).map_err(Mismatch::Archive)?.clone());
+    if !hashes.contains(&got[0]) && has_scheme(HashScheme::H1) {
+        got.push(
+            get_or_compute_h1(h1_zip, &package.path).map_err(AuthenticationError::Archive)?.clone(),
+        );
     }
     if got.iter().any(|hash| hashes.contains(hash)) {
         return Ok(Verdict::Checksum);
     }
-    Err(Mismatch::NoHashFits { got, expected: hashes.to_vec() })
+    Err(AuthenticationError::NoMatchingHash { got, expected: hashes.to_vec() })
 }
 
 /// Formats hashes for a message. Escapes them, since a mirror's hashes are untrusted text.
-fn texts(hashes: &[PackageHash]) -> String {
+fn format_hashes(hashes: &[PackageHash]) -> String {
     let quoted: Vec<String> =
         hashes.iter().map(|hash| format!("`{}`", hash.as_str().escape_debug())).collect();
     quoted.join(", ")

@@ -22,13 +22,15 @@ use pgp::types::{
     EcdsaPublicParams, EddsaLegacyPublicParams, KeyDetails, KeyVersion, PublicParams, Tag,
 };
 
-use super::effort::Effort;
+use super::effort::WorkLimit;
 use super::keyring::{Certificate, Subkey};
-use super::signature_facts::{Validity, binds, end, is_in_force, key_id_text, validity};
+use super::signature_facts::{
+    Validity, expiry_time, format_key_id, is_acceptable_binding, is_in_force, validity,
+};
 
 /// Why a listed key cannot have made a signature although its id matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum Unfit {
+pub enum InvalidKeyReason {
     /// Has no user id (version 4) or direct signature (version 6) made by the key itself.
     #[error("has no valid self-signature")]
     NoSelfSignature,
@@ -44,14 +46,14 @@ pub enum Unfit {
 
 /// The key of a certificate that a signature names as its issuer.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Component<'a> {
+pub(super) enum ComponentKey<'a> {
     Primary,
     Subkey(&'a Subkey),
 }
 
 /// What a certificate states about its primary key.
 #[derive(Debug, Clone)]
-pub(super) struct SelfStatement<'a> {
+pub(super) struct SelfSignature<'a> {
     /// The self-signature of the primary key.
     signature: &'a Signature,
     /// Revocations of the identity that carries `signature`.
@@ -60,22 +62,22 @@ pub(super) struct SelfStatement<'a> {
 
 /// A component that may sign, with the signatures that prove it.
 #[derive(Debug)]
-pub(super) struct Standing<'a> {
-    own: SelfStatement<'a>,
-    binding: Option<Binding<'a>>,
+pub(super) struct ValidSigningKey<'a> {
+    self_signature: SelfSignature<'a>,
+    binding: Option<SubkeyBinding<'a>>,
 }
 
 #[derive(Debug)]
-struct Binding<'a> {
+struct SubkeyBinding<'a> {
     signature: &'a Signature,
-    back: &'a Signature,
+    back_signature: &'a Signature,
     subkey: &'a Subkey,
 }
 
 impl Certificate {
     /// The id of the primary key: 16 upper-case hex digits.
     pub(super) fn key_id(&self) -> String {
-        key_id_text(self.primary.legacy_key_id())
+        format_key_id(self.primary.legacy_key_id())
     }
 
     /// The fingerprint of the primary key in upper-case hex digits.
@@ -84,76 +86,80 @@ impl Certificate {
     }
 
     /// Whether the primary key has revoked itself.
-    pub(super) fn is_revoked(&self, now: SystemTime, effort: &Effort) -> bool {
-        let is_own =
-            |revocation: &&Signature| effort.proves(|| revocation.verify_key(&self.primary));
-        let mut own = self.revocations.iter().filter(is_own);
-        own.any(|revocation| is_in_force(revocation, now))
+    pub(super) fn is_revoked(&self, now: SystemTime, limit: &WorkLimit) -> bool {
+        let is_self_signed =
+            |revocation: &&Signature| limit.verify(|| revocation.verify_key(&self.primary));
+        let mut self_revocations = self.revocations.iter().filter(is_self_signed);
+        self_revocations.any(|revocation| is_in_force(revocation, now))
     }
 
     /// The components that a signature names as its issuer.
-    pub(super) fn issuers_of(&self, signature: &Signature) -> Vec<Component<'_>> {
-        let primary = names(signature, &self.primary).then_some(Component::Primary);
+    pub(super) fn find_issuers(&self, signature: &Signature) -> Vec<ComponentKey<'_>> {
+        let primary = is_issued_by(signature, &self.primary).then_some(ComponentKey::Primary);
         let subkeys = self
             .subkeys
             .iter()
-            .filter(|subkey| names(signature, &subkey.key))
-            .map(Component::Subkey);
+            .filter(|subkey| is_issued_by(signature, &subkey.key))
+            .map(ComponentKey::Subkey);
         primary.into_iter().chain(subkeys).collect()
     }
 
     /// The algorithm that keeps the `pgp` crate from verifying a component's signatures, if any.
-    pub(super) fn unsupported_algorithm(&self, component: Component<'_>) -> Option<String> {
+    pub(super) fn unsupported_algorithm(&self, component: ComponentKey<'_>) -> Option<String> {
         unsupported_algorithm(&self.primary).or_else(|| match component {
-            Component::Primary => None,
-            Component::Subkey(subkey) => unsupported_algorithm(&subkey.key),
+            ComponentKey::Primary => None,
+            ComponentKey::Subkey(subkey) => unsupported_algorithm(&subkey.key),
         })
     }
 
     /// Finds the valid self-signature, without which nothing in the certificate counts.
-    pub(super) fn self_statement(&self, effort: &Effort) -> Result<SelfStatement<'_>, Unfit> {
+    pub(super) fn validate_primary_key(
+        &self,
+        limit: &WorkLimit,
+    ) -> Result<SelfSignature<'_>, InvalidKeyReason> {
         let mut revocations = self.revocations.iter();
-        if revocations.any(|it| !effort.proves(|| it.verify_key(&self.primary))) {
-            return Err(Unfit::ForeignRevocation);
+        if revocations.any(|it| !limit.verify(|| it.verify_key(&self.primary))) {
+            return Err(InvalidKeyReason::ForeignRevocation);
         }
-        self.self_signature(effort).ok_or(Unfit::NoSelfSignature)
+        self.find_self_signature(limit).ok_or(InvalidKeyReason::NoSelfSignature)
     }
 
     /// Checks whether a component may sign at all.
-    pub(super) fn standing<'a>(
+    pub(super) fn validate_signing_key<'a>(
         &'a self,
-        component: Component<'a>,
-        own: &SelfStatement<'a>,
-        effort: &Effort,
-    ) -> Result<Standing<'a>, Unfit> {
+        component: ComponentKey<'a>,
+        self_signature: &SelfSignature<'a>,
+        limit: &WorkLimit,
+    ) -> Result<ValidSigningKey<'a>, InvalidKeyReason> {
         let binding = match component {
-            Component::Primary => None,
-            Component::Subkey(subkey) => Some(self.binding(subkey, effort)?),
+            ComponentKey::Primary => None,
+            ComponentKey::Subkey(subkey) => Some(self.validate_binding(subkey, limit)?),
         };
-        let flagged = binding.as_ref().map_or(own.signature, |binding| binding.signature);
-        if forbids_signing(flagged) {
-            return Err(Unfit::NotForSigning);
+        let flags_signature =
+            binding.as_ref().map_or(self_signature.signature, |binding| binding.signature);
+        if forbids_signing(flags_signature) {
+            return Err(InvalidKeyReason::NotForSigning);
         }
-        Ok(Standing { own: own.clone(), binding })
+        Ok(ValidSigningKey { self_signature: self_signature.clone(), binding })
     }
 
     /// The self-signature of the primary key, with the revocations of the identity that it
     /// certifies.
-    fn self_signature(&self, effort: &Effort) -> Option<SelfStatement<'_>> {
+    fn find_self_signature(&self, limit: &WorkLimit) -> Option<SelfSignature<'_>> {
         if self.primary.version() == KeyVersion::V6 {
-            let direct = self.direct.iter().filter(|signature| {
+            let direct = self.direct_signatures.iter().filter(|signature| {
                 signature.typ() == Some(SignatureType::Key)
-                    && binds(signature)
-                    && effort.proves(|| signature.verify_key(&self.primary))
+                    && is_acceptable_binding(signature)
+                    && limit.verify(|| signature.verify_key(&self.primary))
             });
             return newest(direct)
-                .map(|signature| SelfStatement { signature, revocations: Vec::new() });
+                .map(|signature| SelfSignature { signature, revocations: Vec::new() });
         }
         self.identities
             .iter()
             .filter_map(|identity| {
-                let own = |signature: &&Signature| {
-                    effort.proves(|| {
+                let is_self_signed = |signature: &&Signature| {
+                    limit.verify(|| {
                         signature.verify_certification(&self.primary, Tag::UserId, &identity.id)
                     })
                 };
@@ -161,50 +167,58 @@ impl Certificate {
                     .signatures
                     .iter()
                     .filter(|signature| {
-                        signature.is_certification() && names(signature, &self.primary)
+                        signature.is_certification() && is_issued_by(signature, &self.primary)
                     })
-                    .filter(own)
+                    .filter(is_self_signed)
                     .partition(|signature| signature.typ() == Some(SignatureType::CertRevocation));
-                let signature =
-                    newest(certifications.into_iter().filter(|signature| binds(signature)))?;
-                Some(SelfStatement { signature, revocations })
+                let signature = newest(
+                    certifications.into_iter().filter(|signature| is_acceptable_binding(signature)),
+                )?;
+                Some(SelfSignature { signature, revocations })
             })
-            .reduce(|best, next| if preferred(&next, &best) { next } else { best })
+            .reduce(|best, next| if is_preferred(&next, &best) { next } else { best })
     }
 
-    fn binding<'a>(&'a self, subkey: &'a Subkey, effort: &Effort) -> Result<Binding<'a>, Unfit> {
+    fn validate_binding<'a>(
+        &'a self,
+        subkey: &'a Subkey,
+        limit: &WorkLimit,
+    ) -> Result<SubkeyBinding<'a>, InvalidKeyReason> {
         let mut revocations =
             subkey.signatures.iter().filter(|signature| is_subkey_revocation(signature));
         if revocations
-            .any(|it| !effort.proves(|| it.verify_subkey_binding(&self.primary, &subkey.key)))
+            .any(|it| !limit.verify(|| it.verify_subkey_binding(&self.primary, &subkey.key)))
         {
-            return Err(Unfit::ForeignRevocation);
+            return Err(InvalidKeyReason::ForeignRevocation);
         }
         let bindings = subkey.signatures.iter().filter(|signature| {
             signature.typ() == Some(SignatureType::SubkeyBinding)
-                && binds(signature)
-                && effort.proves(|| signature.verify_subkey_binding(&self.primary, &subkey.key))
+                && is_acceptable_binding(signature)
+                && limit.verify(|| signature.verify_subkey_binding(&self.primary, &subkey.key))
         });
-        let signature = newest(bindings).ok_or(Unfit::NotBound)?;
+        let signature = newest(bindings).ok_or(InvalidKeyReason::NotBound)?;
         if forbids_signing(signature) {
-            return Err(Unfit::NotForSigning);
+            return Err(InvalidKeyReason::NotForSigning);
         }
-        let back = signature
+        let back_signature = signature
             .embedded_signature()
-            .filter(|back| {
-                binds(back)
-                    && effort.proves(|| back.verify_primary_key_binding(&subkey.key, &self.primary))
+            .filter(|back_signature| {
+                is_acceptable_binding(back_signature)
+                    && limit.verify(|| {
+                        back_signature.verify_primary_key_binding(&subkey.key, &self.primary)
+                    })
             })
-            .ok_or(Unfit::NoBackSignature)?;
-        Ok(Binding { signature, back, subkey })
+            .ok_or(InvalidKeyReason::NoBackSignature)?;
+        Ok(SubkeyBinding { signature, back_signature, subkey })
     }
 }
 
-impl Standing<'_> {
+impl ValidSigningKey<'_> {
     /// The certificate's own signatures on which a verdict depends.
     pub(super) fn signatures(&self) -> impl Iterator<Item = &Signature> {
-        let binding = self.binding.iter().flat_map(|binding| [binding.signature, binding.back]);
-        std::iter::once(self.own.signature).chain(binding)
+        let binding =
+            self.binding.iter().flat_map(|binding| [binding.signature, binding.back_signature]);
+        std::iter::once(self.self_signature.signature).chain(binding)
     }
 
     /// Whether the primary key, the identity or the signing subkey is revoked.
@@ -213,7 +227,7 @@ impl Standing<'_> {
         certificate
             .revocations
             .iter()
-            .chain(self.own.revocations.iter().copied())
+            .chain(self.self_signature.revocations.iter().copied())
             .chain(subkey.filter(|signature| is_subkey_revocation(signature)))
             .any(|revocation| is_in_force(revocation, now))
     }
@@ -221,7 +235,7 @@ impl Standing<'_> {
     /// The validity of the signing key: that of the primary key and, if a subkey signs, also of the
     /// subkey.
     pub(super) fn key_validity(&self, certificate: &Certificate, now: SystemTime) -> Validity {
-        let primary = key_validity(&certificate.primary, self.own.signature, now);
+        let primary = key_validity(&certificate.primary, self.self_signature.signature, now);
         match &self.binding {
             Some(binding) if primary == Validity::Current => {
                 key_validity(&binding.subkey.key, binding.signature, now)
@@ -232,15 +246,15 @@ impl Standing<'_> {
 
     /// When the signing key expires. If a subkey signs, the earlier expiry of primary key and
     /// subkey.
-    pub(super) fn expires(&self, certificate: &Certificate) -> Option<SystemTime> {
-        let primary = key_end(&certificate.primary, self.own.signature);
+    pub(super) fn expires_at(&self, certificate: &Certificate) -> Option<SystemTime> {
+        let primary = key_expiry(&certificate.primary, self.self_signature.signature);
         let binding = self.binding.as_ref();
-        let subkey = binding.and_then(|it| key_end(&it.subkey.key, it.signature));
+        let subkey = binding.and_then(|it| key_expiry(&it.subkey.key, it.signature));
         primary.into_iter().chain(subkey).min()
     }
 }
 
-fn names(signature: &Signature, key: &impl KeyDetails) -> bool {
+fn is_issued_by(signature: &Signature, key: &impl KeyDetails) -> bool {
     let (id, fingerprint) = (key.legacy_key_id(), key.fingerprint());
     signature.issuer_key_id().contains(&&id)
         || signature.issuer_fingerprint().contains(&&fingerprint)
@@ -272,12 +286,12 @@ fn newest<'a>(signatures: impl Iterator<Item = &'a Signature>) -> Option<&'a Sig
 
 /// Which identity speaks for the key: the one with fewer revocations, then the one marked primary,
 /// then the newer one (facts 3.7).
-fn preferred(next: &SelfStatement<'_>, best: &SelfStatement<'_>) -> bool {
-    let rank = |statement: &SelfStatement<'_>| {
+fn is_preferred(next: &SelfSignature<'_>, best: &SelfSignature<'_>) -> bool {
+    let rank = |candidate: &SelfSignature<'_>| {
         (
-            std::cmp::Reverse(statement.revocations.len()),
-            statement.signature.is_primary(),
-            statement.signature.created(),
+            std::cmp::Reverse(candidate.revocations.len()),
+            candidate.signature.is_primary(),
+            candidate.signature.created(),
         )
     };
     rank(next) > rank(best)
@@ -292,11 +306,11 @@ fn forbids_signing(signature: &Signature) -> bool {
     })
 }
 
-fn key_end(key: &impl KeyDetails, says: &Signature) -> Option<SystemTime> {
-    let lifetime = says.key_expiration_time().map(Duration::from);
-    end(key.created_at().into(), lifetime)
+fn key_expiry(key: &impl KeyDetails, signature: &Signature) -> Option<SystemTime> {
+    let lifetime = signature.key_expiration_time().map(Duration::from);
+    expiry_time(key.created_at().into(), lifetime)
 }
 
-fn key_validity(key: &impl KeyDetails, says: &Signature, now: SystemTime) -> Validity {
-    validity(key.created_at().into(), says.key_expiration_time().map(Duration::from), now)
+fn key_validity(key: &impl KeyDetails, signature: &Signature, now: SystemTime) -> Validity {
+    validity(key.created_at().into(), signature.key_expiration_time().map(Duration::from), now)
 }

@@ -13,61 +13,61 @@ use crate::disk::ReadBuffer;
 use crate::hash::Sha256Digest;
 
 /// Below this size, a second thread is not worth starting.
-const LARGE: u64 = 4 << 20;
+const BACKGROUND_THRESHOLD: u64 = 4 << 20;
 
 /// How many full buffers may wait for the second thread.
-const WAITING: usize = 2;
+const QUEUE_LEN: usize = 2;
 
-pub(super) enum ContentSink<W> {
-    Here(Written<W>),
-    Beside(Worker<W>),
+pub(super) enum ContentWriter<W> {
+    Inline(ChecksumWriter<W>),
+    Background(BackgroundWriter<W>),
 }
 
 /// A writer, and the checksums of what was written.
-pub(super) struct Written<W> {
+pub(super) struct ChecksumWriter<W> {
     writer: W,
     hash: Sha256,
     crc: Crc,
 }
 
-pub(super) struct Worker<W> {
+pub(super) struct BackgroundWriter<W> {
     /// `None` once everything is sent.
-    full: Option<SyncSender<(ReadBuffer, usize)>>,
-    empty: Receiver<ReadBuffer>,
+    full_buffers: Option<SyncSender<(ReadBuffer, usize)>>,
+    empty_buffers: Receiver<ReadBuffer>,
     /// `None` after it has failed.
-    thread: Option<JoinHandle<io::Result<Written<W>>>>,
+    thread: Option<JoinHandle<io::Result<ChecksumWriter<W>>>>,
 }
 
-impl<W: Write + Send + 'static> ContentSink<W> {
+impl<W: Write + Send + 'static> ContentWriter<W> {
     /// Starts a file of `size` bytes, which is read with buffers like `buffer`.
     pub(super) fn start(writer: W, size: u64, buffer: &ReadBuffer) -> io::Result<Self> {
-        let file = Written { writer, hash: Sha256::new(), crc: Crc::new() };
-        if size < LARGE {
-            return Ok(Self::Here(file));
+        let file = ChecksumWriter { writer, hash: Sha256::new(), crc: Crc::new() };
+        if size < BACKGROUND_THRESHOLD {
+            return Ok(Self::Inline(file));
         }
-        Worker::start(file, buffer.len()).map(Self::Beside)
+        BackgroundWriter::start(file, buffer.len()).map(Self::Background)
     }
 
     /// Appends the first `count` bytes in `buffer`. Afterwards, its contents are undefined.
     pub(super) fn append(&mut self, buffer: &mut ReadBuffer, count: usize) -> io::Result<()> {
         match self {
-            Self::Here(file) => file.append(&buffer[..count]),
-            Self::Beside(worker) => worker.append(buffer, count),
+            Self::Inline(file) => file.append(&buffer[..count]),
+            Self::Background(worker) => worker.append(buffer, count),
         }
     }
 
     /// Waits until everything is written, and returns its digest and CRC-32.
     pub(super) fn finish(self) -> io::Result<(Sha256Digest, u32)> {
         let mut file = match self {
-            Self::Here(file) => file,
-            Self::Beside(mut worker) => worker.finish()?,
+            Self::Inline(file) => file,
+            Self::Background(mut worker) => worker.finish()?,
         };
         file.writer.flush()?;
         Ok((Sha256Digest(file.hash.finalize().into()), file.crc.sum()))
     }
 }
 
-impl<W: Write> Written<W> {
+impl<W: Write> ChecksumWriter<W> {
     fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.hash.update(bytes);
         self.crc.update(bytes);
@@ -75,27 +75,27 @@ impl<W: Write> Written<W> {
     }
 }
 
-impl<W: Write + Send + 'static> Worker<W> {
-    fn start(mut file: Written<W>, buffer_size: usize) -> io::Result<Self> {
-        let (full, filled) = sync_channel::<(ReadBuffer, usize)>(WAITING);
-        let (emptied, empty) = channel();
-        for _ in 0..WAITING {
+impl<W: Write + Send + 'static> BackgroundWriter<W> {
+    fn start(mut file: ChecksumWriter<W>, buffer_size: usize) -> io::Result<Self> {
+        let (full_buffers, full_receiver) = sync_channel::<(ReadBuffer, usize)>(QUEUE_LEN);
+        let (empty_sender, empty_buffers) = channel();
+        for _ in 0..QUEUE_LEN {
             // The receiver is in this function.
-            let _ = emptied.send(ReadBuffer::new(buffer_size));
+            let _ = empty_sender.send(ReadBuffer::new(buffer_size));
         }
         let thread = thread::Builder::new().name("write".to_owned()).spawn(move || {
-            for (buffer, count) in filled {
+            for (buffer, count) in full_receiver {
                 file.append(&buffer[..count])?;
                 // This fails after an error in the archive, and does not matter then.
-                let _ = emptied.send(buffer);
+                let _ = empty_sender.send(buffer);
             }
             Ok(file)
         })?;
-        Ok(Self { full: Some(full), empty, thread: Some(thread) })
+        Ok(Self { full_buffers: Some(full_buffers), empty_buffers, thread: Some(thread) })
     }
 
     fn append(&mut self, buffer: &mut ReadBuffer, count: usize) -> io::Result<()> {
-        if let (Ok(next), Some(full)) = (self.empty.recv(), &self.full)
+        if let (Ok(next), Some(full)) = (self.empty_buffers.recv(), &self.full_buffers)
             && full.send((mem::replace(buffer, next), count)).is_ok()
         {
             return Ok(());
@@ -104,8 +104,8 @@ impl<W: Write + Send + 'static> Worker<W> {
         self.finish().map(drop)
     }
 
-    fn finish(&mut self) -> io::Result<Written<W>> {
-        self.full = None;
+    fn finish(&mut self) -> io::Result<ChecksumWriter<W>> {
+        self.full_buffers = None;
         let thread = self.thread.take();
         let thread = thread.ok_or_else(|| io::Error::other("an earlier write has failed"))?;
         thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
@@ -113,9 +113,9 @@ impl<W: Write + Send + 'static> Worker<W> {
 }
 
 /// Closes the file, which may be removed after an error in the archive.
-impl<W> Drop for Worker<W> {
+impl<W> Drop for BackgroundWriter<W> {
     fn drop(&mut self) {
-        self.full = None;
+        self.full_buffers = None;
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();
         }
@@ -133,7 +133,7 @@ mod tests {
         bytes: &[u8],
     ) -> io::Result<(Sha256Digest, u32)> {
         let mut buffer = ReadBuffer::new(4096);
-        let mut sink = ContentSink::start(writer, size, &buffer)?;
+        let mut sink = ContentWriter::start(writer, size, &buffer)?;
         for part in bytes.chunks(4000) {
             buffer[..part.len()].copy_from_slice(part);
             sink.append(&mut buffer, part.len())?;
@@ -142,11 +142,11 @@ mod tests {
     }
 
     #[test]
-    fn both_threads_write_and_compute_the_same() {
+    fn inline_and_background_writers_agree() {
         let bytes: Vec<u8> = (0..=250).cycle().take(100_000).collect();
         let mut crc = Crc::new();
         crc.update(&bytes);
-        for size in [0, LARGE] {
+        for size in [0, BACKGROUND_THRESHOLD] {
             let file = tempfile::NamedTempFile::new().unwrap();
             let (digest, sum) = write(file.reopen().unwrap(), size, &bytes).unwrap();
             assert_eq!(digest, Sha256Digest(Sha256::digest(&bytes).into()));
@@ -157,8 +157,8 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn full_disk_ends_the_work_with_its_error() {
-        for size in [0, LARGE] {
+    fn full_disk_is_reported() {
+        for size in [0, BACKGROUND_THRESHOLD] {
             let full = std::fs::OpenOptions::new().write(true).open("/dev/full").unwrap();
             let error = write(full, size, &vec![1; 100_000]).unwrap_err();
             assert_eq!(error.kind(), io::ErrorKind::StorageFull, "{size}");

@@ -11,12 +11,12 @@ use crate::document::PackageId;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::hash::{HashScheme, PackageHash};
 
-use super::h1::h1_of_directory;
+use super::h1::hash_directory;
 use super::plugin_name::is_plugin_name;
 use super::verified::LockMatch;
 
 /// An unpacked package that contains its plugin and whose hash is known. Only
-/// [`UnpackedPackage::examine`] creates one.
+/// [`UnpackedPackage::open`] creates one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnpackedPackage {
     id: PackageId,
@@ -27,8 +27,8 @@ pub struct UnpackedPackage {
 impl UnpackedPackage {
     /// Accepts the directory `path` for package `id` if it contains the plugin. Blocks, and reads
     /// all files.
-    pub fn examine(id: PackageId, path: PathBuf) -> Result<Self, Diagnostic> {
-        if plugin_in(&path, id.addr.ty())?.is_none() {
+    pub fn open(id: PackageId, path: PathBuf) -> Result<Self, Diagnostic> {
+        if find_plugin(&path, id.addr.ty())?.is_none() {
             let (dir, ty) = (path.display(), id.addr.ty());
             return Err(ExitCode::Verification
                 .error(format!("`{dir}` has no executable named `terraform-provider-{ty}`"))
@@ -36,7 +36,7 @@ impl UnpackedPackage {
                     "put the package's files directly into `{dir}`, or remove that directory"
                 )));
         }
-        let h1 = h1_of_directory(&path)?;
+        let h1 = hash_directory(&path)?;
         Ok(Self { id, path, h1 })
     }
 
@@ -56,10 +56,10 @@ impl UnpackedPackage {
     /// are hashes of archives. They are ignored.
     pub fn matches_any(&self, locked: &[PackageHash]) -> LockMatch {
         if locked.contains(&self.h1) {
-            return LockMatch::Fits;
+            return LockMatch::Matches;
         }
         if locked.iter().any(|hash| hash.scheme() == HashScheme::H1) {
-            return LockMatch::Differs { got: vec![self.h1.clone()] };
+            return LockMatch::Mismatch { got: vec![self.h1.clone()] };
         }
         LockMatch::NothingToCompare
     }
@@ -67,7 +67,7 @@ impl UnpackedPackage {
 
 /// The plugin that the tools start from `dir`, the unpacked package of a provider of type `ty`: the
 /// first file with a fitting name (facts/providers 3.13). Blocks.
-pub fn plugin_in(dir: &Path, ty: &str) -> Result<Option<PathBuf>, DiskError> {
+pub fn find_plugin(dir: &Path, ty: &str) -> Result<Option<PathBuf>, DiskError> {
     let names = disk::file_names(dir)?.into_iter().filter(|name| is_plugin_name(name, ty));
     Ok(names.map(|name| dir.join(name)).filter(|path| path.is_file()).min())
 }
@@ -87,15 +87,15 @@ mod tests {
     #[test]
     fn directory_without_plugin_is_refused() {
         let root = tempfile::tempdir().unwrap();
-        let examine = || UnpackedPackage::examine(id(), root.path().to_owned());
+        let open = || UnpackedPackage::open(id(), root.path().to_owned());
         for name in ["README", "terraform-provider-network", "x_terraform-provider-net"] {
             std::fs::write(root.path().join(name), "").unwrap();
         }
         std::fs::create_dir(root.path().join("terraform-provider-net")).unwrap();
-        let refused = examine().unwrap_err();
-        assert!(refused.to_string().contains("has no executable"));
+        let error = open().unwrap_err();
+        assert!(error.to_string().contains("has no executable"));
         std::fs::write(root.path().join("terraform-provider-net_v1.0.0"), "").unwrap();
-        assert!(examine().is_ok());
+        assert!(open().is_ok());
     }
 
     #[cfg(unix)]
@@ -104,23 +104,23 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         std::fs::write(root.path().join("terraform-provider-net"), "").unwrap();
         std::os::unix::fs::symlink("/", root.path().join("link")).unwrap();
-        let refused = UnpackedPackage::examine(id(), root.path().to_owned());
-        assert!(refused.unwrap_err().to_string().ends_with("is not a regular file"));
+        let error = UnpackedPackage::open(id(), root.path().to_owned());
+        assert!(error.unwrap_err().to_string().ends_with("is not a regular file"));
     }
 
     #[test]
-    fn only_h1_hashes_tell_about_a_directory() {
+    fn only_h1_hashes_are_compared_for_a_directory() {
         let root = tempfile::tempdir().unwrap();
         std::fs::write(root.path().join("terraform-provider-net"), "").unwrap();
-        let package = UnpackedPackage::examine(id(), root.path().to_owned()).unwrap();
+        let package = UnpackedPackage::open(id(), root.path().to_owned()).unwrap();
         let hash = |text: &str| text.parse::<PackageHash>().unwrap();
-        let own = package.h1().clone();
-        let differs = LockMatch::Differs { got: vec![own.clone()] };
+        let h1 = package.h1().clone();
+        let differs = LockMatch::Mismatch { got: vec![h1.clone()] };
         for (locked, expected) in [
             (vec![], LockMatch::NothingToCompare),
             (vec![hash("zh:00"), hash("h7:x")], LockMatch::NothingToCompare),
             (vec![hash("h1:x"), hash("zh:00")], differs),
-            (vec![hash("h1:x"), own], LockMatch::Fits),
+            (vec![hash("h1:x"), h1], LockMatch::Matches),
         ] {
             assert_eq!(package.matches_any(&locked), expected, "{locked:?}");
         }

@@ -7,21 +7,21 @@
 use std::cell::Cell;
 
 /// The maximum number of keys read and signatures verified. Published keys need a few dozen.
-pub(super) const MOST: usize = 500;
+pub(super) const MAX_STEPS: usize = 500;
 
 /// The number of steps so far.
 #[derive(Debug, Default)]
-pub(super) struct Effort(Cell<usize>);
+pub(super) struct WorkLimit(Cell<usize>);
 
-impl Effort {
+impl WorkLimit {
     /// Counts a step and returns whether it is allowed.
-    pub(super) fn allows_one_more(&self) -> bool {
+    pub(super) fn try_step(&self) -> bool {
         self.0.set(self.0.get() + 1);
         !self.is_exhausted()
     }
 
     /// Counts the steps for hashing a large document.
-    pub(super) fn add_hashing(&self, document: &[u8]) {
+    pub(super) fn charge_hashing(&self, document: &[u8]) {
         const BYTES_PER_STEP: usize = 64 << 10;
         self.0.set(self.0.get() + document.len() / BYTES_PER_STEP);
     }
@@ -29,11 +29,11 @@ impl Effort {
     /// Whether the limit was exceeded. All verdicts are void then, since a revocation may be among
     /// the unchecked signatures.
     pub(super) fn is_exhausted(&self) -> bool {
-        self.0.get() > MOST
+        self.0.get() > MAX_STEPS
     }
 
     /// Whether a signature is valid. Returns `false` once the limit is exceeded.
-    pub(super) fn proves<E>(&self, verify: impl FnOnce() -> Result<(), E>) -> bool {
-        self.allows_one_more() && verify().is_ok()
+    pub(super) fn verify<E>(&self, check: impl FnOnce() -> Result<(), E>) -> bool {
+        self.try_step() && check().is_ok()
     }
 }

@@ -4,7 +4,7 @@ use crate::address::Tool;
 
 /// How to treat packages signed by a key that has expired.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum ExpiredKeys {
+pub enum ExpiredKeyPolicy {
     /// Accept them like any other, as `terraform` does.
     #[default]
     Accept,
@@ -14,9 +14,9 @@ pub enum ExpiredKeys {
     Reject,
 }
 
-impl ExpiredKeys {
+impl ExpiredKeyPolicy {
     /// What a tool does (facts/providers 3.8). `is_enforced` is the value of its variable.
-    pub fn of(tool: Tool, is_enforced: bool) -> Self {
+    pub fn for_tool(tool: Tool, is_enforced: bool) -> Self {
         match tool {
             Tool::Terraform => Self::Accept,
             Tool::Tofu if is_enforced => Self::Reject,

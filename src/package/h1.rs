@@ -23,9 +23,9 @@ use crate::disk::{DiskError, ReadBuffer, SafePath, WalkLimits, open_file, real_p
 use crate::failure::{Classification, Classify, ExitCode};
 use crate::hash::{PackageHash, Sha256Digest};
 
-use super::archive::{Archive, Entry, MAX_CONTENT, MAX_ENTRIES};
+use super::archive::{MAX_ENTRIES, MAX_UNPACKED_SIZE, ZipEntry, ZipReader};
 use super::archive_error::ArchiveError;
-use super::archive_walk::Nowhere;
+use super::archive_walk::DiscardSink;
 use super::module::ModuleFilesError;
 
 /// Why a directory has no `h1:` hash.
@@ -36,17 +36,17 @@ pub enum DirectoryHashError {
     Read { path: PathBuf, source: io::Error },
     /// A link to a directory, a pipe or a device.
     #[error("`{}` is not a regular file", path.display())]
-    NoFile { path: PathBuf },
+    NotRegularFile { path: PathBuf },
     #[error(
         "`{}` exceeds {MAX_ENTRIES} files, {} GiB or {} levels of directories",
         path.display(),
-        MAX_CONTENT >> 30,
+        MAX_UNPACKED_SIZE >> 30,
         SafePath::MAX_DEPTH
     )]
     TooLarge { path: PathBuf },
     /// A name that the hashed text cannot represent.
     #[error("the name {:?} cannot be hashed", path.display().to_string())]
-    Name { path: PathBuf },
+    InvalidName { path: PathBuf },
     /// The files of a module exceed the limits or cannot be read.
     #[error(transparent)]
     Module(#[from] ModuleFilesError),
@@ -56,7 +56,7 @@ impl Classify for DirectoryHashError {
     fn classify(&self) -> Classification {
         match self {
             Self::Read { .. } => ExitCode::Local.into(),
-            Self::NoFile { .. } | Self::TooLarge { .. } | Self::Name { .. } => {
+            Self::NotRegularFile { .. } | Self::TooLarge { .. } | Self::InvalidName { .. } => {
                 ExitCode::Verification.into()
             }
             Self::Module(source) => source.classify(),
@@ -68,41 +68,41 @@ impl Classify for DirectoryHashError {
 ///
 /// Every entry of the central directory counts under its raw name. A duplicate name is listed
 /// twice, both times with the content of the last entry.
-pub fn h1_of_zip(path: &Path) -> Result<PackageHash, ArchiveError> {
-    let archive = Archive::open(path)?;
-    let digests = archive.walk(&mut Nowhere)?;
-    Ok(h1_of_entries(archive.entries(), &digests))
+pub fn hash_zip(path: &Path) -> Result<PackageHash, ArchiveError> {
+    let archive = ZipReader::open(path)?;
+    let digests = archive.extract(&mut DiscardSink)?;
+    Ok(hash_entries(archive.entries(), &digests))
 }
 
 /// Computes the `h1:` hash of a directory (facts 4.4).
-pub fn h1_of_directory(path: &Path) -> Result<PackageHash, DirectoryHashError> {
-    let read = |source| DirectoryHashError::Read { path: path.to_owned(), source };
-    let root = real_path(path).map_err(read)?;
-    let mut buffer = ReadBuffer::new(ReadBuffer::USUAL);
+pub fn hash_directory(path: &Path) -> Result<PackageHash, DirectoryHashError> {
+    let read_error = |source| DirectoryHashError::Read { path: path.to_owned(), source };
+    let root = real_path(path).map_err(read_error)?;
+    let mut buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
     let mut lines = Vec::new();
-    for file in files_below(&root)? {
-        let name = name_below(&root, &file)
-            .ok_or_else(|| DirectoryHashError::Name { path: file.clone() })?;
-        lines.push((name, digest_of_file(&file, &mut buffer)?));
+    for file in list_files(&root)? {
+        let name = relative_name(&root, &file)
+            .ok_or_else(|| DirectoryHashError::InvalidName { path: file.clone() })?;
+        lines.push((name, digest_file(&file, &mut buffer)?));
     }
-    Ok(h1_of_lines(lines))
+    Ok(hash_lines(lines))
 }
 
 /// The hash of an archive from the digests of its entries, given in entry order.
-pub(super) fn h1_of_entries(entries: &[Entry], digests: &[Sha256Digest]) -> PackageHash {
-    let named = entries.iter().map(|entry| entry.name.as_slice());
-    let last: HashMap<&[u8], Sha256Digest> = named.clone().zip(digests.iter().copied()).collect();
-    h1_of_lines(named.filter_map(|name| Some((name, *last.get(name)?))).collect())
+pub(super) fn hash_entries(entries: &[ZipEntry], digests: &[Sha256Digest]) -> PackageHash {
+    let names = entries.iter().map(|entry| entry.name.as_slice());
+    let last: HashMap<&[u8], Sha256Digest> = names.clone().zip(digests.iter().copied()).collect();
+    hash_lines(names.filter_map(|name| Some((name, *last.get(name)?))).collect())
 }
 
 /// The hash over one line per file, sorted by the bytes of the name (facts 4.3). A line is the
 /// content's digest or description, two spaces, and the name. Names must not contain line feeds.
-pub(super) fn h1_of_lines<N: AsRef<[u8]>, C: Display>(lines: Vec<(N, C)>) -> PackageHash {
-    PackageHash::h1(digest_of_lines(lines))
+pub(super) fn hash_lines<N: AsRef<[u8]>, C: Display>(lines: Vec<(N, C)>) -> PackageHash {
+    PackageHash::h1(digest_lines(lines))
 }
 
-/// The digest that [`h1_of_lines`] encodes.
-pub(super) fn digest_of_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>) -> Sha256Digest {
+/// The digest that [`hash_lines`] encodes.
+pub(super) fn digest_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>) -> Sha256Digest {
     lines.sort_by(|(one, _), (other, _)| one.as_ref().cmp(other.as_ref()));
     let mut hash = Sha256::new();
     let mut column = String::with_capacity(72);
@@ -118,7 +118,7 @@ pub(super) fn digest_of_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>
 
 /// All files below a directory, including hidden ones. Links are listed, not followed. The limits
 /// are checked before any content is read.
-fn files_below(root: &Path) -> Result<Vec<PathBuf>, DirectoryHashError> {
+fn list_files(root: &Path) -> Result<Vec<PathBuf>, DirectoryHashError> {
     let too_large = || DirectoryHashError::TooLarge { path: root.to_owned() };
     let (mut files, mut bytes) = (Vec::new(), 0_u64);
     let entries = usize::try_from(MAX_ENTRIES).unwrap_or(usize::MAX);
@@ -136,8 +136,9 @@ fn files_below(root: &Path) -> Result<Vec<PathBuf>, DirectoryHashError> {
             real_path(entry.path()).map_err(|source| DirectoryHashError::Read { path, source })?;
         }
         // Follows links, because the content of their targets is read, too.
-        bytes = bytes.saturating_add(fs::metadata(entry.path()).map_or(0, |found| found.len()));
-        if bytes > MAX_CONTENT {
+        bytes =
+            bytes.saturating_add(fs::metadata(entry.path()).map_or(0, |metadata| metadata.len()));
+        if bytes > MAX_UNPACKED_SIZE {
             return Err(too_large());
         }
         files.push(entry.into_path());
@@ -145,10 +146,7 @@ fn files_below(root: &Path) -> Result<Vec<PathBuf>, DirectoryHashError> {
     Ok(files)
 }
 
-fn digest_of_file(
-    path: &Path,
-    buffer: &mut ReadBuffer,
-) -> Result<Sha256Digest, DirectoryHashError> {
+fn digest_file(path: &Path, buffer: &mut ReadBuffer) -> Result<Sha256Digest, DirectoryHashError> {
     let mut hash = Sha256::new();
     read_file(path, buffer, |bytes| hash.update(bytes))?;
     Ok(Sha256Digest(hash.finalize().into()))
@@ -160,21 +158,24 @@ pub(super) fn read_file(
     buffer: &mut ReadBuffer,
     mut consume: impl FnMut(&[u8]),
 ) -> Result<(), DirectoryHashError> {
-    let read = |source| DirectoryHashError::Read { path: path.to_owned(), source };
+    let read_error = |source| DirectoryHashError::Read { path: path.to_owned(), source };
     // Checked before opening, because opening a pipe waits for a writer.
-    if !fs::metadata(path).map_err(read)?.is_file() {
-        return Err(DirectoryHashError::NoFile { path: path.to_owned() });
+    if !fs::metadata(path).map_err(read_error)?.is_file() {
+        return Err(DirectoryHashError::NotRegularFile { path: path.to_owned() });
     }
     let consume = |chunk: &[u8]| {
         consume(chunk);
         Ok(())
     };
-    buffer.for_each_chunk(open_file(path).map_err(read)?, consume).map(drop).map_err(read)
+    buffer
+        .for_each_chunk(open_file(path).map_err(read_error)?, consume)
+        .map(drop)
+        .map_err(read_error)
 }
 
 /// The name of a file relative to a directory, with `/` as separator: any bytes on Unix, UTF-8
 /// elsewhere.
-pub(super) fn name_below(root: &Path, file: &Path) -> Option<Vec<u8>> {
+pub(super) fn relative_name(root: &Path, file: &Path) -> Option<Vec<u8>> {
     let mut name = Vec::new();
     for component in file.strip_prefix(root).ok()?.components() {
         if !name.is_empty() {

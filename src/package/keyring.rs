@@ -26,25 +26,25 @@ use pgp::packet::{
 };
 use pgp::types::{KeyDetails as _, KeyVersion, Tag};
 
-use super::effort::Effort;
+use super::effort::WorkLimit;
 
 /// The maximum length of a key text. The largest real ones are below 100 KiB.
-const MAX_ARMOR: usize = 4 << 20;
+const MAX_ARMOR_SIZE: usize = 4 << 20;
 /// The decoder searches the whole text for each line such as `Comment: …`.
 const MAX_HEADERS: usize = 100;
 /// The maximum number of packets in one block. A key with many certifications has a few thousand.
 const MAX_PACKETS: usize = 20_000;
 
 /// The maximum size of a key or user id, which is hashed again for each of its signatures.
-const MAX_SIGNED: usize = 16 << 10;
+const MAX_SIGNED_PACKET_SIZE: usize = 16 << 10;
 /// The maximum size of a DSA key, which allows 3072-bit numbers. The time to compute with larger
 /// ones grows without bound. Other algorithms have limits of their own.
-const MAX_DSA: usize = 1300;
+const MAX_DSA_KEY_SIZE: usize = 1300;
 /// The offset of the algorithm's number in a key, and the number of DSA.
-const DSA: (usize, u8) = (5, 17);
+const DSA_ALGORITHM: (usize, u8) = (5, 17);
 
 /// The packets that are parsed. Others, such as secret keys, would take time for nothing.
-const USED: [Tag; 7] = [
+const PARSED_TAGS: [Tag; 7] = [
     Tag::PublicKey,
     Tag::PublicSubkey,
     Tag::UserId,
@@ -56,11 +56,11 @@ const USED: [Tag; 7] = [
 
 /// Why a listed key cannot be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum KeyTextError {
+pub enum KeyParseError {
     #[error("it has no armored block")]
     NoArmor,
     #[error("its armored block is not a public key")]
-    OtherBlock,
+    NotPublicKey,
     #[error("its armor is damaged")]
     DamagedArmor,
     /// The block is empty or damaged.
@@ -77,7 +77,7 @@ pub enum KeyTextError {
 
 /// A user id and the signatures that follow it.
 #[derive(Debug)]
-pub(super) struct Identity {
+pub(super) struct UserIdentity {
     pub(super) id: UserId,
     pub(super) signatures: Vec<Signature>,
 }
@@ -94,58 +94,61 @@ pub(super) struct Subkey {
 pub(super) struct Certificate {
     pub(super) primary: PublicKey,
     pub(super) revocations: Vec<Signature>,
-    pub(super) direct: Vec<Signature>,
-    pub(super) identities: Vec<Identity>,
+    pub(super) direct_signatures: Vec<Signature>,
+    pub(super) identities: Vec<UserIdentity>,
     pub(super) subkeys: Vec<Subkey>,
 }
 
 /// Reads all certificates of a key text in their order.
-pub(super) fn read_keyring(text: &str, effort: &Effort) -> Result<Vec<Certificate>, KeyTextError> {
-    if text.len() > MAX_ARMOR {
-        return Err(KeyTextError::TooLarge);
+pub(super) fn parse_certificates(
+    text: &str,
+    work_limit: &WorkLimit,
+) -> Result<Vec<Certificate>, KeyParseError> {
+    if text.len() > MAX_ARMOR_SIZE {
+        return Err(KeyParseError::TooLarge);
     }
     let packets = dearmor(text)?;
-    let mut grouping = Grouping::default();
+    let mut builder = CertificateBuilder::default();
     let mut parser = PacketParser::new(packets.as_slice());
     let mut count = 0;
-    let mut reason = KeyTextError::NoKey;
+    let mut reason = KeyParseError::NoKey;
     while let Some(body) = parser.next_ref() {
         count += 1;
         if count > MAX_PACKETS {
-            return Err(KeyTextError::TooLarge);
+            return Err(KeyParseError::TooLarge);
         }
         let Ok(mut body) = body else {
-            return Err(KeyTextError::DamagedArmor);
+            return Err(KeyParseError::DamagedArmor);
         };
         let header = body.packet_header();
         let mut bytes = Vec::new();
         if body.read_to_end(&mut bytes).is_err() {
-            return Err(KeyTextError::DamagedArmor);
+            return Err(KeyParseError::DamagedArmor);
         }
-        if grouping.repeats(header.tag(), &bytes) {
+        if builder.select_duplicate(header.tag(), &bytes) {
             continue;
         }
         let is_key = matches!(header.tag(), Tag::PublicKey | Tag::PublicSubkey);
-        if is_key && !effort.allows_one_more() {
-            return Err(KeyTextError::TooLarge);
+        if is_key && !work_limit.try_step() {
+            return Err(KeyParseError::TooLarge);
         }
         // Even parsing a DSA key computes with it.
-        let is_dsa = is_key && bytes.get(DSA.0) == Some(&DSA.1);
-        let limit = if is_dsa { MAX_DSA } else { MAX_SIGNED };
+        let is_dsa = is_key && bytes.get(DSA_ALGORITHM.0) == Some(&DSA_ALGORITHM.1);
+        let limit = if is_dsa { MAX_DSA_KEY_SIZE } else { MAX_SIGNED_PACKET_SIZE };
         let is_large = (is_key || header.tag() == Tag::UserId) && bytes.len() > limit;
         if header.tag() == Tag::PublicKey && (is_large || is_unsupported(&bytes)) {
-            reason = KeyTextError::Unsupported;
+            reason = KeyParseError::Unsupported;
         }
-        if is_large || !USED.contains(&header.tag()) {
-            grouping.unreadable(header.tag());
+        if is_large || !PARSED_TAGS.contains(&header.tag()) {
+            builder.skip_unreadable(header.tag());
             continue;
         }
         match Packet::from_reader(header, bytes.as_slice()) {
-            Ok(packet) => grouping.take(packet, bytes),
-            Err(_) => grouping.unreadable(header.tag()),
+            Ok(packet) => builder.push(packet, bytes),
+            Err(_) => builder.skip_unreadable(header.tag()),
         }
     }
-    if grouping.certificates.is_empty() { Err(reason) } else { Ok(grouping.certificates) }
+    if builder.certificates.is_empty() { Err(reason) } else { Ok(builder.certificates) }
 }
 
 /// Whether a key packet has a version or an RSA modulus that the `pgp` crate does not read.
@@ -160,18 +163,18 @@ fn is_unsupported(key: &[u8]) -> bool {
 }
 
 /// Decodes the first armor block of a text.
-fn dearmor(text: &str) -> Result<Vec<u8>, KeyTextError> {
-    let block = from_first_block(text).ok_or(KeyTextError::NoArmor)?;
+fn dearmor(text: &str) -> Result<Vec<u8>, KeyParseError> {
+    let block = normalize_armor(text).ok_or(KeyParseError::NoArmor)?;
     if block.lines().filter(|line| line.contains(':')).count() > MAX_HEADERS {
-        return Err(KeyTextError::TooLarge);
+        return Err(KeyParseError::TooLarge);
     }
     let mut dearmor = Dearmor::new(block.as_bytes());
-    dearmor.read_header().map_err(|_| KeyTextError::DamagedArmor)?;
+    dearmor.read_header().map_err(|_| KeyParseError::DamagedArmor)?;
     if dearmor.typ != Some(BlockType::PublicKey) {
-        return Err(KeyTextError::OtherBlock);
+        return Err(KeyParseError::NotPublicKey);
     }
     let mut packets = Vec::new();
-    dearmor.read_to_end(&mut packets).map_err(|_| KeyTextError::DamagedArmor)?;
+    dearmor.read_to_end(&mut packets).map_err(|_| KeyParseError::DamagedArmor)?;
     Ok(packets)
 }
 
@@ -180,7 +183,7 @@ fn dearmor(text: &str) -> Result<Vec<u8>, KeyTextError> {
 /// `terraform` and `tofu` trim every line, including Unicode whitespace: one published key has a
 /// no-break space instead of the empty line after the header. The decoder is stricter, so the text
 /// is cleaned first.
-fn from_first_block(text: &str) -> Option<String> {
+fn normalize_armor(text: &str) -> Option<String> {
     let mut lines =
         text.lines().map(str::trim).skip_while(|line| !line.starts_with("-----BEGIN ")).peekable();
     lines.peek()?;
@@ -193,13 +196,13 @@ fn from_first_block(text: &str) -> Option<String> {
 
 /// What the next signature belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
-enum Owner {
+enum SignatureTarget {
     /// No certificate is open. Everything up to the next primary key is skipped.
     #[default]
     Nothing,
     Primary,
     /// The index in `identities`.
-    Identity(usize),
+    UserIdentity(usize),
     /// The index in `subkeys`.
     Subkey(usize),
     /// Something that is not evaluated, such as a photo or an unreadable subkey.
@@ -208,28 +211,28 @@ enum Owner {
 
 /// Groups packets into certificates.
 #[derive(Debug, Default)]
-struct Grouping {
+struct CertificateBuilder {
     certificates: Vec<Certificate>,
-    owner: Owner,
+    target: SignatureTarget,
     /// The indexes of the open certificate's identities and subkeys, by content.
     identities: HashMap<Vec<u8>, usize>,
     subkeys: HashMap<Vec<u8>, usize>,
-    signatures: HashSet<(Owner, Vec<u8>)>,
+    signatures: HashSet<(SignatureTarget, Vec<u8>)>,
 }
 
-impl Grouping {
+impl CertificateBuilder {
     /// Whether the open certificate already has this packet. What follows then belongs to the first
     /// copy.
-    fn repeats(&mut self, tag: Tag, content: &[u8]) -> bool {
-        let known = if tag == Tag::UserId {
-            self.identities.get(content).copied().map(Owner::Identity)
+    fn select_duplicate(&mut self, tag: Tag, content: &[u8]) -> bool {
+        let existing = if tag == Tag::UserId {
+            self.identities.get(content).copied().map(SignatureTarget::UserIdentity)
         } else if tag == Tag::PublicSubkey {
-            self.subkeys.get(content).copied().map(Owner::Subkey)
+            self.subkeys.get(content).copied().map(SignatureTarget::Subkey)
         } else {
             None
         };
-        if let Some(owner) = known.filter(|_| self.owner != Owner::Nothing) {
-            self.owner = owner;
+        if let Some(target) = existing.filter(|_| self.target != SignatureTarget::Nothing) {
+            self.target = target;
             return true;
         }
         false
@@ -239,51 +242,51 @@ impl Grouping {
         clippy::wildcard_enum_match_arm,
         reason = "all other packets, also future ones, are ignored"
     )]
-    fn take(&mut self, packet: Packet, content: Vec<u8>) {
+    fn push(&mut self, packet: Packet, content: Vec<u8>) {
         if let Packet::PublicKey(primary) = packet {
-            return self.open(primary);
+            return self.start_certificate(primary);
         }
         let Some(certificate) =
-            self.certificates.last_mut().filter(|_| self.owner != Owner::Nothing)
+            self.certificates.last_mut().filter(|_| self.target != SignatureTarget::Nothing)
         else {
             return;
         };
         match packet {
             Packet::UserId(id) => {
-                let place = certificate.identities.len();
-                certificate.identities.push(Identity { id, signatures: Vec::new() });
-                self.identities.insert(content, place);
-                self.owner = Owner::Identity(place);
+                let index = certificate.identities.len();
+                certificate.identities.push(UserIdentity { id, signatures: Vec::new() });
+                self.identities.insert(content, index);
+                self.target = SignatureTarget::UserIdentity(index);
             }
             Packet::PublicSubkey(key) => {
-                let place = certificate.subkeys.len();
+                let index = certificate.subkeys.len();
                 certificate.subkeys.push(Subkey { key, signatures: Vec::new() });
-                self.subkeys.insert(content, place);
-                self.owner = Owner::Subkey(place);
+                self.subkeys.insert(content, index);
+                self.target = SignatureTarget::Subkey(index);
             }
             Packet::Signature(signature) => {
-                if self.signatures.insert((self.owner, content)) {
-                    attach(certificate, self.owner, signature);
+                if self.signatures.insert((self.target, content)) {
+                    attach_signature(certificate, self.target, signature);
                 }
             }
             Packet::Marker(_) | Packet::Trust(_) | Packet::Padding(_) => {}
-            _ => self.owner = Owner::Ignored,
+            _ => self.target = SignatureTarget::Ignored,
         }
     }
 
-    fn open(&mut self, primary: PublicKey) {
+    fn start_certificate(&mut self, primary: PublicKey) {
         self.identities.clear();
         self.subkeys.clear();
         self.signatures.clear();
         if primary.version() < KeyVersion::V4 {
-            self.owner = Owner::Nothing;
+            self.target = SignatureTarget::Nothing;
             return;
         }
-        self.owner = Owner::Primary;
+        self.target = SignatureTarget::Primary;
         self.certificates.push(Certificate {
             primary,
             revocations: Vec::new(),
-            direct: Vec::new(),
+            direct_signatures: Vec::new(),
             identities: Vec::new(),
             subkeys: Vec::new(),
         });
@@ -291,36 +294,36 @@ impl Grouping {
 
     /// Handles a packet that cannot be parsed. An unreadable signature could be a revocation, so
     /// the certificate is dropped.
-    fn unreadable(&mut self, tag: Tag) {
+    fn skip_unreadable(&mut self, tag: Tag) {
         if tag == Tag::PublicKey {
-            self.owner = Owner::Nothing;
-        } else if self.owner != Owner::Nothing && tag == Tag::Signature {
+            self.target = SignatureTarget::Nothing;
+        } else if self.target != SignatureTarget::Nothing && tag == Tag::Signature {
             self.certificates.pop();
-            self.owner = Owner::Nothing;
-        } else if self.owner != Owner::Nothing {
-            self.owner = Owner::Ignored;
+            self.target = SignatureTarget::Nothing;
+        } else if self.target != SignatureTarget::Nothing {
+            self.target = SignatureTarget::Ignored;
         }
     }
 }
 
 /// Attaches a signature to its owner. A revocation of the key always goes to the key.
-fn attach(certificate: &mut Certificate, owner: Owner, signature: Signature) {
+fn attach_signature(certificate: &mut Certificate, target: SignatureTarget, signature: Signature) {
     if signature.typ() == Some(SignatureType::KeyRevocation) {
         certificate.revocations.push(signature);
         return;
     }
-    match owner {
-        Owner::Primary => certificate.direct.push(signature),
-        Owner::Identity(place) => {
-            if let Some(identity) = certificate.identities.get_mut(place) {
+    match target {
+        SignatureTarget::Primary => certificate.direct_signatures.push(signature),
+        SignatureTarget::UserIdentity(index) => {
+            if let Some(identity) = certificate.identities.get_mut(index) {
                 identity.signatures.push(signature);
             }
         }
-        Owner::Subkey(place) => {
-            if let Some(subkey) = certificate.subkeys.get_mut(place) {
+        SignatureTarget::Subkey(index) => {
+            if let Some(subkey) = certificate.subkeys.get_mut(index) {
                 subkey.signatures.push(signature);
             }
         }
-        Owner::Nothing | Owner::Ignored => {}
+        SignatureTarget::Nothing | SignatureTarget::Ignored => {}
     }
 }

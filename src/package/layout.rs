@@ -15,18 +15,18 @@ use std::collections::HashSet;
 
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::disk::{NameProblem, SafePath};
+use crate::disk::{SafePath, UnsafePathReason};
 use crate::hash::{PackageHash, Sha256Digest};
 
-use super::archive::{Archive, Entry, MAX_ENTRIES, display_name};
+use super::archive::{MAX_ENTRIES, ZipEntry, ZipReader, display_name};
 use super::archive_error::ArchiveError;
-use super::h1::h1_of_lines;
+use super::h1::hash_lines;
 use super::plugin_name::is_plugin_name;
 
 const ANY_EXECUTE: u32 = 0o111;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum ItemKind {
     Directory,
     File,
     Executable,
@@ -36,35 +36,36 @@ pub(super) enum Kind {
 
 /// An entry as part of a package.
 #[derive(Debug)]
-pub(super) struct Item<'a> {
+pub(super) struct LayoutItem<'a> {
     pub(super) path: &'a SafePath,
-    pub(super) kind: Kind,
+    pub(super) kind: ItemKind,
 }
 
 /// The files and directories of a package, one item per entry of the archive.
 #[derive(Debug)]
-pub(super) struct Layout<'a> {
-    pub(super) items: Vec<Item<'a>>,
+pub(super) struct PackageLayout<'a> {
+    pub(super) items: Vec<LayoutItem<'a>>,
     /// The path of the plugin.
     pub(super) executable: String,
     /// Whether two names differ only in case or Unicode normalization. Some file systems merge them.
     pub(super) has_similar_names: bool,
 }
 
-impl<'a> Layout<'a> {
+impl<'a> PackageLayout<'a> {
     /// Determines what an archive would unpack to.
-    pub(super) fn of(archive: &'a Archive, ty: &str) -> Result<Self, ArchiveError> {
+    pub(super) fn from_archive(archive: &'a ZipReader, ty: &str) -> Result<Self, ArchiveError> {
         if archive.entries().is_empty() {
             return Err(ArchiveError::Empty);
         }
-        let mut items = archive.entries().iter().map(Item::new).collect::<Result<Vec<_>, _>>()?;
+        let mut items =
+            archive.entries().iter().map(LayoutItem::new).collect::<Result<Vec<_>, _>>()?;
         let files = mark_replaced(&mut items);
-        let directories = directories(&items, files.len())?;
+        let directories = collect_directories(&items, files.len())?;
         if let Some(path) = files.intersection(&directories).min() {
             return Err(ArchiveError::Collision { path: display_name(path) });
         }
         let has_similar_names = has_similar_names(files.iter().chain(&directories).copied());
-        let executable = executable_of(&mut items, ty)
+        let executable = mark_plugin(&mut items, ty)
             .ok_or_else(|| ArchiveError::NoExecutable { ty: ty.to_owned() })?;
         Ok(Self { items, executable, has_similar_names })
     }
@@ -73,7 +74,7 @@ impl<'a> Layout<'a> {
     /// contents.
     pub(super) fn h1(&self, digests: &[Sha256Digest]) -> PackageHash {
         let files = self.items.iter().zip(digests).filter(|(item, _)| item.is_file());
-        h1_of_lines(files.map(|(item, digest)| (item.path.as_bytes(), *digest)).collect())
+        hash_lines(files.map(|(item, digest)| (item.path.as_bytes(), *digest)).collect())
     }
 
     pub(super) fn file_count(&self) -> usize {
@@ -81,46 +82,50 @@ impl<'a> Layout<'a> {
     }
 }
 
-impl<'a> Item<'a> {
-    fn new(entry: &'a Entry) -> Result<Self, ArchiveError> {
+impl<'a> LayoutItem<'a> {
+    fn new(entry: &'a ZipEntry) -> Result<Self, ArchiveError> {
         let kind = if entry.is_directory() {
-            Kind::Directory
+            ItemKind::Directory
         } else if entry.path.is_root() {
-            let problem = NameProblem::Empty;
-            return Err(ArchiveError::HostileName { entry: entry.display(), problem });
+            let problem = UnsafePathReason::Empty;
+            return Err(ArchiveError::UnsafeName { entry: entry.escaped_name(), problem });
         } else if entry.mode & ANY_EXECUTE == 0 {
-            Kind::File
+            ItemKind::File
         } else {
-            Kind::Executable
+            ItemKind::Executable
         };
         Ok(Self { path: &entry.path, kind })
     }
 
     /// Whether the package has a file with the content of this entry.
     pub(super) fn is_file(&self) -> bool {
-        matches!(self.kind, Kind::File | Kind::Executable)
+        matches!(self.kind, ItemKind::File | ItemKind::Executable)
     }
 }
 
 /// Marks all entries for a file except the last. Returns the paths of the files.
-fn mark_replaced<'a>(items: &mut [Item<'a>]) -> HashSet<&'a [u8]> {
+fn mark_replaced<'a>(items: &mut [LayoutItem<'a>]) -> HashSet<&'a [u8]> {
     let mut files = HashSet::new();
     for item in items.iter_mut().rev().filter(|item| item.is_file()) {
         if !files.insert(item.path.as_bytes()) {
-            item.kind = Kind::Replaced;
+            item.kind = ItemKind::Replaced;
         }
     }
     files
 }
 
 /// The paths of all directories, also of those without an entry.
-fn directories<'a>(items: &[Item<'a>], files: usize) -> Result<HashSet<&'a [u8]>, ArchiveError> {
+fn collect_directories<'a>(
+    items: &[LayoutItem<'a>],
+    files: usize,
+) -> Result<HashSet<&'a [u8]>, ArchiveError> {
     let mut directories = HashSet::new();
     for item in items {
         let path = item.path.as_bytes();
-        let mut directory = if item.kind == Kind::Directory { path } else { split(path).0 };
+        let mut directory =
+            if item.kind == ItemKind::Directory { path } else { split_parent(path).0 };
         while !directory.is_empty() && directories.insert(directory) {
-            directory = split(directory).0;
+            directory = split_parent(directory).0;
         }
         if (files + directories.len()) as u64 > MAX_ENTRIES {
             return Err(ArchiveError::TooManyEntries { limit: MAX_ENTRIES });
@@ -130,31 +135,31 @@ fn directories<'a>(items: &[Item<'a>], files: usize) -> Result<HashSet<&'a [u8]>
 }
 
 /// The parent directory of a path, and its last component.
-fn split(path: &[u8]) -> (&[u8], &[u8]) {
+fn split_parent(path: &[u8]) -> (&[u8], &[u8]) {
     let slash = path.iter().rposition(|byte| *byte == b'/');
     slash.map_or((&[], path), |slash| (&path[..slash], &path[slash + 1..]))
 }
 
 fn has_similar_names<'a>(paths: impl Iterator<Item = &'a [u8]>) -> bool {
     let mut seen = HashSet::new();
-    paths.map(split).any(|(parent, name)| !seen.insert((parent, folded(name))))
+    paths.map(split_parent).any(|(parent, name)| !seen.insert((parent, fold_name(name))))
 }
 
 /// Maps all names that a file system may treat as equal to one spelling.
-fn folded(name: &[u8]) -> String {
+fn fold_name(name: &[u8]) -> String {
     let name = String::from_utf8_lossy(name);
     name.nfd().flat_map(char::to_uppercase).flat_map(char::to_lowercase).nfc().collect()
 }
 
 /// Finds the plugin, which is the first file in byte order with a matching name (facts 3.13), and
 /// makes it executable.
-fn executable_of(items: &mut [Item<'_>], ty: &str) -> Option<String> {
-    let name = |item: &Item<'_>| String::from_utf8_lossy(item.path.as_bytes()).into_owned();
-    let fits = |item: &&mut Item<'_>| {
+fn mark_plugin(items: &mut [LayoutItem<'_>], ty: &str) -> Option<String> {
+    let name = |item: &LayoutItem<'_>| String::from_utf8_lossy(item.path.as_bytes()).into_owned();
+    let is_plugin = |item: &&mut LayoutItem<'_>| {
         let is_in_root = !item.path.as_bytes().contains(&b'/');
         item.is_file() && is_in_root && is_plugin_name(&name(item), ty)
     };
-    let plugin = items.iter_mut().filter(fits).min_by_key(|item| item.path)?;
-    plugin.kind = Kind::Executable;
+    let plugin = items.iter_mut().filter(is_plugin).min_by_key(|item| item.path)?;
+    plugin.kind = ItemKind::Executable;
     Some(name(plugin))
 }

@@ -2,7 +2,7 @@
 //! was proved.
 //!
 //! A package enters as a [`FetchedPackage`] and leaves [`authenticate`] as a [`VerifiedPackage`];
-//! stores accept nothing else. A package from a cache enters as an [`ArchiveClaim`]. All functions
+//! stores accept nothing else. A package from a cache enters as an [`CachedArchive`]. All functions
 //! are synchronous and read whole packages, so call them on the blocking pool. Only this module
 //! uses the `pgp`, `zip` and `tar` crates; it exposes none of their types. Module archives,
 //! which are never signed, are unpacked by [`unpack_module`].
@@ -35,24 +35,26 @@ mod unpack;
 mod verified;
 
 pub use archive_error::ArchiveError;
-pub use arriving::{Arrival, ArrivedContents, ArrivingArchive};
-pub use authenticate::{Expectation, Mismatch, RegistryExpectation, Reported, authenticate};
-pub use certificate::Unfit;
-pub use directory::{UnpackedPackage, plugin_in};
-pub use expired_keys::ExpiredKeys;
-pub use h1::{DirectoryHashError, h1_of_directory, h1_of_zip};
-pub use keyring::KeyTextError;
-pub use module::{
-    ChecksumSource, FormatChoice, ModuleArchiveError, ModuleChecksum, ModuleFilesError,
-    ModuleFormat, ModuleHashes, ModuleLimits, ModuleTarget, are_within, check_placeable,
-    check_size, digest_of_module, has_links, hash_of_module, pack_module, unpack_module,
+pub use arriving::{DownloadState, StreamedContents, StreamingArchive};
+pub use authenticate::{
+    AuthenticationError, PackageExpectation, RegistryExpectation, ReportedEntry, authenticate,
 };
-pub use openpgp::{Expired, Signer, fingerprints, revoked_keys, verify_detached};
+pub use certificate::InvalidKeyReason;
+pub use directory::{UnpackedPackage, find_plugin};
+pub use expired_keys::ExpiredKeyPolicy;
+pub use h1::{DirectoryHashError, hash_directory, hash_zip};
+pub use keyring::KeyParseError;
+pub use module::{
+    ChecksumSource, ModuleArchiveError, ModuleChecksum, ModuleFilesError, ModuleFormat,
+    ModuleHashes, ModuleLimits, ModuleWriter, UrlFormat, check_installable, check_size,
+    digest_module, has_symlinks, hash_module, is_within_limits, pack_module, unpack_module,
+};
+pub use openpgp::{KeyExpiry, Signer, fingerprints, revoked_keys, verify_detached};
 pub use plugin_name::is_plugin_name;
 pub use recall::{
-    ArchiveClaim, IntactArchive, KnownContents, RememberedProof, Scrutiny, seconds_since_1970,
+    CachedArchive, CachedVerification, CheckLevel, ContentHashes, IntactArchive, unix_seconds,
 };
-pub use shasums_seal::{Enforcement, Revocations, SealedShasums, SigningPolicy};
+pub use shasums_seal::{GpgEnforcement, RevokedKeys, SigningPolicy, VerifiedChecksums};
 pub use signature_error::SignatureError;
 pub use unpack::{PackageContents, inspect, unpack};
 pub use verified::{FetchedPackage, LockMatch, VerifiedPackage};

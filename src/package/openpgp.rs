@@ -30,15 +30,15 @@ use pgp::types::Tag;
 
 use crate::document::SigningKey;
 
-use super::certificate::{Component, Standing, Unfit};
-use super::effort::{Effort, MOST};
-use super::keyring::{Certificate, KeyTextError, read_keyring};
+use super::certificate::{ComponentKey, InvalidKeyReason, ValidSigningKey};
+use super::effort::{MAX_STEPS, WorkLimit};
+use super::keyring::{Certificate, KeyParseError, parse_certificates};
 use super::signature_error::SignatureError;
 use super::signature_facts::{
-    Validity, created, is_accepted_digest, issuer_ids, signature_validity, unknown_critical,
+    Validity, created_at, find_unknown_critical, is_accepted_digest, issuer_ids, signature_validity,
 };
 
-const MAX_SIGNATURE: usize = 1 << 20;
+const MAX_SIGNATURE_SIZE: usize = 1 << 20;
 const MAX_SIGNATURES: usize = 64;
 /// A signature has one issuer. Each one that it names is compared with every key.
 const MAX_ISSUERS: usize = 8;
@@ -51,18 +51,18 @@ pub struct Signer {
     /// since ids can be forged.
     pub fingerprint: String,
     /// Set if the key is outside its validity period, which is accepted and reported.
-    pub expired: Option<Expired>,
+    pub expired: Option<KeyExpiry>,
     /// When the document was signed, according to the signature. The signer can write any date.
-    pub signed: SystemTime,
+    pub signed_at: SystemTime,
     /// When the key expires, if ever. Used later to judge remembered proofs.
-    pub expires: Option<SystemTime>,
+    pub expires_at: Option<SystemTime>,
 }
 
 /// How a signing key is outside its validity period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Expired {
+pub enum KeyExpiry {
     /// When the key expired.
-    Ended(SystemTime),
+    Expired(SystemTime),
     /// The key's creation date, which is in the future.
     NotYetValid(SystemTime),
 }
@@ -78,58 +78,60 @@ pub fn verify_detached(
     keys: &[SigningKey],
     now: SystemTime,
 ) -> Result<Signer, SignatureError> {
-    let signatures = Signatures::read(signature)?;
-    let mut search = Search::default();
-    let mut second_best = None;
+    let signatures = Signatures::parse(signature)?;
+    let mut search = SignerSearch::default();
+    let mut expired_signer = None;
     for (index, key) in keys.iter().enumerate() {
-        let outcome = read_keyring(&key.ascii_armor, &search.effort)
+        let outcome = parse_certificates(&key.ascii_armor, &search.work_limit)
             .map_err(|source| SignatureError::UnreadableKey {
                 position: index + 1,
                 count: keys.len(),
                 source,
             })
-            .and_then(|ring| search.verify(document, &signatures, &ring, now));
-        if search.effort.is_exhausted() {
-            return Err(SignatureError::TooMuchWork { limit: MOST });
+            .and_then(|certificates| search.verify(document, &signatures, &certificates, now));
+        if search.work_limit.is_exhausted() {
+            return Err(SignatureError::WorkLimitExceeded { limit: MAX_STEPS });
         }
         match outcome {
             Ok(Some(signer)) if signer.expired.is_none() => return Ok(signer),
-            Ok(Some(signer)) => second_best = second_best.or(Some(signer)),
+            Ok(Some(signer)) => expired_signer = expired_signer.or(Some(signer)),
             Ok(None) => {}
             Err(
-                error @ SignatureError::UnreadableKey { source: KeyTextError::Unsupported, .. },
+                error @ SignatureError::UnreadableKey { source: KeyParseError::Unsupported, .. },
             ) => {
                 search.unsupported.get_or_insert(error);
             }
-            Err(error) => return second_best.ok_or(error),
+            Err(error) => return expired_signer.ok_or(error),
         }
     }
-    second_best.ok_or_else(|| search.failure(&signatures))
+    expired_signer.ok_or_else(|| search.into_error(&signatures))
 }
 
 /// The fingerprints of all readable primary keys among `keys`, in upper-case hex digits.
 pub fn fingerprints(keys: &[SigningKey]) -> Vec<String> {
-    let found: BTreeSet<String> =
-        certificates(keys).map(|(certificate, _)| certificate.fingerprint()).collect();
-    found.into_iter().collect()
+    let fingerprints: BTreeSet<String> =
+        readable_certificates(keys).map(|(certificate, _)| certificate.fingerprint()).collect();
+    fingerprints.into_iter().collect()
 }
 
 /// The fingerprints of the revoked primary keys among `keys`, in upper-case hex digits.
 pub fn revoked_keys(keys: &[SigningKey]) -> BTreeSet<String> {
     let now = SystemTime::now();
-    certificates(keys)
-        .filter(|(certificate, effort)| certificate.is_revoked(now, effort))
+    readable_certificates(keys)
+        .filter(|(certificate, work_limit)| certificate.is_revoked(now, work_limit))
         .map(|(certificate, _)| certificate.fingerprint())
         .collect()
 }
 
 /// All readable certificates, with the effort counter of the list.
-fn certificates(keys: &[SigningKey]) -> impl Iterator<Item = (Certificate, Rc<Effort>)> {
-    let effort = Rc::new(Effort::default());
+fn readable_certificates(
+    keys: &[SigningKey],
+) -> impl Iterator<Item = (Certificate, Rc<WorkLimit>)> {
+    let work_limit = Rc::new(WorkLimit::default());
     keys.iter().flat_map(move |key| {
-        let effort = Rc::clone(&effort);
-        let ring = read_keyring(&key.ascii_armor, &effort).unwrap_or_default();
-        ring.into_iter().map(move |certificate| (certificate, Rc::clone(&effort)))
+        let work_limit = Rc::clone(&work_limit);
+        let certificates = parse_certificates(&key.ascii_armor, &work_limit).unwrap_or_default();
+        certificates.into_iter().map(move |certificate| (certificate, Rc::clone(&work_limit)))
     })
 }
 
@@ -138,19 +140,20 @@ struct Signatures {
     packets: Vec<Signature>,
     /// Whether other data follows. It is harmless after a signature that counts, since `terraform`
     /// and `tofu` stop reading there.
-    ends_in_garbage: bool,
+    has_trailing_data: bool,
 }
 
 impl Signatures {
-    fn read(bytes: &[u8]) -> Result<Self, SignatureError> {
+    fn parse(bytes: &[u8]) -> Result<Self, SignatureError> {
         if bytes.is_empty() {
             return Err(SignatureError::Empty);
         }
         if bytes.trim_ascii_start().starts_with(b"-----BEGIN") {
             return Err(SignatureError::Armored);
         }
-        let too_large = SignatureError::TooLarge { limit: MAX_SIGNATURE, packets: MAX_SIGNATURES };
-        if bytes.len() > MAX_SIGNATURE {
+        let too_large =
+            SignatureError::TooLarge { limit: MAX_SIGNATURE_SIZE, packets: MAX_SIGNATURES };
+        if bytes.len() > MAX_SIGNATURE_SIZE {
             return Err(too_large);
         }
         let mut packets = Vec::new();
@@ -169,34 +172,34 @@ impl Signatures {
                 }
                 Some(Packet::Signature(_)) => return Err(too_large),
                 Some(_) | None => {
-                    return Ok(Self { packets, ends_in_garbage: true });
+                    return Ok(Self { packets, has_trailing_data: true });
                 }
             }
         }
-        Ok(Self { packets, ends_in_garbage: false })
+        Ok(Self { packets, has_trailing_data: false })
     }
 }
 
 /// What the search found so far, for the error message if no key matches.
 #[derive(Default)]
-struct Search {
+struct SignerSearch {
     listed: Vec<String>,
-    unfit: Vec<(String, Unfit)>,
+    invalid_keys: Vec<(String, InvalidKeyReason)>,
     /// A key or digest that is not supported.
     unsupported: Option<SignatureError>,
-    effort: Effort,
+    work_limit: WorkLimit,
 }
 
-impl Search {
+impl SignerSearch {
     /// Verifies with one key ring; `None` if it has none of the issuers.
     fn verify(
         &mut self,
         document: &[u8],
         signatures: &Signatures,
-        ring: &[Certificate],
+        certificates: &[Certificate],
         now: SystemTime,
     ) -> Result<Option<Signer>, SignatureError> {
-        self.listed.extend(ring.iter().map(Certificate::key_id));
+        self.listed.extend(certificates.iter().map(Certificate::key_id));
         for signature in &signatures.packets {
             if !matches!(signature.version(), SignatureVersion::V4 | SignatureVersion::V6) {
                 continue;
@@ -204,9 +207,16 @@ impl Search {
             if issuer_ids(signature).is_empty() {
                 return Err(SignatureError::NoIssuer);
             }
-            let candidates = self.candidates(signature, ring);
+            let candidates = self.candidates(signature, certificates);
             if !candidates.is_empty() {
-                return verify_with(document, signature, &candidates, now, &self.effort).map(Some);
+                return verify_with_candidates(
+                    document,
+                    signature,
+                    &candidates,
+                    now,
+                    &self.work_limit,
+                )
+                .map(Some);
             }
         }
         Ok(None)
@@ -217,19 +227,19 @@ impl Search {
     fn candidates<'a>(
         &mut self,
         signature: &Signature,
-        ring: &'a [Certificate],
+        certificates: &'a [Certificate],
     ) -> Vec<Candidate<'a>> {
         let mut candidates = Vec::new();
-        for certificate in ring {
-            let components = certificate.issuers_of(signature);
+        for certificate in certificates {
+            let components = certificate.find_issuers(signature);
             if components.is_empty() {
                 continue;
             }
-            if let Some(refusal) = refused_digest(signature, certificate) {
-                self.unsupported.get_or_insert(refusal);
+            if let Some(error) = unsupported_digest_error(signature, certificate) {
+                self.unsupported.get_or_insert(error);
                 continue;
             }
-            let own = certificate.self_statement(&self.effort);
+            let self_signature = certificate.validate_primary_key(&self.work_limit);
             for component in components {
                 if let Some(algorithm) = certificate.unsupported_algorithm(component) {
                     let key_id = certificate.key_id();
@@ -237,67 +247,81 @@ impl Search {
                         Some(SignatureError::UnsupportedAlgorithm { key_id, algorithm });
                     continue;
                 }
-                let standing = own.as_ref().map_err(|unfit| *unfit);
-                match standing.and_then(|own| certificate.standing(component, own, &self.effort)) {
-                    Ok(standing) => candidates.push(Candidate { certificate, component, standing }),
-                    Err(unfit) => self.unfit.push((certificate.key_id(), unfit)),
+                let signing_key = self_signature.as_ref().map_err(|reason| *reason);
+                match signing_key.and_then(|self_signature| {
+                    certificate.validate_signing_key(component, self_signature, &self.work_limit)
+                }) {
+                    Ok(signing_key) => {
+                        candidates.push(Candidate { certificate, component, signing_key })
+                    }
+                    Err(reason) => self.invalid_keys.push((certificate.key_id(), reason)),
                 }
             }
         }
         candidates
     }
 
-    fn failure(self, signatures: &Signatures) -> SignatureError {
-        if let Some(refusal) = self.unsupported {
-            return refusal;
+    fn into_error(self, signatures: &Signatures) -> SignatureError {
+        if let Some(error) = self.unsupported {
+            return error;
         }
-        if signatures.ends_in_garbage {
+        if signatures.has_trailing_data {
             return SignatureError::Malformed;
         }
         let mut issuers: Vec<String> = signatures.packets.iter().flat_map(issuer_ids).collect();
         issuers.sort();
         issuers.dedup();
-        SignatureError::UnknownIssuer { issuers, listed: self.listed, unfit: self.unfit }
+        SignatureError::UnknownIssuer {
+            issuers,
+            listed: self.listed,
+            invalid_keys: self.invalid_keys,
+        }
     }
 }
 
 struct Candidate<'a> {
     certificate: &'a Certificate,
-    component: Component<'a>,
-    standing: Standing<'a>,
+    component: ComponentKey<'a>,
+    signing_key: ValidSigningKey<'a>,
 }
 
 impl Candidate<'_> {
-    fn made(&self, signature: &Signature, document: &[u8], effort: &Effort) -> bool {
-        effort.add_hashing(document);
-        effort.proves(|| match self.component {
-            Component::Primary => signature.verify(&self.certificate.primary, document),
-            Component::Subkey(subkey) => signature.verify(&subkey.key, document),
+    fn verify_signature(
+        &self,
+        signature: &Signature,
+        document: &[u8],
+        work_limit: &WorkLimit,
+    ) -> bool {
+        work_limit.charge_hashing(document);
+        work_limit.verify(|| match self.component {
+            ComponentKey::Primary => signature.verify(&self.certificate.primary, document),
+            ComponentKey::Subkey(subkey) => signature.verify(&subkey.key, document),
         })
     }
 
     /// The checks after the cryptographic one, in the order of facts 3.7.
-    fn judge(&self, signature: &Signature, now: SystemTime) -> Result<Signer, SignatureError> {
+    fn validate(&self, signature: &Signature, now: SystemTime) -> Result<Signer, SignatureError> {
         let key_id = self.certificate.key_id();
-        if let Some(rule) =
-            std::iter::once(signature).chain(self.standing.signatures()).find_map(unknown_critical)
+        if let Some(rule) = std::iter::once(signature)
+            .chain(self.signing_key.signatures())
+            .find_map(find_unknown_critical)
         {
             return Err(SignatureError::UnknownCriticalRule { key_id, rule });
         }
-        if self.standing.is_revoked(self.certificate, now) {
+        if self.signing_key.is_revoked(self.certificate, now) {
             return Err(SignatureError::Revoked { key_id });
         }
         match signature_validity(signature, now) {
             Validity::Current => {}
-            Validity::Ended(at) => return Err(SignatureError::Expired { key_id, at }),
-            Validity::NotYet(at) => return Err(SignatureError::FromFuture { key_id, at }),
+            Validity::Expired(at) => return Err(SignatureError::Expired { key_id, at }),
+            Validity::NotYetValid(at) => return Err(SignatureError::NotYetValid { key_id, at }),
         }
-        let expired = match self.standing.key_validity(self.certificate, now) {
+        let expired = match self.signing_key.key_validity(self.certificate, now) {
             Validity::Current => None,
-            Validity::Ended(at) => Some(Expired::Ended(at)),
-            Validity::NotYet(at) => Some(Expired::NotYetValid(at)),
+            Validity::Expired(at) => Some(KeyExpiry::Expired(at)),
+            Validity::NotYetValid(at) => Some(KeyExpiry::NotYetValid(at)),
         };
-        let mut bindings = self.standing.signatures();
+        let mut bindings = self.signing_key.signatures();
         if expired.is_none()
             && bindings.any(|binding| signature_validity(binding, now) != Validity::Current)
         {
@@ -305,36 +329,45 @@ impl Candidate<'_> {
         }
         Ok(Signer {
             key_id,
-            signed: created(signature),
+            signed_at: created_at(signature),
             fingerprint: self.certificate.fingerprint(),
             expired,
-            expires: self.standing.expires(self.certificate),
+            expires_at: self.signing_key.expires_at(self.certificate),
         })
     }
 }
 
-fn verify_with(
+fn verify_with_candidates(
     document: &[u8],
     signature: &Signature,
     candidates: &[Candidate<'_>],
     now: SystemTime,
-    effort: &Effort,
+    work_limit: &WorkLimit,
 ) -> Result<Signer, SignatureError> {
-    let named =
+    let key_id =
         candidates.first().map(|candidate| candidate.certificate.key_id()).unwrap_or_default();
     if !matches!(signature.typ(), Some(SignatureType::Binary | SignatureType::Text)) {
-        return Err(SignatureError::OtherPurpose { key_id: named });
+        return Err(SignatureError::WrongSignatureType { key_id });
     }
     if signature.created().is_none() {
         return Err(SignatureError::Malformed);
     }
-    match candidates.iter().find(|candidate| candidate.made(signature, document, effort)) {
-        Some(candidate) => candidate.judge(signature, now),
-        None => Err(SignatureError::Mismatch { key_id: named }),
+    match candidates
+        .iter()
+        .find(|candidate| candidate.verify_signature(signature, document, work_limit))
+    {
+        Some(candidate) => candidate.validate(signature, now),
+        None => Err(SignatureError::Mismatch { key_id }),
     }
 }
 
-fn refused_digest(signature: &Signature, certificate: &Certificate) -> Option<SignatureError> {
+fn unsupported_digest_error(
+    signature: &Signature,
+    certificate: &Certificate,
+) -> Option<SignatureError> {
     let digest = signature.hash_alg().filter(|digest| !is_accepted_digest(*digest))?;
-    Some(SignatureError::RefusedDigest { key_id: certificate.key_id(), digest: digest.to_string() })
+    Some(SignatureError::UnsupportedDigest {
+        key_id: certificate.key_id(),
+        digest: digest.to_string(),
+    })
 }

@@ -13,12 +13,12 @@ use pgp::types::{KeyDetails, Password, Tag, Timestamp};
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 
-use super::{Expired, KeyTextError, SignatureError, Signer, Unfit, verify_detached};
+use super::{InvalidKeyReason, KeyExpiry, KeyParseError, SignatureError, Signer, verify_detached};
 use crate::document::SigningKey;
 
 const DOCUMENT: &[u8] = b"00  terraform-provider-net_1.0.0_linux_amd64.zip\n";
-const BORN: u32 = 1_600_000_000;
-const SIGNED: u32 = BORN + 1_000;
+const KEY_CREATED: u32 = 1_600_000_000;
+const SIGNED_AT: u32 = KEY_CREATED + 1_000;
 const DAY: u32 = 86_400;
 
 fn at(seconds: u32) -> SystemTime {
@@ -26,18 +26,18 @@ fn at(seconds: u32) -> SystemTime {
 }
 
 fn now() -> SystemTime {
-    at(BORN + 30 * DAY)
+    at(KEY_CREATED + 30 * DAY)
 }
 
 /// A primary key and a subkey whose certificates are assembled by hand.
-struct Forge {
+struct TestKey {
     primary: SecretKey,
     subkey: SecretSubkey,
 }
 
-struct Block(Vec<u8>);
+struct KeyBlock(Vec<u8>);
 
-impl Block {
+impl KeyBlock {
     fn with(mut self, packet: &impl PacketTrait) -> Self {
         packet.to_writer_with_header(&mut self.0).unwrap();
         self
@@ -53,24 +53,24 @@ impl Block {
     }
 }
 
-fn signing() -> SubpacketData {
+fn signing_flags() -> SubpacketData {
     let mut flags = KeyFlags::default();
     flags.set_sign(true);
     flags.set_certify(true);
     SubpacketData::KeyFlags(flags)
 }
 
-fn encrypting() -> SubpacketData {
+fn encryption_flags() -> SubpacketData {
     let mut flags = KeyFlags::default();
     flags.set_encrypt_comms(true);
     SubpacketData::KeyFlags(flags)
 }
 
-fn user() -> UserId {
+fn user_id() -> UserId {
     UserId::from_str(pgp::types::PacketHeaderVersion::New, "Acme <acme@example.com>").unwrap()
 }
 
-fn lasts(seconds: u32) -> SubpacketData {
+fn key_lifetime(seconds: u32) -> SubpacketData {
     SubpacketData::KeyExpirationTime(pgp::types::Duration::from_secs(seconds))
 }
 
@@ -86,7 +86,7 @@ fn config(
     typ: SignatureType,
     issuer: &impl KeyDetails,
     created: u32,
-    more: Vec<SubpacketData>,
+    subpackets: Vec<SubpacketData>,
 ) -> SignatureConfig {
     let mut config = SignatureConfig::v4(typ, issuer.algorithm(), HashAlgorithm::Sha256);
     let first = [
@@ -94,7 +94,7 @@ fn config(
         SubpacketData::IssuerFingerprint(issuer.fingerprint()),
     ];
     config.hashed_subpackets =
-        first.into_iter().chain(more).map(|data| Subpacket::regular(data).unwrap()).collect();
+        first.into_iter().chain(subpackets).map(|data| Subpacket::regular(data).unwrap()).collect();
     config.unhashed_subpackets =
         vec![Subpacket::regular(SubpacketData::IssuerKeyId(issuer.legacy_key_id())).unwrap()];
     config
@@ -110,17 +110,17 @@ fn key_id(key: &impl KeyDetails) -> String {
     format!("{:X}", key.fingerprint())[24..].to_owned()
 }
 
-impl Forge {
+impl TestKey {
     fn new(seed: u64) -> Self {
         let subkey = SubkeyParamsBuilder::default()
             .key_type(KeyType::Ed25519Legacy)
             .can_sign(true)
-            .created_at(Timestamp::from_secs(BORN))
+            .created_at(Timestamp::from_secs(KEY_CREATED))
             .build()
             .unwrap();
         let params = SecretKeyParamsBuilder::default()
             .key_type(KeyType::Ed25519Legacy)
-            .created_at(Timestamp::from_secs(BORN))
+            .created_at(Timestamp::from_secs(KEY_CREATED))
             .primary_user_id("x".into())
             .subkey(subkey)
             .build()
@@ -133,28 +133,32 @@ impl Forge {
         key_id(&self.primary)
     }
 
-    fn bare(&self) -> Block {
-        Block(Vec::new()).with(self.primary.public_key())
+    fn bare(&self) -> KeyBlock {
+        KeyBlock(Vec::new()).with(self.primary.public_key())
     }
 
     /// Primary key, user id, and a self-signature with these additional subpackets.
-    fn block(&self, says: Vec<SubpacketData>) -> Block {
-        self.bare().with(&user()).with(&self.certification(SignatureType::CertPositive, BORN, says))
+    fn block(&self, subpackets: Vec<SubpacketData>) -> KeyBlock {
+        self.bare().with(&user_id()).with(&self.certification(
+            SignatureType::CertPositive,
+            KEY_CREATED,
+            subpackets,
+        ))
     }
 
     fn certification(
         &self,
         typ: SignatureType,
         created: u32,
-        says: Vec<SubpacketData>,
+        subpackets: Vec<SubpacketData>,
     ) -> Signature {
         let public = self.primary.public_key();
-        config(typ, &self.primary, created, says)
-            .sign_certification(&self.primary, public, &Password::empty(), Tag::UserId, &user())
+        config(typ, &self.primary, created, subpackets)
+            .sign_certification(&self.primary, public, &Password::empty(), Tag::UserId, &user_id())
             .unwrap()
     }
 
-    fn revocation(&self, by: &Forge, code: RevocationCode, created: u32) -> Signature {
+    fn revocation(&self, by: &TestKey, code: RevocationCode, created: u32) -> Signature {
         let reason = SubpacketData::RevocationReason(code, "".into());
         config(SignatureType::KeyRevocation, &by.primary, created, vec![reason])
             .sign_key(&by.primary, &Password::empty(), self.primary.public_key())
@@ -162,8 +166,8 @@ impl Forge {
     }
 
     /// The subkey's claim to belong to a primary key.
-    fn back_signature(&self, primary: &Forge) -> SubpacketData {
-        let back = config(SignatureType::KeyBinding, &self.subkey, BORN, vec![])
+    fn back_signature(&self, primary: &TestKey) -> SubpacketData {
+        let back = config(SignatureType::KeyBinding, &self.subkey, KEY_CREATED, vec![])
             .sign_primary_key_binding(
                 &self.subkey,
                 self.subkey.public_key(),
@@ -178,9 +182,9 @@ impl Forge {
         &self,
         subkey: &SecretSubkey,
         typ: SignatureType,
-        says: Vec<SubpacketData>,
+        subpackets: Vec<SubpacketData>,
     ) -> Signature {
-        config(typ, &self.primary, BORN, says)
+        config(typ, &self.primary, KEY_CREATED, subpackets)
             .sign_subkey_binding(
                 &self.primary,
                 self.primary.public_key(),
@@ -190,13 +194,13 @@ impl Forge {
             .unwrap()
     }
 
-    fn signature(&self, created: u32, more: Vec<SubpacketData>) -> Vec<u8> {
-        let config = config(SignatureType::Binary, &self.primary, created, more);
+    fn signature(&self, created: u32, subpackets: Vec<SubpacketData>) -> Vec<u8> {
+        let config = config(SignatureType::Binary, &self.primary, created, subpackets);
         bytes(&config.sign(&self.primary, &Password::empty(), DOCUMENT).unwrap())
     }
 
     fn subkey_signature(&self) -> Vec<u8> {
-        let config = config(SignatureType::Binary, &self.subkey, SIGNED, vec![]);
+        let config = config(SignatureType::Binary, &self.subkey, SIGNED_AT, vec![]);
         bytes(&config.sign(&self.subkey, &Password::empty(), DOCUMENT).unwrap())
     }
 
@@ -208,21 +212,21 @@ impl Forge {
         Signer {
             key_id: self.id(),
             fingerprint: self.fingerprint(),
-            signed: at(SIGNED),
+            signed_at: at(SIGNED_AT),
             expired: None,
-            expires: None,
+            expires_at: None,
         }
     }
 }
 
-fn verify(signature: &[u8], blocks: &[Block]) -> Result<Signer, SignatureError> {
-    let keys: Vec<SigningKey> = blocks.iter().map(Block::armored).collect();
+fn verify(signature: &[u8], blocks: &[KeyBlock]) -> Result<Signer, SignatureError> {
+    let keys: Vec<SigningKey> = blocks.iter().map(KeyBlock::armored).collect();
     verify_detached(DOCUMENT, signature, &keys, now())
 }
 
-fn unfit(result: Result<Signer, SignatureError>) -> Vec<Unfit> {
+fn invalid_key_reasons(result: Result<Signer, SignatureError>) -> Vec<InvalidKeyReason> {
     match result {
-        Err(SignatureError::UnknownIssuer { unfit, .. }) => {
+        Err(SignatureError::UnknownIssuer { invalid_keys: unfit, .. }) => {
             unfit.into_iter().map(|(_, reason)| reason).collect()
         }
         other => panic!("not an unknown issuer: {other:?}"),
@@ -231,16 +235,16 @@ fn unfit(result: Result<Signer, SignatureError>) -> Vec<Unfit> {
 
 #[test]
 fn accepts_signature_by_primary_key_and_by_bound_subkey() {
-    let acme = Forge::new(1);
+    let acme = TestKey::new(1);
     assert_eq!(
-        verify(&acme.signature(SIGNED, vec![]), &[acme.block(vec![signing()])]),
+        verify(&acme.signature(SIGNED_AT, vec![]), &[acme.block(vec![signing_flags()])]),
         Ok(acme.signer())
     );
 
     let binding = acme.binding(
         &acme.subkey,
         SignatureType::SubkeyBinding,
-        vec![signing(), acme.back_signature(&acme)],
+        vec![signing_flags(), acme.back_signature(&acme)],
     );
     let block = acme.block(vec![]).with(acme.subkey.public_key()).with(&binding);
     assert_eq!(
@@ -252,17 +256,17 @@ fn accepts_signature_by_primary_key_and_by_bound_subkey() {
 
 #[test]
 fn refuses_altered_document() {
-    let acme = Forge::new(1);
+    let acme = TestKey::new(1);
     let keys = [acme.block(vec![]).armored()];
     let altered =
-        verify_detached(b"01  other.zip\n", &acme.signature(SIGNED, vec![]), &keys, now());
+        verify_detached(b"01  other.zip\n", &acme.signature(SIGNED_AT, vec![]), &keys, now());
     assert_eq!(altered, Err(SignatureError::Mismatch { key_id: acme.id() }));
 }
 
 #[test]
 fn refuses_signature_that_names_a_listed_key_but_was_made_by_another() {
-    let (acme, mallory) = (Forge::new(1), Forge::new(2));
-    let forged = config(SignatureType::Binary, &acme.primary, SIGNED, vec![])
+    let (acme, mallory) = (TestKey::new(1), TestKey::new(2));
+    let forged = config(SignatureType::Binary, &acme.primary, SIGNED_AT, vec![])
         .sign(&mallory.primary, &Password::empty(), DOCUMENT)
         .unwrap();
     assert_eq!(
@@ -272,9 +276,9 @@ fn refuses_signature_that_names_a_listed_key_but_was_made_by_another() {
 }
 
 #[test]
-fn refuses_what_is_no_binary_signature() {
-    let acme = Forge::new(1);
-    let user_packet = Block(Vec::new()).with(&user()).0;
+fn rejects_input_that_is_not_a_binary_signature() {
+    let acme = TestKey::new(1);
+    let user_packet = KeyBlock(Vec::new()).with(&user_id()).0;
     for (signature, expected) in [
         (&b""[..], SignatureError::Empty),
         (b"-----BEGIN PGP SIGNATURE-----\n", SignatureError::Armored),
@@ -287,17 +291,17 @@ fn refuses_what_is_no_binary_signature() {
 }
 
 #[test]
-fn ignores_garbage_behind_the_signature_that_counts() {
-    let acme = Forge::new(1);
-    let mut signature = acme.signature(SIGNED, vec![]);
+fn ignores_trailing_data_after_the_signature() {
+    let acme = TestKey::new(1);
+    let mut signature = acme.signature(SIGNED_AT, vec![]);
     signature.push(b'\n');
     assert_eq!(verify(&signature, &[acme.block(vec![])]), Ok(acme.signer()));
 }
 
 #[test]
-fn refuses_endless_signatures() {
-    let acme = Forge::new(1);
-    let many = acme.signature(SIGNED, vec![]).repeat(65);
+fn rejects_oversized_signatures() {
+    let acme = TestKey::new(1);
+    let many = acme.signature(SIGNED_AT, vec![]).repeat(65);
     for flood in [many, vec![0x88; (1 << 20) + 1]] {
         assert!(matches!(
             verify(&flood, &[acme.block(vec![])]),
@@ -307,59 +311,59 @@ fn refuses_endless_signatures() {
 }
 
 #[test]
-fn refuses_endless_keys() {
-    let acme = Forge::new(1);
-    let packets = (0..20_001).fold(acme.bare(), |block, _| block.with(&user()));
+fn rejects_oversized_keys() {
+    let acme = TestKey::new(1);
+    let packets = (0..20_001).fold(acme.bare(), |block, _| block.with(&user_id()));
     let large = SigningKey { ascii_armor: "x".repeat((4 << 20) + 1) };
     for key in [packets.armored(), large] {
-        let refused = verify_detached(DOCUMENT, &acme.signature(SIGNED, vec![]), &[key], now());
-        let source = KeyTextError::TooLarge;
-        assert_eq!(refused, Err(SignatureError::UnreadableKey { position: 1, count: 1, source }));
+        let result = verify_detached(DOCUMENT, &acme.signature(SIGNED_AT, vec![]), &[key], now());
+        let source = KeyParseError::TooLarge;
+        assert_eq!(result, Err(SignatureError::UnreadableKey { position: 1, count: 1, source }));
     }
 }
 
 #[test]
 fn thousands_of_copies_of_a_signature_and_a_subkey_count_once() {
-    let acme = Forge::new(1);
-    let says = vec![signing(), acme.back_signature(&acme)];
-    let binding = acme.binding(&acme.subkey, SignatureType::SubkeyBinding, says);
-    let certification = acme.certification(SignatureType::CertPositive, BORN, vec![]);
-    let block = (0..3000).fold(acme.bare().with(&user()), |block, _| block.with(&certification));
+    let acme = TestKey::new(1);
+    let subpackets = vec![signing_flags(), acme.back_signature(&acme)];
+    let binding = acme.binding(&acme.subkey, SignatureType::SubkeyBinding, subpackets);
+    let certification = acme.certification(SignatureType::CertPositive, KEY_CREATED, vec![]);
+    let block = (0..3000).fold(acme.bare().with(&user_id()), |block, _| block.with(&certification));
     let block = (0..3000).fold(block, |block, _| block.with(acme.subkey.public_key()));
     let block = block.with(&binding);
     assert_eq!(verify(&acme.subkey_signature(), &[block]), Ok(acme.signer()));
 }
 
 #[test]
-fn refuses_keys_with_signatures_without_end() {
-    let acme = Forge::new(1);
-    let many =
-        (0..600).map(|age| acme.certification(SignatureType::CertPositive, BORN + age, vec![]));
-    let block = many.fold(acme.bare().with(&user()), |block, one| block.with(&one));
-    let refused = verify(&acme.signature(SIGNED, vec![]), &[block]);
-    assert!(matches!(refused, Err(SignatureError::TooMuchWork { .. })), "{refused:?}");
+fn rejects_keys_with_too_many_signatures() {
+    let acme = TestKey::new(1);
+    let many = (0..600)
+        .map(|age| acme.certification(SignatureType::CertPositive, KEY_CREATED + age, vec![]));
+    let block = many.fold(acme.bare().with(&user_id()), |block, one| block.with(&one));
+    let result = verify(&acme.signature(SIGNED_AT, vec![]), &[block]);
+    assert!(matches!(result, Err(SignatureError::WorkLimitExceeded { .. })), "{result:?}");
 }
 
 #[test]
 fn huge_user_id_is_skipped_with_its_signatures() {
-    let acme = Forge::new(1);
+    let acme = TestKey::new(1);
     let huge = UserId::from_str(pgp::types::PacketHeaderVersion::New, "x".repeat(20_000)).unwrap();
-    let many =
-        (0..600).map(|age| acme.certification(SignatureType::CertPositive, BORN + age, vec![]));
+    let many = (0..600)
+        .map(|age| acme.certification(SignatureType::CertPositive, KEY_CREATED + age, vec![]));
     let block = many.fold(acme.block(vec![]).with(&huge), |block, one| block.with(&one));
-    assert_eq!(verify(&acme.signature(SIGNED, vec![]), &[block]), Ok(acme.signer()));
+    assert_eq!(verify(&acme.signature(SIGNED_AT, vec![]), &[block]), Ok(acme.signer()));
 }
 
 #[test]
 fn refuses_signatures_with_many_issuers() {
-    let acme = Forge::new(1);
+    let acme = TestKey::new(1);
     let issuers = vec![SubpacketData::IssuerFingerprint(acme.primary.fingerprint()); 9];
-    let refused = verify(&acme.signature(SIGNED, issuers), &[acme.block(vec![])]);
-    assert!(matches!(refused, Err(SignatureError::TooLarge { .. })), "{refused:?}");
+    let result = verify(&acme.signature(SIGNED_AT, issuers), &[acme.block(vec![])]);
+    assert!(matches!(result, Err(SignatureError::TooLarge { .. })), "{result:?}");
 }
 
 #[test]
-fn refuses_dsa_keys_of_a_size_that_takes_minutes() {
+fn rejects_oversized_dsa_keys() {
     let number = |bytes: &[u8]| {
         let bits = bytes.len() * 8 - bytes[0].leading_zeros() as usize;
         [&u16::try_from(bits).unwrap().to_be_bytes()[..], bytes].concat()
@@ -371,46 +375,46 @@ fn refuses_dsa_keys_of_a_size_that_takes_minutes() {
         [&[4, 0, 0, 0, 0, 17][..], &number(&prime), &number(&[2]), &number(&[2]), &number(&almost)];
     let key = key.concat();
     let length = u32::try_from(key.len()).unwrap().to_be_bytes();
-    let acme = Forge::new(1);
+    let acme = TestKey::new(1);
     // A public key and a secret key.
-    for (tag, source) in [(0xc6, KeyTextError::Unsupported), (0xc5, KeyTextError::NoKey)] {
+    for (tag, source) in [(0xc6, KeyParseError::Unsupported), (0xc5, KeyParseError::NoKey)] {
         let packet = [&[tag, 0xff][..], &length, &key].concat();
-        let signature = acme.signature(SIGNED, vec![]);
+        let signature = acme.signature(SIGNED_AT, vec![]);
         let expected = SignatureError::UnreadableKey { position: 1, count: 1, source };
-        assert_eq!(verify(&signature, &[Block(packet.clone())]), Err(expected));
+        assert_eq!(verify(&signature, &[KeyBlock(packet.clone())]), Err(expected));
         assert_eq!(verify(&[signature, packet].concat(), &[acme.block(vec![])]), Ok(acme.signer()));
     }
 }
 
 /// A certificate that has only a primary key with this packet body.
-fn raw_key(body: &[u8]) -> Block {
+fn raw_key(body: &[u8]) -> KeyBlock {
     let length = u32::try_from(body.len()).unwrap().to_be_bytes();
-    Block([&[0xc6, 0xff][..], &length, body].concat())
+    KeyBlock([&[0xc6, 0xff][..], &length, body].concat())
 }
 
 #[test]
-fn key_with_an_unsupported_curve_is_called_so_and_does_not_hide_another() {
+fn unsupported_curve_is_reported_and_does_not_hide_another_key() {
     let brainpool = [9, 0x2b, 0x24, 3, 3, 2, 8, 1, 1, 7];
     let key = || raw_key(&[&[4, 0, 0, 0, 1, 19][..], &brainpool, &[2, 3], &[4; 65]].concat());
-    let effort = super::effort::Effort::default();
-    let ring = super::keyring::read_keyring(&key().armored().ascii_armor, &effort).unwrap();
-    let acme = Forge::new(1);
-    let mut config = config(SignatureType::Binary, &ring[0].primary, SIGNED, vec![]);
+    let effort = super::effort::WorkLimit::default();
+    let ring = super::keyring::parse_certificates(&key().armored().ascii_armor, &effort).unwrap();
+    let acme = TestKey::new(1);
+    let mut config = config(SignatureType::Binary, &ring[0].primary, SIGNED_AT, vec![]);
     config.pub_alg = acme.primary.algorithm();
     let signature = bytes(&config.sign(&acme.primary, &Password::empty(), DOCUMENT).unwrap());
     let message = verify(&signature, &[key()]).unwrap_err().to_string();
     assert!(message.ends_with("the curve `brainpoolP256r1`, which is not supported"), "{message}");
-    let both = [signature, acme.signature(SIGNED, vec![])].concat();
+    let both = [signature, acme.signature(SIGNED_AT, vec![])].concat();
     assert_eq!(verify(&both, &[key(), acme.block(vec![])]), Ok(acme.signer()));
 }
 
 #[test]
-fn key_of_an_unsupported_version_or_size_is_called_so_and_does_not_hide_another() {
-    let acme = Forge::new(1);
-    let signature = acme.signature(SIGNED, vec![]);
+fn unsupported_version_or_size_is_reported_and_does_not_hide_another_key() {
+    let acme = TestKey::new(1);
+    let signature = acme.signature(SIGNED_AT, vec![]);
     let rsa_16384 = [&[4, 0, 0, 0, 1, 1, 0x40, 0][..], &[0xff; 2048], &[0, 2, 3]].concat();
     for body in [&[5, 0, 0, 0, 1, 22, 0, 0, 0, 0][..], &rsa_16384] {
-        let source = KeyTextError::Unsupported;
+        let source = KeyParseError::Unsupported;
         let expected = SignatureError::UnreadableKey { position: 1, count: 1, source };
         assert_eq!(verify(&signature, &[raw_key(body)]), Err(expected));
         assert_eq!(verify(&signature, &[raw_key(body), acme.block(vec![])]), Ok(acme.signer()));
@@ -419,34 +423,34 @@ fn key_of_an_unsupported_version_or_size_is_called_so_and_does_not_hide_another(
 
 #[test]
 fn first_signature_with_a_listed_issuer_decides() {
-    let (acme, other) = (Forge::new(1), Forge::new(2));
-    let mut bad = config(SignatureType::Binary, &acme.primary, SIGNED, vec![])
+    let (acme, other) = (TestKey::new(1), TestKey::new(2));
+    let mut bad = config(SignatureType::Binary, &acme.primary, SIGNED_AT, vec![])
         .sign(&acme.primary, &Password::empty(), &b"another document"[..])
         .map(|signature| bytes(&signature))
         .unwrap();
-    bad.extend(acme.signature(SIGNED, vec![]));
+    bad.extend(acme.signature(SIGNED_AT, vec![]));
     assert_eq!(
         verify(&bad, &[acme.block(vec![])]),
         Err(SignatureError::Mismatch { key_id: acme.id() })
     );
 
-    let mut by_two = other.signature(SIGNED, vec![]);
-    by_two.extend(acme.signature(SIGNED, vec![]));
+    let mut by_two = other.signature(SIGNED_AT, vec![]);
+    by_two.extend(acme.signature(SIGNED_AT, vec![]));
     assert_eq!(verify(&by_two, &[acme.block(vec![])]), Ok(acme.signer()));
 }
 
 #[test]
 fn refuses_signature_made_for_another_purpose() {
-    let acme = Forge::new(1);
+    let acme = TestKey::new(1);
     for typ in [SignatureType::CertGeneric, SignatureType::Standalone, SignatureType::Timestamp] {
         // The library refuses to sign with these types. Changing the type in a finished packet has
         // the same effect.
-        let mut packet = acme.signature(SIGNED, vec![]);
+        let mut packet = acme.signature(SIGNED_AT, vec![]);
         let version = packet.iter().position(|byte| *byte == 4).unwrap();
         packet[version + 1] = typ.into();
         assert_eq!(
             verify(&packet, &[acme.block(vec![])]),
-            Err(SignatureError::OtherPurpose { key_id: acme.id() }),
+            Err(SignatureError::WrongSignatureType { key_id: acme.id() }),
             "{typ:?}"
         );
     }
@@ -454,91 +458,96 @@ fn refuses_signature_made_for_another_purpose() {
 
 #[test]
 fn refuses_broken_digests() {
-    let acme = Forge::new(1);
+    let acme = TestKey::new(1);
     for digest in [HashAlgorithm::Md5, HashAlgorithm::Ripemd160] {
         // The library refuses to make such a signature with this kind of key. The test vectors
         // include a real MD5 signature by an RSA key.
-        let mut packet = acme.signature(SIGNED, vec![]);
+        let mut packet = acme.signature(SIGNED_AT, vec![]);
         let version = packet.iter().position(|byte| *byte == 4).unwrap();
         packet[version + 3] = digest.into();
-        let refused = verify(&packet, &[acme.block(vec![])]);
+        let result = verify(&packet, &[acme.block(vec![])]);
         assert_eq!(
-            refused,
-            Err(SignatureError::RefusedDigest { key_id: acme.id(), digest: digest.to_string() })
+            result,
+            Err(SignatureError::UnsupportedDigest {
+                key_id: acme.id(),
+                digest: digest.to_string()
+            })
         );
     }
 }
 
 #[test]
 fn refuses_expired_and_future_signature() {
-    let acme = Forge::new(1);
+    let acme = TestKey::new(1);
     let lifetime = SubpacketData::SignatureExpirationTime(pgp::types::Duration::from_secs(DAY));
     let (key_id, keys) = (acme.id(), [acme.block(vec![])]);
     assert_eq!(
-        verify(&acme.signature(SIGNED, vec![lifetime]), &keys),
-        Err(SignatureError::Expired { key_id: key_id.clone(), at: at(SIGNED + DAY) })
+        verify(&acme.signature(SIGNED_AT, vec![lifetime]), &keys),
+        Err(SignatureError::Expired { key_id: key_id.clone(), at: at(SIGNED_AT + DAY) })
     );
-    let future = BORN + 31 * DAY;
+    let future = KEY_CREATED + 31 * DAY;
     assert_eq!(
         verify(&acme.signature(future, vec![]), &keys),
-        Err(SignatureError::FromFuture { key_id, at: at(future) })
+        Err(SignatureError::NotYetValid { key_id, at: at(future) })
     );
 }
 
 #[test]
 fn refuses_expired_signature_even_of_an_expired_key() {
-    let acme = Forge::new(1);
+    let acme = TestKey::new(1);
     let lifetime = SubpacketData::SignatureExpirationTime(pgp::types::Duration::from_secs(DAY));
-    let refused = verify(&acme.signature(SIGNED, vec![lifetime]), &[acme.block(vec![lasts(DAY)])]);
-    assert!(matches!(refused, Err(SignatureError::Expired { .. })));
+    let result =
+        verify(&acme.signature(SIGNED_AT, vec![lifetime]), &[acme.block(vec![key_lifetime(DAY)])]);
+    assert!(matches!(result, Err(SignatureError::Expired { .. })));
 }
 
 #[test]
-fn tells_an_expired_key_and_prefers_one_that_is_not() {
-    let (acme, other) = (Forge::new(1), Forge::new(2));
-    let mut both = acme.signature(SIGNED, vec![]);
-    both.extend(other.signature(SIGNED, vec![]));
+fn reports_an_expired_key_and_prefers_a_valid_one() {
+    let (acme, other) = (TestKey::new(1), TestKey::new(2));
+    let mut both = acme.signature(SIGNED_AT, vec![]);
+    both.extend(other.signature(SIGNED_AT, vec![]));
     let expired = Signer {
         key_id: acme.id(),
         fingerprint: acme.fingerprint(),
-        signed: at(SIGNED),
-        expired: Some(Expired::Ended(at(BORN + DAY))),
-        expires: Some(at(BORN + DAY)),
+        signed_at: at(SIGNED_AT),
+        expired: Some(KeyExpiry::Expired(at(KEY_CREATED + DAY))),
+        expires_at: Some(at(KEY_CREATED + DAY)),
     };
-    let expired_block = || acme.block(vec![lasts(DAY)]);
+    let expired_block = || acme.block(vec![key_lifetime(DAY)]);
 
     assert_eq!(verify(&both, &[expired_block()]), Ok(expired.clone()));
     assert_eq!(verify(&both, &[expired_block(), other.block(vec![])]), Ok(other.signer()));
-    assert_eq!(verify(&both, &[expired_block(), Block(b"?".to_vec())]), Ok(expired));
+    assert_eq!(verify(&both, &[expired_block(), KeyBlock(b"?".to_vec())]), Ok(expired));
 }
 
 #[test]
 fn refuses_key_whose_bindings_are_from_the_future() {
-    let acme = Forge::new(1);
-    let late = acme.certification(SignatureType::CertPositive, BORN + 40 * DAY, vec![]);
-    let refused = verify(&acme.signature(SIGNED, vec![]), &[acme.bare().with(&user()).with(&late)]);
-    assert_eq!(refused, Err(SignatureError::BindingNotValid { key_id: acme.id() }));
+    let acme = TestKey::new(1);
+    let late = acme.certification(SignatureType::CertPositive, KEY_CREATED + 40 * DAY, vec![]);
+    let result =
+        verify(&acme.signature(SIGNED_AT, vec![]), &[acme.bare().with(&user_id()).with(&late)]);
+    assert_eq!(result, Err(SignatureError::BindingNotValid { key_id: acme.id() }));
 }
 
 #[test]
-fn refuses_revoked_key_wherever_the_revocation_stands() {
-    let acme = Forge::new(1);
-    let revocation = acme.revocation(&acme, RevocationCode::KeyRetired, SIGNED);
-    let certification = acme.certification(SignatureType::CertPositive, BORN, vec![]);
-    let in_place = acme.bare().with(&revocation).with(&user()).with(&certification);
+fn rejects_revoked_key_wherever_the_revocation_appears() {
+    let acme = TestKey::new(1);
+    let revocation = acme.revocation(&acme, RevocationCode::KeyRetired, SIGNED_AT);
+    let certification = acme.certification(SignatureType::CertPositive, KEY_CREATED, vec![]);
+    let in_order = acme.bare().with(&revocation).with(&user_id()).with(&certification);
     let hidden = acme.block(vec![]).with(&revocation);
-    for block in [in_place, hidden] {
-        let refused = verify(&acme.signature(SIGNED, vec![]), &[block]);
-        assert_eq!(refused, Err(SignatureError::Revoked { key_id: acme.id() }));
+    for block in [in_order, hidden] {
+        let result = verify(&acme.signature(SIGNED_AT, vec![]), &[block]);
+        assert_eq!(result, Err(SignatureError::Revoked { key_id: acme.id() }));
     }
 }
 
 #[test]
 fn compromise_revokes_even_before_its_date() {
-    let acme = Forge::new(1);
-    let future = BORN + 40 * DAY;
+    let acme = TestKey::new(1);
+    let future = KEY_CREATED + 40 * DAY;
     let with = |code| acme.block(vec![]).with(&acme.revocation(&acme, code, future));
-    let signature = acme.signature(SIGNED, vec![]);
+    let signature = acme.signature(SIGNED_AT, vec![]);
     let compromised = verify(&signature, &[with(RevocationCode::KeyCompromised)]);
     assert_eq!(compromised, Err(SignatureError::Revoked { key_id: acme.id() }));
     assert_eq!(verify(&signature, &[with(RevocationCode::KeyRetired)]), Ok(acme.signer()));
@@ -546,41 +555,44 @@ fn compromise_revokes_even_before_its_date() {
 
 #[test]
 fn refuses_revoked_identity_and_revoked_subkey() {
-    let acme = Forge::new(1);
-    let identity =
-        acme.block(vec![]).with(&acme.certification(SignatureType::CertRevocation, SIGNED, vec![]));
-    let refused = Err(SignatureError::Revoked { key_id: acme.id() });
-    assert_eq!(verify(&acme.signature(SIGNED, vec![]), &[identity]), refused);
+    let acme = TestKey::new(1);
+    let identity = acme.block(vec![]).with(&acme.certification(
+        SignatureType::CertRevocation,
+        SIGNED_AT,
+        vec![],
+    ));
+    let result = Err(SignatureError::Revoked { key_id: acme.id() });
+    assert_eq!(verify(&acme.signature(SIGNED_AT, vec![]), &[identity]), result);
 
-    let says = vec![signing(), acme.back_signature(&acme)];
+    let subpackets = vec![signing_flags(), acme.back_signature(&acme)];
     let subkey = acme
         .block(vec![])
         .with(acme.subkey.public_key())
-        .with(&acme.binding(&acme.subkey, SignatureType::SubkeyBinding, says))
+        .with(&acme.binding(&acme.subkey, SignatureType::SubkeyBinding, subpackets))
         .with(&acme.binding(&acme.subkey, SignatureType::SubkeyRevocation, vec![]));
-    assert_eq!(verify(&acme.subkey_signature(), &[subkey]), refused);
+    assert_eq!(verify(&acme.subkey_signature(), &[subkey]), result);
 }
 
 #[test]
-fn sets_aside_key_with_a_revocation_by_another_key() {
-    let (acme, mallory) = (Forge::new(1), Forge::new(2));
+fn ignores_key_with_a_revocation_by_another_key() {
+    let (acme, mallory) = (TestKey::new(1), TestKey::new(2));
     let block =
-        acme.block(vec![]).with(&acme.revocation(&mallory, RevocationCode::NoReason, SIGNED));
+        acme.block(vec![]).with(&acme.revocation(&mallory, RevocationCode::NoReason, SIGNED_AT));
     assert_eq!(
-        unfit(verify(&acme.signature(SIGNED, vec![]), &[block])),
-        [Unfit::ForeignRevocation]
+        invalid_key_reasons(verify(&acme.signature(SIGNED_AT, vec![]), &[block])),
+        [InvalidKeyReason::ForeignRevocation]
     );
 }
 
 #[test]
 fn refuses_unknown_critical_notation_and_ignores_an_uncritical_one() {
-    let acme = Forge::new(1);
+    let acme = TestKey::new(1);
     assert_eq!(
-        verify(&acme.signature(SIGNED, vec![notation()]), &[acme.block(vec![])]),
+        verify(&acme.signature(SIGNED_AT, vec![notation()]), &[acme.block(vec![])]),
         Ok(acme.signer())
     );
 
-    let mut critical = config(SignatureType::Binary, &acme.primary, SIGNED, vec![]);
+    let mut critical = config(SignatureType::Binary, &acme.primary, SIGNED_AT, vec![]);
     critical.hashed_subpackets.push(Subpacket::critical(notation()).unwrap());
     let signature = critical.sign(&acme.primary, &Password::empty(), DOCUMENT).unwrap();
     assert_eq!(
@@ -593,55 +605,67 @@ fn refuses_unknown_critical_notation_and_ignores_an_uncritical_one() {
 }
 
 #[test]
-fn sets_aside_stolen_subkey() {
+fn ignores_subkey_without_a_back_signature() {
     // Mallory lists her own key with the victim's subkey attached. She can bind the subkey, but it
     // never signed back.
-    let (acme, mallory) = (Forge::new(1), Forge::new(2));
+    let (acme, mallory) = (TestKey::new(1), TestKey::new(2));
     let replayed = acme.back_signature(&acme);
-    for says in [vec![signing()], vec![], vec![signing(), replayed]] {
-        let binding = mallory.binding(&acme.subkey, SignatureType::SubkeyBinding, says);
+    for subpackets in [vec![signing_flags()], vec![], vec![signing_flags(), replayed]] {
+        let binding = mallory.binding(&acme.subkey, SignatureType::SubkeyBinding, subpackets);
         let block = mallory.block(vec![]).with(acme.subkey.public_key()).with(&binding);
-        assert_eq!(unfit(verify(&acme.subkey_signature(), &[block])), [Unfit::NoBackSignature]);
+        assert_eq!(
+            invalid_key_reasons(verify(&acme.subkey_signature(), &[block])),
+            [InvalidKeyReason::NoBackSignature]
+        );
     }
 }
 
 #[test]
-fn sets_aside_subkey_that_the_primary_key_did_not_bind() {
-    let (acme, mallory) = (Forge::new(1), Forge::new(2));
-    let says = vec![signing(), mallory.back_signature(&acme)];
-    let binding = mallory.binding(&mallory.subkey, SignatureType::SubkeyBinding, says);
+fn ignores_subkey_that_the_primary_key_did_not_bind() {
+    let (acme, mallory) = (TestKey::new(1), TestKey::new(2));
+    let subpackets = vec![signing_flags(), mallory.back_signature(&acme)];
+    let binding = mallory.binding(&mallory.subkey, SignatureType::SubkeyBinding, subpackets);
     let block = acme.block(vec![]).with(mallory.subkey.public_key()).with(&binding);
-    assert_eq!(unfit(verify(&mallory.subkey_signature(), &[block])), [Unfit::NotBound]);
+    assert_eq!(
+        invalid_key_reasons(verify(&mallory.subkey_signature(), &[block])),
+        [InvalidKeyReason::NotBound]
+    );
 }
 
 #[test]
-fn sets_aside_keys_that_are_not_for_signing() {
-    let acme = Forge::new(1);
-    let primary = verify(&acme.signature(SIGNED, vec![]), &[acme.block(vec![encrypting()])]);
-    assert_eq!(unfit(primary), [Unfit::NotForSigning]);
+fn ignores_keys_that_are_not_for_signing() {
+    let acme = TestKey::new(1);
+    let primary =
+        verify(&acme.signature(SIGNED_AT, vec![]), &[acme.block(vec![encryption_flags()])]);
+    assert_eq!(invalid_key_reasons(primary), [InvalidKeyReason::NotForSigning]);
 
-    let binding = acme.binding(&acme.subkey, SignatureType::SubkeyBinding, vec![encrypting()]);
+    let binding =
+        acme.binding(&acme.subkey, SignatureType::SubkeyBinding, vec![encryption_flags()]);
     let block = acme.block(vec![]).with(acme.subkey.public_key()).with(&binding);
-    assert_eq!(unfit(verify(&acme.subkey_signature(), &[block])), [Unfit::NotForSigning]);
+    assert_eq!(
+        invalid_key_reasons(verify(&acme.subkey_signature(), &[block])),
+        [InvalidKeyReason::NotForSigning]
+    );
 }
 
 #[test]
-fn sets_aside_key_without_a_signature_on_itself() {
-    let (acme, mallory) = (Forge::new(1), Forge::new(2));
-    let foreign = mallory.certification(SignatureType::CertPositive, BORN, vec![]);
-    for block in [acme.bare(), acme.bare().with(&user()), acme.bare().with(&user()).with(&foreign)]
+fn ignores_key_without_a_self_signature() {
+    let (acme, mallory) = (TestKey::new(1), TestKey::new(2));
+    let foreign = mallory.certification(SignatureType::CertPositive, KEY_CREATED, vec![]);
+    for block in
+        [acme.bare(), acme.bare().with(&user_id()), acme.bare().with(&user_id()).with(&foreign)]
     {
         assert_eq!(
-            unfit(verify(&acme.signature(SIGNED, vec![]), &[block])),
-            [Unfit::NoSelfSignature]
+            invalid_key_reasons(verify(&acme.signature(SIGNED_AT, vec![]), &[block])),
+            [InvalidKeyReason::NoSelfSignature]
         );
     }
 }
 
 #[test]
 fn names_the_issuer_and_the_listed_keys() {
-    let (acme, other) = (Forge::new(1), Forge::new(2));
-    let signature = acme.signature(SIGNED, vec![]);
+    let (acme, other) = (TestKey::new(1), TestKey::new(2));
+    let signature = acme.signature(SIGNED_AT, vec![]);
     let none = verify(&signature, &[]).unwrap_err().to_string();
     assert_eq!(
         none,
@@ -658,16 +682,16 @@ fn names_the_issuer_and_the_listed_keys() {
 
 #[test]
 fn unreadable_key_is_an_error_only_when_reached_and_shows_no_bytes_of_it() {
-    let acme = Forge::new(1);
+    let acme = TestKey::new(1);
     let good = acme.block(vec![]).armored();
     let begin = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
-    let signature = acme.signature(SIGNED, vec![]);
+    let signature = acme.signature(SIGNED_AT, vec![]);
     for (text, source) in [
-        (String::new(), KeyTextError::NoArmor),
-        ("SECRET-BYTES".to_owned(), KeyTextError::NoArmor),
-        (format!("{begin}\n\nSECRET-BYTES!\n"), KeyTextError::DamagedArmor),
-        (good.ascii_armor.replace("PUBLIC", "PRIVATE"), KeyTextError::OtherBlock),
-        (Block(acme.signature(SIGNED, vec![])).armored().ascii_armor, KeyTextError::NoKey),
+        (String::new(), KeyParseError::NoArmor),
+        ("SECRET-BYTES".to_owned(), KeyParseError::NoArmor),
+        (format!("{begin}\n\nSECRET-BYTES!\n"), KeyParseError::DamagedArmor),
+        (good.ascii_armor.replace("PUBLIC", "PRIVATE"), KeyParseError::NotPublicKey),
+        (KeyBlock(acme.signature(SIGNED_AT, vec![])).armored().ascii_armor, KeyParseError::NoKey),
     ] {
         let bad = SigningKey { ascii_armor: text.clone() };
         let first = verify_detached(DOCUMENT, &signature, &[bad.clone(), good.clone()], now());
@@ -676,18 +700,18 @@ fn unreadable_key_is_an_error_only_when_reached_and_shows_no_bytes_of_it() {
             Err(SignatureError::UnreadableKey { position: 1, count: 2, source }),
             "{text}"
         );
-        let shown = format!("{:?}", first.unwrap_err());
-        assert!(!shown.contains("SECRET"), "{shown}");
+        let debug_text = format!("{:?}", first.unwrap_err());
+        assert!(!debug_text.contains("SECRET"), "{debug_text}");
         let second = verify_detached(DOCUMENT, &signature, &[good.clone(), bad], now());
         assert_eq!(second, Ok(acme.signer()), "{text}");
     }
 }
 
 #[test]
-fn reads_blocks_with_text_before_line_ends_and_blanks() {
-    let acme = Forge::new(1);
+fn reads_armor_with_leading_text_crlf_and_whitespace() {
+    let acme = TestKey::new(1);
     let armor = acme.block(vec![]).armored().ascii_armor;
-    let signature = acme.signature(SIGNED, vec![]);
+    let signature = acme.signature(SIGNED_AT, vec![]);
     for text in [
         armor.replace('\n', "\r\n"),
         format!("----- text\n\n-----before it\n{armor}"),
@@ -706,19 +730,19 @@ fn reads_blocks_with_text_before_line_ends_and_blanks() {
 
 #[test]
 fn drops_certificate_with_an_unreadable_signature() {
-    let acme = Forge::new(1);
+    let acme = TestKey::new(1);
     // A truncated version 4 signature packet, which could have been a revocation.
-    let block = Block([acme.block(vec![]).0, vec![0x88, 0x02, 0x04, 0x20]].concat());
-    let refused = verify(&acme.signature(SIGNED, vec![]), &[block]);
-    let source = KeyTextError::NoKey;
-    assert_eq!(refused, Err(SignatureError::UnreadableKey { position: 1, count: 1, source }));
+    let block = KeyBlock([acme.block(vec![]).0, vec![0x88, 0x02, 0x04, 0x20]].concat());
+    let result = verify(&acme.signature(SIGNED_AT, vec![]), &[block]);
+    let source = KeyParseError::NoKey;
+    assert_eq!(result, Err(SignatureError::UnreadableKey { position: 1, count: 1, source }));
 }
 
 #[test]
-fn refuses_endless_armor_headers() {
-    let acme = Forge::new(1);
+fn rejects_too_many_armor_headers() {
+    let acme = TestKey::new(1);
     let headers = "\nComment: x".repeat(101) + "\n\n";
     let ascii_armor = acme.block(vec![]).armored().ascii_armor.replacen("\n\n", &headers, 1);
-    let signature = acme.signature(SIGNED, vec![]);
+    let signature = acme.signature(SIGNED_AT, vec![]);
     assert!(verify_detached(DOCUMENT, &signature, &[SigningKey { ascii_armor }], now()).is_err());
 }

@@ -12,7 +12,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn plugin_is_told_by_its_name() {
+    fn plugin_is_recognized_by_its_name() {
         for name in [
             "terraform-provider-net",
             "terraform-provider-net_v1.0.0_x5",

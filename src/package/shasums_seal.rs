@@ -23,17 +23,17 @@ pub enum SigningPolicy {
 
 /// Whether OpenTofu's `OPENTOFU_ENFORCE_GPG_VALIDATION` is set to `true`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Enforcement {
+pub enum GpgEnforcement {
     Strict,
     /// OpenTofu's exception for its own registry applies.
     #[default]
-    Usual,
+    Lenient,
 }
 
-impl Enforcement {
+impl GpgEnforcement {
     /// Whether this setting changes anything for providers of this host. Others need a signature
     /// anyway.
-    pub fn counts_for(self, host: &Hostname) -> bool {
+    pub fn applies_to(self, host: &Hostname) -> bool {
         self == Self::Strict && host.for_comparison() == Tool::Tofu.default_host()
     }
 }
@@ -41,14 +41,14 @@ impl Enforcement {
 impl SigningPolicy {
     /// The policy of a tool for a provider's host. OpenTofu makes an exception for its own registry
     /// (facts/providers 3.9).
-    pub fn of(tool: Tool, host: &Hostname, enforcement: Enforcement) -> Self {
+    pub fn for_host(tool: Tool, host: &Hostname, enforcement: GpgEnforcement) -> Self {
         match (tool, enforcement) {
-            (Tool::Tofu, Enforcement::Usual)
+            (Tool::Tofu, GpgEnforcement::Lenient)
                 if host.for_comparison() == Tool::Tofu.default_host() =>
             {
                 Self::OptionalWithoutKeys
             }
-            (Tool::Tofu | Tool::Terraform, Enforcement::Usual | Enforcement::Strict) => {
+            (Tool::Tofu | Tool::Terraform, GpgEnforcement::Lenient | GpgEnforcement::Strict) => {
                 Self::Required
             }
         }
@@ -58,43 +58,43 @@ impl SigningPolicy {
 /// The fingerprints of revoked keys. A revocation seen once counts for the whole run, whatever a
 /// registry lists later. Clones share the set.
 #[derive(Debug, Clone, Default)]
-pub struct Revocations(Arc<Mutex<BTreeSet<String>>>);
+pub struct RevokedKeys(Arc<Mutex<BTreeSet<String>>>);
 
-impl Revocations {
+impl RevokedKeys {
     pub fn extend(&self, fingerprints: impl IntoIterator<Item = String>) {
-        self.known().extend(fingerprints);
+        self.lock().extend(fingerprints);
     }
 
-    pub fn all(&self) -> BTreeSet<String> {
-        self.known().clone()
+    pub fn fingerprints(&self) -> BTreeSet<String> {
+        self.lock().clone()
     }
 
     /// Refuses a document signed by a revoked key.
-    pub fn refuse(&self, sealed: SealedShasums) -> Result<SealedShasums, SignatureError> {
-        match sealed.signer() {
-            Some(signer) if self.known().contains(&signer.fingerprint) => {
+    pub fn check(&self, checksums: VerifiedChecksums) -> Result<VerifiedChecksums, SignatureError> {
+        match checksums.signer() {
+            Some(signer) if self.lock().contains(&signer.fingerprint) => {
                 Err(SignatureError::Revoked { key_id: signer.key_id.clone() })
             }
-            Some(_) | None => Ok(sealed),
+            Some(_) | None => Ok(checksums),
         }
     }
 
-    fn known(&self) -> MutexGuard<'_, BTreeSet<String>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeSet<String>> {
         self.0.lock()
     }
 }
 
 /// A SHA256SUMS document whose signature was checked.
 ///
-/// Only [`SealedShasums::verify`] creates one. The signer, if there is one, therefore vouches for
-/// every digest in [`SealedShasums::document`].
+/// Only [`VerifiedChecksums::verify`] creates one. The signer, if there is one, therefore vouches for
+/// every digest in [`VerifiedChecksums::document`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SealedShasums {
+pub struct VerifiedChecksums {
     document: Vec<u8>,
     signer: Option<Signer>,
 }
 
-impl SealedShasums {
+impl VerifiedChecksums {
     /// Verifies the signature of a document with the keys that the registry lists.
     pub fn verify(
         document: Vec<u8>,
@@ -138,17 +138,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_opentofu_excuses_its_own_registry() {
-        let own: Hostname = "registry.opentofu.org".parse().unwrap();
+    fn only_opentofu_allows_its_own_registry_to_omit_keys() {
+        let opentofu: Hostname = "registry.opentofu.org".parse().unwrap();
         let other: Hostname = "registry.example.com".parse().unwrap();
         for (tool, host, enforcement, expected) in [
-            (Tool::Tofu, &own, Enforcement::Usual, SigningPolicy::OptionalWithoutKeys),
-            (Tool::Tofu, &own, Enforcement::Strict, SigningPolicy::Required),
-            (Tool::Tofu, &other, Enforcement::Usual, SigningPolicy::Required),
-            (Tool::Terraform, &own, Enforcement::Usual, SigningPolicy::Required),
+            (Tool::Tofu, &opentofu, GpgEnforcement::Lenient, SigningPolicy::OptionalWithoutKeys),
+            (Tool::Tofu, &opentofu, GpgEnforcement::Strict, SigningPolicy::Required),
+            (Tool::Tofu, &other, GpgEnforcement::Lenient, SigningPolicy::Required),
+            (Tool::Terraform, &opentofu, GpgEnforcement::Lenient, SigningPolicy::Required),
         ] {
             assert_eq!(
-                SigningPolicy::of(tool, host, enforcement),
+                SigningPolicy::for_host(tool, host, enforcement),
                 expected,
                 "{tool:?} {host} {enforcement:?}"
             );
@@ -156,12 +156,12 @@ mod tests {
     }
 
     #[test]
-    fn excuse_holds_only_where_no_key_is_listed() {
+    fn signature_is_optional_only_if_no_key_is_listed() {
         let verify = |keys: &[SigningKey], policy| {
-            SealedShasums::verify(b"x".to_vec(), b"", keys, policy, SystemTime::UNIX_EPOCH)
+            VerifiedChecksums::verify(b"x".to_vec(), b"", keys, policy, SystemTime::UNIX_EPOCH)
         };
-        let excused = verify(&[], SigningPolicy::OptionalWithoutKeys).unwrap();
-        assert_eq!((excused.signer(), excused.verdict()), (None, Verdict::Checksum));
+        let unsigned = verify(&[], SigningPolicy::OptionalWithoutKeys).unwrap();
+        assert_eq!((unsigned.signer(), unsigned.verdict()), (None, Verdict::Checksum));
         assert_eq!(verify(&[], SigningPolicy::Required), Err(SignatureError::Empty));
         let key = SigningKey { ascii_armor: "garbage".to_owned() };
         assert_eq!(verify(&[key], SigningPolicy::OptionalWithoutKeys), Err(SignatureError::Empty));

@@ -6,8 +6,8 @@ use std::time::SystemTime;
 
 use crate::failure::{Classification, Classify, ExitCode};
 
-use super::certificate::Unfit;
-use super::keyring::KeyTextError;
+use super::certificate::InvalidKeyReason;
+use super::keyring::KeyParseError;
 
 /// Why the signature of a SHA256SUMS document is refused. Key ids have 16 upper-case hex digits.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -22,7 +22,7 @@ pub enum SignatureError {
     TooLarge { limit: usize, packets: usize },
     /// The keys have more signatures than any real publisher's.
     #[error("the signing keys listed by the registry need more than {limit} verification steps")]
-    TooMuchWork { limit: usize },
+    WorkLimitExceeded { limit: usize },
     #[error("the signature does not name the key that made it")]
     NoIssuer,
     #[error("cannot read signing key {position} of {count} listed by the registry")]
@@ -30,28 +30,28 @@ pub enum SignatureError {
         /// Counted from 1.
         position: usize,
         count: usize,
-        source: KeyTextError,
+        source: KeyParseError,
     },
     /// None of the listed keys made any of the signatures.
-    #[error("{}", unknown_issuer(issuers, listed, unfit))]
+    #[error("{}", unknown_issuer_message(issuers, listed, invalid_keys))]
     UnknownIssuer {
         /// The keys that the signatures name.
         issuers: Vec<String>,
         /// The primary keys that the registry lists.
         listed: Vec<String>,
         /// Named and listed keys that cannot have signed, with the reasons.
-        unfit: Vec<(String, Unfit)>,
+        invalid_keys: Vec<(String, InvalidKeyReason)>,
     },
     #[error("key `{key_id}` uses {algorithm}, which is not supported")]
     UnsupportedAlgorithm { key_id: String, algorithm: String },
     #[error("the signature by key `{key_id}` uses the unsupported digest {digest}")]
-    RefusedDigest {
+    UnsupportedDigest {
         /// The key that the signature names as issuer.
         key_id: String,
         digest: String,
     },
     #[error("the signature by key `{key_id}` was not made for a document")]
-    OtherPurpose {
+    WrongSignatureType {
         /// The key that the signature names as issuer.
         key_id: String,
     },
@@ -71,7 +71,7 @@ pub enum SignatureError {
     #[error("the signature by key `{key_id}` expired on {}", httpdate::fmt_http_date(*at))]
     Expired { key_id: String, at: SystemTime },
     #[error("the signature by key `{key_id}` has a date in the future: {}", httpdate::fmt_http_date(*at))]
-    FromFuture { key_id: String, at: SystemTime },
+    NotYetValid { key_id: String, at: SystemTime },
     /// The signatures within the key that allow it to sign are expired or future-dated.
     #[error("key `{key_id}` has expired or future-dated binding signatures")]
     BindingNotValid { key_id: String },
@@ -80,28 +80,28 @@ pub enum SignatureError {
 impl Classify for SignatureError {
     fn classify(&self) -> Classification {
         ExitCode::Verification.hint(match self {
-            Self::UnknownIssuer { unfit, .. } if !unfit.is_empty() => {
+            Self::UnknownIssuer { invalid_keys, .. } if !invalid_keys.is_empty() => {
                 "ask the publisher to repair the key in the registry, then try again"
             }
             Self::UnknownIssuer { .. } => {
                 "if the publisher has a new key, ask them to add it to the registry, then try again"
             }
             Self::UnsupportedAlgorithm { .. }
-            | Self::UnreadableKey { source: KeyTextError::Unsupported, .. } => {
+            | Self::UnreadableKey { source: KeyParseError::Unsupported, .. } => {
                 "ask the publisher to sign with an RSA, Ed25519 or NIST key; until then, run `terraform providers mirror DIR` and install with `--from DIR`"
             }
-            Self::FromFuture { .. } => "check the system clock",
-            Self::Revoked { .. } | Self::Expired { .. } | Self::RefusedDigest { .. } => {
+            Self::NotYetValid { .. } => "check the system clock",
+            Self::Revoked { .. } | Self::Expired { .. } | Self::UnsupportedDigest { .. } => {
                 "ask the publisher to sign the release again, or choose another version"
             }
             Self::Empty
             | Self::Armored
             | Self::Malformed
             | Self::TooLarge { .. }
-            | Self::TooMuchWork { .. }
+            | Self::WorkLimitExceeded { .. }
             | Self::NoIssuer
             | Self::UnreadableKey { .. }
-            | Self::OtherPurpose { .. }
+            | Self::WrongSignatureType { .. }
             | Self::Mismatch { .. }
             | Self::UnknownCriticalRule { .. }
             | Self::BindingNotValid { .. } => {
@@ -112,27 +112,31 @@ impl Classify for SignatureError {
 }
 
 /// How many keys a message names.
-const MOST_KEYS: usize = 5;
+const MAX_KEYS_SHOWN: usize = 5;
 
-fn unknown_issuer(issuers: &[String], listed: &[String], unfit: &[(String, Unfit)]) -> String {
-    let mut text = format!("the signature is by {}", keys(issuers));
+fn unknown_issuer_message(
+    issuers: &[String],
+    listed: &[String],
+    invalid_keys: &[(String, InvalidKeyReason)],
+) -> String {
+    let mut text = format!("the signature is by {}", format_key_ids(issuers));
     let rest = match listed {
         [] => "the registry lists no key for it".to_owned(),
         [one] => format!("the registry lists only `{one}`"),
-        several => format!("the registry lists {}", keys(several)),
+        several => format!("the registry lists {}", format_key_ids(several)),
     };
-    let reasons: BTreeMap<_, _> = unfit.iter().cloned().collect();
+    let reasons: BTreeMap<_, _> = invalid_keys.iter().cloned().collect();
     if !issuers.iter().all(|id| listed.contains(id) && reasons.contains_key(id)) {
         _ = write!(text, ", and {rest}");
     }
-    for (id, reason) in reasons.iter().take(MOST_KEYS) {
+    for (id, reason) in reasons.iter().take(MAX_KEYS_SHOWN) {
         _ = write!(text, "; `{id}` {reason}");
     }
     text
 }
 
-fn keys(ids: &[String]) -> String {
-    let quoted: Vec<String> = ids.iter().take(MOST_KEYS).map(|id| format!("`{id}`")).collect();
+fn format_key_ids(ids: &[String]) -> String {
+    let quoted: Vec<String> = ids.iter().take(MAX_KEYS_SHOWN).map(|id| format!("`{id}`")).collect();
     let more = ids.len() - quoted.len();
     let more = if more > 0 { format!(" and {more} more") } else { String::new() };
     let noun = if let [_] = ids { "key" } else { "keys" };

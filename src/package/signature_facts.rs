@@ -10,29 +10,29 @@ use pgp::types::{Fingerprint, KeyId};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Validity {
     Current,
-    Ended(SystemTime),
-    NotYet(SystemTime),
+    Expired(SystemTime),
+    NotYetValid(SystemTime),
 }
 
 /// When a signature was made. Signatures without a date were refused earlier.
-pub(super) fn created(signature: &Signature) -> SystemTime {
+pub(super) fn created_at(signature: &Signature) -> SystemTime {
     signature.created().map_or(SystemTime::UNIX_EPOCH, SystemTime::from)
 }
 
 /// The validity of a signature. Signatures without a date were refused earlier.
 pub(super) fn signature_validity(signature: &Signature, now: SystemTime) -> Validity {
-    validity(created(signature), signature.signature_expiration_time().map(Duration::from), now)
+    validity(created_at(signature), signature.signature_expiration_time().map(Duration::from), now)
 }
 
 /// The name of the first unknown critical rule in a signature.
 ///
 /// No notation is known here, nor in `terraform` and `tofu`.
-pub(super) fn unknown_critical(signature: &Signature) -> Option<String> {
+pub(super) fn find_unknown_critical(signature: &Signature) -> Option<String> {
     let mut critical =
         signature.config()?.hashed_subpackets().filter(|subpacket| subpacket.is_critical);
     critical.find_map(|subpacket| {
         if let SubpacketData::Notation(notation) = &subpacket.data {
-            return Some(printable(&notation.name));
+            return Some(sanitize(&notation.name));
         }
         // The parser knows all other kinds.
         let unknown =
@@ -57,7 +57,7 @@ pub(super) fn is_accepted_digest(digest: HashAlgorithm) -> bool {
 
 /// The ids of the keys that a signature names as its issuer: 16 upper-case hex digits each.
 pub(super) fn issuer_ids(signature: &Signature) -> Vec<String> {
-    let by_id = signature.issuer_key_id().into_iter().map(|id| key_id_text(*id));
+    let by_id = signature.issuer_key_id().into_iter().map(|id| format_key_id(*id));
     let by_fingerprint = signature.issuer_fingerprint().into_iter().filter_map(fingerprint_key_id);
     let mut ids: Vec<String> = by_id.chain(by_fingerprint).collect();
     ids.sort();
@@ -80,12 +80,12 @@ fn fingerprint_key_id(fingerprint: &Fingerprint) -> Option<String> {
     id.map(str::to_owned)
 }
 
-pub(super) fn key_id_text(id: KeyId) -> String {
+pub(super) fn format_key_id(id: KeyId) -> String {
     format!("{id}").to_ascii_uppercase()
 }
 
 /// Makes untrusted text safe for a message.
-fn printable(bytes: &[u8]) -> String {
+fn sanitize(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);
     text.chars()
         .take(100)
@@ -94,7 +94,7 @@ fn printable(bytes: &[u8]) -> String {
 }
 
 /// Whether a signature may bind something to a key: it has a date and an accepted digest.
-pub(super) fn binds(signature: &Signature) -> bool {
+pub(super) fn is_acceptable_binding(signature: &Signature) -> bool {
     signature.created().is_some() && signature.hash_alg().is_some_and(is_accepted_digest)
 }
 
@@ -106,15 +106,15 @@ pub(super) fn is_in_force(revocation: &Signature, now: SystemTime) -> bool {
 }
 
 /// The end of a validity period. A lifetime of zero means unlimited.
-pub(super) fn end(start: SystemTime, lifetime: Option<Duration>) -> Option<SystemTime> {
+pub(super) fn expiry_time(start: SystemTime, lifetime: Option<Duration>) -> Option<SystemTime> {
     let lifetime = lifetime.filter(|lifetime| !lifetime.is_zero())?;
     Some(start + lifetime)
 }
 
 pub(super) fn validity(start: SystemTime, lifetime: Option<Duration>, now: SystemTime) -> Validity {
-    match end(start, lifetime) {
-        _ if start > now => Validity::NotYet(start),
-        Some(end) if now > end => Validity::Ended(end),
+    match expiry_time(start, lifetime) {
+        _ if start > now => Validity::NotYetValid(start),
+        Some(end) if now > end => Validity::Expired(end),
         Some(_) | None => Validity::Current,
     }
 }

@@ -12,11 +12,11 @@ use std::path::{Path, PathBuf};
 use crate::disk::{DiskError, RootedPath, create_new_file, require_space};
 use crate::hash::{PackageHash, Sha256Digest};
 
-use super::archive::Archive;
+use super::archive::ZipReader;
 use super::archive_error::ArchiveError;
-use super::archive_walk::{Nowhere, Place};
-use super::h1::{h1_of_directory, h1_of_entries};
-use super::layout::{Item, Kind, Layout};
+use super::archive_walk::{DiscardSink, EntrySink};
+use super::h1::{hash_directory, hash_entries};
+use super::layout::{ItemKind, LayoutItem, PackageLayout};
 
 /// What one pass over a package reveals.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,16 +34,16 @@ pub struct PackageContents {
 
 /// Returns what [`unpack`] would, and fails if it would, without writing anything.
 pub fn inspect(path: &Path, ty: &str) -> Result<PackageContents, ArchiveError> {
-    inspect_archive(&Archive::open(path)?, ty)
+    inspect_archive(&ZipReader::open(path)?, ty)
 }
 
 pub(super) fn inspect_archive(
-    archive: &Archive,
+    archive: &ZipReader,
     ty: &str,
 ) -> Result<PackageContents, ArchiveError> {
-    let layout = Layout::of(archive, ty)?;
-    let digests = archive.walk(&mut Nowhere)?;
-    Ok(contents(archive, &layout, &digests))
+    let layout = PackageLayout::from_archive(archive, ty)?;
+    let digests = archive.extract(&mut DiscardSink)?;
+    Ok(summarize_contents(archive, &layout, &digests))
 }
 
 /// Unpacks the archive of a provider of type `ty` into `dest`, which must be empty or missing.
@@ -51,27 +51,27 @@ pub(super) fn inspect_archive(
 /// Files keep their executable bit, and the plugin always gets one. After an error `dest` may
 /// contain part of the package, so unpack into a temporary directory and rename it.
 pub fn unpack(path: &Path, dest: &RootedPath, ty: &str) -> Result<PackageContents, ArchiveError> {
-    unpack_archive(&Archive::open(path)?, dest, ty)
+    unpack_archive(&ZipReader::open(path)?, dest, ty)
 }
 
 pub(super) fn unpack_archive(
-    archive: &Archive,
+    archive: &ZipReader,
     dest: &RootedPath,
     ty: &str,
 ) -> Result<PackageContents, ArchiveError> {
-    let layout = Layout::of(archive, ty)?;
+    let layout = PackageLayout::from_archive(archive, ty)?;
     let dest = dest.checked().map_err(write_error)?;
-    prepare(dest)?;
-    require_space(dest, archive.size()).map_err(write_error)?;
+    create_empty_dir(dest)?;
+    require_space(dest, archive.unpacked_size()).map_err(write_error)?;
     for item in &layout.items {
-        make_directories(dest, item)?;
+        create_item_dir(dest, item)?;
     }
-    let mut target = Target { dest, items: &layout.items };
-    let digests = archive.walk(&mut target)?;
-    let mut contents = contents(archive, &layout, &digests);
+    let mut sink = DirectorySink { dest, items: &layout.items };
+    let digests = archive.extract(&mut sink)?;
+    let mut contents = summarize_contents(archive, &layout, &digests);
     if layout.has_similar_names {
         // The file system may have merged them. The tools lock what is on the disk.
-        contents.h1_directory = h1_of_directory(dest).map_err(|error| ArchiveError::Read {
+        contents.h1_directory = hash_directory(dest).map_err(|error| ArchiveError::Read {
             path: dest.to_owned(),
             source: io::Error::other(error),
         })?;
@@ -79,21 +79,25 @@ pub(super) fn unpack_archive(
     Ok(contents)
 }
 
-fn contents(archive: &Archive, layout: &Layout<'_>, digests: &[Sha256Digest]) -> PackageContents {
+fn summarize_contents(
+    archive: &ZipReader,
+    layout: &PackageLayout<'_>,
+    digests: &[Sha256Digest],
+) -> PackageContents {
     PackageContents {
-        h1_zip: h1_of_entries(archive.entries(), digests),
+        h1_zip: hash_entries(archive.entries(), digests),
         h1_directory: layout.h1(digests),
-        unpacked_size: archive.size(),
+        unpacked_size: archive.unpacked_size(),
         file_count: layout.file_count(),
         executable: layout.executable.clone(),
     }
 }
 
 /// Creates the directory unless it exists, and fails if it is not empty.
-fn prepare(dest: &Path) -> Result<(), ArchiveError> {
-    let write = |source| ArchiveError::Write { path: dest.to_owned(), source };
-    fs::create_dir_all(dest).map_err(write)?;
-    match fs::read_dir(dest).map_err(write)?.next() {
+fn create_empty_dir(dest: &Path) -> Result<(), ArchiveError> {
+    let write_error = |source| ArchiveError::Write { path: dest.to_owned(), source };
+    fs::create_dir_all(dest).map_err(write_error)?;
+    match fs::read_dir(dest).map_err(write_error)?.next() {
         None => Ok(()),
         Some(_) => Err(ArchiveError::DestinationNotEmpty { path: dest.to_owned() }),
     }
@@ -105,23 +109,23 @@ pub(super) fn write_error(error: DiskError) -> ArchiveError {
 }
 
 /// Creates the directory for an item: the item itself or its parent.
-fn make_directories(dest: &Path, item: &Item<'_>) -> Result<(), ArchiveError> {
-    let path = item.path.under(dest);
+fn create_item_dir(dest: &Path, item: &LayoutItem<'_>) -> Result<(), ArchiveError> {
+    let path = item.path.to_path(dest);
     let directory = match item.kind {
-        Kind::Directory => path.as_path(),
-        Kind::File | Kind::Executable | Kind::Replaced => path.parent().unwrap_or(dest),
+        ItemKind::Directory => path.as_path(),
+        ItemKind::File | ItemKind::Executable | ItemKind::Replaced => path.parent().unwrap_or(dest),
     };
     fs::create_dir_all(directory)
         .map_err(|source| ArchiveError::Write { path: directory.to_owned(), source })
 }
 
 /// The new directory that contents are written to.
-struct Target<'a> {
+struct DirectorySink<'a> {
     dest: &'a Path,
-    items: &'a [Item<'a>],
+    items: &'a [LayoutItem<'a>],
 }
 
-impl Place for Target<'_> {
+impl EntrySink for DirectorySink<'_> {
     type Writer = Box<dyn Write + Send>;
 
     fn open(&mut self, index: usize) -> Result<Self::Writer, ArchiveError> {
@@ -129,21 +133,21 @@ impl Place for Target<'_> {
         if !item.is_file() {
             return Ok(Box::new(io::sink()));
         }
-        let file = match create_new_file(&path, item.kind == Kind::Executable) {
+        let file = match create_new_file(&path, item.kind == ItemKind::Executable) {
             // The file system takes the name for that of an earlier entry.
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => File::create(&path),
             created => created,
         };
-        Ok(Box::new(file.map_err(|source| self.failed(index, source))?))
+        Ok(Box::new(file.map_err(|source| self.write_error(index, source))?))
     }
 
-    fn failed(&self, index: usize, source: io::Error) -> ArchiveError {
+    fn write_error(&self, index: usize, source: io::Error) -> ArchiveError {
         ArchiveError::Write { path: self.path(index), source }
     }
 }
 
-impl Target<'_> {
+impl DirectorySink<'_> {
     fn path(&self, index: usize) -> PathBuf {
-        self.items[index].path.under(self.dest)
+        self.items[index].path.to_path(self.dest)
     }
 }

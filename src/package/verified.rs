@@ -8,9 +8,9 @@ use crate::document::{PackageId, Verdict};
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
 
 use super::archive_error::ArchiveError;
-use super::arriving::ArrivedContents;
-use super::h1::h1_of_zip;
-use super::recall::KnownContents;
+use super::arriving::StreamedContents;
+use super::h1::hash_zip;
+use super::recall::ContentHashes;
 use super::unpack::{PackageContents, inspect, unpack};
 
 /// An unchecked archive on disk. Its digest was computed during the download.
@@ -34,19 +34,19 @@ pub struct VerifiedPackage {
     package: FetchedPackage,
     verdict: Verdict,
     h1_zip: OnceLock<PackageHash>,
-    known: Option<KnownContents>,
-    arrived: Option<Arc<ArrivedContents>>,
+    content_hashes: Option<ContentHashes>,
+    streamed: Option<Arc<StreamedContents>>,
 }
 
 /// How a package compares with the hashes that a lock file has for it (facts/providers 3.12).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LockMatch {
     /// At least one hash matches.
-    Fits,
+    Matches,
     /// The lock file has no hash of a known scheme.
     NothingToCompare,
     /// The lock file has hashes of known schemes, but none matches.
-    Differs {
+    Mismatch {
         /// The `zh:` and `h1:` hashes of the archive.
         got: Vec<PackageHash>,
     },
@@ -59,31 +59,31 @@ impl VerifiedPackage {
         verdict: Verdict,
         h1_zip: OnceLock<PackageHash>,
     ) -> Self {
-        Self { package, verdict, h1_zip, known: None, arrived: None }
+        Self { package, verdict, h1_zip, content_hashes: None, streamed: None }
     }
 
     /// Adds what an earlier run found when it unpacked the same bytes for the same provider type.
-    pub(super) fn with_known_contents(self, known: Option<KnownContents>) -> Self {
-        Self { known, ..self }
+    pub(super) fn with_content_hashes(self, hashes: Option<ContentHashes>) -> Self {
+        Self { content_hashes: hashes, ..self }
     }
 
     /// Adds what was read while the archive arrived at its path.
     #[must_use]
-    pub fn with_arrived(self, arrived: Option<ArrivedContents>) -> Self {
-        Self { arrived: arrived.map(Arc::new), ..self }
+    pub fn with_streamed(self, streamed: Option<StreamedContents>) -> Self {
+        Self { streamed: streamed.map(Arc::new), ..self }
     }
 
     /// What an earlier run found out about the contents.
-    pub fn known_contents(&self) -> Option<&KnownContents> {
-        self.known.as_ref()
+    pub fn content_hashes(&self) -> Option<&ContentHashes> {
+        self.content_hashes.as_ref()
     }
 
     /// The hashes of an archive that [`unpack`] would accept. [`inspect`]s the archive unless an
     /// earlier run did.
-    pub fn known_or_inspected(&self) -> Result<KnownContents, ArchiveError> {
-        match &self.known {
-            Some(known) => Ok(known.clone()),
-            None => Ok(KnownContents::new(self.id().addr.ty(), &self.inspect()?)),
+    pub fn content_hashes_or_inspect(&self) -> Result<ContentHashes, ArchiveError> {
+        match &self.content_hashes {
+            Some(hashes) => Ok(hashes.clone()),
+            None => Ok(ContentHashes::new(self.id().addr.ty(), &self.inspect()?)),
         }
     }
 
@@ -116,28 +116,28 @@ impl VerifiedPackage {
 
     /// The `h1:` hash of the archive, computed on first use.
     pub fn h1_zip(&self) -> Result<&PackageHash, ArchiveError> {
-        known_or_computed(&self.h1_zip, self.path())
+        get_or_compute_h1(&self.h1_zip, self.path())
     }
 
     /// [`inspect`]s the archive, unless that was done while it arrived, and keeps its `h1:` hash.
     pub fn inspect(&self) -> Result<PackageContents, ArchiveError> {
-        let contents = match &self.arrived {
-            Some(arrived) => arrived.contents().clone(),
+        let contents = match &self.streamed {
+            Some(streamed) => streamed.contents().clone(),
             None => inspect(self.path(), self.id().addr.ty())?,
         };
-        self.remember(&contents);
+        self.cache_h1(&contents);
         Ok(contents)
     }
 
     /// [`unpack`]s the archive into an empty or missing directory, unless that was done while it arrived,
     /// and keeps its `h1:` hash.
     pub fn unpack(&self, dest: &RootedPath) -> Result<PackageContents, ArchiveError> {
-        let arrived = self.arrived.as_ref().map(|it| it.move_to(dest)).transpose()?.flatten();
-        let contents = match arrived {
+        let streamed = self.streamed.as_ref().map(|it| it.move_to(dest)).transpose()?.flatten();
+        let contents = match streamed {
             Some(contents) => contents.clone(),
             None => unpack(self.path(), dest, self.id().addr.ty())?,
         };
-        self.remember(&contents);
+        self.cache_h1(&contents);
         Ok(contents)
     }
 
@@ -145,31 +145,31 @@ impl VerifiedPackage {
     pub fn matches_any(&self, locked: &[PackageHash]) -> Result<LockMatch, ArchiveError> {
         let zh = PackageHash::zh(self.digest());
         if locked.contains(&zh) {
-            return Ok(LockMatch::Fits);
+            return Ok(LockMatch::Matches);
         }
         if locked.iter().all(|hash| hash.scheme() == HashScheme::Other) {
             return Ok(LockMatch::NothingToCompare);
         }
         let h1 = self.h1_zip()?;
         if locked.contains(h1) {
-            return Ok(LockMatch::Fits);
+            return Ok(LockMatch::Matches);
         }
-        Ok(LockMatch::Differs { got: vec![zh, h1.clone()] })
+        Ok(LockMatch::Mismatch { got: vec![zh, h1.clone()] })
     }
 
-    fn remember(&self, contents: &PackageContents) {
+    fn cache_h1(&self, contents: &PackageContents) {
         self.h1_zip.get_or_init(|| contents.h1_zip.clone());
     }
 }
 
 /// The hash in a cell, computed if the cell is empty.
-pub(super) fn known_or_computed<'c>(
+pub(super) fn get_or_compute_h1<'c>(
     cell: &'c OnceLock<PackageHash>,
     path: &Path,
 ) -> Result<&'c PackageHash, ArchiveError> {
-    if let Some(known) = cell.get() {
-        return Ok(known);
+    if let Some(hash) = cell.get() {
+        return Ok(hash);
     }
-    let computed = h1_of_zip(path)?;
+    let computed = hash_zip(path)?;
     Ok(cell.get_or_init(|| computed))
 }

@@ -11,7 +11,8 @@ use crate::address::Hostname;
 use crate::document::JsonError;
 use crate::failure::{Diagnostic, ExitCode, ResultExt, Scope, hint};
 use crate::http::{
-    Answer, Client, GetRequest, RetryPolicy, SpecifiedBy, allow_hint, is_same_realm, place_of,
+    Client, GetRequest, Response, RetryPolicy, SpecifiedBy, allow_host_hint, host_and_port,
+    is_same_origin,
 };
 use crate::registry::registry_error::{protocol_violation, token_hint};
 use crate::registry::{DiscoveryClient, RegistryKind};
@@ -19,7 +20,7 @@ use crate::secret::RedactedUrl;
 
 /// Calls registries of one kind.
 #[derive(Debug)]
-pub(super) struct Caller {
+pub(super) struct ApiClient {
     pub(super) http: Client,
     pub(super) discovery: Arc<DiscoveryClient>,
     pub(super) retry: RetryPolicy,
@@ -27,32 +28,32 @@ pub(super) struct Caller {
 }
 
 #[derive(Debug)]
-pub(super) struct Call<'a> {
+pub(super) struct ApiRequest<'a> {
     /// The host whose registry is called.
     pub(super) host: &'a Hostname,
     /// Relative to the URL of the service.
     pub(super) path: String,
     /// A description of the requested document, for messages.
-    pub(super) what: String,
+    pub(super) description: String,
     /// The maximum size of the answer in bytes.
     pub(super) cap: u64,
 }
 
 /// An answer, with the context that error messages about it need.
 #[derive(Debug)]
-pub(super) struct Reply {
+pub(super) struct ApiResponse {
     /// The URL of the request, before redirects.
-    pub(super) asked: Url,
-    pub(super) answer: Answer,
+    pub(super) request_url: Url,
+    pub(super) response: Response,
     host: Hostname,
-    what: String,
+    description: String,
     /// Whether the host's token may be sent to it.
     allows_token: bool,
 }
 
 /// The URL of `path` below the URL of a service. Resolved as a relative reference: it replaces the
 /// last segment of a URL without a final slash, and drops a query string (facts/providers 1.14).
-fn below(service: &Url, path: &str) -> Url {
+fn join_service_url(service: &Url, path: &str) -> Url {
     let mut url = service.clone();
     let (dir, _) = service.path().rsplit_once('/').unwrap_or_default();
     url.set_path(&format!("{dir}/{path}"));
@@ -60,119 +61,123 @@ fn below(service: &Url, path: &str) -> Url {
     url
 }
 
-impl Caller {
+impl ApiClient {
     /// Makes a call. Any HTTP status counts as an answer.
-    pub(super) fn call<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Reply, Diagnostic>> {
+    pub(super) fn send<'a>(
+        &'a self,
+        send: ApiRequest<'a>,
+    ) -> BoxFuture<'a, Result<ApiResponse, Diagnostic>> {
         // Boxed, because the nested futures would otherwise exceed the compiler's limit for type
         // depth.
-        self.answer(call).boxed()
+        self.send_unboxed(send).boxed()
     }
 
-    async fn answer(&self, call: Call<'_>) -> Result<Reply, Diagnostic> {
-        let (base, by) = self.base(call.host).await.map_err(|error| {
-            let (kind, host) = (self.kind.of_one(), call.host);
+    async fn send_unboxed(&self, api_request: ApiRequest<'_>) -> Result<ApiResponse, Diagnostic> {
+        let (base, specified_by) = self.service_url(api_request.host).await.map_err(|error| {
+            let (kind, host) = (self.kind.noun(), api_request.host);
             error
                 .with_scope(Scope::Host)
                 .context(format!("cannot find the {kind} registry of `{host}`"))
         })?;
-        let asked = below(&base, &call.path);
-        if by == SpecifiedBy::User {
-            self.http.rules().note_own(&base);
+        let request_url = join_service_url(&base, &api_request.path);
+        if specified_by == SpecifiedBy::User {
+            self.http.access_rules().add_user_origin(&base);
         }
-        let token = self.discovery.token(call.host).await;
+        let token = self.discovery.token(api_request.host).await;
         let request = GetRequest {
             accept: Some("application/json"),
             bearer: token.as_ref(),
-            ..GetRequest::new(asked.clone(), call.cap)
+            ..GetRequest::new(request_url.clone(), api_request.cap)
         };
-        let answer = self.get(request, by, &call.what).await?;
-        Ok(Reply {
-            asked,
-            answer,
-            host: call.host.clone(),
-            what: call.what,
-            allows_token: self.http.rules().allows_token(&call.host.url("/")),
+        let response = self.get(request, specified_by, &api_request.description).await?;
+        Ok(ApiResponse {
+            request_url,
+            response,
+            host: api_request.host.clone(),
+            description: api_request.description,
+            allows_token: self.http.access_rules().allows_token(&api_request.host.url("/")),
         })
     }
 
     /// The document at `url`, which comes from an answer. It is not part of the API, so no token is
     /// sent.
-    pub(super) async fn document(
+    pub(super) async fn fetch_document(
         &self,
         url: &Url,
-        what: &str,
+        description: &str,
         cap: u64,
     ) -> Result<Vec<u8>, Diagnostic> {
         let request = GetRequest::new(url.clone(), cap);
-        let answer = self.get(request, SpecifiedBy::Others, what).await?;
-        match answer.status {
-            200 => Ok(answer.body),
-            _ => Err(unexpected_status(&answer, what, &[200])),
+        let response = self.get(request, SpecifiedBy::ThirdParty, description).await?;
+        match response.status {
+            200 => Ok(response.body),
+            _ => Err(unexpected_status(&response, description, &[200])),
         }
     }
 
     async fn get(
         &self,
         request: GetRequest<'_>,
-        by: SpecifiedBy,
-        what: &str,
-    ) -> Result<Answer, Diagnostic> {
+        specified_by: SpecifiedBy,
+        description: &str,
+    ) -> Result<Response, Diagnostic> {
         let request = GetRequest { retry: self.retry, ..request };
-        let http = self.http.specified_by(by);
-        http.get(&request).await.with_context(|| format!("cannot get {what}"))
+        let http = self.http.with_specified_by(specified_by);
+        http.get(&request).await.with_context(|| format!("cannot get {description}"))
     }
 
     /// The URL of the service, and who named it.
-    async fn base(&self, host: &Hostname) -> Result<(Url, SpecifiedBy), Diagnostic> {
+    async fn service_url(&self, host: &Hostname) -> Result<(Url, SpecifiedBy), Diagnostic> {
         let services = self.discovery.services(host).await?;
         let mut base = services.url(self.kind.service())?;
-        let own = host.url("/");
-        let by = if self.discovery.is_configured(host) {
+        let host_url = host.url("/");
+        let specified_by = if self.discovery.has_override(host) {
             SpecifiedBy::User
-        } else if is_same_realm(&own, &base) {
-            self.http.rules().namer_of_registry(&own)
+        } else if is_same_origin(&host_url, &base) {
+            self.http.access_rules().registry_specified_by(&host_url)
         } else {
-            SpecifiedBy::Others
+            SpecifiedBy::ThirdParty
         };
         // Unlike for providers, a missing final slash is added (facts/modules 2.1).
         if self.kind == RegistryKind::Modules && !base.path().ends_with('/') {
             base.set_path(&format!("{}/", base.path()));
         }
-        Ok((base, by))
+        Ok((base, specified_by))
     }
 }
 
-impl Reply {
+impl ApiResponse {
     /// Whether the answer is 404.
     pub(super) fn is_not_found(&self) -> bool {
-        self.answer.status == 404
+        self.response.status == 404
     }
 
     /// The URL that answered, after redirects.
     pub(super) fn url(&self) -> RedactedUrl {
-        RedactedUrl::of(&self.answer.final_url)
+        RedactedUrl::new(&self.response.final_url)
     }
 
     /// Refuses all other statuses.
-    pub(super) fn expect(&self, expected: &'static [u16]) -> Result<(), Diagnostic> {
-        match self.answer.status {
+    pub(super) fn expect_status(&self, expected: &'static [u16]) -> Result<(), Diagnostic> {
+        match self.response.status {
             status if expected.contains(&status) => Ok(()),
             401 | 403 => Err(self.unauthorized()),
-            _ => Err(unexpected_status(&self.answer, &self.what, expected)),
+            _ => Err(unexpected_status(&self.response, &self.description, expected)),
         }
     }
 
     fn unauthorized(&self) -> Diagnostic {
         let host = &self.host;
-        let response = format!("{} from `{}`", self.answer.status, self.url());
+        let response = format!("{} from `{}`", self.response.status, self.url());
         let error = |problem| ExitCode::Authentication.error(format!("host `{host}` {problem}"));
         if !self.allows_token {
             let problem = format!(
                 "requires credentials ({response}), but none are sent to addresses that come from a mirror"
             );
-            return error(problem).with_hints(place_of(&host.url("/")).map(|it| allow_hint(&it)));
+            return error(problem)
+                .with_hints(host_and_port(&host.url("/")).map(|it| allow_host_hint(&it)));
         }
-        if self.answer.token_sent {
+        if self.response.token_sent {
             let reason =
                 hint!("the token for `{host}` may have expired or lack access to this address");
             return error(format!("rejected its credentials ({response})"))
@@ -183,19 +188,21 @@ impl Reply {
     }
 
     /// The error for a body that cannot be parsed.
-    pub(super) fn malformed(&self, cause: &JsonError) -> Diagnostic {
-        let (what, url) = (&self.what, self.url());
-        protocol_violation(format!("the registry's answer for {what} (`{url}`) is malformed"))
-            .caused_by(cause)
+    pub(super) fn malformed_error(&self, cause: &JsonError) -> Diagnostic {
+        let (description, url) = (&self.description, self.url());
+        protocol_violation(format!(
+            "the registry's answer for {description} (`{url}`) is malformed"
+        ))
+        .caused_by(cause)
     }
 }
 
 /// The error for a status that has no meaning in the protocol.
-fn unexpected_status(answer: &Answer, what: &str, expected: &[u16]) -> Diagnostic {
-    let (status, url) = (answer.status, RedactedUrl::of(&answer.final_url));
+fn unexpected_status(response: &Response, description: &str, expected: &[u16]) -> Diagnostic {
+    let (status, url) = (response.status, RedactedUrl::new(&response.final_url));
     let expected = expected.iter().map(ToString::to_string).collect::<Vec<_>>().join(" or ");
     let message =
-        format!("the registry answered {status} for {what} (`{url}`), expected {expected}");
+        format!("the registry answered {status} for {description} (`{url}`), expected {expected}");
     ExitCode::Remote.error(message).hint(match status {
         429 => "the registry limits requests; try again later or with a lower `--jobs`",
         300..=499 => "check the registry's URL, and that the address exists there",

@@ -13,13 +13,13 @@ use crate::address::{Hostname, Tool};
 use crate::auth::Credentials;
 use crate::config::{HostServices, ServiceValue};
 use crate::failure::{Diagnostic, ExitCode, ResultExt};
-use crate::http::{Answer, Client, GetRequest, Memo, RetryPolicy};
+use crate::http::{Client, GetRequest, Response, RetryPolicy, SingleFlightCache};
 use crate::registry::Services;
-use crate::registry::json_setting::json_of_setting;
-use crate::registry::media_type::media_type;
+use crate::registry::json_setting::service_to_json;
+use crate::registry::media_type::parse_media_type;
 use crate::registry::registry_error::token_hint;
-use crate::registry::services::{LOGIN, bad_discovery};
-use crate::secret::{RedactedUrl, Secret, hide_tokens_in_path};
+use crate::registry::services::{LOGIN_SERVICE, bad_discovery};
+use crate::secret::{RedactedUrl, Secret, register_path_tokens};
 
 /// `terraform` and `tofu` refuse longer documents (facts/providers 1.9).
 const DOCUMENT_CAP: u64 = 1 << 20;
@@ -32,7 +32,7 @@ pub struct DiscoveryClient {
     overrides: BTreeMap<Hostname, HostServices>,
     max_redirects: usize,
     retry: RetryPolicy,
-    known: Memo<Hostname, Result<Arc<Services>, Diagnostic>>,
+    cache: SingleFlightCache<Hostname, Result<Arc<Services>, Diagnostic>>,
 }
 
 impl DiscoveryClient {
@@ -51,14 +51,24 @@ impl DiscoveryClient {
             Tool::Tofu => 10,
         };
         for (host, block) in &overrides {
-            let urls = block.services.values().filter_map(|it| host.url("/").join(&text(it)?).ok());
-            urls.for_each(|url| hide_tokens_in_path(&url));
+            let urls = block
+                .services
+                .values()
+                .filter_map(|it| host.url("/").join(&string_value(it)?).ok());
+            urls.for_each(|url| register_path_tokens(&url));
         }
-        Self { http, credentials, overrides, max_redirects, retry, known: Memo::default() }
+        Self {
+            http,
+            credentials,
+            overrides,
+            max_redirects,
+            retry,
+            cache: SingleFlightCache::default(),
+        }
     }
 
     /// Whether a `host` block of the user configures the services of `host`.
-    pub(super) fn is_configured(&self, host: &Hostname) -> bool {
+    pub(super) fn has_override(&self, host: &Hostname) -> bool {
         self.overrides.contains_key(host)
     }
 
@@ -67,14 +77,14 @@ impl DiscoveryClient {
     ///
     /// Status 404 is not an error: such a host offers no services.
     pub async fn services(&self, host: &Hostname) -> Result<Arc<Services>, Diagnostic> {
-        let ask = || async { self.discover(host).await.map(Arc::new) };
-        let answer = self.known.answer(host.clone(), ask).await;
-        answer.as_ref().clone()
+        let fetch = || async { self.discover(host).await.map(Arc::new) };
+        let cached = self.cache.get_or_init(host.clone(), fetch).await;
+        cached.as_ref().clone()
     }
 
     /// The token for the registry of `host`, if it may be sent.
     pub(super) async fn token(&self, host: &Hostname) -> Option<Secret> {
-        if !self.http.rules().allows_token(&host.url("/")) {
+        if !self.http.access_rules().allows_token(&host.url("/")) {
             return None;
         }
         let credentials = self.credentials.for_host(host).await;
@@ -87,16 +97,17 @@ impl DiscoveryClient {
             tracing::info!(
                 "services of `{host}` come from its `host` block in the CLI configuration"
             );
-            let values = services.services.iter().map(|(id, value)| (id.clone(), text(value)));
-            let login = services.services.get(LOGIN).map(json_of_setting);
+            let values =
+                services.services.iter().map(|(id, value)| (id.clone(), string_value(value)));
+            let login = services.services.get(LOGIN_SERVICE).map(service_to_json);
             return Ok(Services::new(host.clone(), url, values.collect()).with_login(login));
         }
-        let answer = self.ask(host, url).await?;
-        let services = read(host, &answer)?;
-        Ok(services.found_by(answer.hops))
+        let response = self.fetch_document(host, url).await?;
+        let services = parse_response(host, &response)?;
+        Ok(services.with_redirect_chain(response.redirect_chain))
     }
 
-    async fn ask(&self, host: &Hostname, url: Url) -> Result<Answer, Diagnostic> {
+    async fn fetch_document(&self, host: &Hostname, url: Url) -> Result<Response, Diagnostic> {
         let token = self.token(host).await;
         let request = GetRequest {
             accept: Some("application/json"),
@@ -105,24 +116,24 @@ impl DiscoveryClient {
             retry: self.retry,
             ..GetRequest::new(url, DOCUMENT_CAP)
         };
-        let by = self.http.rules().namer_of_registry(&host.url("/"));
-        let http = self.http.specified_by(by);
+        let specified_by = self.http.access_rules().registry_specified_by(&host.url("/"));
+        let http = self.http.with_specified_by(specified_by);
         http.get(&request)
             .await
             .with_context(|| format!("cannot discover the services of `{host}`"))
     }
 }
 
-fn text(value: &ServiceValue) -> Option<String> {
+fn string_value(value: &ServiceValue) -> Option<String> {
     match value {
-        ServiceValue::Text(text) => Some(text.clone()),
+        ServiceValue::Url(text) => Some(text.clone()),
         ServiceValue::Other(_) => None,
     }
 }
 
-fn read(host: &Hostname, answer: &Answer) -> Result<Services, Diagnostic> {
-    let (base, url) = (answer.final_url.clone(), RedactedUrl::of(&answer.final_url));
-    match answer.status {
+fn parse_response(host: &Hostname, response: &Response) -> Result<Services, Diagnostic> {
+    let (base, url) = (response.final_url.clone(), RedactedUrl::new(&response.final_url));
+    match response.status {
         200 => {}
         404 => return Ok(Services::new(host.clone(), base, BTreeMap::new())),
         status => {
@@ -134,8 +145,8 @@ fn read(host: &Hostname, answer: &Answer) -> Result<Services, Diagnostic> {
             return Err(bad_discovery(host, format!("{message}, expected 200 or 404")));
         }
     }
-    require_json(answer, &url)?;
-    Services::parse(host.clone(), base, &answer.body)
+    require_json(response, &url)?;
+    Services::parse(host.clone(), base, &response.body)
         .map_err(|cause| bad_document(&url, "is malformed").caused_by(&cause))
 }
 
@@ -147,9 +158,9 @@ fn bad_document(url: &RedactedUrl, problem: &str) -> Diagnostic {
 
 /// The header must parse, and the media type must be exactly `application/json` (facts/providers
 /// 1.8).
-fn require_json(answer: &Answer, url: &RedactedUrl) -> Result<(), Diagnostic> {
-    let declared = answer.content_type.as_deref();
-    let media_type = declared.and_then(media_type).unwrap_or_default();
+fn require_json(response: &Response, url: &RedactedUrl) -> Result<(), Diagnostic> {
+    let declared = response.content_type.as_deref();
+    let media_type = declared.and_then(parse_media_type).unwrap_or_default();
     if media_type.eq_ignore_ascii_case("application/json") {
         return Ok(());
     }
@@ -161,29 +172,30 @@ fn require_json(answer: &Answer, url: &RedactedUrl) -> Result<(), Diagnostic> {
 mod tests {
     use super::*;
 
-    fn answer(status: u16, content_type: Option<&str>, body: &str) -> Answer {
-        Answer {
+    fn response(status: u16, content_type: Option<&str>, body: &str) -> Response {
+        Response {
             status,
             final_url: "https://example.com/.well-known/terraform.json".parse().unwrap(),
-            hops: Vec::new(),
+            redirect_chain: Vec::new(),
             content_type: content_type.map(str::to_owned),
             content_length: None,
             headers: Vec::new(),
             body: body.as_bytes().to_vec(),
             token_sent: false,
-            tries: 1,
+            attempts: 1,
         }
     }
 
-    fn outcome(status: u16, content_type: Option<&str>, body: &str) -> Result<Services, String> {
+    fn parse(status: u16, content_type: Option<&str>, body: &str) -> Result<Services, String> {
         let host = "example.com".parse().unwrap();
-        read(&host, &answer(status, content_type, body)).map_err(|error| error.to_string())
+        parse_response(&host, &response(status, content_type, body))
+            .map_err(|error| error.to_string())
     }
 
     fn services(values: &[(&str, Option<&str>)]) -> Services {
         let owned =
             |(id, value): &(&str, Option<&str>)| ((*id).to_owned(), value.map(str::to_owned));
-        let base = answer(200, None, "").final_url;
+        let base = response(200, None, "").final_url;
         let values = values.iter().map(owned).collect();
         Services::new("example.com".parse().unwrap(), base, values)
     }
@@ -191,16 +203,16 @@ mod tests {
     #[test]
     fn accepts_an_object_null_and_404() {
         assert_eq!(
-            outcome(200, Some("Application/JSON; charset=x"), r#"{"a.v1":"x","b":1}"#),
+            parse(200, Some("Application/JSON; charset=x"), r#"{"a.v1":"x","b":1}"#),
             Ok(services(&[("a.v1", Some("x")), ("b", None)]))
         );
-        let nothing = services(&[]);
-        assert_eq!(outcome(200, Some("application/json"), "null").as_ref(), Ok(&nothing));
-        assert_eq!(outcome(404, None, ""), Ok(nothing));
+        let empty = services(&[]);
+        assert_eq!(parse(200, Some("application/json"), "null").as_ref(), Ok(&empty));
+        assert_eq!(parse(404, None, ""), Ok(empty));
     }
 
     #[test]
-    fn refuses_other_statuses_types_and_bodies() {
+    fn rejects_other_statuses_content_types_and_bodies() {
         for (status, content_type, body) in [
             (204, Some("application/json"), "{}"),
             (410, Some("application/json"), "{}"),
@@ -212,10 +224,7 @@ mod tests {
             (200, Some("application/json"), "{} x"),
             (200, Some("application/json"), "\u{feff}{}"),
         ] {
-            assert!(
-                outcome(status, content_type, body).is_err(),
-                "{status} {content_type:?} {body}"
-            );
+            assert!(parse(status, content_type, body).is_err(), "{status} {content_type:?} {body}");
         }
     }
 }

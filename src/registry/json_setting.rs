@@ -7,38 +7,38 @@ use crate::document::hcl1::{Body, Value as Setting, ValueKind};
 
 /// The value of a service. A list with one object is converted to that object, since the JSON form
 /// of the CLI configuration writes blocks like this (facts/login 1).
-pub(super) fn json_of_setting(value: &ServiceValue) -> Value {
+pub(super) fn service_to_json(value: &ServiceValue) -> Value {
     match value {
-        ServiceValue::Text(text) => Value::String(text.clone()),
+        ServiceValue::Url(text) => Value::String(text.clone()),
         ServiceValue::Other(setting) => match setting.kind.as_list() {
-            Some([only]) => json(only),
-            Some(_) | None => json(setting),
+            Some([only]) => to_json(only),
+            Some(_) | None => to_json(setting),
         },
     }
 }
 
-fn json(setting: &Setting) -> Value {
+fn to_json(setting: &Setting) -> Value {
     match &setting.kind {
         ValueKind::Null => Value::Null,
         ValueKind::Bool(flag) => Value::Bool(*flag),
-        ValueKind::Number(text) => number(text),
-        ValueKind::Text(text) => Value::String(text.clone()),
-        ValueKind::List(values) => Value::Array(values.iter().map(json).collect()),
-        ValueKind::Object(body) => Value::Object(object(body)),
+        ValueKind::Number(text) => to_json_number(text),
+        ValueKind::String(text) => Value::String(text.clone()),
+        ValueKind::List(values) => Value::Array(values.iter().map(to_json).collect()),
+        ValueKind::Object(body) => Value::Object(to_json_object(body)),
     }
 }
 
 /// If members have the same name, the last one wins.
-fn object(body: &Body) -> Map<String, Value> {
+fn to_json_object(body: &Body) -> Map<String, Value> {
     let members = body.items.iter().filter_map(|item| {
         let key = item.keys.first()?;
-        Some((key.text.clone(), json(&item.value)))
+        Some((key.text.clone(), to_json(&item.value)))
     });
     members.collect()
 }
 
 /// Text that is not a JSON number stays a string, so no rule mistakes it for a number.
-fn number(text: &str) -> Value {
+fn to_json_number(text: &str) -> Value {
     let parsed: Result<Number, _> = text.parse();
     parsed.map_or_else(|_| Value::String(text.to_owned()), Value::Number)
 }

@@ -2,19 +2,19 @@
 //! (facts/providers 1.8).
 
 /// The media type in `value` without its parameters; `None` if the header is malformed.
-pub(super) fn media_type(value: &str) -> Option<&str> {
+pub(super) fn parse_media_type(value: &str) -> Option<&str> {
     let (media_type, parameters) = value.split_once(';').unwrap_or((value, ""));
-    are_parameters(parameters).then(|| media_type.trim())
+    is_parameter_list(parameters).then(|| media_type.trim())
 }
 
 /// Whether `text`, the part after a semicolon, is a possibly empty list of `name=value`.
-fn are_parameters(mut text: &str) -> bool {
+fn is_parameter_list(mut text: &str) -> bool {
     loop {
         text = text.trim_start();
         if text.is_empty() {
             return true;
         }
-        let Some(rest) = after_parameter(text) else {
+        let Some(rest) = skip_parameter(text) else {
             return false;
         };
         let rest = rest.trim_start();
@@ -26,22 +26,22 @@ fn are_parameters(mut text: &str) -> bool {
 }
 
 /// The rest of `text` after its first parameter.
-fn after_parameter(text: &str) -> Option<&str> {
-    let value = after_token(text)?.trim_start().strip_prefix('=')?;
+fn skip_parameter(text: &str) -> Option<&str> {
+    let value = skip_token(text)?.trim_start().strip_prefix('=')?;
     let value = value.trim_start();
     match value.strip_prefix('"') {
-        Some(quoted) => after_quoted(quoted),
-        None => after_token(value),
+        Some(quoted) => skip_quoted_string(quoted),
+        None => skip_token(value),
     }
 }
 
-fn after_token(text: &str) -> Option<&str> {
+fn skip_token(text: &str) -> Option<&str> {
     let is_token = |c: char| c.is_ascii_graphic() && !"()<>@,;:\\\"/[]?=".contains(c);
     let rest = text.trim_start_matches(is_token);
     (rest.len() < text.len()).then_some(rest)
 }
 
-fn after_quoted(text: &str) -> Option<&str> {
+fn skip_quoted_string(text: &str) -> Option<&str> {
     let mut characters = text.char_indices();
     while let Some((at, character)) = characters.next() {
         match character {
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parameters_must_parse_and_do_not_count() {
+    fn parameters_are_validated_and_ignored() {
         for (value, expected) in [
             ("application/json", Some("application/json")),
             ("application/json;", Some("application/json")),
@@ -72,7 +72,7 @@ mod tests {
             ("a/b; c=\"d", None),
             ("a/b; c=d e", None),
         ] {
-            assert_eq!(media_type(value), expected, "{value}");
+            assert_eq!(parse_media_type(value), expected, "{value}");
         }
     }
 }

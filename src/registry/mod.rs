@@ -16,9 +16,9 @@ mod services;
 
 pub use discovery::DiscoveryClient;
 pub use module_registry::{DirectArchive, ModuleLocation, ModuleRegistryClient};
-pub use named_module::NamedModule;
+pub use named_module::SpecifiedModule;
 pub use network_mirror::{MirroredPackage, NetworkMirrorClient, mirror_host};
-pub use oci::{OciError, OciRegistry, PulledManifest};
-pub use provider_registry::{PackageOffer, ProviderRegistryClient};
-pub use registry_error::RegistryError;
+pub use oci::{OciClient, OciError, PulledManifest};
+pub use provider_registry::{ProviderRegistryClient, RegistryPackageMeta};
+pub use registry_error::ProviderRegistryError;
 pub use services::{RegistryKind, ServiceId, Services};

@@ -19,11 +19,14 @@ use url::Url;
 use crate::address::{Hostname, ModuleAddr, ModuleSource, RemoteModule, Tool};
 use crate::document::{AvailableModuleVersions, JsonError, ModuleDownloadResponse, ServicePath};
 use crate::failure::{Diagnostic, ExitCode};
-use crate::http::{Answer, Client, Memo, RetryPolicy, SpecifiedBy, is_same_realm, may_refer_to};
-use crate::registry::call::{Call, Caller, Reply};
+use crate::http::{
+    Client, Response, RetryPolicy, SingleFlightCache, SpecifiedBy, is_safe_reference,
+    is_same_origin,
+};
+use crate::registry::call::{ApiClient, ApiRequest, ApiResponse};
 use crate::registry::registry_error::protocol_violation;
-use crate::registry::{DiscoveryClient, NamedModule, RegistryKind, ServiceId};
-use crate::secret::{RedactedUrl, Secret, excerpt, masked_url, without_known_secrets};
+use crate::registry::{DiscoveryClient, RegistryKind, ServiceId, SpecifiedModule};
+use crate::secret::{RedactedUrl, Secret, excerpt, redact_known_secrets, redact_url};
 use crate::version::ModuleVersion;
 
 /// Real `versions` answers have a few hundred kilobytes, including the readme texts.
@@ -37,7 +40,7 @@ const LOCATION_HEADER: &str = "x-terraform-get";
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ModuleLocation {
     /// A module source as in a configuration.
-    Source(NamedModule),
+    Source(SpecifiedModule),
     /// An archive that the registry itself serves (OpenTofu, facts 2.4).
     Direct(DirectArchive),
 }
@@ -48,16 +51,16 @@ pub struct DirectArchive {
     pub url: Url,
     /// The token of the registry's host, if the archive requires it.
     pub bearer: Option<Secret>,
-    pub by: SpecifiedBy,
+    pub specified_by: SpecifiedBy,
 }
 
 /// A client for the origin registries of modules.
 #[derive(Debug)]
 pub struct ModuleRegistryClient {
-    caller: Caller,
-    versions: Memo<ModuleAddr, AvailableModuleVersions>,
-    locations: Memo<(ModuleAddr, String, Tool), ModuleLocation>,
-    published: Memo<(ModuleAddr, String), Option<Timestamp>>,
+    api: ApiClient,
+    versions: SingleFlightCache<ModuleAddr, AvailableModuleVersions>,
+    locations: SingleFlightCache<(ModuleAddr, String, Tool), ModuleLocation>,
+    publication_dates: SingleFlightCache<(ModuleAddr, String), Option<Timestamp>>,
 }
 
 impl ModuleRegistryClient {
@@ -68,15 +71,15 @@ impl ModuleRegistryClient {
         retry: RetryPolicy,
     ) -> Self {
         Self {
-            caller: Caller {
+            api: ApiClient {
                 http,
                 discovery: discovery.into(),
                 retry,
                 kind: RegistryKind::Modules,
             },
-            versions: Memo::default(),
-            locations: Memo::default(),
-            published: Memo::default(),
+            versions: SingleFlightCache::default(),
+            locations: SingleFlightCache::default(),
+            publication_dates: SingleFlightCache::default(),
         }
     }
 
@@ -85,8 +88,8 @@ impl ModuleRegistryClient {
         &self,
         addr: &ModuleAddr,
     ) -> Result<Arc<AvailableModuleVersions>, Diagnostic> {
-        let ask = || self.ask_versions(addr);
-        self.versions.get_or_ask(addr.clone(), ask).await
+        let fetch = || self.fetch_versions(addr);
+        self.versions.get_or_try_init(addr.clone(), fetch).await
     }
 
     /// The location of a version's package. Requested once per process and tool, since `terraform`
@@ -98,46 +101,49 @@ impl ModuleRegistryClient {
         tool: Tool,
     ) -> Result<Arc<ModuleLocation>, Diagnostic> {
         let key = (addr.clone(), version.to_string(), tool);
-        let ask = || self.ask_location(addr, version, tool);
-        self.locations.get_or_ask(key, ask).await
+        let fetch = || self.fetch_location(addr, version, tool);
+        self.locations.get_or_try_init(key, fetch).await
     }
 
     /// When a version was published, as far as the registry says. Requested once per process.
-    pub async fn published(
+    pub async fn published_at(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<Option<Timestamp>, Diagnostic> {
-        let ask = || self.ask_published(addr, version);
+        let fetch = || self.fetch_published_at(addr, version);
         let key = (addr.clone(), version.to_string());
-        Ok(*self.published.get_or_ask(key, ask).await?)
+        Ok(*self.publication_dates.get_or_try_init(key, fetch).await?)
     }
 
     /// The path of the provider registry of `host`, if it is on the host itself and has no token in it.
-    pub async fn path_of_providers(&self, host: &Hostname) -> Option<ServicePath> {
-        let services = self.caller.discovery.services(host).await.ok()?;
+    pub async fn providers_service_path(&self, host: &Hostname) -> Option<ServicePath> {
+        let services = self.api.discovery.services(host).await.ok()?;
         let url = services.url(ServiceId::PROVIDERS_V1).ok()?;
-        let is_there = is_same_realm(&host.url("/"), &url);
-        let has_no_token = without_known_secrets(url.path()) == url.path();
-        (is_there && has_no_token).then(|| url.path().parse().ok())?
+        let is_on_host = is_same_origin(&host.url("/"), &url);
+        let has_no_token = redact_known_secrets(url.path()) == url.path();
+        (is_on_host && has_no_token).then(|| url.path().parse().ok())?
     }
 
-    async fn ask_versions(&self, addr: &ModuleAddr) -> Result<AvailableModuleVersions, Diagnostic> {
-        let what = format!("the versions of module `{addr}`");
-        let reply = self.call(addr, "versions", what, VERSIONS_CAP).await?;
-        if reply.is_not_found() {
-            let (host, url) = (addr.hostname(), reply.url());
+    async fn fetch_versions(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<AvailableModuleVersions, Diagnostic> {
+        let description = format!("the versions of module `{addr}`");
+        let response = self.get(addr, "versions", description, VERSIONS_CAP).await?;
+        if response.is_not_found() {
+            let (host, url) = (addr.hostname(), response.url());
             let message =
                 format!("the registry of `{host}` has no module `{addr}` (404 from `{url}`)");
             return Err(ExitCode::NotFound.error(message).hint(format!(
                 "check the address; a private registry may hide `{addr}` from requests without a token"
             )));
         }
-        reply.expect(&[200])?;
-        let parsed = AvailableModuleVersions::parse(&reply.answer.body);
-        let parsed = parsed.map_err(|source| reply.malformed(&source))?;
-        if let Some(answer) = &parsed {
-            tell_unparsable(addr, answer);
+        response.expect_status(&[200])?;
+        let parsed = AvailableModuleVersions::parse(&response.response.body);
+        let parsed = parsed.map_err(|source| response.malformed_error(&source))?;
+        if let Some(versions) = &parsed {
+            warn_unparsable_versions(addr, versions);
         }
         parsed.ok_or_else(|| {
             protocol_violation(format!(
@@ -146,7 +152,7 @@ impl ModuleRegistryClient {
         })
     }
 
-    async fn ask_published(
+    async fn fetch_published_at(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
@@ -154,77 +160,84 @@ impl ModuleRegistryClient {
         let (namespace, name) = (addr.namespace(), addr.name());
         let path = format!("{namespace}/{name}/{}/{version}", addr.target_system());
         let release = format!("module `{addr}` {version}");
-        let published = self.caller.published(addr.hostname(), path, &release).await?;
-        let answer = self.available_versions(addr).await?;
-        let found = answer.discovered.iter().filter(|(discovered, _)| discovered == version);
-        Ok(published.max(found.map(|(_, time)| *time).max()))
+        let published = self.api.published_at(addr.hostname(), path, &release).await?;
+        let versions = self.available_versions(addr).await?;
+        let matching = versions.discovered.iter().filter(|(discovered, _)| discovered == version);
+        Ok(published.max(matching.map(|(_, time)| *time).max()))
     }
 
-    async fn ask_location(
+    async fn fetch_location(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
         tool: Tool,
     ) -> Result<ModuleLocation, Diagnostic> {
-        let what = format!("the location of module `{addr}` {version}");
+        let description = format!("the location of module `{addr}` {version}");
         let path = format!("{version}/download");
-        let reply = self.call(addr, &path, what, DOWNLOAD_CAP).await?;
-        if reply.is_not_found() {
+        let response = self.get(addr, &path, description, DOWNLOAD_CAP).await?;
+        if response.is_not_found() {
             let message = format!("the registry has no package of module `{addr}` {version}");
             return Err(protocol_violation(message).with_exit_code(ExitCode::NotFound));
         }
-        reply.expect(&[200, 204])?;
-        let (asked, answered) = (&reply.asked, &reply.answer.final_url);
-        let named = named_location(&reply.answer, tool);
-        let named = named.map_err(|source| reply.malformed(&source))?;
-        if named.location.is_empty() {
-            return Err(no_location(addr, version, &reply.url()));
+        response.expect_status(&[200, 204])?;
+        let (request_url, final_url) = (&response.request_url, &response.response.final_url);
+        let download = parse_download_response(&response.response, tool);
+        let download = download.map_err(|source| response.malformed_error(&source))?;
+        if download.location.is_empty() {
+            return Err(no_location(addr, version, &response.url()));
         }
-        let refused = |reason| {
-            let got = excerpt(&masked_url(&named.location), 200);
+        let location_error = |reason| {
+            let got = excerpt(&redact_url(&download.location), 200);
             protocol_violation(format!(
                 "the registry returned an unusable location `{got}` for module `{addr}` {version}: {reason}"
             ))
         };
-        let by = SpecifiedBy::Others;
-        let Some(is_guarded) = named.direct else {
-            let module = resolve(asked, answered, &named.location, tool).map_err(refused)?;
-            return Ok(ModuleLocation::Source(NamedModule { module, by }));
+        let specified_by = SpecifiedBy::ThirdParty;
+        let Some(needs_token) = download.direct else {
+            let module = resolve_location(request_url, final_url, &download.location, tool)
+                .map_err(location_error)?;
+            return Ok(ModuleLocation::Source(SpecifiedModule { module, specified_by }));
         };
-        let url = direct_url(asked, answered, &named.location).map_err(refused)?;
-        let bearer = if is_guarded { self.token_for(addr, asked, &url).await } else { None };
-        Ok(ModuleLocation::Direct(DirectArchive { url, bearer, by }))
+        let url = resolve_direct_url(request_url, final_url, &download.location)
+            .map_err(location_error)?;
+        let bearer = if needs_token { self.token_for(addr, request_url, &url).await } else { None };
+        Ok(ModuleLocation::Direct(DirectArchive { url, bearer, specified_by }))
     }
 
     /// The token of the module's host for a location, if the location is on the same server as the
     /// API.
-    async fn token_for(&self, addr: &ModuleAddr, asked: &Url, location: &Url) -> Option<Secret> {
-        if !is_same_realm(asked, location) {
-            let (host, url) = (addr.hostname().for_display(), RedactedUrl::of(location));
+    async fn token_for(
+        &self,
+        addr: &ModuleAddr,
+        request_url: &Url,
+        location: &Url,
+    ) -> Option<Secret> {
+        if !is_same_origin(request_url, location) {
+            let (host, url) = (addr.hostname().for_display(), RedactedUrl::new(location));
             tracing::info!(
                 "the token for `{host}` is not sent to `{url}`, which is another server"
             );
             return None;
         }
-        self.caller.discovery.token(addr.hostname()).await
+        self.api.discovery.token(addr.hostname()).await
     }
 
     /// Makes a call for `addr`; `path` is the part after the module's name.
-    async fn call(
+    async fn get(
         &self,
         addr: &ModuleAddr,
         path: &str,
-        what: String,
+        description: String,
         cap: u64,
-    ) -> Result<Reply, Diagnostic> {
+    ) -> Result<ApiResponse, Diagnostic> {
         let (namespace, name) = (addr.namespace(), addr.name());
-        let call = Call {
+        let request = ApiRequest {
             host: addr.hostname(),
             path: format!("{namespace}/{name}/{}/{path}", addr.target_system()),
-            what,
+            description,
             cap,
         };
-        self.caller.call(call).await
+        self.api.send(request).await
     }
 }
 
@@ -240,8 +253,8 @@ fn no_location(addr: &ModuleAddr, version: &ModuleVersion, url: &RedactedUrl) ->
 
 /// Warns about versions that cannot be parsed. They are skipped, as in `terraform` and `tofu`
 /// (facts 3.4).
-fn tell_unparsable(addr: &ModuleAddr, answer: &AvailableModuleVersions) {
-    for text in &answer.unparsable {
+fn warn_unparsable_versions(addr: &ModuleAddr, versions: &AvailableModuleVersions) {
+    for text in &versions.unparsable {
         let text = excerpt(text, 60).replace(char::is_control, "");
         tracing::warn!("skipped an invalid version of module `{addr}`: `{text}`");
     }
@@ -249,28 +262,31 @@ fn tell_unparsable(addr: &ModuleAddr, answer: &AvailableModuleVersions) {
 
 /// Reads the location. `terraform` uses only the header. `tofu` uses the body of a 200 answer, and
 /// the header if the body has no location (facts 2.3).
-fn named_location(answer: &Answer, tool: Tool) -> Result<ModuleDownloadResponse, JsonError> {
-    let in_header = answer.header(LOCATION_HEADER).unwrap_or_default().to_owned();
-    if tool == Tool::Tofu && answer.status == 200 {
-        let body = ModuleDownloadResponse::parse(&answer.body)?;
+fn parse_download_response(
+    response: &Response,
+    tool: Tool,
+) -> Result<ModuleDownloadResponse, JsonError> {
+    let header_location = response.header(LOCATION_HEADER).unwrap_or_default().to_owned();
+    if tool == Tool::Tofu && response.status == 200 {
+        let body = ModuleDownloadResponse::parse(&response.body)?;
         if !body.location.is_empty() {
             return Ok(body);
         }
     }
-    Ok(ModuleDownloadResponse { location: in_header, direct: None })
+    Ok(ModuleDownloadResponse { location: header_location, direct: None })
 }
 
-/// Resolves a location relative to the URL of the request, before redirects. The URL that has `answered`
+/// Resolves a location relative to the URL of the request, before redirects. The URL that has `final_url`
 /// decides whether plain http is allowed.
-fn resolve(
-    asked: &Url,
-    answered: &Url,
+fn resolve_location(
+    request_url: &Url,
+    final_url: &Url,
     location: &str,
     tool: Tool,
 ) -> Result<RemoteModule, &'static str> {
     let is_relative = ["/", "./", "../"].iter().any(|start| location.starts_with(start));
     let text = if is_relative {
-        asked.join(location).map_err(|_| "it is not a URL")?.to_string()
+        request_url.join(location).map_err(|_| "it is not a URL")?.to_string()
     } else {
         location.to_owned()
     };
@@ -278,16 +294,20 @@ fn resolve(
     let ModuleSource::Remote(module) = source else {
         return Err("it is not the address of a package");
     };
-    match module.refused_from_server(|to| may_refer_to(answered, to)) {
+    match module.redirect_refusal_reason(|to| is_safe_reference(final_url, to)) {
         Some(reason) => Err(reason),
         None => Ok(module),
     }
 }
 
-fn direct_url(asked: &Url, answered: &Url, location: &str) -> Result<Url, &'static str> {
-    let url = asked.join(location).map_err(|_| "it is not a URL")?;
+fn resolve_direct_url(
+    request_url: &Url,
+    final_url: &Url,
+    location: &str,
+) -> Result<Url, &'static str> {
+    let url = request_url.join(location).map_err(|_| "it is not a URL")?;
     match (url.scheme(), url.fragment()) {
-        ("http", None) if !may_refer_to(answered, &url) => {
+        ("http", None) if !is_safe_reference(final_url, &url) => {
             Err("it leads from https to an unencrypted connection")
         }
         ("http" | "https", None) => Ok(url),
@@ -300,29 +320,37 @@ fn direct_url(asked: &Url, answered: &Url, location: &str) -> Result<Url, &'stat
 mod tests {
     use super::*;
 
-    fn resolved(location: &str) -> Result<String, &'static str> {
-        let asked = Url::parse("https://example.com/m/x/y/z/1.0.0/download").unwrap();
-        resolve(&asked, &asked, location, Tool::Terraform).map(|module| module.to_string())
+    fn resolve(location: &str) -> Result<String, &'static str> {
+        let request_url = Url::parse("https://example.com/m/x/y/z/1.0.0/download").unwrap();
+        resolve_location(&request_url, &request_url, location, Tool::Terraform)
+            .map(|module| module.to_string())
     }
 
     #[test]
-    fn locations_are_relative_to_the_url_first_asked() {
+    fn locations_are_relative_to_the_request_url() {
         for (location, expected) in [
             ("./a.zip", "https://example.com/m/x/y/z/1.0.0/a.zip"),
             ("../a.zip?archive=zip", "https://example.com/m/x/y/z/a.zip?archive=zip"),
             ("/etc/x.zip//sub", "https://example.com/etc/x.zip//sub"),
             ("github.com/a/b?ref=v1", "git::https://github.com/a/b.git?ref=v1"),
         ] {
-            assert_eq!(resolved(location).as_deref(), Ok(expected), "{location}");
+            assert_eq!(resolve(location).as_deref(), Ok(expected), "{location}");
         }
     }
 
     #[test]
     fn server_cannot_go_back_to_http_after_a_redirect_to_https() {
-        let [asked, answered] = ["http://h/a", "https://h/a"].map(|it| Url::parse(it).unwrap());
-        for (from, is_taken) in [(&asked, true), (&answered, false)] {
-            assert_eq!(resolve(&asked, from, "http://o/a.zip", Tool::Tofu).is_ok(), is_taken);
-            assert_eq!(direct_url(&asked, from, "http://o/a.zip").is_ok(), is_taken);
+        let [request_url, final_url] =
+            ["http://h/a", "https://h/a"].map(|it| Url::parse(it).unwrap());
+        for (from, is_accepted) in [(&request_url, true), (&final_url, false)] {
+            assert_eq!(
+                resolve_location(&request_url, from, "http://o/a.zip", Tool::Tofu).is_ok(),
+                is_accepted
+            );
+            assert_eq!(
+                resolve_direct_url(&request_url, from, "http://o/a.zip").is_ok(),
+                is_accepted
+            );
         }
     }
 
@@ -335,7 +363,7 @@ mod tests {
             ("http://example.com@other.example/a.zip", false),
             ("git::http://example.com\\@other.example/a.git", false),
         ] {
-            assert_eq!(resolved(location).is_ok(), is_accepted, "{location}");
+            assert_eq!(resolve(location).is_ok(), is_accepted, "{location}");
         }
     }
 
@@ -349,16 +377,16 @@ mod tests {
             "FILE:///x",
             "git::FILE:///x",
         ] {
-            assert_eq!(resolved(location), Err("it is a path on this machine"), "{location}");
+            assert_eq!(resolve(location), Err("it is a path on this machine"), "{location}");
         }
     }
 
     #[test]
-    fn refuses_locations_that_are_no_package_or_outside_of_it() {
+    fn rejects_locations_that_are_not_a_package_or_escape_it() {
         for location in
             ["x/y/z", "archive.zip", ".\\x", "https://h/a.zip//..", "https://h/a.zip//../x"]
         {
-            assert!(resolved(location).is_err(), "{location}");
+            assert!(resolve(location).is_err(), "{location}");
         }
     }
 }

@@ -4,15 +4,15 @@ use crate::address::RemoteModule;
 use crate::http::SpecifiedBy;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NamedModule {
+pub struct SpecifiedModule {
     pub module: RemoteModule,
-    pub by: SpecifiedBy,
+    pub specified_by: SpecifiedBy,
 }
 
-impl NamedModule {
+impl SpecifiedModule {
     /// The source of the whole package, without the subdirectory.
     #[must_use]
-    pub fn whole(&self) -> Self {
-        Self { module: self.module.with_subdir(""), by: self.by }
+    pub fn without_subdir(&self) -> Self {
+        Self { module: self.module.with_subdir(""), specified_by: self.specified_by }
     }
 }

@@ -21,11 +21,13 @@ use crate::auth::Credentials;
 use crate::document::{ArchiveEntry, JsonError, MirrorIndex, PackageId, VersionDocument};
 use crate::failure::{Diagnostic, ExitCode, ResultExt};
 use crate::hash::PackageHash;
-use crate::http::{Answer, Client, GetRequest, Memo, RetryPolicy, may_refer_to};
-use crate::registry::RegistryError;
-use crate::registry::media_type::media_type;
+use crate::http::{
+    Client, GetRequest, Response, RetryPolicy, SingleFlightCache, is_safe_reference,
+};
+use crate::registry::ProviderRegistryError;
+use crate::registry::media_type::parse_media_type;
 use crate::registry::registry_error::token_hint;
-use crate::secret::{RedactedUrl, excerpt, hide_tokens_in_path};
+use crate::secret::{RedactedUrl, excerpt, register_path_tokens};
 
 /// 10,000 versions take about 200 KiB.
 const INDEX_CAP: u64 = 8 << 20;
@@ -42,7 +44,7 @@ pub struct MirroredPackage {
     pub url: Url,
     /// The hashes listed for this platform. If empty, the mirror claims nothing about the archive.
     pub hashes: Vec<PackageHash>,
-    pub hashes_of_all_platforms: Vec<PackageHash>,
+    pub all_platform_hashes: Vec<PackageHash>,
 }
 
 /// A client for one network mirror.
@@ -52,15 +54,22 @@ pub struct NetworkMirrorClient {
     base: Url,
     credentials: Arc<Credentials>,
     retry: RetryPolicy,
-    indexes: Memo<ProviderAddr, MirrorIndex>,
-    versions: Memo<(ProviderAddr, String), (VersionDocument, Url)>,
+    indexes: SingleFlightCache<ProviderAddr, MirrorIndex>,
+    versions: SingleFlightCache<(ProviderAddr, String), (VersionDocument, Url)>,
 }
 
 impl NetworkMirrorClient {
     /// Creates a client for the mirror at `base`, an https URL.
     pub fn new(http: Client, base: Url, credentials: Arc<Credentials>, retry: RetryPolicy) -> Self {
-        hide_tokens_in_path(&base);
-        Self { http, base, credentials, retry, indexes: Memo::default(), versions: Memo::default() }
+        register_path_tokens(&base);
+        Self {
+            http,
+            base,
+            credentials,
+            retry,
+            indexes: SingleFlightCache::default(),
+            versions: SingleFlightCache::default(),
+        }
     }
 
     pub fn base(&self) -> &Url {
@@ -68,16 +77,19 @@ impl NetworkMirrorClient {
     }
 
     /// The versions of `addr` on the mirror. Requested once per process.
-    pub async fn index(&self, addr: &ProviderAddr) -> Result<Arc<MirrorIndex>, RegistryError> {
-        let ask = || self.ask_index(addr);
-        self.indexes.get_or_ask(addr.clone(), ask).await
+    pub async fn index(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<MirrorIndex>, ProviderRegistryError> {
+        let fetch = || self.fetch_index(addr);
+        self.indexes.get_or_try_init(addr.clone(), fetch).await
     }
 
     /// What the mirror offers for package `id`.
-    pub async fn package(&self, id: &PackageId) -> Result<MirroredPackage, RegistryError> {
+    pub async fn package(&self, id: &PackageId) -> Result<MirroredPackage, ProviderRegistryError> {
         let key = (id.addr.clone(), id.version.to_string());
-        let ask = || self.ask_version(id);
-        let version = self.versions.get_or_ask(key, ask).await?;
+        let fetch = || self.fetch_version_document(id);
+        let version = self.versions.get_or_try_init(key, fetch).await?;
         let (document, final_url) = &*version;
         let entry = document.archives.get(&id.platform);
         let entry = entry.ok_or_else(|| self.no_platform(id, document))?;
@@ -86,72 +98,77 @@ impl NetworkMirrorClient {
             id: id.clone(),
             url: archive_url(id, final_url, entry)?,
             hashes: entry.hashes.clone(),
-            hashes_of_all_platforms: all.cloned().collect(),
+            all_platform_hashes: all.cloned().collect(),
         })
     }
 
-    fn no_platform(&self, id: &PackageId, document: &VersionDocument) -> RegistryError {
-        let (PackageId { addr, version, platform }, mirror) = (id, RedactedUrl::of(&self.base));
+    fn no_platform(&self, id: &PackageId, document: &VersionDocument) -> ProviderRegistryError {
+        let (PackageId { addr, version, platform }, mirror) = (id, RedactedUrl::new(&self.base));
         let names: Vec<String> = document.archives.keys().map(ToString::to_string).collect();
         let message = format!(
             "the network mirror `{mirror}` does not have `{addr}` {version} for `{platform}`"
         );
         let hint = format!("available platforms: {}", names.join(", "));
-        RegistryError::NoPlatform(ExitCode::NotFound.error(message).hint(hint))
+        ProviderRegistryError::NoPlatform(ExitCode::NotFound.error(message).hint(hint))
     }
 
-    async fn ask_index(&self, addr: &ProviderAddr) -> Result<MirrorIndex, RegistryError> {
-        let what = format!("the versions of `{addr}`");
-        let answer = self.call(addr, "index.json", &what, INDEX_CAP).await?;
-        if answer.status == 404 {
-            return Err(RegistryError::NotFound(not_found(
+    async fn fetch_index(&self, addr: &ProviderAddr) -> Result<MirrorIndex, ProviderRegistryError> {
+        let description = format!("the versions of `{addr}`");
+        let response = self.get(addr, "index.json", &description, INDEX_CAP).await?;
+        if response.status == 404 {
+            return Err(ProviderRegistryError::NotFound(not_found(
                 &format!("`{addr}`"),
-                &answer.final_url,
+                &response.final_url,
             )));
         }
-        let answer = success(answer, &what)?;
-        Ok(MirrorIndex::parse(&answer.body).map_err(|source| malformed(&answer, &what, &source))?)
+        let response = require_json_success(response, &description)?;
+        Ok(MirrorIndex::parse(&response.body)
+            .map_err(|source| malformed_error(&response, &description, &source))?)
     }
 
     /// A 404 violates the protocol only if the index lists the version (facts/providers 8.3).
     /// `terraform` and `tofu` always treat it as a failure, so they cannot continue with the next
     /// installation method.
-    async fn ask_version(&self, id: &PackageId) -> Result<(VersionDocument, Url), RegistryError> {
-        let what = format!("the archives of `{}` {}", id.addr, id.version);
+    async fn fetch_version_document(
+        &self,
+        id: &PackageId,
+    ) -> Result<(VersionDocument, Url), ProviderRegistryError> {
+        let description = format!("the archives of `{}` {}", id.addr, id.version);
         let name = format!("{}.json", id.version);
-        let answer = self.call(&id.addr, &name, &what, VERSION_CAP).await?;
-        if answer.status == 404 {
-            return Err(self.explain_missing(id, &answer.final_url).await);
+        let response = self.get(&id.addr, &name, &description, VERSION_CAP).await?;
+        if response.status == 404 {
+            return Err(self.not_found_error(id, &response.final_url).await);
         }
-        let answer = success(answer, &what)?;
-        let document = VersionDocument::parse(&answer.body);
-        let document = document.map_err(|source| malformed(&answer, &what, &source))?;
-        Ok((document, answer.final_url))
+        let response = require_json_success(response, &description)?;
+        let document = VersionDocument::parse(&response.body);
+        let document =
+            document.map_err(|source| malformed_error(&response, &description, &source))?;
+        Ok((document, response.final_url))
     }
 
-    async fn explain_missing(&self, id: &PackageId, url: &Url) -> RegistryError {
+    async fn not_found_error(&self, id: &PackageId, url: &Url) -> ProviderRegistryError {
         let release = format!("`{}` {}", id.addr, id.version);
         match self.index(&id.addr).await {
             Ok(index) if index.versions.contains(&id.version) => {
-                let url = RedactedUrl::of(url);
+                let url = RedactedUrl::new(url);
                 let message =
                     format!("the network mirror lists {release} but answers 404 for it (`{url}`)");
                 protocol_violation(message).into()
             }
-            Ok(_) => RegistryError::NoVersionDocument(not_found(&release, url)),
+            Ok(_) => ProviderRegistryError::NoVersionDocument(not_found(&release, url)),
             Err(error) => error,
         }
     }
 
     /// Makes one JSON call with the token of the mirror's host.
-    async fn call(
+    async fn get(
         &self,
         addr: &ProviderAddr,
         name: &str,
-        what: &str,
+        description: &str,
         cap: u64,
-    ) -> Result<Answer, Diagnostic> {
-        let url = self.url_of(addr, name)?;
+    ) -> Result<Response, Diagnostic> {
+        let url = self.document_url(addr, name)?;
         let credentials = match mirror_host(&self.base) {
             Some(host) => self.credentials.for_host(&host).await,
             None => None,
@@ -164,15 +181,15 @@ impl NetworkMirrorClient {
             ..GetRequest::new(url, cap)
         };
         // The mirror's CA certificate and credentials apply to its packages, too.
-        self.http.rules().note_own(&self.base);
-        let sent = self.http.get(&request).await;
-        sent.with_context(|| format!("cannot get {what} from the network mirror"))
+        self.http.access_rules().add_user_origin(&self.base);
+        let result = self.http.get(&request).await;
+        result.with_context(|| format!("cannot get {description} from the network mirror"))
     }
 
     /// Resolved as a relative reference: a base without a final slash loses its last segment, and a
     /// query string is dropped (facts/providers 8.1). A host with a port would be read as a scheme
     /// (facts 8.2).
-    fn url_of(&self, addr: &ProviderAddr, name: &str) -> Result<Url, Diagnostic> {
+    fn document_url(&self, addr: &ProviderAddr, name: &str) -> Result<Url, Diagnostic> {
         let host = addr.hostname();
         let path = format!("{}/{}/{}/{name}", host.for_comparison(), addr.namespace(), addr.ty());
         let url = self.base.join(&path).ok();
@@ -195,23 +212,24 @@ pub fn mirror_host(base: &Url) -> Option<Hostname> {
     Hostname::lenient_display(&text).parse().ok()
 }
 
-fn success(answer: Answer, what: &str) -> Result<Answer, Diagnostic> {
-    let url = RedactedUrl::of(&answer.final_url);
-    match answer.status {
+fn require_json_success(response: Response, description: &str) -> Result<Response, Diagnostic> {
+    let url = RedactedUrl::new(&response.final_url);
+    match response.status {
         200 => {}
         status @ (401 | 403) => {
-            let problem = if answer.token_sent {
+            let problem = if response.token_sent {
                 "rejected the credentials"
             } else {
                 "requires credentials, but none are configured"
             };
             let message = format!("the network mirror {problem} ({status} from `{url}`)");
-            let hint = mirror_host(&answer.final_url).as_ref().map(token_hint);
+            let hint = mirror_host(&response.final_url).as_ref().map(token_hint);
             return Err(ExitCode::Authentication.error(message).with_hints(hint));
         }
         status => {
-            let message =
-                format!("the network mirror answered {status} for {what} (`{url}`), expected 200");
+            let message = format!(
+                "the network mirror answered {status} for {description} (`{url}`), expected 200"
+            );
             return Err(ExitCode::Remote.error(message).hint(match status {
                 429 => "the mirror limits requests; try again later or with a lower `--jobs`",
                 300..=499 => "check the mirror's URL",
@@ -219,12 +237,12 @@ fn success(answer: Answer, what: &str) -> Result<Answer, Diagnostic> {
             }));
         }
     }
-    let declared = answer.content_type.as_deref();
+    let declared = response.content_type.as_deref();
     let is_json = declared
-        .and_then(media_type)
-        .is_some_and(|found| found.eq_ignore_ascii_case("application/json"));
+        .and_then(parse_media_type)
+        .is_some_and(|media_type_name| media_type_name.eq_ignore_ascii_case("application/json"));
     if is_json {
-        return Ok(answer);
+        return Ok(response);
     }
     let got = declared.map_or_else(|| "none".to_owned(), |value| format!("`{value}`"));
     let message = format!(
@@ -235,10 +253,10 @@ fn success(answer: Answer, what: &str) -> Result<Answer, Diagnostic> {
     ))
 }
 
-fn not_found(what: &str, url: &Url) -> Diagnostic {
-    let url = RedactedUrl::of(url);
+fn not_found(description: &str, url: &Url) -> Diagnostic {
+    let url = RedactedUrl::new(url);
     ExitCode::NotFound
-        .error(format!("the network mirror does not have {what} (404 from `{url}`)"))
+        .error(format!("the network mirror does not have {description} (404 from `{url}`)"))
         .hint("check that the mirror's URL ends with `/` and that the mirror has this package")
 }
 
@@ -246,10 +264,12 @@ fn protocol_violation(message: String) -> Diagnostic {
     ExitCode::Remote.error(message).hint("this is a bug in the mirror; report it to its operator")
 }
 
-fn malformed(answer: &Answer, what: &str, cause: &JsonError) -> Diagnostic {
-    let url = RedactedUrl::of(&answer.final_url);
-    protocol_violation(format!("the network mirror's answer for {what} (`{url}`) is malformed"))
-        .caused_by(cause)
+fn malformed_error(response: &Response, description: &str, cause: &JsonError) -> Diagnostic {
+    let url = RedactedUrl::new(&response.final_url);
+    protocol_violation(format!(
+        "the network mirror's answer for {description} (`{url}`) is malformed"
+    ))
+    .caused_by(cause)
 }
 
 fn archive_url(id: &PackageId, base: &Url, entry: &ArchiveEntry) -> Result<Url, Diagnostic> {
@@ -262,8 +282,8 @@ fn archive_url(id: &PackageId, base: &Url, entry: &ArchiveEntry) -> Result<Url, 
             "the network mirror returned `{got}` as `url` of {id}, expected an http or https URL"
         ))
     })?;
-    if url.scheme() == "http" && entry.hashes.is_empty() && !may_refer_to(base, &url) {
-        let url = RedactedUrl::of(&url);
+    if url.scheme() == "http" && entry.hashes.is_empty() && !is_safe_reference(base, &url) {
+        let url = RedactedUrl::new(&url);
         let message = format!(
             "the network mirror returned the http URL `{url}` for {id} without a hash to verify the package"
         );
@@ -279,7 +299,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tokens_are_kept_for_the_host_of_the_mirror_with_its_port() {
+    fn mirror_host_includes_the_port() {
         for (base, expected) in [
             ("https://m.example/x/", "m.example"),
             ("https://m.example:443/", "m.example"),
@@ -293,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn archives_are_found_beside_the_document_or_anywhere_else() {
+    fn archive_urls_may_be_relative_or_absolute() {
         let id = PackageId {
             addr: "example.com/acme/net".parse().unwrap(),
             version: "1.0.0".parse().unwrap(),
@@ -307,12 +327,12 @@ mod tests {
         assert_eq!(url("c.zip").unwrap(), "https://m.example/a/c.zip");
         assert_eq!(url("../c.zip?x=1").unwrap(), "https://m.example/c.zip?x=1");
         assert_eq!(url("http://o.example/c").unwrap(), "http://o.example/c");
-        for refused in ["", "ftp://o.example/c", "file:///etc/passwd", "https://"] {
-            assert!(url(refused).is_err(), "{refused}");
+        for invalid in ["", "ftp://o.example/c", "file:///etc/passwd", "https://"] {
+            assert!(url(invalid).is_err(), "{invalid}");
         }
         let unhashed = |value| archive_url(&id, &base, &ArchiveEntry::new(value, []));
         assert!(unhashed("c.zip").is_ok() && unhashed("http://m.example/c").is_ok());
-        let refused = unhashed("http://o.example/c").unwrap_err();
-        assert_eq!(refused.exit_code(), ExitCode::Verification, "{refused}");
+        let error = unhashed("http://o.example/c").unwrap_err();
+        assert_eq!(error.exit_code(), ExitCode::Verification, "{error}");
     }
 }

@@ -1,15 +1,15 @@
 //! The plugin protocol versions that `terraform` and `tofu` can run (facts/providers 2.10.1).
 
-use crate::document::OfferedVersion;
+use crate::document::AvailableVersion;
 use crate::version::{Prereleases, Version, VersionConstraints};
 
 /// The supported versions, in the form that messages show.
-pub(super) const SUPPORTED: &str = ">= 5.0.0, < 7.0.0";
+pub(super) const SUPPORTED_PROTOCOLS: &str = ">= 5.0.0, < 7.0.0";
 
 /// Whether a package with these `protocols` can be used. An empty list is accepted; otherwise at
 /// least one entry must be supported.
 pub(super) fn is_supported(protocols: &[String]) -> Result<bool, String> {
-    let supported: VersionConstraints = SUPPORTED.parse().expect("a valid constraint");
+    let supported: VersionConstraints = SUPPORTED_PROTOCOLS.parse().expect("a valid constraint");
     let mut usable = protocols.is_empty();
     for text in protocols {
         let version: Version = text.parse().map_err(|_| text.clone())?;
@@ -20,16 +20,16 @@ pub(super) fn is_supported(protocols: &[String]) -> Result<bool, String> {
 
 /// The newest of `offered` that lists a supported protocol. Prereleases count only if no other
 /// version does.
-pub(super) fn newest_supported(offered: &[OfferedVersion]) -> Option<&Version> {
-    let usable = |offer: &&OfferedVersion| {
-        !offer.protocols.is_empty() && is_supported(&offer.protocols).unwrap_or(false)
+pub(super) fn newest_supported(offered: &[AvailableVersion]) -> Option<&Version> {
+    let usable = |entry: &&AvailableVersion| {
+        !entry.protocols.is_empty() && is_supported(&entry.protocols).unwrap_or(false)
     };
     let newest = |prereleases: bool| {
         offered
             .iter()
-            .filter(|offer| offer.version.is_prerelease() == prereleases)
+            .filter(|entry| entry.version.is_prerelease() == prereleases)
             .filter(usable)
-            .map(|offer| &offer.version)
+            .map(|entry| &entry.version)
             .max()
     };
     newest(false).or_else(|| newest(true))
@@ -39,7 +39,7 @@ pub(super) fn newest_supported(offered: &[OfferedVersion]) -> Option<&Version> {
 mod tests {
     use super::*;
 
-    fn texts(protocols: &[&str]) -> Vec<String> {
+    fn strings(protocols: &[&str]) -> Vec<String> {
         protocols.iter().map(|&text| text.to_owned()).collect()
     }
 
@@ -55,27 +55,27 @@ mod tests {
             (&["5.0-beta1"][..], Ok(false)),
             (&["5.0", "x"][..], Err("x".to_owned())),
         ] {
-            assert_eq!(is_supported(&texts(protocols)), expected, "{protocols:?}");
+            assert_eq!(is_supported(&strings(protocols)), expected, "{protocols:?}");
         }
     }
 
     #[test]
-    fn suggests_the_newest_version_that_would_do() {
-        let offer = |version: &str, protocol: &str| OfferedVersion {
+    fn suggests_the_newest_supported_version() {
+        let entry = |version: &str, protocol: &str| AvailableVersion {
             discovered: None,
             version: version.parse().unwrap(),
-            protocols: texts(&[protocol]),
+            protocols: strings(&[protocol]),
             platforms: Vec::new(),
         };
         let offered = [
-            offer("0.1.0", "1.0"),
-            offer("2.0.0", "99.0"),
-            offer("1.2.0", "5.0"),
-            offer("1.0.0", "5.0"),
+            entry("0.1.0", "1.0"),
+            entry("2.0.0", "99.0"),
+            entry("1.2.0", "5.0"),
+            entry("1.0.0", "5.0"),
         ];
         assert_eq!(newest_supported(&offered).unwrap().to_string(), "1.2.0");
         assert_eq!(
-            newest_supported(&[offer("1.0.0-rc1", "6.0")]).unwrap().to_string(),
+            newest_supported(&[entry("1.0.0-rc1", "6.0")]).unwrap().to_string(),
             "1.0.0-rc1"
         );
         assert_eq!(newest_supported(&[]), None);

@@ -12,16 +12,16 @@ use url::Url;
 
 use crate::address::{Platform, ProviderAddr};
 use crate::document::{
-    AvailableVersions, OfferedVersion, PackageId, PackageResponse, ReportedPackage, Shasums,
+    AvailableVersion, AvailableVersions, PackageId, PackageResponse, ReportedPackage, Shasums,
     SigningKey,
 };
 use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::hash::Sha256Digest;
-use crate::http::{Client, Memo, RetryPolicy};
-use crate::registry::call::{Call, Caller, Reply};
-use crate::registry::protocol_support::{SUPPORTED, is_supported, newest_supported};
+use crate::http::{Client, RetryPolicy, SingleFlightCache};
+use crate::registry::call::{ApiClient, ApiRequest, ApiResponse};
+use crate::registry::protocol_support::{SUPPORTED_PROTOCOLS, is_supported, newest_supported};
 use crate::registry::registry_error::protocol_violation;
-use crate::registry::{DiscoveryClient, RegistryError, RegistryKind};
+use crate::registry::{DiscoveryClient, ProviderRegistryError, RegistryKind};
 use crate::secret::excerpt;
 use crate::version::Version;
 
@@ -32,7 +32,7 @@ const PACKAGE_CAP: u64 = 4 << 20;
 
 /// What a registry offers for one package. Everything is checked that can be without the archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PackageOffer {
+pub struct RegistryPackageMeta {
     pub id: PackageId,
     /// The plugin protocol versions, unparsed.
     pub protocols: Vec<String>,
@@ -55,8 +55,8 @@ pub struct PackageOffer {
 /// A client for the origin registries of providers.
 #[derive(Debug)]
 pub struct ProviderRegistryClient {
-    caller: Caller,
-    known: Memo<ProviderAddr, AvailableVersions>,
+    api: ApiClient,
+    versions: SingleFlightCache<ProviderAddr, AvailableVersions>,
 }
 
 impl ProviderRegistryClient {
@@ -67,13 +67,13 @@ impl ProviderRegistryClient {
         retry: RetryPolicy,
     ) -> Self {
         Self {
-            caller: Caller {
+            api: ApiClient {
                 http,
                 discovery: discovery.into(),
                 retry,
                 kind: RegistryKind::Providers,
             },
-            known: Memo::default(),
+            versions: SingleFlightCache::default(),
         }
     }
 
@@ -81,14 +81,17 @@ impl ProviderRegistryClient {
     pub async fn available_versions(
         &self,
         addr: &ProviderAddr,
-    ) -> Result<Arc<AvailableVersions>, RegistryError> {
-        let ask = || self.ask_versions(addr);
-        self.known.get_or_ask(addr.clone(), ask).await
+    ) -> Result<Arc<AvailableVersions>, ProviderRegistryError> {
+        let fetch = || self.fetch_versions(addr);
+        self.versions.get_or_try_init(addr.clone(), fetch).await
     }
 
     /// What the registry offers for package `id`.
-    pub async fn package(&self, id: &PackageId) -> Result<PackageOffer, RegistryError> {
-        let what = format!("the metadata of {id}");
+    pub async fn package(
+        &self,
+        id: &PackageId,
+    ) -> Result<RegistryPackageMeta, ProviderRegistryError> {
+        let description = format!("the metadata of {id}");
         let path = format!(
             "{}/{}/{}/download/{}/{}",
             id.addr.namespace(),
@@ -97,57 +100,64 @@ impl ProviderRegistryClient {
             id.platform.os(),
             id.platform.arch()
         );
-        let reply = self.call(&id.addr, path, what, PACKAGE_CAP).await?;
-        if reply.is_not_found() {
-            return Err(self.explain_missing(id).await);
+        let response = self.get(&id.addr, path, description, PACKAGE_CAP).await?;
+        if response.is_not_found() {
+            return Err(self.not_found_error(id).await);
         }
-        reply.expect(&[200])?;
-        let parsed = PackageResponse::parse(&reply.answer.body);
-        let parsed = parsed.map_err(|source| reply.malformed(&source))?;
+        response.expect_status(&[200])?;
+        let parsed = PackageResponse::parse(&response.response.body);
+        let parsed = parsed.map_err(|source| response.malformed_error(&source))?;
         self.check_protocols(id, &parsed.protocols).await?;
-        Ok(offer(id, parsed, &reply.answer.final_url)?)
+        Ok(validate_package(id, parsed, &response.response.final_url)?)
     }
 
     /// When the registry published a version, as far as it says.
-    pub async fn published(
+    pub async fn published_at(
         &self,
         addr: &ProviderAddr,
         version: &Version,
-    ) -> Result<Option<Timestamp>, RegistryError> {
+    ) -> Result<Option<Timestamp>, ProviderRegistryError> {
         let path = format!("{}/{}/{version}", addr.namespace(), addr.ty());
         let release = format!("`{addr}` {version}");
-        let published = self.caller.published(addr.hostname(), path, &release).await?;
-        let answer = self.available_versions(addr).await?;
-        let discovered = answer.offer(version).and_then(|offer| offer.discovered);
+        let published = self.api.published_at(addr.hostname(), path, &release).await?;
+        let versions = self.available_versions(addr).await?;
+        let discovered = versions.get(version).and_then(|entry| entry.discovered);
         Ok(published.max(discovered))
     }
 
-    /// Fetches a SHA256SUMS document or its signature; `what` describes it in errors.
-    pub async fn proof_document(&self, url: &Url, what: &str) -> Result<Vec<u8>, RegistryError> {
-        Ok(self.caller.document(url, what, Shasums::LARGEST).await?)
+    /// Fetches a SHA256SUMS document or its signature; `description` describes it in errors.
+    pub async fn fetch_document(
+        &self,
+        url: &Url,
+        description: &str,
+    ) -> Result<Vec<u8>, ProviderRegistryError> {
+        Ok(self.api.fetch_document(url, description, Shasums::MAX_BYTES).await?)
     }
 
-    async fn ask_versions(&self, addr: &ProviderAddr) -> Result<AvailableVersions, RegistryError> {
-        let what = format!("the versions of `{addr}`");
+    async fn fetch_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<AvailableVersions, ProviderRegistryError> {
+        let description = format!("the versions of `{addr}`");
         let path = format!("{}/{}/versions", addr.namespace(), addr.ty());
-        let reply = self.call(addr, path, what, VERSIONS_CAP).await?;
-        if reply.is_not_found() {
-            return Err(no_such_provider(addr, &reply));
+        let response = self.get(addr, path, description, VERSIONS_CAP).await?;
+        if response.is_not_found() {
+            return Err(no_such_provider(addr, &response));
         }
-        reply.expect(&[200])?;
-        let versions = AvailableVersions::parse(&reply.answer.body);
-        Ok(versions.map_err(|source| reply.malformed(&source))?)
+        response.expect_status(&[200])?;
+        let versions = AvailableVersions::parse(&response.response.body);
+        Ok(versions.map_err(|source| response.malformed_error(&source))?)
     }
 
-    async fn call(
+    async fn get(
         &self,
         addr: &ProviderAddr,
         path: String,
-        what: String,
+        description: String,
         cap: u64,
-    ) -> Result<Reply, Diagnostic> {
-        let call = Call { host: addr.hostname(), path, what, cap };
-        self.caller.call(call).await
+    ) -> Result<ApiResponse, Diagnostic> {
+        let request = ApiRequest { host: addr.hostname(), path, description, cap };
+        self.api.send(request).await
     }
 
     async fn check_protocols(
@@ -164,47 +174,49 @@ impl ProviderRegistryClient {
             return Ok(());
         }
         let listed = self.available_versions(&id.addr).await.ok();
-        let hint = match listed.as_ref().and_then(|answer| newest_supported(&answer.versions)) {
+        let hint = match listed.as_ref().and_then(|response| newest_supported(&response.versions)) {
             Some(newest) => format!("the newest supported version is {newest}"),
             None => format!("no version of `{}` lists a supported protocol", id.addr),
         };
         let protocols = protocols.join(", ");
         let message = format!(
-            "{id} uses plugin protocol {protocols}, but `terraform` and `tofu` support {SUPPORTED}"
+            "{id} uses plugin protocol {protocols}, but `terraform` and `tofu` support {SUPPORTED_PROTOCOLS}"
         );
         Err(ExitCode::NotFound.error(message).hint(hint))
     }
 
     /// Explains a 404 for a package. The list of versions shows whether the provider, the version
     /// or only the platform is missing.
-    async fn explain_missing(&self, id: &PackageId) -> RegistryError {
-        let answer = match self.available_versions(&id.addr).await {
-            Ok(answer) => answer,
+    async fn not_found_error(&self, id: &PackageId) -> ProviderRegistryError {
+        let versions = match self.available_versions(&id.addr).await {
+            Ok(response) => response,
             Err(error) => return error,
         };
-        let newest_where = |wanted: &dyn Fn(&OfferedVersion) -> bool| {
-            let stable = |offer: &&OfferedVersion| !offer.version.is_prerelease();
-            let offers = || answer.versions.iter().filter(|offer| wanted(offer));
-            offers()
-                .rfind(stable)
-                .or_else(|| offers().next_back())
-                .map(|offer| offer.version.clone())
+        let newest_where = |predicate: &dyn Fn(&AvailableVersion) -> bool| {
+            let is_stable = |entry: &&AvailableVersion| !entry.version.is_prerelease();
+            let entries = || versions.versions.iter().filter(|entry| predicate(entry));
+            entries()
+                .rfind(is_stable)
+                .or_else(|| entries().next_back())
+                .map(|entry| entry.version.clone())
         };
-        let asked = |offer: &OfferedVersion| offer.version == id.version;
-        match answer.versions.iter().find(|offer| asked(offer)) {
+        let is_requested = |entry: &AvailableVersion| entry.version == id.version;
+        match versions.versions.iter().find(|entry| is_requested(entry)) {
             None => no_such_version(id, newest_where(&|_| true)),
             // Some registries list platforms that they do not have, so the 404 counts.
-            Some(offer) => platform_not_published(
+            Some(entry) => platform_not_published(
                 id,
-                &without(&offer.platforms, &id.platform),
-                newest_where(&|offer| !asked(offer) && offer.platforms.contains(&id.platform)),
+                &other_platforms(&entry.platforms, &id.platform),
+                newest_where(&|entry| {
+                    !is_requested(entry) && entry.platforms.contains(&id.platform)
+                }),
             ),
         }
     }
 }
 
-fn no_such_provider(addr: &ProviderAddr, reply: &Reply) -> RegistryError {
-    let (host, url) = (addr.hostname(), reply.url());
+fn no_such_provider(addr: &ProviderAddr, response: &ApiResponse) -> ProviderRegistryError {
+    let (host, url) = (addr.hostname(), response.url());
     let message = format!("the registry of `{host}` has no provider `{addr}` (404 from `{url}`)");
     // The public registries hide nothing.
     let hint = if addr.is_implied() {
@@ -214,10 +226,10 @@ fn no_such_provider(addr: &ProviderAddr, reply: &Reply) -> RegistryError {
             "check the address; a private registry may hide `{addr}` from requests without a token"
         )
     };
-    RegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
+    ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
 }
 
-fn no_such_version(id: &PackageId, newest: Option<Version>) -> RegistryError {
+fn no_such_version(id: &PackageId, newest: Option<Version>) -> ProviderRegistryError {
     let PackageId { addr, version, .. } = id;
     let hint = match newest {
         Some(newest) => hint!("the newest version is {newest}").and(hint!(
@@ -228,7 +240,7 @@ fn no_such_version(id: &PackageId, newest: Option<Version>) -> RegistryError {
         None => hint!("the registry lists no versions of `{addr}`"),
     };
     let message = format!("the registry does not offer version {version} of `{addr}`");
-    RegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
+    ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
 }
 
 /// `published` are the platforms of this version, and `newest` is the newest version for this platform.
@@ -236,7 +248,7 @@ fn platform_not_published(
     id: &PackageId,
     published: &[Platform],
     newest: Option<Version>,
-) -> RegistryError {
+) -> ProviderRegistryError {
     let PackageId { addr, version, platform } = id;
     let mut hints = Vec::new();
     if !published.is_empty() {
@@ -250,13 +262,13 @@ fn platform_not_published(
         hints.push(hint!("list the available versions with ", ["versions", addr]));
     }
     let message = format!("`{addr}` {version} is not published for `{platform}`");
-    RegistryError::NoPlatform(ExitCode::NotFound.error(message).with_hints(hints))
+    ProviderRegistryError::NoPlatform(ExitCode::NotFound.error(message).with_hints(hints))
 }
 
 /// The other platforms; empty if there are too many to read, since a registry may list thousands.
-fn without(platforms: &[Platform], missing: &Platform) -> Vec<Platform> {
-    const MOST: usize = 50;
-    if platforms.len() > MOST {
+fn other_platforms(platforms: &[Platform], missing: &Platform) -> Vec<Platform> {
+    const MAX_PLATFORMS: usize = 50;
+    if platforms.len() > MAX_PLATFORMS {
         return Vec::new();
     }
     let others = platforms.iter().filter(|&platform| platform != missing);
@@ -264,32 +276,41 @@ fn without(platforms: &[Platform], missing: &Platform) -> Vec<Platform> {
 }
 
 /// Checks the answer in the order of facts/providers 2.10.
-fn offer(id: &PackageId, answer: PackageResponse, base: &Url) -> Result<PackageOffer, Diagnostic> {
-    if answer.os != id.platform.os() || answer.arch != id.platform.arch() {
-        let got = format!("{}_{}", answer.os, answer.arch);
+fn validate_package(
+    id: &PackageId,
+    response: PackageResponse,
+    base: &Url,
+) -> Result<RegistryPackageMeta, Diagnostic> {
+    if response.os != id.platform.os() || response.arch != id.platform.arch() {
+        let got = format!("{}_{}", response.os, response.arch);
         return Err(protocol_violation(format!(
             "asked the registry for {id}, but it answered for `{got}`"
         )));
     }
-    let download_url = resolve(id, base, "download_url", &answer.download_url)?;
-    let digest = answer.digest(id).map_err(|error| protocol_violation(error.to_string()))?;
-    Ok(PackageOffer {
+    let download_url = resolve_url(id, base, "download_url", &response.download_url)?;
+    let digest = response.digest(id).map_err(|error| protocol_violation(error.to_string()))?;
+    Ok(RegistryPackageMeta {
         id: id.clone(),
         download_url,
         digest,
-        shasums_url: resolve(id, base, "shasums_url", &answer.shasums_url)?,
-        signature_url: resolve(id, base, "shasums_signature_url", &answer.shasums_signature_url)?,
-        protocols: answer.protocols,
-        filename: answer.filename,
-        signing_keys: answer.signing_keys.into(),
-        packages: answer.packages,
+        shasums_url: resolve_url(id, base, "shasums_url", &response.shasums_url)?,
+        signature_url: resolve_url(
+            id,
+            base,
+            "shasums_signature_url",
+            &response.shasums_signature_url,
+        )?,
+        protocols: response.protocols,
+        filename: response.filename,
+        signing_keys: response.signing_keys.into(),
+        packages: response.packages,
     })
 }
 
-fn resolve(
+fn resolve_url(
     id: &PackageId,
     base: &Url,
-    member: &'static str,
+    field: &'static str,
     value: &str,
 ) -> Result<Url, Diagnostic> {
     let url = base.join(value).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
@@ -298,7 +319,7 @@ fn resolve(
     url.filter(|_| !value.is_empty()).ok_or_else(|| {
         let got = excerpt(value, 200);
         protocol_violation(format!(
-            "the registry returned `{got}` as `{member}` of {id}, expected an http or https URL"
+            "the registry returned `{got}` as `{field}` of {id}, expected an http or https URL"
         ))
     })
 }

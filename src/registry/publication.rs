@@ -8,19 +8,19 @@ use serde::Deserialize;
 use crate::address::{Hostname, Tool};
 use crate::document::json;
 use crate::failure::Diagnostic;
-use crate::registry::call::{Call, Caller};
+use crate::registry::call::{ApiClient, ApiRequest};
 
 /// The answer contains texts from the documentation of the release.
-const CAP: u64 = 16 << 20;
+const MAX_RESPONSE_SIZE: u64 = 16 << 20;
 
 #[derive(Deserialize)]
 struct ReleaseResponse {
     published_at: Option<Timestamp>,
 }
 
-impl Caller {
+impl ApiClient {
     /// When the release at `path` was published; `None` if the registry of `host` does not say.
-    pub(super) async fn published(
+    pub(super) async fn published_at(
         &self,
         host: &Hostname,
         path: String,
@@ -29,16 +29,17 @@ impl Caller {
         if host.for_comparison() != Tool::Terraform.default_host() {
             return Ok(None);
         }
-        let what = format!("the publication date of {release}");
-        let reply = self.call(Call { host, path, what, cap: CAP }).await?;
-        let time =
-            json::from_first_value(&reply.answer.body).map(|it: ReleaseResponse| it.published_at);
+        let description = format!("the publication date of {release}");
+        let response =
+            self.send(ApiRequest { host, path, description, cap: MAX_RESPONSE_SIZE }).await?;
+        let time = json::from_first_value(&response.response.body)
+            .map(|it: ReleaseResponse| it.published_at);
         // A `host` block may name a mirror that has nothing but the protocol. A web server then answers
         // with a page, or refuses to list a directory.
-        if self.discovery.is_configured(host) && reply.answer.status < 500 {
+        if self.discovery.has_override(host) && response.response.status < 500 {
             return Ok(time.unwrap_or_default());
         }
-        reply.expect(&[200])?;
-        time.map_err(|source| reply.malformed(&source))
+        response.expect_status(&[200])?;
+        time.map_err(|source| response.malformed_error(&source))
     }
 }

@@ -1,12 +1,12 @@
 //! The error of provider registries and network mirrors, and hints for all registries.
 
 use crate::address::Hostname;
-use crate::auth::variable_for;
+use crate::auth::token_variable_name;
 use crate::failure::{Classification, Classify, Diagnostic, ExitCode, Hint, hint};
 
 /// Why a provider registry or network mirror gave no usable response.
 #[derive(Debug, thiserror::Error)]
-pub enum RegistryError {
+pub enum ProviderRegistryError {
     /// The server does not have the provider or the version.
     #[error(transparent)]
     NotFound(Diagnostic),
@@ -21,7 +21,7 @@ pub enum RegistryError {
     Other(#[from] Diagnostic),
 }
 
-impl Classify for RegistryError {
+impl Classify for ProviderRegistryError {
     fn classify(&self) -> Classification {
         match self {
             Self::NotFound(error)
@@ -39,7 +39,8 @@ pub(super) fn protocol_violation(message: impl Into<String>) -> Diagnostic {
 
 /// The hint for setting a token for `host`.
 pub(super) fn token_hint(host: &Hostname) -> Hint {
-    let variable = variable_for(host).map(|name| format!("`{name}` or in ")).unwrap_or_default();
+    let variable =
+        token_variable_name(host).map(|name| format!("`{name}` or in ")).unwrap_or_default();
     hint!("log in with ", ["login", host]).or(format!(
         "set a token for it in {variable}a `credentials \"{host}\"` block of the CLI configuration"
     ))

@@ -7,14 +7,14 @@ use url::Url;
 
 use crate::address::Hostname;
 use crate::document::{
-    JsonError, LoginService, LoginServiceError, json, keeps_secrets, resolve_service_url,
+    JsonError, LoginService, LoginServiceError, is_https_or_loopback, json, resolve_service_url,
 };
 use crate::failure::{Diagnostic, ExitCode};
-use crate::http::may_refer_to;
+use crate::http::is_safe_reference;
 use crate::secret::{RedactedUrl, excerpt};
 
 /// The only service whose value is not just a URL.
-pub(super) const LOGIN: &str = "login.v1";
+pub(super) const LOGIN_SERVICE: &str = "login.v1";
 
 /// The id of a service: its name, `.v`, and the version of its protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -57,7 +57,7 @@ impl RegistryKind {
     }
 
     /// The word for this kind in messages.
-    pub(super) fn of_one(self) -> &'static str {
+    pub(super) fn noun(self) -> &'static str {
         match self {
             Self::Providers => "provider",
             Self::Modules => "module",
@@ -71,26 +71,26 @@ pub struct Services {
     host: Hostname,
     base: Url,
     values: BTreeMap<String, Option<String>>,
-    hops: Vec<RedactedUrl>,
+    redirect_chain: Vec<RedactedUrl>,
     login: Option<Value>,
 }
 
 impl Services {
     /// Collects what was found for `host`. `None` stands for a value that is not a string.
     pub fn new(host: Hostname, base: Url, values: BTreeMap<String, Option<String>>) -> Self {
-        Self { host, base, values, hops: Vec::new(), login: None }
+        Self { host, base, values, redirect_chain: Vec::new(), login: None }
     }
 
     /// Adds the URLs visited during discovery.
     #[must_use]
-    pub fn found_by(self, hops: Vec<RedactedUrl>) -> Self {
-        Self { hops, ..self }
+    pub fn with_redirect_chain(self, redirect_chain: Vec<RedactedUrl>) -> Self {
+        Self { redirect_chain, ..self }
     }
 
     /// All URLs visited to get the discovery document, including redirects; empty if no request was
     /// made.
-    pub fn hops(&self) -> &[RedactedUrl] {
-        &self.hops
+    pub fn redirect_chain(&self) -> &[RedactedUrl] {
+        &self.redirect_chain
     }
 
     /// Adds the value of `login.v1`, the only service that is not just a URL.
@@ -107,10 +107,10 @@ impl Services {
 
     /// The announced versions of a service, usable or not. For example, `tfe` finds `tfe.v2` and
     /// `tfe.v2.1`.
-    pub fn versions_of(&self, name: &str) -> Vec<String> {
-        let is_one =
+    pub fn service_versions(&self, name: &str) -> Vec<String> {
+        let is_version =
             |key: &&String| key.strip_prefix(name).is_some_and(|rest| rest.starts_with('.'));
-        self.values.keys().filter(is_one).cloned().collect()
+        self.values.keys().filter(is_version).cloned().collect()
     }
 
     /// Parses a discovery document from the URL `base`: a single object, or `null` (facts/providers
@@ -118,7 +118,7 @@ impl Services {
     pub fn parse(host: Hostname, base: Url, document: &[u8]) -> Result<Self, JsonError> {
         let members: Option<BTreeMap<String, Value>> = json::from_slice(document)?;
         let members = members.unwrap_or_default();
-        let login = members.get(LOGIN).cloned();
+        let login = members.get(LOGIN_SERVICE).cloned();
         let values = members.into_iter().map(|(id, it)| (id, it.as_str().map(str::to_owned)));
         Ok(Self::new(host, base, values.collect()).with_login(login))
     }
@@ -132,30 +132,32 @@ impl Services {
     pub fn url(&self, service: ServiceId) -> Result<Url, Diagnostic> {
         match self.values.get(service.as_str()) {
             Some(Some(value)) => self.resolve(service, value),
-            Some(None) | None => Err(self.not_offered(service)),
+            Some(None) | None => Err(self.not_offered_error(service)),
         }
     }
 
     fn resolve(&self, service: ServiceId, value: &str) -> Result<Url, Diagnostic> {
-        let refused = |reason| {
-            let (host, value, id) = (&self.host, redacted(value), service.as_str());
+        let url_error = |reason| {
+            let (host, value, id) = (&self.host, redact(value), service.as_str());
             bad_discovery(
                 host,
                 format!("`{host}` has the invalid URL `{value}` for `{id}`: {reason}"),
             )
         };
-        let url = resolve_service_url(&self.base, value).map_err(|bad| refused(bad.reason()))?;
+        let url = resolve_service_url(&self.base, value).map_err(|bad| url_error(bad.reason()))?;
         // A user may configure a service without TLS in a `host` block. A document received over
         // https may only announce one on its own host, because the service gets the token (promise 5).
-        if !self.hops.is_empty() && !keeps_secrets(&url) && !may_refer_to(&self.host.url("/"), &url)
+        if !self.redirect_chain.is_empty()
+            && !is_https_or_loopback(&url)
+            && !is_safe_reference(&self.host.url("/"), &url)
         {
-            return Err(refused("it leads from https to an unencrypted connection"));
+            return Err(url_error("it leads from https to an unencrypted connection"));
         }
         Ok(url)
     }
 
-    fn not_offered(&self, service: ServiceId) -> Diagnostic {
-        let others: Vec<String> = self
+    fn not_offered_error(&self, service: ServiceId) -> Diagnostic {
+        let other_versions: Vec<String> = self
             .values
             .keys()
             .filter(|key| key.starts_with(service.name_with_dot()))
@@ -164,11 +166,11 @@ impl Services {
         let (host, id) = (&self.host, service.as_str());
         let message = if self.values.contains_key(id) {
             format!("host `{host}` offers `{id}`, but not as a URL")
-        } else if others.is_empty() {
+        } else if other_versions.is_empty() {
             format!("host `{host}` does not offer a registry of this kind (`{id}`)")
         } else {
-            let others = others.join("`, `");
-            format!("host `{host}` does not offer `{id}` in a usable form, only `{others}`")
+            let other_versions = other_versions.join("`, `");
+            format!("host `{host}` does not offer `{id}` in a usable form, only `{other_versions}`")
         };
         ExitCode::NotFound.error(message).hint(format!(
             "check the hostname in the address, or set the registry's URL in a `host \"{host}\"` block of the CLI configuration"
@@ -185,9 +187,9 @@ pub(super) fn bad_discovery(host: &Hostname, message: String) -> Diagnostic {
 }
 
 /// Prepares a value for messages: masks passwords in URLs and truncates long text.
-fn redacted(value: &str) -> String {
+fn redact(value: &str) -> String {
     match Url::parse(value) {
-        Ok(url) => RedactedUrl::of(&url).to_string(),
+        Ok(url) => RedactedUrl::new(&url).to_string(),
         Err(_) => excerpt(value, 200),
     }
 }
@@ -230,29 +232,29 @@ mod tests {
     }
 
     #[test]
-    fn document_that_came_by_https_names_no_other_host_without_tls() {
-        let asked = vec![RedactedUrl::of(&"https://example.com/".parse().unwrap())];
+    fn https_document_cannot_announce_http_on_another_host() {
+        let redirect_chain = vec![RedactedUrl::new(&"https://example.com/".parse().unwrap())];
         for (value, is_refused) in [
             ("http://example.net/v1/", true),
             ("http://example.com/v1/", false),
             ("http://127.0.0.1/v1/", false),
             ("/v1/", false),
         ] {
-            let services = services(value).found_by(asked.clone());
+            let services = services(value).with_redirect_chain(redirect_chain.clone());
             let url = services.url(ServiceId::PROVIDERS_V1);
             assert_eq!(url.is_err(), is_refused, "{value}");
         }
     }
 
     #[test]
-    fn refusals_show_no_password() {
+    fn errors_do_not_contain_passwords() {
         let error = services("https://u:hunter2@example.com/").url(ServiceId::PROVIDERS_V1);
         let text = error.unwrap_err().to_string();
         assert!(text.contains("https://***@example.com/"), "{text}");
     }
 
     #[test]
-    fn tells_other_versions_of_the_service() {
+    fn reports_other_versions_of_the_service() {
         let services = Services::new(
             "example.com".parse().unwrap(),
             "https://example.com/".parse().unwrap(),

@@ -9,56 +9,59 @@ use parking_lot::RwLock;
 use url::Url;
 use url::form_urlencoded::byte_serialize;
 
-use super::{Secret, masked_at};
+use super::{Secret, redact_ranges};
 
-static KNOWN: RwLock<BTreeSet<String>> = RwLock::new(BTreeSet::new());
+static KNOWN_SECRETS: RwLock<BTreeSet<String>> = RwLock::new(BTreeSet::new());
 
 impl Secret {
     /// Masks this secret in all later output if `data` contains it. A short secret could be part
     /// of any text by chance, and is left alone.
-    pub fn hide_if_in(&self, data: &[u8]) {
+    pub fn register_if_in(&self, data: &[u8]) {
         let encoded = Self::new(byte_serialize(self.0.as_bytes()).collect::<String>());
         let forms = [self, &encoded];
-        if !self.is_short() && forms.iter().any(|form| form.masked_in(data.to_vec()) != data) {
-            hide(forms.map(|form| form.0.clone()));
+        if !self.is_short() && forms.iter().any(|form| form.redact_bytes(data.to_vec()) != data) {
+            register(forms.map(|form| form.0.clone()));
         }
     }
 }
 
 /// Masks the tokens in the path of a configured URL in all later output. Some repository managers
 /// expect them there.
-pub fn hide_tokens_in_path(url: &Url) {
-    hide(tokens_in(url.path()).map(str::to_owned));
+pub fn register_path_tokens(url: &Url) {
+    register(find_tokens(url.path()).map(str::to_owned));
 }
 
 /// Masks the known secrets in a text.
-pub fn without_known_secrets(text: &str) -> String {
-    let known = KNOWN.read();
-    masked_at(text, known.iter().flat_map(|secret| Secret::new(secret).places_in(text)).collect())
+pub fn redact_known_secrets(text: &str) -> String {
+    let known = KNOWN_SECRETS.read();
+    redact_ranges(
+        text,
+        known.iter().flat_map(|secret| Secret::new(secret).find_ranges(text)).collect(),
+    )
 }
 
 /// At most `length` characters of untrusted text, for a message. A secret is masked before the cut,
 /// since its start alone would not be recognised.
 pub fn excerpt(text: &str, length: usize) -> String {
-    let text = without_known_secrets(text);
+    let text = redact_known_secrets(text);
     match text.char_indices().nth(length) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text,
     }
 }
 
-fn hide(secrets: impl IntoIterator<Item = String>) {
-    KNOWN.write().extend(secrets);
+fn register(secrets: impl IntoIterator<Item = String>) {
+    KNOWN_SECRETS.write().extend(secrets);
 }
 
 /// The segments that follow the usual end of a service's path, and long ones that are not names.
-fn tokens_in(path: &str) -> impl Iterator<Item = &str> {
+fn find_tokens(path: &str) -> impl Iterator<Item = &str> {
     let ends = ["/v1/providers/", "/v1/modules/"];
     let (start, rest) = ends.iter().find_map(|end| path.split_once(end)).unwrap_or((path, ""));
-    let is_odd =
+    let looks_random =
         |segment: &&str| segment.len() >= 12 && !segment.split(['-', '_', '.']).all(is_word);
     let appended = rest.split('/').filter(|segment| !Secret::new(*segment).is_short());
-    start.split('/').filter(is_odd).chain(appended)
+    start.split('/').filter(looks_random).chain(appended)
 }
 
 /// Whether the text reads like `terraform`, `MyCompany`, `PROD` or `team12`.
@@ -76,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tokens_in_a_path_are_told_from_names() {
+    fn tokens_in_a_path_are_distinguished_from_names() {
         for (path, token) in [
             ("/repository/tf/v1/providers/aW52ZW50ZWQtdG9rZW4/", Some("aW52ZW50ZWQtdG9rZW4")),
             ("/v1/modules/open-sesame/", Some("open-sesame")),
@@ -85,17 +88,17 @@ mod tests {
             ("/artifactory/api/terraform/MyCompany-PROD-team12/v1/providers/", None),
             ("/api/v4/packages/terraform/modules/v1/", None),
         ] {
-            assert!(tokens_in(path).eq(token), "{path}");
+            assert!(find_tokens(path).eq(token), "{path}");
         }
     }
 
     #[test]
     fn secret_is_masked_once_data_has_repeated_it() {
         let (secret, text) = (Secret::new("known/by=this-test"), "known/by=this-test");
-        secret.hide_if_in(b"other data");
-        assert_eq!(without_known_secrets(text), text);
-        secret.hide_if_in(b"/files/known%2Fby%3Dthis-test/a.zip");
-        assert_eq!(without_known_secrets(&format!("{text} known%2Fby%3Dthis-test")), "*** ***");
+        secret.register_if_in(b"other data");
+        assert_eq!(redact_known_secrets(text), text);
+        secret.register_if_in(b"/files/known%2Fby%3Dthis-test/a.zip");
+        assert_eq!(redact_known_secrets(&format!("{text} known%2Fby%3Dthis-test")), "*** ***");
         assert_eq!(excerpt(&format!("a {text} b"), 6), "a *** …");
     }
 }

@@ -5,7 +5,7 @@
 //! belong to the password or to the path, it is treated as part of the password.
 
 /// Query keys whose values are not secret.
-const SHOWN_KEYS: [&str; 12] = [
+const PUBLIC_QUERY_KEYS: [&str; 12] = [
     "ref",
     "depth",
     "rev",
@@ -25,52 +25,52 @@ const AUTHORITY_ENDS: [char; 3] = ['/', '?', '#'];
 
 /// No real login is longer, and no real password has more quotation marks. These limits keep the
 /// run time linear for hostile text.
-const LONGEST_LOGIN: usize = 1000;
-const MOST_QUOTES: usize = 8;
+const MAX_USERINFO_LEN: usize = 1000;
+const MAX_QUOTES: usize = 8;
 
 /// The characters that start a part of a query, or a fragment.
 const PAIR_STARTS: [char; 3] = ['?', '&', '#'];
 
 /// From this length on, a list of numbers counts as quoted bytes. Libraries quote a line of a PEM file that they
 /// cannot read in this way. If its line breaks were lost, it is a whole private key.
-const QUOTED_BYTES: usize = 100;
+const MIN_BYTE_LIST_LEN: usize = 100;
 
 /// Masks the secrets of all URLs in a text, e.g. the output of another program, known secrets, and
 /// quoted bytes.
-pub fn masked(text: &str) -> String {
-    let text = masked_urls(&super::without_known_secrets(text));
+pub fn redact(text: &str) -> String {
+    let text = redact_urls(&super::redact_known_secrets(text));
     let mut parts = text.split('[');
     let start = parts.next().unwrap_or_default().to_owned();
-    parts.fold(start, |shown, part| {
+    parts.fold(start, |redacted, part| {
         let after = part.trim_start_matches(|c: char| c.is_ascii_digit() || ", ".contains(c));
-        let is_bytes = part.len() - after.len() >= QUOTED_BYTES;
-        if is_bytes { shown + "[***" + after } else { shown + "[" + part }
+        let is_bytes = part.len() - after.len() >= MIN_BYTE_LIST_LEN;
+        if is_bytes { redacted + "[***" + after } else { redacted + "[" + part }
     })
 }
 
-fn masked_urls(text: &str) -> String {
-    let mut shown = String::with_capacity(text.len());
+fn redact_urls(text: &str) -> String {
+    let mut redacted = String::with_capacity(text.len());
     let mut rest = text;
     while let Some((start, end)) = next_url(rest) {
-        shown.push_str(&rest[..start]);
-        shown.push_str(&masked_url(&rest[start..end]));
+        redacted.push_str(&rest[..start]);
+        redacted.push_str(&redact_url(&rest[start..end]));
         rest = &rest[end..];
     }
-    shown + rest
+    redacted + rest
 }
 
 /// Masks the secrets of a single URL, even if it is invalid.
-pub fn masked_url(url: &str) -> String {
+pub fn redact_url(url: &str) -> String {
     let (getter, url) = url.split_at(getter_length(url));
     let (scheme, rest) = url.split_at(scheme_length(url));
-    let has_login = !scheme.is_empty() || is_bare_login(url);
-    let Some(end) = login_end(rest).filter(|_| has_login) else {
-        return format!("{getter}{scheme}{}", masked_query(rest));
+    let has_userinfo = !scheme.is_empty() || is_bare_userinfo(url);
+    let Some(end) = userinfo_end(rest).filter(|_| has_userinfo) else {
+        return format!("{getter}{scheme}{}", redact_query(rest));
     };
-    let (login, rest) = rest.split_at(end);
-    let rest = masked_query(rest.strip_prefix('@').unwrap_or_default());
-    let login = if is_ssh_user(scheme, login) { login } else { "***" };
-    format!("{getter}{scheme}{login}@{rest}")
+    let (userinfo, rest) = rest.split_at(end);
+    let rest = redact_query(rest.strip_prefix('@').unwrap_or_default());
+    let userinfo = if is_ssh_user(scheme, userinfo) { userinfo } else { "***" };
+    format!("{getter}{scheme}{userinfo}@{rest}")
 }
 
 /// Finds the start and the end of the next URL, of a query without one, or of the rest of a query with a space in it.
@@ -92,18 +92,18 @@ fn is_pair(text: &str) -> bool {
 }
 
 /// Whether the character can be part of a scheme, user or host name.
-fn is_of_name(c: char) -> bool {
+fn is_name_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || "+-._%".contains(c)
 }
 
 /// The length of the name at the start of `text`.
 fn name_length(text: &str) -> usize {
-    text.find(|c| !is_of_name(c)).unwrap_or(text.len())
+    text.find(|c| !is_name_char(c)).unwrap_or(text.len())
 }
 
 /// The start of the name at the end of `text`.
 fn name_start(text: &str) -> usize {
-    text.trim_end_matches(is_of_name).len()
+    text.trim_end_matches(is_name_char).len()
 }
 
 fn begins_url(text: &str, start: usize, colon: usize) -> bool {
@@ -111,16 +111,16 @@ fn begins_url(text: &str, start: usize, colon: usize) -> bool {
     let begins_word = before.is_none_or(|c| !matches!(c, '/' | '@' | '\\') && !c.is_alphanumeric())
         || ["//", "./"].iter().any(|it| text[..start].ends_with(it));
     start < colon
-        && (scheme_length(&text[start..]) > 0 || (begins_word && is_bare_login(&text[start..])))
+        && (scheme_length(&text[start..]) > 0 || (begins_word && is_bare_userinfo(&text[start..])))
 }
 
 /// Whether the text starts with `USER:PASSWORD@`, without a scheme. `git@HOST:PATH` does not count.
-fn is_bare_login(text: &str) -> bool {
+fn is_bare_userinfo(text: &str) -> bool {
     let Some(password) = text[name_length(text)..].strip_prefix(':') else {
         return false;
     };
-    let mut login = password.char_indices().take(LONGEST_LOGIN);
-    let end = login.find(|&(_, c)| c == '@' || is_end(c));
+    let mut userinfo = password.char_indices().take(MAX_USERINFO_LEN);
+    let end = userinfo.find(|&(_, c)| c == '@' || is_url_terminator(c));
     end.is_some_and(|(at, c)| at > 0 && c == '@')
         && !password.starts_with([':', '/', '\\'])
         && !is_port(password)
@@ -144,18 +144,18 @@ fn quote_before(text: &str) -> Option<char> {
 fn url_length(text: &str, quote: Option<char>) -> usize {
     let closing = quote.and_then(|quote| {
         let marks = text.match_indices(quote).map(|(at, _)| at);
-        let mut marks = marks.take(MOST_QUOTES);
+        let mut marks = marks.take(MAX_QUOTES);
         // A quotation mark inside a password is followed by the rest of the password.
         marks.find(|at| {
-            let behind = text[at + 1..].chars().next();
-            behind.is_none_or(|c| c.is_whitespace() || ",;:.)]}".contains(c))
+            let after = text[at + 1..].chars().next();
+            after.is_none_or(|c| c.is_whitespace() || ",;:.)]}".contains(c))
         })
     });
-    closing.or_else(|| text.find(is_end)).unwrap_or(text.len())
+    closing.or_else(|| text.find(is_url_terminator)).unwrap_or(text.len())
 }
 
 /// Whether the character ends a URL that is not in quotation marks.
-fn is_end(c: char) -> bool {
+fn is_url_terminator(c: char) -> bool {
     c.is_whitespace() || c.is_control() || "`\"<>".contains(c)
 }
 
@@ -190,7 +190,7 @@ fn scheme_length(url: &str) -> usize {
 }
 
 /// The position of the `@` after user name and password, or the end of a login that was cut off.
-fn login_end(rest: &str) -> Option<usize> {
+fn userinfo_end(rest: &str) -> Option<usize> {
     let authority = &rest[..rest.find(AUTHORITY_ENDS).unwrap_or(rest.len())];
     let inner = authority.rfind('@');
     let host = inner.map_or(authority, |at| &authority[at + 1..]);
@@ -199,8 +199,8 @@ fn login_end(rest: &str) -> Option<usize> {
         return last.or(Some(rest.len()));
     }
     // Half of a token also looks like a host, unless the real host follows.
-    let may_be_token = inner.is_some() || !(host.is_empty() || is_known_host(host));
-    last.filter(|at| may_be_token && is_known_host_and_path(&rest[at + 1..])).or(inner)
+    let may_be_token = inner.is_some() || !(host.is_empty() || is_definitely_host(host));
+    last.filter(|at| may_be_token && is_definitely_host_and_path(&rest[at + 1..])).or(inner)
 }
 
 /// Whether the text could be a host with an optional port.
@@ -218,7 +218,7 @@ fn is_host(text: &str) -> bool {
 }
 
 /// Whether the text is clearly a host, and not just possibly one.
-fn is_known_host(text: &str) -> bool {
+fn is_definitely_host(text: &str) -> bool {
     let name = text.rsplit_once(':').map_or(text, |(name, _)| name);
     let (_, last) = name.rsplit_once('.').unwrap_or_default();
     let is_top_level = last.len() > 1 && last.bytes().all(|byte| byte.is_ascii_alphabetic());
@@ -226,66 +226,68 @@ fn is_known_host(text: &str) -> bool {
     is_host(text) && (is_top_level || is_address || name == "localhost")
 }
 
-fn is_known_host_and_path(text: &str) -> bool {
+fn is_definitely_host_and_path(text: &str) -> bool {
     let host = text.split_once('/').map(|(host, _)| host);
-    host.is_some_and(is_known_host)
+    host.is_some_and(is_definitely_host)
 }
 
 /// Whether the login is an SSH user without a password, as in `ssh://git@HOST`.
-fn is_ssh_user(scheme: &str, login: &str) -> bool {
-    scheme.ends_with("ssh://") && name_start(login) == 0
+fn is_ssh_user(scheme: &str, userinfo: &str) -> bool {
+    scheme.ends_with("ssh://") && name_start(userinfo) == 0
 }
 
 /// Masks the values in queries and fragments.
-fn masked_query(address: &str) -> String {
+fn redact_query(address: &str) -> String {
     let (path, mut rest) = address.split_at(address.find(PAIR_STARTS).unwrap_or(address.len()));
-    let mut shown = match path.split_once(';') {
-        Some((path, pair)) if is_pair(pair) => format!("{path};{}", masked_pair(pair, &SHOWN_KEYS)),
+    let mut redacted = match path.split_once(';') {
+        Some((path, pair)) if is_pair(pair) => {
+            format!("{path};{}", redact_pair(pair, &PUBLIC_QUERY_KEYS))
+        }
         Some(_) | None => path.to_owned(),
     };
     let mut separator = if address.starts_with('&') { '&' } else { '?' };
     // A fragment or a value can contain another query, whose keys mean nothing here.
     let mut is_nested = false;
     while let Some(start) = rest.chars().next() {
-        let behind = &rest[1..];
-        let (pair, next) = behind.split_at(behind.find(PAIR_STARTS).unwrap_or(behind.len()));
+        let after = &rest[1..];
+        let (pair, next) = after.split_at(after.find(PAIR_STARTS).unwrap_or(after.len()));
         rest = next;
         is_nested |= start == '#' || (start == '?' && separator == '&');
         if !pair.is_empty() {
-            shown.push(if start == '#' { '#' } else { separator });
+            redacted.push(if start == '#' { '#' } else { separator });
             separator = '&';
-            shown.push_str(&masked_pair(pair, if is_nested { &[] } else { &SHOWN_KEYS }));
+            redacted.push_str(&redact_pair(pair, if is_nested { &[] } else { &PUBLIC_QUERY_KEYS }));
         }
     }
-    shown
+    redacted
 }
 
-fn masked_pair(pair: &str, shown: &[&str]) -> String {
+fn redact_pair(pair: &str, public_keys: &[&str]) -> String {
     match pair.split_once('=') {
-        Some((key, value)) if shown.contains(&key) => {
+        Some((key, value)) if public_keys.contains(&key) => {
             // An encoded login, or another query.
             let upper = value.to_ascii_uppercase();
-            let hides_secret = (upper.contains("%40") && upper.contains("%2"))
+            let may_contain_secret = (upper.contains("%40") && upper.contains("%2"))
                 || ["%3F", "%3D", "="].iter().any(|mark| upper.contains(mark));
-            let value = if hides_secret { "***" } else { &masked(value) };
+            let value = if may_contain_secret { "***" } else { &redact(value) };
             format!("{key}={value}")
         }
         // A secret without a name can contain `=`, and programs that rewrite a query add one.
         Some((key, value))
-            if !is_key(key)
+            if !looks_like_key(key)
                 || value.is_empty()
                 || ["=", "%3D"].iter().any(|it| value.starts_with(it)) =>
         {
             "***".to_owned()
         }
         Some((key, _)) => format!("{key}=***"),
-        None if shown.contains(&pair) => pair.to_owned(),
+        None if public_keys.contains(&pair) => pair.to_owned(),
         None => "***".to_owned(),
     }
 }
 
 /// Whether the text looks like the name of a value, and not like a part of a token.
-fn is_key(text: &str) -> bool {
+fn looks_like_key(text: &str) -> bool {
     let is_words = text.chars().all(|c| c.is_ascii_alphabetic() || "-_.".contains(c));
     text.len() <= if is_words { 32 } else { 8 }
 }
@@ -301,7 +303,7 @@ mod tests {
         for key in ["-----BEGIN KEY----- X\n", "-----BEGIN KEY-----X-----END KEY-----\n"] {
             let key = key.replace('X', &"A".repeat(64));
             let error = CertificateDer::from_pem_slice(key.as_bytes()).unwrap_err().to_string();
-            assert!(masked(&error).ends_with(": [***]"), "{error}");
+            assert!(redact(&error).ends_with(": [***]"), "{error}");
         }
     }
 
@@ -332,15 +334,15 @@ mod tests {
             ),
             ("https://h/a?checksum=file%3Ahttps%3A%2F%2Fu%3Apw%40h", "https://h/a?checksum=***"),
         ] {
-            assert_eq!(masked_url(url), expected);
-            assert_eq!(masked(url), expected);
-            assert_eq!(masked(expected), expected, "twice");
+            assert_eq!(redact_url(url), expected);
+            assert_eq!(redact(url), expected);
+            assert_eq!(redact(expected), expected, "twice");
         }
     }
 
     #[test]
     fn passwords_with_unencoded_characters_are_masked() {
-        for login in [
+        for userinfo in [
             "ci:pa/hunter2",
             "ci:hunter2#x",
             "ci:hunter2?x",
@@ -358,10 +360,10 @@ mod tests {
         ] {
             for quote in ['`', '\''] {
                 let text =
-                    format!("cannot get {quote}git::https://{login}@example.com/x{quote}: 404");
+                    format!("cannot get {quote}git::https://{userinfo}@example.com/x{quote}: 404");
                 let expected =
                     format!("cannot get {quote}git::https://***@example.com/x{quote}: 404");
-                assert_eq!(masked(&text), expected, "{login}");
+                assert_eq!(redact(&text), expected, "{userinfo}");
             }
         }
     }
@@ -375,7 +377,7 @@ mod tests {
             ("source ci:hunter2@example.com/x", "source ***@example.com/x"),
             ("git::ci:hunter2@example.com/x", "git::***@example.com/x"),
         ] {
-            assert_eq!(masked(text), expected);
+            assert_eq!(redact(text), expected);
         }
     }
 
@@ -397,22 +399,22 @@ mod tests {
             ":",
             "",
         ] {
-            assert_eq!(masked(text), text);
+            assert_eq!(redact(text), text);
         }
     }
 
     #[test]
-    fn query_goes_on_after_a_space_or_a_quotation_mark() {
+    fn query_continues_after_a_space_or_a_quotation_mark() {
         for value in ["a; name=b", "\"a\"", "<a>"] {
-            let shown = masked(&format!("LFS: https://h/a?type={value}&sig=hunter2 failed"));
-            assert!(shown.ends_with("&sig=*** failed"), "{shown}");
+            let redacted = redact(&format!("LFS: https://h/a?type={value}&sig=hunter2 failed"));
+            assert!(redacted.ends_with("&sig=*** failed"), "{redacted}");
         }
     }
 
     #[test]
     fn nested_queries_are_masked() {
         for url in ["https://h/a?next=https://x/?ref=hunter2", "https://h/a#b?ref=hunter2"] {
-            assert!(!masked_url(url).contains("hunter2"), "{url}");
+            assert!(!redact_url(url).contains("hunter2"), "{url}");
         }
     }
 }

@@ -14,37 +14,39 @@ use jiff::Timestamp;
 
 use crate::address::ProviderAddr;
 use crate::config::cli_config::InstallationMethod;
-use crate::document::{AvailableVersions, OfferedVersion, PackageId, Verdict, Voucher};
+use crate::document::{AvailableVersion, AvailableVersions, PackageId, TrustSource, Verdict};
 use crate::failure::{Diagnostic, ExitCode, hint};
-use crate::source::{FilesystemMirrorSource, LayoutUse, Owner, PackageMeta, Source, SourceError};
+use crate::source::{
+    AcceptedLayouts, FilesystemMirrorSource, PackageMeta, PackageSource, SourceError, SourceTrust,
+};
 use crate::version::Version;
 
 /// A source and the providers that it serves.
 #[derive(Debug)]
-pub struct ChainLink {
+pub struct ChainedSource {
     /// The installation method, as shown in messages.
     pub name: String,
-    pub rule: ServingRule,
-    pub source: Box<dyn Source>,
+    pub filter: SourceFilter,
+    pub source: Box<dyn PackageSource>,
     /// Who put the packages there.
-    pub owner: Owner,
+    pub trust: SourceTrust,
 }
 
 /// Which providers a method serves.
 #[derive(Debug)]
-pub enum ServingRule {
+pub enum SourceFilter {
     /// Those selected by the patterns of a configured method.
     Patterns(InstallationMethod),
-    Every,
+    All,
     /// All of them, in a directory of `-plugin-dir`.
     PluginDir,
     /// Those without any package in these implied local mirrors.
-    NotIn(Vec<PathBuf>),
+    NotInLocalMirrors(Vec<PathBuf>),
 }
 
 /// Whether a link serves a provider, and why.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Service {
+pub struct FilterDecision {
     pub is_served: bool,
     /// As shown in messages.
     pub reason: String,
@@ -53,214 +55,226 @@ pub struct Service {
 /// Queries several sources as if they were one.
 #[derive(Debug)]
 pub struct SourceChain {
-    links: Vec<ChainLink>,
+    sources: Vec<ChainedSource>,
     /// Where the methods are configured, as shown in messages.
-    block: String,
+    config_location: String,
 }
 
 impl SourceChain {
-    /// Creates a chain of `links`. `block` is the file and line that configures them.
-    pub fn new(links: Vec<ChainLink>, block: String) -> Self {
-        Self { links, block }
+    /// Creates a chain of `sources`. `config_location` is the file and line that configures them.
+    pub fn new(sources: Vec<ChainedSource>, config_location: String) -> Self {
+        Self { sources, config_location }
     }
 
     /// The links in the order in which they are queried.
-    pub fn links(&self) -> &[ChainLink] {
-        &self.links
+    pub fn sources(&self) -> &[ChainedSource] {
+        &self.sources
     }
 
-    async fn serving(&self, addr: &ProviderAddr) -> Result<Vec<&ChainLink>, SourceError> {
-        let mut serving = Vec::new();
-        for link in &self.links {
-            if link.rule.service(addr).await.is_served {
-                serving.push(link);
+    async fn matching_sources(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Vec<&ChainedSource>, SourceError> {
+        let mut matching = Vec::new();
+        for source in &self.sources {
+            if source.filter.evaluate(addr).await.is_served {
+                matching.push(source);
             }
         }
-        if serving.is_empty() {
-            let block = &self.block;
+        if matching.is_empty() {
+            let config_location = &self.config_location;
             let error = ExitCode::NotFound.error(format!("no installation method serves `{addr}`"));
             let hint = format!(
-                "add `{addr}` to an `include` of the `provider_installation` block in {block}"
+                "add `{addr}` to an `include` of the `provider_installation` block in {config_location}"
             );
             return Err(error.hint(hint).into());
         }
-        Ok(serving)
+        Ok(matching)
     }
 
     /// Whether the registry is not asked because an implied local mirror has the provider.
-    fn hides_registry(&self, serving: &[&ChainLink]) -> bool {
-        let is_registry = |link: &ChainLink| matches!(link.rule, ServingRule::NotIn(_));
-        self.links.iter().any(is_registry) && !serving.iter().any(|link| is_registry(link))
+    fn hides_registry(&self, matching: &[&ChainedSource]) -> bool {
+        let is_registry =
+            |source: &ChainedSource| matches!(source.filter, SourceFilter::NotInLocalMirrors(_));
+        self.sources.iter().any(is_registry) && !matching.iter().any(|source| is_registry(source))
     }
 
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
-        let serving = self.serving(addr).await?;
-        let hides_registry = self.hides_registry(&serving);
-        let mut union = Union::default();
-        let mut absences = Vec::new();
-        for link in &serving {
-            match link.source.available_versions(addr).await {
+        let matching = self.matching_sources(addr).await?;
+        let hides_registry = self.hides_registry(&matching);
+        let mut merged = MergedVersions::default();
+        let mut not_found = Vec::new();
+        for source in &matching {
+            match source.source.available_versions(addr).await {
                 // The usual case is a single registry, whose answer need not be copied.
-                Ok(answer) if serving.len() == 1 && !hides_registry => {
-                    return Ok(answer);
+                Ok(available) if matching.len() == 1 && !hides_registry => {
+                    return Ok(available);
                 }
-                Ok(answer) => {
-                    union.add(&answer);
-                    union.words.hidden_by.extend(hides_registry.then(|| link.name.clone()));
+                Ok(available) => {
+                    merged.add(&available);
+                    merged
+                        .diagnostics
+                        .shadowed_by
+                        .extend(hides_registry.then(|| source.name.clone()));
                 }
-                Err(error) if error.is_absence() => absences.push(error),
+                Err(error) if error.is_not_found() => not_found.push(error),
                 Err(error) => return Err(error),
             }
         }
-        if union.versions.is_empty() {
-            return Err(of_provider(addr, &serving, absences));
+        if merged.versions.is_empty() {
+            return Err(provider_not_found(addr, &matching, not_found));
         }
-        Ok(Arc::new(union.answer()))
+        Ok(Arc::new(merged.into_available()))
     }
 
     /// The latest date that a source knows, because any of them may have the package.
-    async fn date(
+    async fn latest_release_date(
         &self,
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<Option<Timestamp>, SourceError> {
         let mut latest = None;
-        for link in self.serving(addr).await? {
-            let has_version = match link.source.available_versions(addr).await {
-                Ok(answer) => answer.offer(version).is_some(),
-                Err(error) if error.is_absence() => false,
+        for source in self.matching_sources(addr).await? {
+            let has_version = match source.source.available_versions(addr).await {
+                Ok(available) => available.get(version).is_some(),
+                Err(error) if error.is_not_found() => false,
                 Err(error) => return Err(error),
             };
             if has_version {
-                latest = latest.max(link.source.release_date(addr, version).await?);
+                latest = latest.max(source.source.release_date(addr, version).await?);
             }
         }
         Ok(latest)
     }
 
-    async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        let serving = self.serving(&id.addr).await?;
-        let mut absences: Vec<SourceError> = Vec::new();
-        for link in &serving {
-            match link.source.package_meta(id).await {
+    async fn find_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        let matching = self.matching_sources(&id.addr).await?;
+        let mut not_found: Vec<SourceError> = Vec::new();
+        for source in &matching {
+            match source.source.package_meta(id).await {
                 Ok(meta) => {
-                    let stop = absences.iter().position(SourceError::stops_the_tools);
+                    let stop = not_found.iter().position(SourceError::is_fatal_for_terraform);
                     if let Some(stop) = stop {
-                        warn_of_stop(id, serving[stop]);
+                        warn_unreachable_method(id, matching[stop]);
                     }
-                    tracing::info!("{id} comes from {}", link.name);
-                    let owner = link.owner;
-                    return Ok(PackageMeta { owner, ..meta });
+                    tracing::info!("{id} comes from {}", source.name);
+                    let trust = source.trust;
+                    return Ok(PackageMeta { trust, ..meta });
                 }
-                Err(error) if error.is_absence() => {
-                    tracing::info!("{} does not have {id}: {error}", link.name);
-                    absences.push(error);
+                Err(error) if error.is_not_found() => {
+                    tracing::info!("{} does not have {id}: {error}", source.name);
+                    not_found.push(error);
                 }
                 Err(error) => return Err(error),
             }
         }
-        Err(of_package(id, &serving, absences))
+        Err(package_not_found(id, &matching, not_found))
     }
 }
 
-impl ServingRule {
-    pub async fn service(&self, addr: &ProviderAddr) -> Service {
+impl SourceFilter {
+    pub async fn evaluate(&self, addr: &ProviderAddr) -> FilterDecision {
         match self {
             Self::Patterns(method) => {
-                let reason = method.reason(addr);
-                Service { is_served: reason.is_served(), reason: reason.to_string() }
+                let reason = method.match_reason(addr);
+                FilterDecision { is_served: reason.is_served(), reason: reason.to_string() }
             }
-            Self::Every => {
-                Service { is_served: true, reason: "it serves every provider".to_owned() }
+            Self::All => {
+                FilterDecision { is_served: true, reason: "it serves every provider".to_owned() }
             }
-            Self::PluginDir => {
-                Service { is_served: true, reason: "it replaces all other methods".to_owned() }
-            }
-            Self::NotIn(dirs) => not_in(dirs, addr).await,
+            Self::PluginDir => FilterDecision {
+                is_served: true,
+                reason: "it replaces all other methods".to_owned(),
+            },
+            Self::NotInLocalMirrors(dirs) => check_local_mirrors(dirs, addr).await,
         }
     }
 }
 
 /// Warns that `terraform` and `tofu` never reach the method that has the package.
-fn warn_of_stop(id: &PackageId, link: &ChainLink) {
+fn warn_unreachable_method(id: &PackageId, source: &ChainedSource) {
     tracing::warn!(
         "`terraform` and `tofu` cannot download `{}` {}: they stop at {}, which does not have it; move that method to the end, or exclude the provider from it",
         id.addr,
         id.version,
-        link.name
+        source.name
     );
 }
 
-async fn not_in(dirs: &[PathBuf], addr: &ProviderAddr) -> Service {
+async fn check_local_mirrors(dirs: &[PathBuf], addr: &ProviderAddr) -> FilterDecision {
     for dir in dirs {
-        let mirror = FilesystemMirrorSource::new(dir, LayoutUse::Any);
-        if mirror.holds(addr).await {
-            return Service {
+        let mirror = FilesystemMirrorSource::new(dir, AcceptedLayouts::Any);
+        if mirror.has_provider(addr).await {
+            return FilterDecision {
                 is_served: false,
                 reason: format!("the implied local mirror `{}` has it", dir.display()),
             };
         }
     }
-    Service { is_served: true, reason: "no implied local mirror has it".to_owned() }
+    FilterDecision { is_served: true, reason: "no implied local mirror has it".to_owned() }
 }
 
 /// The combined answers of several sources.
 #[derive(Debug, Default)]
-struct Union {
-    versions: BTreeMap<Version, OfferedVersion>,
-    words: AvailableVersions,
+struct MergedVersions {
+    versions: BTreeMap<Version, AvailableVersion>,
+    diagnostics: AvailableVersions,
 }
 
-impl Union {
-    fn add(&mut self, answer: &AvailableVersions) {
-        for offer in &answer.versions {
-            let known = self.versions.get_mut(&offer.version);
-            let Some(known) = known else {
-                self.versions.insert(offer.version.clone(), offer.clone());
+impl MergedVersions {
+    fn add(&mut self, available: &AvailableVersions) {
+        for entry in &available.versions {
+            let existing = self.versions.get_mut(&entry.version);
+            let Some(existing) = existing else {
+                self.versions.insert(entry.version.clone(), entry.clone());
                 continue;
             };
             // An empty list means that the source may have any platform, so the union is unknown,
             // too.
-            if known.platforms.is_empty() || offer.platforms.is_empty() {
-                known.platforms.clear();
+            if existing.platforms.is_empty() || entry.platforms.is_empty() {
+                existing.platforms.clear();
             } else {
-                let known_platforms = known.platforms.clone();
-                let new = offer.platforms.iter();
-                let new = new.filter(|platform| !known_platforms.contains(platform));
-                known.platforms.extend(new.cloned());
+                let existing_platforms = existing.platforms.clone();
+                let new = entry.platforms.iter();
+                let new = new.filter(|platform| !existing_platforms.contains(platform));
+                existing.platforms.extend(new.cloned());
             }
-            if known.protocols.is_empty() {
-                known.protocols.clone_from(&offer.protocols);
+            if existing.protocols.is_empty() {
+                existing.protocols.clone_from(&entry.protocols);
             }
         }
-        self.words.warnings.extend(answer.warnings.iter().cloned());
-        self.words.warning_count += answer.warning_count;
-        let unparsable = answer.unparsable.iter().cloned();
-        self.words.unparsable.extend(unparsable);
-        self.words.unparsable_count += answer.unparsable_count;
+        self.diagnostics.warnings.extend(available.warnings.iter().cloned());
+        self.diagnostics.warning_count += available.warning_count;
+        let unparsable = available.unparsable.iter().cloned();
+        self.diagnostics.unparsable.extend(unparsable);
+        self.diagnostics.unparsable_count += available.unparsable_count;
     }
 
-    fn answer(self) -> AvailableVersions {
-        AvailableVersions { versions: self.versions.into_values().collect(), ..self.words }
+    fn into_available(self) -> AvailableVersions {
+        AvailableVersions { versions: self.versions.into_values().collect(), ..self.diagnostics }
     }
 }
 
 /// The error for a provider that no source has: a single error that explains it, or else the list
 /// of sources.
-fn of_provider(
+fn provider_not_found(
     addr: &ProviderAddr,
-    serving: &[&ChainLink],
-    absences: Vec<SourceError>,
+    matching: &[&ChainedSource],
+    not_found: Vec<SourceError>,
 ) -> SourceError {
-    the_one(serving, absences).unwrap_or_else(|_| {
-        SourceError::ProviderNowhere(nowhere(&format!("`{addr}`"), addr, serving))
+    single_cause(matching, not_found).unwrap_or_else(|_| {
+        SourceError::ProviderNotFound(nowhere(&format!("`{addr}`"), addr, matching))
     })
 }
 
-fn of_package(id: &PackageId, serving: &[&ChainLink], absences: Vec<SourceError>) -> SourceError {
-    the_one(serving, absences).unwrap_or_else(|absences| {
-        let error = nowhere(&id.to_string(), &id.addr, serving);
-        if absences.iter().any(SourceError::is_missing_platform) {
+fn package_not_found(
+    id: &PackageId,
+    matching: &[&ChainedSource],
+    not_found: Vec<SourceError>,
+) -> SourceError {
+    single_cause(matching, not_found).unwrap_or_else(|not_found| {
+        let error = nowhere(&id.to_string(), &id.addr, matching);
+        if not_found.iter().any(SourceError::is_missing_platform) {
             return SourceError::PlatformNowhere(error);
         }
         error.into()
@@ -268,34 +282,35 @@ fn of_package(id: &PackageId, serving: &[&ChainLink], absences: Vec<SourceError>
 }
 
 /// The one error that explains the failure, or else all errors.
-fn the_one(
-    serving: &[&ChainLink],
-    mut absences: Vec<SourceError>,
+fn single_cause(
+    matching: &[&ChainedSource],
+    mut not_found: Vec<SourceError>,
 ) -> Result<SourceError, Vec<SourceError>> {
     let is_offline = |error: &SourceError| matches!(error, SourceError::Offline);
-    if absences.iter().any(is_offline) {
+    if not_found.iter().any(is_offline) {
         return Ok(SourceError::Offline);
     }
     // Only the name of the method shows that a variable keeps the registry from being asked.
-    let is_plain = matches!(serving, [link] if !matches!(link.rule, ServingRule::PluginDir));
-    match absences.pop() {
-        Some(only) if is_plain => Ok(only),
+    let is_single_source =
+        matches!(matching, [source] if !matches!(source.filter, SourceFilter::PluginDir));
+    match not_found.pop() {
+        Some(only) if is_single_source => Ok(only),
         last => {
-            absences.extend(last);
-            Err(absences)
+            not_found.extend(last);
+            Err(not_found)
         }
     }
 }
 
 /// The error for something of the provider `addr` that none of the sources has.
-fn nowhere(what: &str, addr: &ProviderAddr, serving: &[&ChainLink]) -> Diagnostic {
-    let names: Vec<&str> = serving.iter().map(|link| &*link.name).collect();
+fn nowhere(what: &str, addr: &ProviderAddr, matching: &[&ChainedSource]) -> Diagnostic {
+    let source_names: Vec<&str> = matching.iter().map(|source| &*source.name).collect();
     ExitCode::NotFound
-        .error(format!("{what} was not found; searched: {}", names.join(", ")))
+        .error(format!("{what} was not found; searched: {}", source_names.join(", ")))
         .hint(hint!("run ", ["explain", addr], " to see which installation methods apply"))
 }
 
-impl Source for SourceChain {
+impl PackageSource for SourceChain {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
@@ -307,7 +322,7 @@ impl Source for SourceChain {
         &'a self,
         id: &'a PackageId,
     ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
-        self.meta(id).boxed()
+        self.find_meta(id).boxed()
     }
 
     fn release_date<'a>(
@@ -315,17 +330,24 @@ impl Source for SourceChain {
         addr: &'a ProviderAddr,
         version: &'a Version,
     ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
-        self.date(addr, version).boxed()
+        self.latest_release_date(addr, version).boxed()
     }
 
     /// Ignores the rules that search local mirrors. Any source that may serve the provider may have
     /// proved the package.
-    fn could_prove(&self, id: &PackageId, verdict: &Verdict, voucher: &Voucher) -> bool {
-        let may_serve = |link: &&ChainLink| match &link.rule {
-            ServingRule::Patterns(method) => method.serves(&id.addr),
-            ServingRule::Every | ServingRule::PluginDir | ServingRule::NotIn(_) => true,
+    fn accepts_cached_verdict(
+        &self,
+        id: &PackageId,
+        verdict: &Verdict,
+        trust_source: &TrustSource,
+    ) -> bool {
+        let may_serve = |source: &&ChainedSource| match &source.filter {
+            SourceFilter::Patterns(method) => method.serves(&id.addr),
+            SourceFilter::All | SourceFilter::PluginDir | SourceFilter::NotInLocalMirrors(_) => {
+                true
+            }
         };
-        let mut links = self.links.iter().filter(may_serve);
-        links.any(|link| link.source.could_prove(id, verdict, voucher))
+        let mut sources = self.sources.iter().filter(may_serve);
+        sources.any(|source| source.source.accepts_cached_verdict(id, verdict, trust_source))
     }
 }

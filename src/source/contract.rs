@@ -12,17 +12,17 @@ use url::Url;
 use crate::address::{Platform, ProviderAddr, Tool};
 use crate::disk::TreeFile;
 use crate::document::{
-    AvailableVersions, PackageId, Published, RefusedRelease, ReportedPackage, ShasumsError,
-    SignerFacts, Verdict, Voucher,
+    AvailableVersions, BlockedRelease, PackageId, PublishedHashes, ReportedPackage, ShasumsError,
+    SignerIdentity, TrustSource, Verdict,
 };
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
-use crate::package::{Expectation, RegistryExpectation, Reported, seconds_since_1970};
+use crate::package::{PackageExpectation, RegistryExpectation, ReportedEntry, unix_seconds};
 use crate::secret::RedactedUrl;
-use crate::source::{ReleasePolicy, ShasumsProof, SourceError};
+use crate::source::{ReleaseChecksums, ReleasePolicy, SourceError};
 use crate::version::Version;
 
 /// Lists available packages.
-pub trait Source: Send + Sync + fmt::Debug {
+pub trait PackageSource: Send + Sync + fmt::Debug {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
@@ -35,7 +35,7 @@ pub trait Source: Send + Sync + fmt::Debug {
     ) -> BoxFuture<'a, Result<PackageMeta, SourceError>>;
 
     /// The same, if the source is a mirror whose files can be read. Others would need a request.
-    fn meta_at_hand<'a>(&'a self, _id: &'a PackageId) -> BoxFuture<'a, Option<PackageMeta>> {
+    fn local_package_meta<'a>(&'a self, _id: &'a PackageId) -> BoxFuture<'a, Option<PackageMeta>> {
         async { None }.boxed()
     }
 
@@ -49,21 +49,26 @@ pub trait Source: Send + Sync + fmt::Debug {
     }
 
     /// Why this source does not offer a version; `None` if the version is not denied there.
-    fn denial<'a>(
+    fn denial_reason<'a>(
         &'a self,
         _addr: &'a ProviderAddr,
         _version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Box<RefusedRelease>>, SourceError>> {
+    ) -> BoxFuture<'a, Result<Option<Box<BlockedRelease>>, SourceError>> {
         async { Ok(None) }.boxed()
     }
 
-    /// Whether this source could have given package `id` this verdict, backed by this `voucher`. If
+    /// Whether this source could have given package `id` this verdict, backed by this `trust_source`. If
     /// so, the result of an earlier run may be reused without asking the source again.
-    fn could_prove(&self, id: &PackageId, verdict: &Verdict, voucher: &Voucher) -> bool;
+    fn accepts_cached_verdict(
+        &self,
+        id: &PackageId,
+        verdict: &Verdict,
+        trust_source: &TrustSource,
+    ) -> bool;
 
     /// Which of the releases may be chosen.
     fn policy(&self) -> &ReleasePolicy {
-        static NONE: ReleasePolicy = ReleasePolicy::none();
+        static NONE: ReleasePolicy = ReleasePolicy::allow_all();
         &NONE
     }
 }
@@ -83,8 +88,8 @@ impl fmt::Display for PackageLocation {
     /// Formats the location for messages and records, with secrets masked.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Url(url) => RedactedUrl::of(url).fmt(f),
-            Self::Archive(file) => file.place().display().fmt(f),
+            Self::Url(url) => RedactedUrl::new(url).fmt(f),
+            Self::Archive(file) => file.display_path().display().fmt(f),
             Self::Directory(path) => path.display().fmt(f),
         }
     }
@@ -92,12 +97,12 @@ impl fmt::Display for PackageLocation {
 
 /// Who put packages into a source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Owner {
+pub enum SourceTrust {
     /// Someone the user chose to trust.
-    Chosen,
+    Trusted,
     /// The authors of the repository in which the command runs (`terraform.d/plugins`). Their
     /// packages are never cached, because the cache also serves other repositories.
-    Repository,
+    Checkout,
 }
 
 /// What is known about a package before it is downloaded.
@@ -109,14 +114,14 @@ pub struct PackageMeta {
     pub protocols: Vec<String>,
     /// The archive's size in bytes, if the source reports it.
     pub size: Option<u64>,
-    pub proof: Proof,
+    pub checksums: ExpectedChecksums,
     /// Who put the package there.
-    pub owner: Owner,
+    pub trust: SourceTrust,
 }
 
 /// What the bytes of a package are checked against.
 #[derive(Debug, Clone)]
-pub enum Proof {
+pub enum ExpectedChecksums {
     /// The answer of an origin registry and its SHA256SUMS document.
     Registry {
         /// The registry's name for the archive.
@@ -126,7 +131,7 @@ pub enum Proof {
         /// The digest in the registry's answer.
         announced: Sha256Digest,
         /// The document and its signature.
-        shasums: Arc<ShasumsProof>,
+        shasums: Arc<ReleaseChecksums>,
         /// OpenTofu's hashes and sizes for all platforms; empty if not reported.
         packages: BTreeMap<Platform, ReportedPackage>,
     },
@@ -140,7 +145,7 @@ pub enum Proof {
         trust: HashTrust,
     },
     /// The digest that a filesystem mirror's records prove, as a `zh:` hash.
-    Kept([PackageHash; 1]),
+    Recorded([PackageHash; 1]),
     /// The source states nothing about the bytes.
     Nothing,
 }
@@ -156,129 +161,136 @@ pub enum HashTrust {
 
 impl PackageMeta {
     /// The digest that the source announces, if any.
-    pub fn announced(&self) -> Option<Sha256Digest> {
-        match &self.proof {
-            Proof::Registry { announced, .. } => Some(*announced),
-            Proof::Mirror { digest, .. } => *digest,
-            Proof::Kept(hash) => only_digest(hash),
-            Proof::Nothing => None,
+    pub fn announced_digest(&self) -> Option<Sha256Digest> {
+        match &self.checksums {
+            ExpectedChecksums::Registry { announced, .. } => Some(*announced),
+            ExpectedChecksums::Mirror { digest, .. } => *digest,
+            ExpectedChecksums::Recorded(hash) => single_zh_digest(hash),
+            ExpectedChecksums::Nothing => None,
         }
     }
 
     /// The SHA256SUMS document, if the source has one.
-    pub fn shasums(&self) -> Option<&ShasumsProof> {
-        match &self.proof {
-            Proof::Registry { shasums, .. } => Some(shasums),
-            Proof::Mirror { .. } | Proof::Kept(_) | Proof::Nothing => None,
+    pub fn shasums(&self) -> Option<&ReleaseChecksums> {
+        match &self.checksums {
+            ExpectedChecksums::Registry { shasums, .. } => Some(shasums),
+            ExpectedChecksums::Mirror { .. }
+            | ExpectedChecksums::Recorded(_)
+            | ExpectedChecksums::Nothing => None,
         }
     }
 
     /// When the registry's document that lists the package was signed. One that does not list it says
     /// nothing of it, so its date does not count.
     pub fn signed_at(&self) -> Option<Timestamp> {
-        let (PackageLocation::Url(_), Proof::Registry { listed, shasums, .. }) =
-            (&self.location, &self.proof)
+        let (PackageLocation::Url(_), ExpectedChecksums::Registry { listed, shasums, .. }) =
+            (&self.location, &self.checksums)
         else {
             return None;
         };
-        let signer = shasums.sealed.signer().filter(|_| listed.is_ok())?;
+        let signer = shasums.verified.signer().filter(|_| listed.is_ok())?;
         // OpenPGP's dates end in 2106.
-        Timestamp::try_from(signer.signed).ok()
+        Timestamp::try_from(signer.signed_at).ok()
     }
 
     /// The hashes that the source publishes with the package. The hashes in a SHA256SUMS document
     /// count if it is signed. If some package lines in it are unreadable, it vouches only for this
     /// package.
-    pub fn published(&self) -> Published {
-        match &self.proof {
-            Proof::Registry { announced, shasums, packages, .. } => {
-                self.published_by_registry(PackageHash::zh(*announced), shasums, packages)
+    pub fn published_hashes(&self) -> PublishedHashes {
+        match &self.checksums {
+            ExpectedChecksums::Registry { announced, shasums, packages, .. } => {
+                self.registry_hashes(PackageHash::zh(*announced), shasums, packages)
             }
-            Proof::Mirror { hashes, trust, .. } => {
-                let is_trusted = *trust == HashTrust::All && self.is_of_tofu();
+            ExpectedChecksums::Mirror { hashes, trust, .. } => {
+                let is_trusted = *trust == HashTrust::All && self.is_from_opentofu_registry();
                 let all = hashes.iter().filter(|_| is_trusted);
-                Published {
+                PublishedHashes {
                     listed: hashes.clone(),
-                    vouched: all.cloned().collect(),
-                    ..Published::default()
+                    trusted: all.cloned().collect(),
+                    ..PublishedHashes::default()
                 }
             }
             // `terraform` and `tofu` lock no other hashes for packages from a directory.
-            Proof::Kept(_) | Proof::Nothing => Published::default(),
+            ExpectedChecksums::Recorded(_) | ExpectedChecksums::Nothing => {
+                PublishedHashes::default()
+            }
         }
     }
 
     /// The `h1:` that OpenTofu's registry reports for this package. `tofu` locks it without
     /// checking it (facts/providers 3.11).
-    pub fn vouched_h1(&self) -> Option<&PackageHash> {
-        let Proof::Registry { packages, .. } = &self.proof else {
+    pub fn reported_h1(&self) -> Option<&PackageHash> {
+        let ExpectedChecksums::Registry { packages, .. } = &self.checksums else {
             return None;
         };
-        let reported = packages.get(&self.id.platform).filter(|_| self.is_of_tofu())?;
+        let reported =
+            packages.get(&self.id.platform).filter(|_| self.is_from_opentofu_registry())?;
         let mut hashes = reported.hashes.iter();
         hashes.find(|hash| hash.scheme() == HashScheme::H1)
     }
 
-    fn is_of_tofu(&self) -> bool {
+    fn is_from_opentofu_registry(&self) -> bool {
         self.id.addr.hostname().for_comparison() == Tool::Tofu.default_host()
     }
 
-    fn published_by_registry(
+    fn registry_hashes(
         &self,
-        own: PackageHash,
-        shasums: &ShasumsProof,
+        zh: PackageHash,
+        shasums: &ReleaseChecksums,
         packages: &BTreeMap<Platform, ReportedPackage>,
-    ) -> Published {
-        let is_of_tofu = self.is_of_tofu();
+    ) -> PublishedHashes {
+        let is_from_opentofu_registry = self.is_from_opentofu_registry();
         let reported = packages.values().flat_map(|package| &package.hashes);
-        let reported = reported.filter(|_| is_of_tofu).cloned();
-        let document = shasums.shasums.package_hashes();
-        let Some(key) = shasums.sealed.signer() else {
+        let reported = reported.filter(|_| is_from_opentofu_registry).cloned();
+        let document = shasums.parsed.package_hashes();
+        let Some(key) = shasums.verified.signer() else {
             // Only OpenTofu's own registry may omit the signature. Its answer is then trusted as it
             // is.
-            return Published {
-                voucher: Voucher::Registry,
+            return PublishedHashes {
+                trust_source: TrustSource::Registry,
                 signed: Vec::new(),
-                listed: vec![own],
-                vouched: reported.chain(document.unwrap_or_default()).collect(),
+                listed: vec![zh],
+                trusted: reported.chain(document.unwrap_or_default()).collect(),
             };
         };
-        Published {
-            voucher: Voucher::Key(SignerFacts {
+        PublishedHashes {
+            trust_source: TrustSource::Key(SignerIdentity {
                 fingerprint: key.fingerprint.clone(),
-                expires: key.expires.map(seconds_since_1970),
+                expires: key.expires_at.map(unix_seconds),
             }),
-            signed: document.unwrap_or_else(|| vec![own.clone()]),
-            listed: vec![own],
-            vouched: reported.collect(),
+            signed: document.unwrap_or_else(|| vec![zh.clone()]),
+            listed: vec![zh],
+            trusted: reported.collect(),
         }
     }
 
     /// What [`crate::package::authenticate`] checks the bytes against.
-    pub fn expectation(&self) -> Expectation<'_> {
-        let (listed, announced, shasums, packages) = match &self.proof {
-            Proof::Registry { listed, announced, shasums, packages, .. } => {
+    pub fn expectation(&self) -> PackageExpectation<'_> {
+        let (listed, announced, shasums, packages) = match &self.checksums {
+            ExpectedChecksums::Registry { listed, announced, shasums, packages, .. } => {
                 (listed, announced, shasums, packages)
             }
-            Proof::Mirror { hashes, .. } => return Expectation::Mirror(hashes),
-            Proof::Kept(hash) => return Expectation::Mirror(hash),
-            Proof::Nothing => return Expectation::Nothing,
+            ExpectedChecksums::Mirror { hashes, .. } => return PackageExpectation::Mirror(hashes),
+            ExpectedChecksums::Recorded(hash) => return PackageExpectation::Mirror(hash),
+            ExpectedChecksums::Nothing => return PackageExpectation::Nothing,
         };
-        Expectation::Registry(RegistryExpectation {
-            shasums: &shasums.sealed,
+        PackageExpectation::Registry(RegistryExpectation {
+            shasums: &shasums.verified,
             listed,
             announced: *announced,
             reported: match packages.get(&self.id.platform) {
-                Some(package) => Reported::Package { hashes: &package.hashes, size: package.size },
-                None if packages.is_empty() => Reported::Nothing,
-                None => Reported::OtherPlatforms,
+                Some(package) => {
+                    ReportedEntry::Package { hashes: &package.hashes, size: package.size }
+                }
+                None if packages.is_empty() => ReportedEntry::Nothing,
+                None => ReportedEntry::OtherPlatforms,
             },
         })
     }
 }
 
 /// The digest of the only `zh:` hash in `hashes`.
-pub(super) fn only_digest(hashes: &[PackageHash]) -> Option<Sha256Digest> {
+pub(super) fn single_zh_digest(hashes: &[PackageHash]) -> Option<Sha256Digest> {
     let mut digests = hashes.iter().filter_map(|hash| {
         let digest = hash.as_str().strip_prefix("zh:")?;
         digest.parse().ok()

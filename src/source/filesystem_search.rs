@@ -11,51 +11,53 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::address::{Hostname, Platform, ProviderAddr};
-use crate::disk::{Clients, DiskError, Entry, FileTree, RootedPath, Target, TreeFile};
-use crate::document::packed_name;
+use crate::disk::{
+    DiskError, FileTree, MirrorProtocol, RootedPath, TargetKind, TreeEntry, TreeFile,
+};
+use crate::document::parse_packed_name;
 use crate::version::Version;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct LocalPackage {
     pub(super) version: Version,
     pub(super) platform: Platform,
-    pub(super) form: LocalForm,
+    pub(super) layout: LocalLayout,
 }
 
 /// The layout in which a package is stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum LocalForm {
+pub(super) enum LocalLayout {
     Packed(TreeFile),
     /// A directory with the package's files.
     Unpacked(PathBuf),
 }
 
 /// All packages of `addr` in a mirror, in the order in which `terraform` and `tofu` find them. Blocks.
-pub(super) fn search(
+pub(super) fn find_packages(
     tree: &Arc<dyn FileTree>,
     addr: &ProviderAddr,
 ) -> Result<Vec<LocalPackage>, DiskError> {
-    if tree.clients() == Clients::Oci {
+    if tree.protocol() == MirrorProtocol::Oci {
         // Each provider has a repository, and nothing lists those that others have made.
         let host = addr.hostname().for_display();
         let dir = Path::new(host).join(addr.namespace()).join(addr.ty());
-        return packages_in(tree, &dir, addr.ty());
+        return list_provider_packages(tree, &dir, addr.ty());
     }
-    let tree = resolved(tree)?;
+    let tree = resolve_root(tree)?;
     let host = |name: &str| name.parse::<Hostname>().is_ok_and(|host| host == *addr.hostname());
     let namespace = |host: &str, name: &str| {
-        ProviderAddr::from_parts(host, name, addr.ty()).is_ok_and(|found| found == *addr)
+        ProviderAddr::from_parts(host, name, addr.ty()).is_ok_and(|parsed| parsed == *addr)
     };
     let mut packages = Vec::new();
-    for host in directories(&*tree, Path::new(""), host)? {
-        for dir in directories(&*tree, &host.path, |name| namespace(&host.name, name))? {
+    for host in matching_dirs(&*tree, Path::new(""), host)? {
+        for dir in matching_dirs(&*tree, &host.path, |name| namespace(&host.name, name))? {
             let is_type = |name: &str| {
                 ProviderAddr::from_parts(&host.name, &dir.name, name)
-                    .is_ok_and(|found| found == *addr)
+                    .is_ok_and(|parsed| parsed == *addr)
             };
-            for dir in directories(&*tree, &dir.path, is_type)? {
-                tree.look_ahead(&dir.path)?;
-                packages.extend(packages_in(&tree, &dir.path, addr.ty())?);
+            for dir in matching_dirs(&*tree, &dir.path, is_type)? {
+                tree.prefetch(&dir.path)?;
+                packages.extend(list_provider_packages(&tree, &dir.path, addr.ty())?);
             }
         }
     }
@@ -63,13 +65,13 @@ pub(super) fn search(
 }
 
 /// Resolves the root of a directory, which may be a link.
-fn resolved(tree: &Arc<dyn FileTree>) -> Result<Arc<dyn FileTree>, DiskError> {
-    let Some(root) = tree.directory() else {
+fn resolve_root(tree: &Arc<dyn FileTree>) -> Result<Arc<dyn FileTree>, DiskError> {
+    let Some(root) = tree.local_dir() else {
         return Ok(Arc::clone(tree));
     };
-    let found = real_path(root.unchecked())
-        .map_err(DiskError::on("search the filesystem mirror", root.unchecked()))?;
-    Ok(Arc::new(RootedPath::new(found)))
+    let resolved = real_path(root.unchecked())
+        .map_err(DiskError::wrap("search the filesystem mirror", root.unchecked()))?;
+    Ok(Arc::new(RootedPath::new(resolved)))
 }
 
 fn real_path(root: &Path) -> io::Result<PathBuf> {
@@ -81,7 +83,7 @@ fn real_path(root: &Path) -> io::Result<PathBuf> {
 }
 
 /// The packages in a provider's directory, in both layouts.
-fn packages_in(
+fn list_provider_packages(
     tree: &Arc<dyn FileTree>,
     dir: &Path,
     ty: &str,
@@ -90,13 +92,13 @@ fn packages_in(
     for entry in tree.entries(dir)? {
         if entry.is_directory() {
             if let Ok(version) = entry.name.parse::<Version>() {
-                packages.extend(packages_of_version(tree, &entry.path, &version, ty)?);
+                packages.extend(list_version_packages(tree, &entry.path, &version, ty)?);
             }
-        } else if let Some((version, platform)) = packed_name(&entry.name, ty)
-            && entry.target() == Target::File
+        } else if let Some((version, platform)) = parse_packed_name(&entry.name, ty)
+            && entry.target() == TargetKind::File
         {
-            let form = LocalForm::Packed(TreeFile::new(Arc::clone(tree), entry.path));
-            packages.push(LocalPackage { version, platform, form });
+            let layout = LocalLayout::Packed(TreeFile::new(Arc::clone(tree), entry.path));
+            packages.push(LocalPackage { version, platform, layout });
         }
     }
     Ok(packages)
@@ -104,39 +106,39 @@ fn packages_in(
 
 /// The `OS_ARCH` directories of a version. Links to directories count, too. In a bucket, where no tool
 /// finds them, these are the archives that our own mirrors keep there.
-fn packages_of_version(
+fn list_version_packages(
     tree: &Arc<dyn FileTree>,
     dir: &Path,
     version: &Version,
     ty: &str,
 ) -> Result<Vec<LocalPackage>, DiskError> {
-    let unpacked = |root: &RootedPath, entry: &Entry| {
-        let is_package = entry.target() == Target::Directory;
+    let unpacked = |root: &RootedPath, entry: &TreeEntry| {
+        let is_package = entry.target() == TargetKind::Directory;
         let platform = entry.name.parse().ok().filter(|_| is_package)?;
-        Some((platform, LocalForm::Unpacked(root.join(&entry.path).unchecked().to_owned())))
+        Some((platform, LocalLayout::Unpacked(root.join(&entry.path).unchecked().to_owned())))
     };
-    let packed = |entry: &Entry| {
-        let (_, platform) = packed_name(&entry.name, ty).filter(|_| entry.is_file())?;
-        Some((platform, LocalForm::Packed(TreeFile::new(Arc::clone(tree), &entry.path))))
+    let packed = |entry: &TreeEntry| {
+        let (_, platform) = parse_packed_name(&entry.name, ty).filter(|_| entry.is_file())?;
+        Some((platform, LocalLayout::Packed(TreeFile::new(Arc::clone(tree), &entry.path))))
     };
-    let package = |entry: Entry| {
-        let found = match tree.directory() {
+    let package = |entry: TreeEntry| {
+        let candidate = match tree.local_dir() {
             Some(root) => unpacked(root, &entry),
             None => packed(&entry),
         };
-        let (platform, form) = found?;
-        Some(LocalPackage { version: version.clone(), platform, form })
+        let (platform, layout) = candidate?;
+        Some(LocalPackage { version: version.clone(), platform, layout })
     };
     Ok(tree.entries(dir)?.into_iter().filter_map(package).collect())
 }
 
 /// The real directories in `dir` whose names match.
-fn directories(
+fn matching_dirs(
     tree: &dyn FileTree,
     dir: &Path,
-    fits: impl Fn(&str) -> bool,
-) -> Result<Vec<Entry>, DiskError> {
+    is_match: impl Fn(&str) -> bool,
+) -> Result<Vec<TreeEntry>, DiskError> {
     let mut entries = tree.entries(dir)?;
-    entries.retain(|entry| fits(&entry.name) && entry.is_directory());
+    entries.retain(|entry| is_match(&entry.name) && entry.is_directory());
     Ok(entries)
 }

@@ -3,7 +3,7 @@
 //! Each kind has its own file: the origin registry, a network mirror, a filesystem mirror, and a
 //! source for `--offline` that has no packages. A [`SourceChain`] queries several sources by the
 //! rules of `terraform` and `tofu`. Module packages use other protocols, so they come from a
-//! [`ModuleGetter`].
+//! [`ModuleFetcher`].
 mod chain;
 mod contract;
 mod filesystem_mirror;
@@ -18,21 +18,24 @@ mod ruled;
 mod shasums_proof;
 mod source_error;
 
-pub use chain::{ChainLink, Service, ServingRule, SourceChain};
-pub use contract::{HashTrust, Owner, PackageLocation, PackageMeta, Proof, Source};
-pub use filesystem_mirror::{FilesystemMirrorSource, LayoutUse};
+pub use chain::{ChainedSource, FilterDecision, SourceChain, SourceFilter};
+pub use contract::{
+    ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, PackageSource, SourceTrust,
+};
+pub use filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
 pub use git::{
-    Checkout, CheckoutPart, GitProgram, GitSource, Publication, Repository, RepositoryChange,
-    RepositoryFault, RepositoryUpdate, Requests, ServedRepository, Terminal, secrets_in_address,
+    CheckoutJob, FetchPolicy, GitCheckout, GitClient, GitRepository, GitSource, PromptTerminal,
+    Publication, RepositoryChange, RepositoryFinding, RepositoryUpdate, ServedRepository,
+    secrets_in_address,
 };
 pub use module::{
-    GotModule, ModuleFetchError, ModuleGetter, Subdir, acceptable_redirection, find_subdir,
-    is_archive, local_directory, refusal,
+    FetchedModule, ModuleFetchError, ModuleFetcher, Subdir, find_subdir, is_archive,
+    local_directory, unsupported_getter, validate_redirect,
 };
 pub use network_mirror::NetworkMirrorSource;
 pub use offline::OfflineSource;
-pub use origin::{OriginRules, OriginSource};
+pub use origin::{OriginPolicy, OriginSource};
 pub use release_policy::ReleasePolicy;
-pub use ruled::RuledSource;
-pub use shasums_proof::ShasumsProof;
+pub use ruled::PolicySource;
+pub use shasums_proof::ReleaseChecksums;
 pub use source_error::SourceError;

@@ -5,13 +5,16 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt};
 
 use crate::address::ProviderAddr;
-use crate::document::{AvailableVersions, OfferedVersion, PackageId, Verdict, Voucher};
+use crate::document::{AvailableVersion, AvailableVersions, PackageId, TrustSource, Verdict};
 use crate::registry::NetworkMirrorClient;
-use crate::source::contract::only_digest;
-use crate::source::{HashTrust, Owner, PackageLocation, PackageMeta, Proof, Source, SourceError};
+use crate::source::contract::single_zh_digest;
+use crate::source::{
+    ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, PackageSource, SourceError,
+    SourceTrust,
+};
 
 /// The number of invalid versions whose text is reported.
-const TOLD: usize = 5;
+const MAX_REPORTED_VERSIONS: usize = 5;
 
 /// A source that queries one network mirror.
 #[derive(Debug)]
@@ -27,16 +30,16 @@ impl NetworkMirrorSource {
 
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
         let index = self.client.index(addr).await?;
-        let unreadable = || index.unreadable.iter();
-        let offer = |version| OfferedVersion {
+        let unreadable = || index.unparsable.iter();
+        let entry = |version| AvailableVersion {
             version,
             protocols: Vec::new(),
             platforms: Vec::new(),
             discovered: None,
         };
         Ok(Arc::new(AvailableVersions {
-            versions: index.versions.iter().cloned().map(offer).collect(),
-            unparsable: unreadable().take(TOLD).cloned().collect(),
+            versions: index.versions.iter().cloned().map(entry).collect(),
+            unparsable: unreadable().take(MAX_REPORTED_VERSIONS).cloned().collect(),
             unparsable_count: unreadable().count(),
             ..AvailableVersions::default()
         }))
@@ -44,24 +47,24 @@ impl NetworkMirrorSource {
 
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         let package = self.client.package(id).await?;
-        let digest = only_digest(&package.hashes);
+        let digest = single_zh_digest(&package.hashes);
         // With `trust_all_hashes`, the hashes of all platforms are combined (facts 8.8).
         let hashes = match self.trust {
             HashTrust::Matching => package.hashes,
-            HashTrust::All => package.hashes_of_all_platforms,
+            HashTrust::All => package.all_platform_hashes,
         };
         Ok(PackageMeta {
             id: package.id,
             size: None,
             location: PackageLocation::Url(package.url),
             protocols: Vec::new(),
-            proof: Proof::Mirror { hashes, digest, trust: self.trust },
-            owner: Owner::Chosen,
+            checksums: ExpectedChecksums::Mirror { hashes, digest, trust: self.trust },
+            trust: SourceTrust::Trusted,
         })
     }
 }
 
-impl Source for NetworkMirrorSource {
+impl PackageSource for NetworkMirrorSource {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
@@ -77,7 +80,12 @@ impl Source for NetworkMirrorSource {
     }
 
     /// A mirror need not list any hashes, so any earlier proof is at least as good.
-    fn could_prove(&self, _id: &PackageId, _verdict: &Verdict, _voucher: &Voucher) -> bool {
+    fn accepts_cached_verdict(
+        &self,
+        _id: &PackageId,
+        _verdict: &Verdict,
+        _trust_source: &TrustSource,
+    ) -> bool {
         true
     }
 }

@@ -5,38 +5,38 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt, ready};
 
 use crate::address::{ProviderAddr, Tool};
-use crate::document::{AvailableVersions, PackageId, Verdict, Voucher};
-use crate::package::Enforcement;
-use crate::source::origin::origin_could_prove;
-use crate::source::{PackageMeta, Source, SourceError};
+use crate::document::{AvailableVersions, PackageId, TrustSource, Verdict};
+use crate::package::GpgEnforcement;
+use crate::source::origin::origin_accepts_cached_verdict;
+use crate::source::{PackageMeta, PackageSource, SourceError};
 
 /// Answers every query with [`SourceError::Offline`].
 #[derive(Debug)]
 pub struct OfflineSource {
-    stands_for: StandsFor,
+    replaces: ReplacedSource,
 }
 
 #[derive(Debug)]
-enum StandsFor {
-    Origin { tool: Tool, enforcement: Enforcement },
+enum ReplacedSource {
+    Origin { tool: Tool, enforcement: GpgEnforcement },
     NetworkMirror,
 }
 
 impl OfflineSource {
     /// Replaces the origin registries, with the signing rules of `tool`.
-    pub fn of_origin(tool: Tool, enforcement: Enforcement) -> Self {
-        let stands_for = StandsFor::Origin { tool, enforcement };
-        Self { stands_for }
+    pub fn for_origin(tool: Tool, enforcement: GpgEnforcement) -> Self {
+        let replaces = ReplacedSource::Origin { tool, enforcement };
+        Self { replaces }
     }
 
     /// Replaces a network mirror.
-    pub fn of_network_mirror() -> Self {
-        let stands_for = StandsFor::NetworkMirror;
-        Self { stands_for }
+    pub fn for_network_mirror() -> Self {
+        let replaces = ReplacedSource::NetworkMirror;
+        Self { replaces }
     }
 }
 
-impl Source for OfflineSource {
+impl PackageSource for OfflineSource {
     fn available_versions<'a>(
         &'a self,
         _addr: &'a ProviderAddr,
@@ -51,12 +51,17 @@ impl Source for OfflineSource {
         ready(Err(SourceError::Offline)).boxed()
     }
 
-    fn could_prove(&self, id: &PackageId, verdict: &Verdict, voucher: &Voucher) -> bool {
-        match self.stands_for {
-            StandsFor::Origin { tool, enforcement } => {
-                origin_could_prove(tool, enforcement, id, (verdict, voucher))
+    fn accepts_cached_verdict(
+        &self,
+        id: &PackageId,
+        verdict: &Verdict,
+        trust_source: &TrustSource,
+    ) -> bool {
+        match self.replaces {
+            ReplacedSource::Origin { tool, enforcement } => {
+                origin_accepts_cached_verdict(tool, enforcement, id, (verdict, trust_source))
             }
-            StandsFor::NetworkMirror => true,
+            ReplacedSource::NetworkMirror => true,
         }
     }
 }

@@ -9,57 +9,59 @@ use jiff::Timestamp;
 
 use crate::address::{Platform, ProviderAddr, Tool};
 use crate::document::{
-    AvailableVersions, FileNames, PackageId, Release, Shasums, SigningKey, Verdict, Voucher,
+    AvailableVersions, ChecksumsDocument, FilenamePolicy, PackageId, Shasums, SigningKey,
+    TrustSource, Verdict,
 };
 use crate::failure::ResultExt;
-use crate::http::Memo;
-use crate::package::{Enforcement, Revocations, SealedShasums, SigningPolicy, revoked_keys};
-use crate::registry::{PackageOffer, ProviderRegistryClient};
+use crate::http::SingleFlightCache;
+use crate::package::{GpgEnforcement, RevokedKeys, SigningPolicy, VerifiedChecksums, revoked_keys};
+use crate::registry::{ProviderRegistryClient, RegistryPackageMeta};
 use crate::source::{
-    Owner, PackageLocation, PackageMeta, Proof, ShasumsProof, Source, SourceError,
+    ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceError,
+    SourceTrust,
 };
 use crate::version::Version;
 
 /// Platforms share a proof if their answers have the same documents and keys.
-type ProofKey = (String, String, Vec<SigningKey>);
+type ChecksumsKey = (String, String, Vec<SigningKey>);
 
 /// The rules for checking a registry's answers.
 #[derive(Debug, Clone)]
-pub struct OriginRules {
+pub struct OriginPolicy {
     /// The tool whose signing rules apply.
     pub tool: Tool,
-    pub enforcement: Enforcement,
+    pub enforcement: GpgEnforcement,
     /// The accepted names for archives in SHA256SUMS.
-    pub names: FileNames,
-    pub revocations: Revocations,
+    pub file_names: FilenamePolicy,
+    pub revoked_keys: RevokedKeys,
 }
 
 /// A source that queries the registry announced by each provider's host.
 #[derive(Debug)]
 pub struct OriginSource {
     registry: ProviderRegistryClient,
-    rules: OriginRules,
-    metas: Memo<PackageId, PackageMeta>,
-    proofs: Memo<ProofKey, ShasumsProof>,
-    dates: Memo<(ProviderAddr, Version), Option<Timestamp>>,
+    policy: OriginPolicy,
+    metas: SingleFlightCache<PackageId, PackageMeta>,
+    checksums: SingleFlightCache<ChecksumsKey, ReleaseChecksums>,
+    dates: SingleFlightCache<(ProviderAddr, Version), Option<Timestamp>>,
 }
 
 impl OriginSource {
-    pub fn new(registry: ProviderRegistryClient, rules: OriginRules) -> Self {
-        let (metas, proofs, dates) = Default::default();
-        Self { registry, rules, metas, proofs, dates }
+    pub fn new(registry: ProviderRegistryClient, policy: OriginPolicy) -> Self {
+        let (metas, checksums, dates) = Default::default();
+        Self { registry, policy, metas, checksums, dates }
     }
 
     /// The latest of the known dates of a version, since a publisher can back-date a signature. Its
-    /// packages can have different documents, so [`RuledSource`](crate::source::RuledSource) looks at
+    /// packages can have different documents, so [`PolicySource`](crate::source::PolicySource) looks at
     /// the date of each.
-    async fn date(
+    async fn fetch_release_date(
         &self,
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<Option<Timestamp>, SourceError> {
         let id = self.any_package(addr, version).await?;
-        let published = self.registry.published(addr, version).map_err(SourceError::from);
+        let published = self.registry.published_at(addr, version).map_err(SourceError::from);
         let (meta, published) = tokio::try_join!(self.package_meta(&id), published)?;
         Ok(meta.signed_at().max(published))
     }
@@ -71,80 +73,93 @@ impl OriginSource {
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<PackageId, SourceError> {
-        let answer = self.registry.available_versions(addr).await?;
-        let listed = answer.offer(version).map(|offer| &offer.platforms[..]).unwrap_or_default();
+        let versions = self.registry.available_versions(addr).await?;
+        let listed = versions.get(version).map(|entry| &entry.platforms[..]).unwrap_or_default();
         let current = Platform::current();
         let platform = listed.first().filter(|_| !listed.contains(&current)).cloned();
         let (addr, version) = (addr.clone(), version.clone());
         Ok(PackageId { addr, version, platform: platform.unwrap_or(current) })
     }
 
-    async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        let offer = self.registry.package(id).await?;
-        let shasums = self.proof(&offer).await?;
-        let names = self.rules.names;
-        let listed = shasums.shasums.digest_for(id, &offer.filename, names);
+    async fn fetch_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        let package = self.registry.package(id).await?;
+        let shasums = self.release_checksums(&package).await?;
+        let file_names = self.policy.file_names;
+        let listed = shasums.parsed.digest_for(id, &package.filename, file_names);
         Ok(PackageMeta {
             id: id.clone(),
-            size: reported_size(&offer),
-            location: PackageLocation::Url(offer.download_url),
-            protocols: offer.protocols,
-            proof: Proof::Registry {
+            size: reported_size(&package),
+            location: PackageLocation::Url(package.download_url),
+            protocols: package.protocols,
+            checksums: ExpectedChecksums::Registry {
                 listed: Box::new(listed),
-                filename: offer.filename,
-                announced: offer.digest,
+                filename: package.filename,
+                announced: package.digest,
                 shasums,
-                packages: offer.packages,
+                packages: package.packages,
             },
-            owner: Owner::Chosen,
+            trust: SourceTrust::Trusted,
         })
     }
 
-    async fn proof(&self, offer: &PackageOffer) -> Result<Arc<ShasumsProof>, SourceError> {
+    async fn release_checksums(
+        &self,
+        package: &RegistryPackageMeta,
+    ) -> Result<Arc<ReleaseChecksums>, SourceError> {
         let key = (
-            offer.shasums_url.to_string(),
-            offer.signature_url.to_string(),
-            offer.signing_keys.clone(),
+            package.shasums_url.to_string(),
+            package.signature_url.to_string(),
+            package.signing_keys.clone(),
         );
-        self.proofs.get_or_ask(key, || self.fetch_proof(offer)).await
+        self.checksums.get_or_try_init(key, || self.fetch_checksums(package)).await
     }
 
-    async fn fetch_proof(&self, offer: &PackageOffer) -> Result<ShasumsProof, SourceError> {
-        let id = &offer.id;
-        let named = |what: &str| format!("{what} of `{}` {}", id.addr, id.version);
-        let document_name = named("the SHA256SUMS document");
-        let signature_name = named("the signature of the SHA256SUMS document");
+    async fn fetch_checksums(
+        &self,
+        package: &RegistryPackageMeta,
+    ) -> Result<ReleaseChecksums, SourceError> {
+        let id = &package.id;
+        let describe = |what: &str| format!("{what} of `{}` {}", id.addr, id.version);
+        let document_name = describe("the SHA256SUMS document");
+        let signature_name = describe("the signature of the SHA256SUMS document");
         let (document, signature) = tokio::try_join!(
-            self.registry.proof_document(&offer.shasums_url, &document_name),
-            self.registry.proof_document(&offer.signature_url, &signature_name),
+            self.registry.fetch_document(&package.shasums_url, &document_name),
+            self.registry.fetch_document(&package.signature_url, &signature_name),
         )?;
-        let policy = SigningPolicy::of(self.rules.tool, id.addr.hostname(), self.rules.enforcement);
-        let keys = &offer.signing_keys;
+        let signing_policy =
+            SigningPolicy::for_host(self.policy.tool, id.addr.hostname(), self.policy.enforcement);
+        let keys = &package.signing_keys;
         // A key may be listed twice, once with its revocation and once without.
-        self.rules.revocations.extend(revoked_keys(keys));
-        let sealed = SealedShasums::verify(document, &signature, keys, policy, SystemTime::now());
-        let sealed = sealed.and_then(|sealed| self.rules.revocations.refuse(sealed));
-        let sealed = sealed
+        self.policy.revoked_keys.extend(revoked_keys(keys));
+        let verified = VerifiedChecksums::verify(
+            document,
+            &signature,
+            keys,
+            signing_policy,
+            SystemTime::now(),
+        );
+        let verified = verified.and_then(|verified| self.policy.revoked_keys.check(verified));
+        let verified = verified
             .with_context(|| format!("{document_name} is not authentic"))
             .map_err(SourceError::Signature)?;
-        Ok(ShasumsProof {
-            url: Release::masked(&offer.shasums_url),
-            signature_url: Release::masked(&offer.signature_url),
-            shasums: Shasums::parse(sealed.document()),
-            sealed,
+        Ok(ReleaseChecksums {
+            url: ChecksumsDocument::redact_url(&package.shasums_url),
+            signature_url: ChecksumsDocument::redact_url(&package.signature_url),
+            parsed: Shasums::parse(verified.document()),
+            verified,
             signature,
-            signing_keys: offer.signing_keys.clone(),
+            signing_keys: package.signing_keys.clone(),
         })
     }
 }
 
 /// The size in OpenTofu's `packages`, if it is valid.
-fn reported_size(offer: &PackageOffer) -> Option<u64> {
-    let reported = offer.packages.get(&offer.id.platform)?;
+fn reported_size(package: &RegistryPackageMeta) -> Option<u64> {
+    let reported = package.packages.get(&package.id.platform)?;
     u64::try_from(reported.size).ok().filter(|&size| size > 0)
 }
 
-impl Source for OriginSource {
+impl PackageSource for OriginSource {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
@@ -157,7 +172,7 @@ impl Source for OriginSource {
         id: &'a PackageId,
     ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
         async {
-            let meta = self.metas.get_or_ask(id.clone(), || self.meta(id)).await?;
+            let meta = self.metas.get_or_try_init(id.clone(), || self.fetch_meta(id)).await?;
             Ok(PackageMeta::clone(&meta))
         }
         .boxed()
@@ -170,30 +185,35 @@ impl Source for OriginSource {
     ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
         async {
             let key = (addr.clone(), version.clone());
-            Ok(*self.dates.get_or_ask(key, || self.date(addr, version)).await?)
+            Ok(*self.dates.get_or_try_init(key, || self.fetch_release_date(addr, version)).await?)
         }
         .boxed()
     }
 
-    fn could_prove(&self, id: &PackageId, verdict: &Verdict, voucher: &Voucher) -> bool {
-        let rules = &self.rules;
-        origin_could_prove(rules.tool, rules.enforcement, id, (verdict, voucher))
+    fn accepts_cached_verdict(
+        &self,
+        id: &PackageId,
+        verdict: &Verdict,
+        trust_source: &TrustSource,
+    ) -> bool {
+        let policy = &self.policy;
+        origin_accepts_cached_verdict(policy.tool, policy.enforcement, id, (verdict, trust_source))
     }
 }
 
 /// Whether the origin registry of package `id` could have given it this verdict under the rules of
 /// `tool`. If not, because another tool or setting accepted it or only a mirror vouched for it, the
 /// registry is asked again.
-pub(super) fn origin_could_prove(
+pub(super) fn origin_accepts_cached_verdict(
     tool: Tool,
-    enforcement: Enforcement,
+    enforcement: GpgEnforcement,
     id: &PackageId,
-    proof: (&Verdict, &Voucher),
+    cached: (&Verdict, &TrustSource),
 ) -> bool {
-    match proof {
-        (Verdict::Signed { .. }, Voucher::Key(_)) => true,
-        (Verdict::Checksum, Voucher::Registry) => {
-            SigningPolicy::of(tool, id.addr.hostname(), enforcement)
+    match cached {
+        (Verdict::Signed { .. }, TrustSource::Key(_)) => true,
+        (Verdict::Checksum, TrustSource::Registry) => {
+            SigningPolicy::for_host(tool, id.addr.hostname(), enforcement)
                 == SigningPolicy::OptionalWithoutKeys
         }
         (Verdict::Signed { .. } | Verdict::Checksum | Verdict::Unauthenticated, _) => false,

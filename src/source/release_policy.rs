@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::address::{Hostname, ProviderAddr};
-use crate::document::{AgeLimit, RefusedRelease, ReleaseRules};
+use crate::document::{AgeLimit, BlockedRelease, ReleaseRules};
 use crate::hash::{HashScheme, PackageHash};
 use crate::source::{PackageMeta, SourceError};
 use crate::version::Version;
@@ -17,135 +17,135 @@ use crate::version::Version;
 #[derive(Debug, Default)]
 pub struct ReleasePolicy {
     pub rules: ReleaseRules,
-    undated: Mutex<BTreeSet<Hostname>>,
-    refused: Mutex<BTreeSet<RefusedRelease>>,
+    undated_hosts: Mutex<BTreeSet<Hostname>>,
+    rejected: Mutex<BTreeSet<BlockedRelease>>,
     /// The versions that were old enough, and how old they had to be.
-    passed: Mutex<BTreeMap<(ProviderAddr, Version), AgeLimit>>,
+    accepted: Mutex<BTreeMap<(ProviderAddr, Version), AgeLimit>>,
     /// The hashes in lock files, by version. Only these packages may have any age.
     locked: Mutex<BTreeMap<(ProviderAddr, Version), BTreeSet<PackageHash>>>,
 }
 
 impl ReleasePolicy {
     /// Allows all releases.
-    pub const fn none() -> Self {
+    pub const fn allow_all() -> Self {
         Self::new(ReleaseRules::none())
     }
 
     pub const fn new(rules: ReleaseRules) -> Self {
         Self {
             rules,
-            undated: Mutex::new(BTreeSet::new()),
-            refused: Mutex::new(BTreeSet::new()),
-            passed: Mutex::new(BTreeMap::new()),
+            undated_hosts: Mutex::new(BTreeSet::new()),
+            rejected: Mutex::new(BTreeSet::new()),
+            accepted: Mutex::new(BTreeMap::new()),
             locked: Mutex::new(BTreeMap::new()),
         }
     }
 
     /// Why a release is too new; `None` if it is not, or if it has no date.
-    pub fn refusal(
+    pub fn check_age(
         &self,
         (addr, host, version): (&dyn fmt::Display, &Hostname, &dyn fmt::Display),
         limit: AgeLimit,
         released: Option<Timestamp>,
-    ) -> Option<Box<RefusedRelease>> {
+    ) -> Option<Box<BlockedRelease>> {
         let Some(released) = released else {
-            let mut undated = self.undated.lock();
-            undated.insert(host.clone());
+            let mut undated_hosts = self.undated_hosts.lock();
+            undated_hosts.insert(host.clone());
             return None;
         };
-        let refusal = limit.refusal(released, Timestamp::now())?;
-        let refused = RefusedRelease::new(addr, version, refusal);
-        self.note(&refused);
-        Some(refused)
+        let reason = limit.block_reason(released, Timestamp::now())?;
+        let rejected = BlockedRelease::new(addr, version, reason);
+        self.record_rejected(&rejected);
+        Some(rejected)
     }
 
     /// Like [`Self::refusal`], for a version of a provider. If it passes, each of its packages has to pass
     /// as well.
-    pub fn refusal_of_provider(
+    pub fn check_provider_age(
         &self,
         addr: &ProviderAddr,
         version: &Version,
         limit: AgeLimit,
         released: Option<Timestamp>,
-    ) -> Option<Box<RefusedRelease>> {
-        let refused = self.refusal((addr, addr.hostname(), version), limit, released);
-        if refused.is_none() {
-            self.passed().insert((addr.clone(), version.clone()), limit);
+    ) -> Option<Box<BlockedRelease>> {
+        let rejected = self.check_age((addr, addr.hostname(), version), limit, released);
+        if rejected.is_none() {
+            self.lock_accepted().insert((addr.clone(), version.clone()), limit);
         }
-        refused
+        rejected
     }
 
     /// Notes the hashes that a lock file has for a version.
-    pub fn note_locked(&self, addr: &ProviderAddr, version: &Version, hashes: &[PackageHash]) {
+    pub fn record_locked(&self, addr: &ProviderAddr, version: &Version, hashes: &[PackageHash]) {
         let mut locked = self.locked.lock();
         for hash in hashes {
             locked.entry((addr.clone(), version.clone())).or_default().insert(hash.clone());
         }
     }
 
-    /// Fails if a package is too new, although its version is old enough or locked. `contents` are its
+    /// Fails if a package is too new, although its version is old enough or locked. `h1_hashes` are its
     /// `h1:` hashes, or empty before it is fetched. They decide if lock files name no archives.
     pub fn check_package(
         &self,
         meta: &PackageMeta,
-        contents: &[PackageHash],
+        h1_hashes: &[PackageHash],
     ) -> Result<(), SourceError> {
-        self.refusal_of_package(meta, contents)
+        self.check_package_age(meta, h1_hashes)
             .map_or(Ok(()), |it| Err(SourceError::Other(it.into())))
     }
 
-    fn refusal_of_package(
+    fn check_package_age(
         &self,
         meta: &PackageMeta,
-        contents: &[PackageHash],
-    ) -> Option<Box<RefusedRelease>> {
+        h1_hashes: &[PackageHash],
+    ) -> Option<Box<BlockedRelease>> {
         let id = &meta.id;
         let release = (id.addr.clone(), id.version.clone());
         let unless_locked = || {
             let locked = self.locked.lock();
             let locked = locked.get(&release)?;
             let is_locked = if locked.iter().any(|hash| hash.scheme() == HashScheme::Zh) {
-                locked.contains(&PackageHash::zh(meta.announced()?))
+                locked.contains(&PackageHash::zh(meta.announced_digest()?))
             } else {
-                contents.is_empty() || contents.iter().any(|hash| locked.contains(hash))
+                h1_hashes.is_empty() || h1_hashes.iter().any(|hash| locked.contains(hash))
             };
-            self.rules.age_of_provider(&id.addr, &id.version).filter(|_| !is_locked)
+            self.rules.provider_age_limit(&id.addr, &id.version).filter(|_| !is_locked)
         };
-        let limit = self.passed().get(&release).copied().or_else(unless_locked)?;
-        let refusal = limit.refusal(meta.signed_at()?, Timestamp::now())?;
-        Some(RefusedRelease::new(&id.addr, &id.version, refusal))
+        let limit = self.lock_accepted().get(&release).copied().or_else(unless_locked)?;
+        let reason = limit.block_reason(meta.signed_at()?, Timestamp::now())?;
+        Some(BlockedRelease::new(&id.addr, &id.version, reason))
     }
 
-    fn passed(&self) -> MutexGuard<'_, BTreeMap<(ProviderAddr, Version), AgeLimit>> {
-        self.passed.lock()
+    fn lock_accepted(&self) -> MutexGuard<'_, BTreeMap<(ProviderAddr, Version), AgeLimit>> {
+        self.accepted.lock()
     }
 
     /// Notes which of the versions that a registry has are denied, so that a mirror remembers it.
-    pub fn note_denied(&self, denied: impl Iterator<Item = Box<RefusedRelease>>) {
-        denied.for_each(|denied| self.note(&denied));
+    pub fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
+        denied.for_each(|denied| self.record_rejected(&denied));
     }
 
-    fn note(&self, refused: &RefusedRelease) {
-        let mut all = self.refused.lock();
-        all.insert(refused.clone());
+    fn record_rejected(&self, rejected: &BlockedRelease) {
+        let mut all = self.rejected.lock();
+        all.insert(rejected.clone());
     }
 
     /// The versions of a provider or module that were denied so far.
-    pub fn denied<V: FromStr + Ord>(&self, addr: &dyn fmt::Display) -> BTreeSet<V> {
-        let (refused, addr) = (self.refused(), addr.to_string());
-        let denied = refused.iter().filter(|it| it.is_denied() && it.addr == addr);
+    pub fn denied_versions<V: FromStr + Ord>(&self, addr: &dyn fmt::Display) -> BTreeSet<V> {
+        let (rejected, addr) = (self.rejected_releases(), addr.to_string());
+        let denied = rejected.iter().filter(|it| it.is_denied() && it.addr == addr);
         denied.filter_map(|it| it.version.parse().ok()).collect()
     }
 
     /// The releases that were denied or too new so far.
-    pub fn refused(&self) -> BTreeSet<RefusedRelease> {
-        self.refused.lock().clone()
+    pub fn rejected_releases(&self) -> BTreeSet<BlockedRelease> {
+        self.rejected.lock().clone()
     }
 
     /// Says for which hosts the age of releases was not checked.
-    pub fn notice(&self) -> Option<String> {
-        let undated = self.undated.lock();
-        let hosts: Vec<String> = undated.iter().map(|host| format!("`{host}`")).collect();
+    pub fn undated_warning(&self) -> Option<String> {
+        let undated_hosts = self.undated_hosts.lock();
+        let hosts: Vec<String> = undated_hosts.iter().map(|host| format!("`{host}`")).collect();
         (!hosts.is_empty()).then(|| {
             format!(
                 "some releases from {} have no date, so their age was not checked",

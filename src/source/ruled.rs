@@ -11,25 +11,25 @@ use futures_util::future::{BoxFuture, FutureExt};
 use jiff::Timestamp;
 
 use crate::address::ProviderAddr;
-use crate::document::{AvailableVersions, PackageId, RefusedRelease, Verdict, Voucher};
-use crate::source::{PackageMeta, ReleasePolicy, Source, SourceError};
+use crate::document::{AvailableVersions, BlockedRelease, PackageId, TrustSource, Verdict};
+use crate::source::{PackageMeta, PackageSource, ReleasePolicy, SourceError};
 use crate::version::Version;
 
 /// A source with rules. The code that selects a version applies them, since it knows what is locked.
 /// Each package of a version that is old enough has to be old enough, too, which is checked here.
 #[derive(Debug)]
-pub struct RuledSource {
-    source: Box<dyn Source>,
+pub struct PolicySource {
+    source: Box<dyn PackageSource>,
     policy: Arc<ReleasePolicy>,
 }
 
-impl RuledSource {
-    pub fn new(source: Box<dyn Source>, policy: Arc<ReleasePolicy>) -> Self {
+impl PolicySource {
+    pub fn new(source: Box<dyn PackageSource>, policy: Arc<ReleasePolicy>) -> Self {
         Self { source, policy }
     }
 }
 
-impl Source for RuledSource {
+impl PackageSource for PolicySource {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
@@ -48,8 +48,8 @@ impl Source for RuledSource {
         .boxed()
     }
 
-    fn meta_at_hand<'a>(&'a self, id: &'a PackageId) -> BoxFuture<'a, Option<PackageMeta>> {
-        self.source.meta_at_hand(id)
+    fn local_package_meta<'a>(&'a self, id: &'a PackageId) -> BoxFuture<'a, Option<PackageMeta>> {
+        self.source.local_package_meta(id)
     }
 
     fn release_date<'a>(
@@ -60,16 +60,21 @@ impl Source for RuledSource {
         self.source.release_date(addr, version)
     }
 
-    fn denial<'a>(
+    fn denial_reason<'a>(
         &'a self,
         addr: &'a ProviderAddr,
         version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Box<RefusedRelease>>, SourceError>> {
-        self.source.denial(addr, version)
+    ) -> BoxFuture<'a, Result<Option<Box<BlockedRelease>>, SourceError>> {
+        self.source.denial_reason(addr, version)
     }
 
-    fn could_prove(&self, id: &PackageId, verdict: &Verdict, voucher: &Voucher) -> bool {
-        self.source.could_prove(id, verdict, voucher)
+    fn accepts_cached_verdict(
+        &self,
+        id: &PackageId,
+        verdict: &Verdict,
+        trust_source: &TrustSource,
+    ) -> bool {
+        self.source.accepts_cached_verdict(id, verdict, trust_source)
     }
 
     fn policy(&self) -> &ReleasePolicy {

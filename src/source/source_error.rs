@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::disk::DiskError;
 use crate::document::PackageId;
 use crate::failure::{Classification, Classify, Diagnostic, ExitCode, hint};
-use crate::registry::RegistryError;
+use crate::registry::ProviderRegistryError;
 
 /// Why a source has no answer.
 #[derive(Debug, thiserror::Error)]
@@ -22,7 +22,7 @@ pub enum SourceError {
     NoVersionDocument(Diagnostic),
     /// None of several sources has the provider.
     #[error(transparent)]
-    ProviderNowhere(Diagnostic),
+    ProviderNotFound(Diagnostic),
     /// None of several sources has the package, but one has the version for another platform.
     #[error(transparent)]
     PlatformNowhere(Diagnostic),
@@ -31,7 +31,7 @@ pub enum SourceError {
     Signature(Diagnostic),
     /// A mirror has no valid record of the package.
     #[error(transparent)]
-    Unproved(Diagnostic),
+    NoValidRecord(Diagnostic),
     #[error("it is not in the package cache, and `--offline` forbids downloading it")]
     Offline,
     #[error(transparent)]
@@ -55,7 +55,7 @@ impl SourceError {
         let hint = hint!("list all problems of the mirror with ", ["verify", "--mirror", "DIR"])
             .and(hint!(["mirror", "--check"], " downloads such packages again"));
         let message = format!("the mirror has no valid record of {id}: {reason}");
-        Self::Unproved(ExitCode::Verification.error(message).hint(hint))
+        Self::NoValidRecord(ExitCode::Verification.error(message).hint(hint))
     }
 
     /// Whether the version exists, but not for the requested platform.
@@ -65,7 +65,7 @@ impl SourceError {
 
     /// Whether the source lacks the package or must not be queried, so that the next source may
     /// have it (facts/providers 6.8).
-    pub fn is_absence(&self) -> bool {
+    pub fn is_not_found(&self) -> bool {
         matches!(
             self,
             Self::NotFound(_) | Self::NoPlatform(_) | Self::NoVersionDocument(_) | Self::Offline
@@ -74,18 +74,18 @@ impl SourceError {
 
     /// Whether `terraform` and `tofu` fail in this case instead of trying the next method
     /// (facts/serving 2.8).
-    pub fn stops_the_tools(&self) -> bool {
+    pub fn is_fatal_for_terraform(&self) -> bool {
         matches!(self, Self::NoVersionDocument(_))
     }
 }
 
-impl From<RegistryError> for SourceError {
-    fn from(error: RegistryError) -> Self {
+impl From<ProviderRegistryError> for SourceError {
+    fn from(error: ProviderRegistryError) -> Self {
         match error {
-            RegistryError::NotFound(error) => Self::NotFound(error),
-            RegistryError::NoPlatform(error) => Self::NoPlatform(error),
-            RegistryError::NoVersionDocument(error) => Self::NoVersionDocument(error),
-            RegistryError::Other(error) => Self::Other(error),
+            ProviderRegistryError::NotFound(error) => Self::NotFound(error),
+            ProviderRegistryError::NoPlatform(error) => Self::NoPlatform(error),
+            ProviderRegistryError::NoVersionDocument(error) => Self::NoVersionDocument(error),
+            ProviderRegistryError::Other(error) => Self::Other(error),
         }
     }
 }
@@ -102,10 +102,10 @@ impl Classify for SourceError {
             Self::NotFound(error)
             | Self::NoPlatform(error)
             | Self::NoVersionDocument(error)
-            | Self::ProviderNowhere(error)
+            | Self::ProviderNotFound(error)
             | Self::PlatformNowhere(error)
             | Self::Signature(error)
-            | Self::Unproved(error)
+            | Self::NoValidRecord(error)
             | Self::Other(error) => error.classify(),
             Self::Offline => ExitCode::NotFound.hint(
                 "run the command once without `--offline`; locked packages in the cache then need no network",

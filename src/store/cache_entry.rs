@@ -7,12 +7,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use crate::disk::{self, DiskError, FileLock, FileStamp, TempDir, TempFile};
-use crate::document::{PackageId, Published, Verdict};
+use crate::disk::{self, DiskError, FileFingerprint, FileLock, TempDir, TempFile};
+use crate::document::{PackageId, PublishedHashes, Verdict};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::{
-    ArchiveClaim, IntactArchive, KnownContents, RememberedProof, Scrutiny, VerifiedPackage,
-    h1_of_directory,
+    CachedArchive, CachedVerification, CheckLevel, ContentHashes, IntactArchive, VerifiedPackage,
+    hash_directory,
 };
 use crate::store::cache_layout::CacheLayout;
 use crate::store::cache_record::CacheRecord;
@@ -38,10 +38,10 @@ pub struct CachedPackage {
 
 /// A damaged file or directory of an entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CacheDamage {
+pub struct CacheCorruption {
     pub path: PathBuf,
     /// The current hash; `None` if the file is missing or cannot be hashed.
-    pub got: Option<String>,
+    pub actual: Option<String>,
     pub expected: String,
 }
 
@@ -61,23 +61,24 @@ impl CacheEntry {
     /// The archive, if it exists and matches its digest. A damaged archive is deleted together with
     /// everything derived from it. Blocks, and reads the archive if its stamp does not prove it.
     pub fn archive(&self) -> Result<Option<IntactArchive>, CacheError> {
-        let record = self.record();
-        let is_sound = |record: &CacheRecord| record.files.is_none() || self.has_unpacked(record);
-        let scrutiny = match &record {
-            Some(record) if is_sound(record) => Scrutiny::Stamp,
+        let record = self.read_record();
+        let is_consistent =
+            |record: &CacheRecord| record.files.is_none() || self.has_intact_files(record);
+        let check_level = match &record {
+            Some(record) if is_consistent(record) => CheckLevel::Metadata,
             // The files have to be unpacked again, so the archive's bytes must be correct.
-            Some(_) | None => Scrutiny::Bytes,
+            Some(_) | None => CheckLevel::Content,
         };
         let path: PathBuf = self.layout().archive(self.digest).unchecked().to_owned();
-        let is_there = path.symlink_metadata().is_ok();
-        let claim = ArchiveClaim {
+        let exists = path.symlink_metadata().is_ok();
+        let claim = CachedArchive {
             path,
             digest: self.digest,
             stamp: record.as_ref().map(|record| record.archive),
-            unpacked: record.as_ref().map(|record| record.contents.clone()),
+            content_hashes: record.as_ref().map(|record| record.contents.clone()),
         };
-        let Some(archive) = IntactArchive::check(claim, scrutiny)? else {
-            if is_there {
+        let Some(archive) = IntactArchive::check(claim, check_level)? else {
+            if exists {
                 tracing::info!(
                     "{} in the package cache is damaged and will be downloaded again",
                     self.digest
@@ -96,23 +97,25 @@ impl CacheEntry {
             // The archive was copied or restored unchanged. With the new stamp, the next use need
             // not read it.
             record.archive = archive.stamp();
-            self.write(&record).unwrap_or_else(|error| tracing::debug!("{error}"));
+            self.write_record(&record).unwrap_or_else(|error| tracing::debug!("{error}"));
         }
         Ok(Some(archive))
     }
 
     /// The package `id` and the hashes published with it, if an earlier run verified it and the
     /// lock file's hashes `locked` match the archive. Blocks.
-    pub fn recall(
+    pub fn lookup(
         &self,
         id: &PackageId,
         locked: &[PackageHash],
-    ) -> Result<Option<(VerifiedPackage, Published)>, CacheError> {
-        let proof = self.record().and_then(|mut record| record.proofs.remove(id));
-        let Some(proof) = proof else {
+    ) -> Result<Option<(VerifiedPackage, PublishedHashes)>, CacheError> {
+        let verification =
+            self.read_record().and_then(|mut record| record.verifications.remove(id));
+        let Some(verification) = verification else {
             return Ok(None);
         };
-        let Some(verdict) = proof.verdict_at(SystemTime::now(), &self.cache.revocations().all())
+        let Some(verdict) =
+            verification.verdict_at(SystemTime::now(), &self.cache.revocations().fingerprints())
         else {
             tracing::info!("{id} is signed by a revoked key, so its cached archive is not used");
             return Ok(None);
@@ -123,8 +126,8 @@ impl CacheEntry {
         let Some(archive) = self.archive()? else {
             return Ok(None);
         };
-        let package = archive.recall(id, verdict, locked);
-        Ok(package.map(|package| (package, proof.published.for_all_projects())))
+        let package = archive.verify_locked(id, verdict, locked);
+        Ok(package.map(|package| (package, verification.published.for_all_projects())))
     }
 
     /// Adds a package, its archive if it is new, its verdict and the hashes published with it.
@@ -132,86 +135,90 @@ impl CacheEntry {
     ///
     /// After a failure, the entry is still as usable as before. `file` still holds the archive if
     /// it was not moved into the cache.
-    pub fn put(
+    pub fn insert(
         &self,
         package: &VerifiedPackage,
-        published: &Published,
+        published: &PublishedHashes,
         file: &mut Option<TempFile>,
     ) -> Result<CachedPackage, CacheError> {
-        let old = self.record();
+        let old = self.read_record();
         let mut record = match &old {
-            Some(record) if file.is_none() && self.has_unpacked(record) => record.clone(),
+            Some(record) if file.is_none() && self.has_intact_files(record) => record.clone(),
             Some(_) | None if self.is_read_only() => {
-                let h1_directory = package.known_or_inspected()?.h1_directory;
+                let h1_directory = package.content_hashes_or_inspect()?.h1_directory;
                 return Ok(CachedPackage { unpacked: None, h1_directory });
             }
             Some(_) | None => self.unpack(package, file)?,
         };
-        self.note(&mut record, old.as_ref(), package, published)?;
-        let is_for_type = record.contents.ty == package.id().addr.ty();
+        self.record_verification(&mut record, old.as_ref(), package, published)?;
+        let matches_type = record.contents.ty == package.id().addr.ty();
         Ok(CachedPackage {
-            unpacked: is_for_type
+            unpacked: matches_type
                 .then(|| self.layout().unpacked(self.digest).unchecked().to_owned()),
             h1_directory: record.contents.h1_directory,
         })
     }
 
     /// Adds the archive and its proof without unpacking it, for callers that only need the hashes.
-    /// As in [`CacheEntry::put`], `file` is taken once the archive is in place. Blocks.
-    pub fn keep(
+    /// As in [`CacheEntry::insert`], `file` is taken once the archive is in place. Blocks.
+    pub fn insert_archive(
         &self,
         package: &VerifiedPackage,
-        published: &Published,
+        published: &PublishedHashes,
         file: &mut Option<TempFile>,
-    ) -> Result<KnownContents, CacheError> {
-        let contents = package.known_or_inspected()?;
-        let old = self.record();
+    ) -> Result<ContentHashes, CacheError> {
+        let contents = package.content_hashes_or_inspect()?;
+        let old = self.read_record();
         let mut record = match &old {
             Some(record) if file.is_none() => record.clone(),
             Some(_) | None => CacheRecord {
                 digest: self.digest,
-                archive: self.take(file)?,
+                archive: self.persist_archive(file)?,
                 contents: contents.clone(),
                 files: None,
-                proofs: BTreeMap::new(),
+                verifications: BTreeMap::new(),
             },
         };
-        self.note(&mut record, old.as_ref(), package, published)?;
+        self.record_verification(&mut record, old.as_ref(), package, published)?;
         Ok(contents)
     }
 
     /// Compares the archive and the files with the recorded hashes. Changes nothing. Blocks.
-    pub fn damages(&self) -> Result<Vec<CacheDamage>, CacheError> {
-        let mut damages = Vec::new();
-        let record = self.record();
+    pub fn find_corruptions(&self) -> Result<Vec<CacheCorruption>, CacheError> {
+        let mut corruptions = Vec::new();
+        let record = self.read_record();
         let archive = self.layout().archive(self.digest);
-        let got = match archive.unchecked().symlink_metadata() {
-            Ok(_) => Some(disk::sha256(archive.unchecked())?.to_string()),
+        let actual = match archive.unchecked().symlink_metadata() {
+            Ok(_) => Some(disk::sha256_file(archive.unchecked())?.to_string()),
             // Another process deleted the entry.
-            Err(_) if record.is_none() => return Ok(damages),
+            Err(_) if record.is_none() => return Ok(corruptions),
             Err(_) => None,
         };
         let expected = self.digest.to_string();
-        if got.as_ref() != Some(&expected) {
-            damages.push(CacheDamage { path: archive.unchecked().to_owned(), got, expected });
+        if actual.as_ref() != Some(&expected) {
+            corruptions.push(CacheCorruption {
+                path: archive.unchecked().to_owned(),
+                actual,
+                expected,
+            });
         }
-        damages.extend(record.and_then(|record| self.damage_of_files(&record)));
-        Ok(damages)
+        corruptions.extend(record.and_then(|record| self.check_unpacked_files(&record)));
+        Ok(corruptions)
     }
 
     /// Drops everything with these `damages`, because a changed file with an unchanged stamp would
     /// otherwise be used. Files are unpacked from the archive again when they are next needed.
     /// Blocks.
-    pub fn drop_damaged(&self, damages: &[CacheDamage]) -> Result<(), CacheError> {
+    pub fn remove_corrupted(&self, corruptions: &[CacheCorruption]) -> Result<(), CacheError> {
         let archive = self.layout().archive(self.digest);
-        if damages.iter().any(|damage| damage.path == *archive.unchecked()) {
+        if corruptions.iter().any(|corruption| corruption.path == *archive.unchecked()) {
             return self.remove_archive();
         }
-        let record = self.record().filter(|_| !damages.is_empty());
+        let record = self.read_record().filter(|_| !corruptions.is_empty());
         let Some(record) = record.filter(|_| !self.is_read_only()) else {
             return Ok(());
         };
-        self.write(&CacheRecord { files: None, ..record })?;
+        self.write_record(&CacheRecord { files: None, ..record })?;
         disk::remove_dir_all(&self.layout().unpacked(self.digest))?;
         Ok(())
     }
@@ -232,11 +239,11 @@ impl CacheEntry {
             return Ok(());
         }
         let layout = self.layout();
-        let record = self.cache.written_record(self.digest);
+        let record = self.cache.read_record(self.digest);
         disk::remove_dir_all(&layout.record(self.digest))?;
         disk::remove_dir_all(&layout.unpacked(self.digest))?;
         disk::remove_dir_all(&layout.archive(self.digest))?;
-        for id in record.iter().flat_map(|record| record.proofs.keys()) {
+        for id in record.iter().flat_map(|record| record.verifications.keys()) {
             disk::remove_dir_all(&layout.index_entry(id, self.digest))?;
         }
         Ok(())
@@ -246,22 +253,22 @@ impl CacheEntry {
         self.cache.layout()
     }
 
-    fn record(&self) -> Option<CacheRecord> {
-        self.cache.record(self.digest)
+    fn read_record(&self) -> Option<CacheRecord> {
+        self.cache.trusted_record(self.digest)
     }
 
-    fn write(&self, record: &CacheRecord) -> Result<(), CacheError> {
-        self.cache.note_growth();
+    fn write_record(&self, record: &CacheRecord) -> Result<(), CacheError> {
+        self.cache.mark_grown();
         let path = self.layout().record(self.digest);
         Ok(disk::write_atomically(&path, record.render().as_bytes())?)
     }
 
     /// Whether the unpacked files are exactly those that were recorded.
-    fn has_unpacked(&self, record: &CacheRecord) -> bool {
+    fn has_intact_files(&self, record: &CacheRecord) -> bool {
         let dir = self.layout().unpacked(self.digest);
-        let is_real = !dir.unchecked().is_symlink();
-        is_real
-            && disk::stamps_below(dir.unchecked())
+        let is_real_dir = !dir.unchecked().is_symlink();
+        is_real_dir
+            && disk::fingerprint_files(dir.unchecked())
                 .is_ok_and(|files| record.files.as_ref() == Some(&files))
     }
 
@@ -274,73 +281,73 @@ impl CacheEntry {
         let unpacked = self.layout().unpacked(self.digest);
         let staged = TempDir::create_beside(&unpacked)?;
         let contents = package.unpack(staged.path())?;
-        let files = disk::seal_below(staged.path())?;
-        let archive = self.take(file)?;
+        let files = disk::backdate_and_fingerprint(staged.path())?;
+        let archive = self.persist_archive(file)?;
         staged.persist(&unpacked)?;
         Ok(CacheRecord {
             digest: self.digest,
             archive,
-            contents: KnownContents::new(package.id().addr.ty(), &contents),
+            contents: ContentHashes::new(package.id().addr.ty(), &contents),
             files: Some(files),
-            proofs: BTreeMap::new(),
+            verifications: BTreeMap::new(),
         })
     }
 
     /// Moves `file` into place as the archive, if there is one, and returns the archive's stamp.
-    fn take(&self, file: &mut Option<TempFile>) -> Result<FileStamp, CacheError> {
+    fn persist_archive(&self, file: &mut Option<TempFile>) -> Result<FileFingerprint, CacheError> {
         let archive = self.layout().archive(self.digest);
         if let Some(file) = file.take() {
             file.persist(&archive)?;
         }
-        Ok(FileStamp::of(archive.unchecked())?)
+        Ok(FileFingerprint::read(archive.unchecked())?)
     }
 
     /// Writes `record` with the proofs from `old` and the one of `package`.
-    fn note(
+    fn record_verification(
         &self,
         record: &mut CacheRecord,
         old: Option<&CacheRecord>,
         package: &VerifiedPackage,
-        published: &Published,
+        published: &PublishedHashes,
     ) -> Result<(), CacheError> {
         if self.is_read_only() {
             return Ok(());
         }
         let id = package.id();
-        record.proofs = old.map(|old| old.proofs.clone()).unwrap_or_default();
-        let proof =
-            RememberedProof { verdict: package.verdict().clone(), published: published.clone() };
-        if record.proofs.get(id).is_none_or(|old| proof.replaces(old)) {
-            record.proofs.insert(id.clone(), proof);
+        record.verifications = old.map(|old| old.verifications.clone()).unwrap_or_default();
+        let verification =
+            CachedVerification { verdict: package.verdict().clone(), published: published.clone() };
+        if record.verifications.get(id).is_none_or(|old| verification.replaces(old)) {
+            record.verifications.insert(id.clone(), verification);
         }
-        let pointer = self.layout().index_entry(id, self.digest);
-        if !pointer.unchecked().exists() {
-            if let Some(dir) = pointer.dir() {
+        let index_entry = self.layout().index_entry(id, self.digest);
+        if !index_entry.unchecked().exists() {
+            if let Some(dir) = index_entry.parent_dir() {
                 disk::create_dir_all(&dir)?;
             }
             // An empty file is complete at once, even if another process creates it at the same time.
-            match disk::create_new_file(pointer.unchecked(), false) {
+            match disk::create_new_file(index_entry.unchecked(), false) {
                 Err(error) if error.kind() != io::ErrorKind::AlreadyExists => {
-                    return Err(DiskError::on("write", pointer.unchecked())(error).into());
+                    return Err(DiskError::wrap("write", index_entry.unchecked())(error).into());
                 }
                 Ok(_) | Err(_) => {}
             }
         }
         if old != Some(&*record) {
-            self.write(record)?;
+            self.write_record(record)?;
         }
         disk::touch(&self.layout().lock(self.digest));
         Ok(())
     }
 
-    fn damage_of_files(&self, record: &CacheRecord) -> Option<CacheDamage> {
+    fn check_unpacked_files(&self, record: &CacheRecord) -> Option<CacheCorruption> {
         record.files.as_ref()?;
         let path = self.layout().unpacked(self.digest);
-        let got = hash_of(path.unchecked());
+        let actual = hash_dir(path.unchecked());
         let expected = record.contents.h1_directory.to_string();
-        (got.as_ref() != Some(&expected)).then_some(CacheDamage {
+        (actual.as_ref() != Some(&expected)).then_some(CacheCorruption {
             path: path.unchecked().to_owned(),
-            got,
+            actual,
             expected,
         })
     }
@@ -352,6 +359,6 @@ impl CachedPackage {
     }
 }
 
-fn hash_of(dir: &Path) -> Option<String> {
-    h1_of_directory(dir).ok().map(|hash| hash.to_string())
+fn hash_dir(dir: &Path) -> Option<String> {
+    hash_directory(dir).ok().map(|hash| hash.to_string())
 }

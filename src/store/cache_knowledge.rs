@@ -6,9 +6,9 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use crate::address::{Platform, ProviderAddr};
-use crate::document::{PackageId, Verdict, Voucher};
+use crate::document::{PackageId, TrustSource, Verdict};
 use crate::hash::{PackageHash, Sha256Digest};
-use crate::package::KnownContents;
+use crate::package::ContentHashes;
 use crate::store::cache_record::CacheRecord;
 use crate::store::{CacheError, PackageCache};
 use crate::version::Version;
@@ -19,11 +19,11 @@ impl PackageCache {
     fn known_contents(
         &self,
         id: &PackageId,
-    ) -> Result<Vec<(Sha256Digest, KnownContents)>, CacheError> {
-        let known = |digest| Some((digest, self.record(digest)?.contents));
-        let candidates = self.candidates(id)?.into_iter();
-        let is_for_type = |(_, known): &(_, KnownContents)| known.ty == id.addr.ty();
-        Ok(candidates.filter_map(known).filter(is_for_type).collect())
+    ) -> Result<Vec<(Sha256Digest, ContentHashes)>, CacheError> {
+        let known = |digest| Some((digest, self.trusted_record(digest)?.contents));
+        let candidates = self.archive_digests(id)?.into_iter();
+        let matches_type = |(_, known): &(_, ContentHashes)| known.ty == id.addr.ty();
+        Ok(candidates.filter_map(known).filter(matches_type).collect())
     }
 
     /// The platforms that these locked `hashes` of a provider cover, as far as the cache knows its
@@ -47,30 +47,30 @@ impl PackageCache {
 
     /// Whether a valid signature by a key with an accepted fingerprint covers the archive or the files
     /// of package `id` with this hash. Blocks.
-    pub fn has_signed_by(
+    pub fn is_signed_by(
         &self,
         id: &PackageId,
         hash: &PackageHash,
         is_accepted: impl Fn(&str) -> bool,
     ) -> bool {
-        let (now, revoked) = (SystemTime::now(), self.revocations().all());
+        let (now, revoked) = (SystemTime::now(), self.revocations().fingerprints());
         let is_signed = |record: &CacheRecord| {
-            let proof = record.proofs.get(id);
-            let proof = proof.filter(|it| match &it.published.voucher {
-                Voucher::Key(signer) => is_accepted(&signer.fingerprint),
-                Voucher::Mirror | Voucher::Registry => is_accepted(""),
+            let verification = record.verifications.get(id);
+            let verification = verification.filter(|it| match &it.published.trust_source {
+                TrustSource::Key(signer) => is_accepted(&signer.fingerprint),
+                TrustSource::Mirror | TrustSource::Registry => is_accepted(""),
             });
-            let verdict = proof.and_then(|it| it.verdict_at(now, &revoked));
+            let verdict = verification.and_then(|it| it.verdict_at(now, &revoked));
             matches!(verdict, Some(Verdict::Signed { .. }))
         };
-        let candidates = self.candidates(id).unwrap_or_default().into_iter();
-        let mut signed = candidates.filter_map(|it| self.record(it)).filter(is_signed);
+        let candidates = self.archive_digests(id).unwrap_or_default().into_iter();
+        let mut signed = candidates.filter_map(|it| self.trusted_record(it)).filter(is_signed);
         signed.any(|it| PackageHash::zh(it.digest) == *hash || it.contents.h1_directory == *hash)
     }
 
     /// The `h1:` of an installed directory. Its files are read only if they changed since the last
     /// time. Returns `None` if the directory contains anything but files. Blocks.
-    pub fn h1_of_installed(&self, dir: &Path) -> Option<PackageHash> {
-        self.installed()?.h1_of(dir)
+    pub fn hash_installed_dir(&self, dir: &Path) -> Option<PackageHash> {
+        self.dir_hashes()?.hash_dir(dir)
     }
 }

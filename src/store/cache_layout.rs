@@ -71,7 +71,7 @@ impl CacheLayout {
     }
 
     /// The directories whose contents are trusted.
-    pub(super) fn parts(&self) -> [RootedPath; 8] {
+    pub(super) fn subdirs(&self) -> [RootedPath; 8] {
         [
             self.archives(),
             self.unpacked_dirs(),
@@ -117,11 +117,11 @@ impl CacheLayout {
     /// one if the file system treats their names as equal; the records show which proof belongs to
     /// which package.
     pub(super) fn index(&self, id: &PackageId) -> RootedPath {
-        self.index_of_version(&id.addr, &id.version).join(id.platform.to_string())
+        self.version_index(&id.addr, &id.version).join(id.platform.to_string())
     }
 
     /// The directory with an [index](Self::index) for each platform.
-    pub(super) fn index_of_version(&self, addr: &ProviderAddr, version: &Version) -> RootedPath {
+    pub(super) fn version_index(&self, addr: &ProviderAddr, version: &Version) -> RootedPath {
         // Colons have a special meaning in Windows file names.
         let host = addr.hostname().for_comparison().replace(':', "_");
         let provider = self.index_root().join(host);
@@ -134,6 +134,6 @@ impl CacheLayout {
 }
 
 /// Parses a file name that consists of a digest and `suffix`.
-pub(super) fn digest_of(name: &str, suffix: &str) -> Option<Sha256Digest> {
+pub(super) fn parse_digest(name: &str, suffix: &str) -> Option<Sha256Digest> {
     name.strip_suffix(suffix)?.parse().ok()
 }

@@ -8,7 +8,7 @@ use std::time::SystemTime;
 
 use parking_lot::Mutex;
 
-use crate::document::{Release, SigningKey};
+use crate::document::{ChecksumsDocument, SigningKey};
 use crate::hash::Sha256Digest;
 use crate::package::{SignatureError, Signer, revoked_keys, verify_detached};
 
@@ -16,16 +16,16 @@ type Checked = Result<Signer, SignatureError>;
 
 /// The results by the digest of everything that was checked. Clones share them.
 #[derive(Clone, Default)]
-pub struct CheckedSignatures {
+pub struct SignatureCache {
     signatures: Known<Checked>,
     revoked: Known<Arc<BTreeSet<String>>>,
 }
 
 type Known<T> = Arc<Mutex<HashMap<Sha256Digest, T>>>;
 
-impl CheckedSignatures {
+impl SignatureCache {
     /// Verifies the signature of a release with its own keys. Blocks for a few milliseconds.
-    pub(super) fn check(&self, release: &Release) -> Checked {
+    pub(super) fn check(&self, release: &ChecksumsDocument) -> Checked {
         let (document, signature, keys) =
             (&release.shasums, &release.signature, &release.signing_keys);
         once(&self.signatures, digest(&[document, signature], keys), || {
@@ -53,11 +53,11 @@ fn once<T: Clone>(known: &Known<T>, key: Sha256Digest, check: impl FnOnce() -> T
 fn digest(documents: &[&[u8]], keys: &[SigningKey]) -> Sha256Digest {
     let keys = keys.iter().map(|key| key.ascii_armor.as_bytes());
     let parts = documents.iter().copied().chain(keys);
-    let digests: Vec<u8> = parts.flat_map(|part| Sha256Digest::of(part).0).collect();
-    Sha256Digest::of(&digests)
+    let digests: Vec<u8> = parts.flat_map(|part| Sha256Digest::compute(part).0).collect();
+    Sha256Digest::compute(&digests)
 }
 
-impl fmt::Debug for CheckedSignatures {
+impl fmt::Debug for SignatureCache {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let count = self.signatures.lock().len();
         write!(f, "{count} checked signatures")

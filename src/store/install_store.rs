@@ -9,68 +9,68 @@ use crate::address::ProviderAddr;
 use crate::disk::{self, CopyOptions, DiskError, RootedPath, TempDir};
 use crate::document::PackageId;
 use crate::hash::PackageHash;
-use crate::package::{UnpackedPackage, VerifiedPackage, h1_of_directory, plugin_in};
+use crate::package::{UnpackedPackage, VerifiedPackage, find_plugin, hash_directory};
 use crate::store::{
-    CacheEntry, CacheError, CachedPackage, MirrorInventory, PackageCache, Siblings,
+    CacheEntry, CacheError, CachedPackage, HardlinkPool, MirrorInventory, PackageCache,
 };
 
 /// Stores packages as `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`.
 #[derive(Debug, Clone)]
-pub struct InstallStore {
+pub struct ProvidersDir {
     root: RootedPath,
-    links: Links,
-    siblings: Option<Siblings>,
+    symlinks: SymlinkPolicy,
+    hardlink_pool: Option<HardlinkPool>,
 }
 
 /// Whether packages may be links to the unpacked packages of a filesystem mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Links {
+enum SymlinkPolicy {
     /// Yes, as in `terraform` and `tofu`, because a lock file vouches for the packages.
-    Made,
+    Allow,
     /// No, each package is copied.
-    Avoided,
+    Copy,
 }
 
-/// A package that can be placed. If it is dropped before [`InstalledPackage::place`], nothing
+/// A package that can be placed. If it is dropped before [`StagedPackage::install`], nothing
 /// remains.
 #[derive(Debug)]
-pub struct InstalledPackage {
-    store: InstallStore,
+pub struct StagedPackage {
+    store: ProvidersDir,
     id: PackageId,
     h1: PackageHash,
-    content: Content,
+    content: StagedContent,
 }
 
 /// What becomes the package's directory.
 #[derive(Debug)]
-enum Content {
+enum StagedContent {
     /// A temporary directory next to it.
     Staged(TempDir),
-    /// The link with the name [`LINK`] in a temporary directory.
+    /// The link with the name [`STAGED_LINK_NAME`] in a temporary directory.
     Link(TempDir),
     /// A copy of these files in the package cache, whose entry stays locked.
     Cached { files: PathBuf, _entry: Arc<CacheEntry> },
 }
 
 /// The temporary name of a link.
-const LINK: &str = "link";
+const STAGED_LINK_NAME: &str = "link";
 
-impl InstallStore {
+impl ProvidersDir {
     /// Creates a store in `root` whose packages are checked with a lock file. `root` need not
     /// exist.
     pub fn new(root: RootedPath) -> Self {
-        Self { root, links: Links::Made, siblings: None }
+        Self { root, symlinks: SymlinkPolicy::Allow, hardlink_pool: None }
     }
 
     /// Creates a filesystem mirror in `root`, which does not depend on other mirrors.
-    pub fn of_mirror(root: RootedPath) -> Self {
-        Self { root, links: Links::Avoided, siblings: None }
+    pub fn for_mirror(root: RootedPath) -> Self {
+        Self { root, symlinks: SymlinkPolicy::Copy, hardlink_pool: None }
     }
 
     /// The same store, whose packages share their files with those of other root modules.
     #[must_use]
-    pub fn with_siblings(self, siblings: Siblings) -> Self {
-        Self { siblings: Some(siblings), ..self }
+    pub fn with_hardlink_pool(self, hardlink_pool: HardlinkPool) -> Self {
+        Self { hardlink_pool: Some(hardlink_pool), ..self }
     }
 
     pub fn root(&self) -> &RootedPath {
@@ -86,56 +86,56 @@ impl InstallStore {
     }
 
     /// Whether any package of the provider may be installed.
-    pub fn may_hold(&self, addr: &ProviderAddr) -> bool {
-        self.provider_dir(addr).is_there().unwrap_or(true)
+    pub fn may_contain(&self, addr: &ProviderAddr) -> bool {
+        self.provider_dir(addr).checked_exists().unwrap_or(true)
     }
 
     /// Additional directories from which `terraform` and `tofu` may run a package: those with equivalent
     /// names, and without a package those with invalid ones. For Terraform, `XN--a-` is `a`. Blocks.
-    pub fn doubles(&self) -> Result<Vec<(Option<PackageId>, RootedPath)>, DiskError> {
+    pub fn find_ambiguous_dirs(&self) -> Result<Vec<(Option<PackageId>, RootedPath)>, DiskError> {
         if !self.root.unchecked().is_dir() {
             return Ok(Vec::new());
         }
-        let (inventory, failures) = MirrorInventory::of_readable(&self.root)?;
+        let (inventory, failures) = MirrorInventory::read_partial(&self.root)?;
         // Other processes may be moving packages into place.
-        let is_gone = |error: &DiskError| error.source.kind() == ErrorKind::NotFound;
-        if let Some(error) = failures.into_iter().find(|error| !is_gone(error)) {
+        let is_not_found = |error: &DiskError| error.source.kind() == ErrorKind::NotFound;
+        if let Some(error) = failures.into_iter().find(|error| !is_not_found(error)) {
             return Err(error);
         }
-        let odd = inventory.odd_places().into_iter().map(|(id, dir)| (Some(id), dir));
-        let odd = odd.chain(inventory.unparsed.into_iter().map(|dir| (None, dir)));
-        Ok(odd.map(|(id, dir)| (id, self.root.join(dir))).collect())
+        let ambiguous = inventory.nonstandard_paths().into_iter().map(|(id, dir)| (Some(id), dir));
+        let ambiguous = ambiguous.chain(inventory.unparsed.into_iter().map(|dir| (None, dir)));
+        Ok(ambiguous.map(|(id, dir)| (id, self.root.join(dir))).collect())
     }
 
-    /// Removes the directories that [`Self::doubles`] finds. Blocks.
-    pub fn remove_doubles(&self) -> Result<(), DiskError> {
-        let doubles = self.doubles()?;
-        doubles.iter().try_for_each(|(_, dir)| disk::remove_dir_all(dir))
+    /// Removes the directories that [`Self::find_ambiguous_dirs`] finds. Blocks.
+    pub fn remove_ambiguous_dirs(&self) -> Result<(), DiskError> {
+        let ambiguous = self.find_ambiguous_dirs()?;
+        ambiguous.iter().try_for_each(|(_, dir)| disk::remove_dir_all(dir))
     }
 
     /// Whether the directory of `id` exists.
-    pub fn holds(&self, id: &PackageId) -> bool {
+    pub fn contains(&self, id: &PackageId) -> bool {
         self.dir(id).unchecked().is_dir()
     }
 
     /// The plugin of package `id`, if it has no executable bit. Hashes do not cover that bit, and CI
     /// caches often lose it. Blocks.
-    pub fn unexecutable_plugin(&self, id: &PackageId) -> Option<RootedPath> {
+    pub fn non_executable_plugin(&self, id: &PackageId) -> Option<RootedPath> {
         let dir = self.dir(id);
-        let plugin = plugin_in(dir.unchecked(), id.addr.ty()).ok()??;
+        let plugin = find_plugin(dir.unchecked(), id.addr.ty()).ok()??;
         let lacks_bit = disk::is_executable(&plugin).is_ok_and(|is_executable| !is_executable);
-        (lacks_bit && id.platform.os() != "windows").then(|| dir.at(&plugin))
+        (lacks_bit && id.platform.os() != "windows").then(|| dir.join_descendant(&plugin))
     }
 
     /// Gives the plugin of package `id` its executable bit. If it belongs to another user or is behind
     /// a link (promise 2), a copy replaces the package. Blocks.
     pub fn make_executable(&self, id: &PackageId) -> Result<(), CacheError> {
-        let Some(plugin) = self.unexecutable_plugin(id) else {
+        let Some(plugin) = self.non_executable_plugin(id) else {
             return Ok(());
         };
         if let Err(error) = disk::make_executable(&plugin) {
             tracing::info!("{error} ({}): copying {id} instead", error.source);
-            let (dir, staged) = (self.dir(id), self.staging(id)?);
+            let (dir, staged) = (self.dir(id), self.create_staging_dir(id)?);
             disk::copy_tree(dir.unchecked(), staged.path(), CopyOptions::RESOLVED)?;
             disk::make_executable(&staged.path().join(plugin.file_name().unwrap_or_default()))?;
             staged.persist(&dir)?;
@@ -150,41 +150,38 @@ impl InstallStore {
         id: &PackageId,
         cache: Option<&PackageCache>,
     ) -> Result<Option<PackageHash>, CacheError> {
-        if !self.holds(id) {
+        if !self.contains(id) {
             return Ok(None);
         }
         let dir = self.dir(id);
-        let known = cache.and_then(|it| it.h1_of_installed(dir.unchecked()));
-        Ok(Some(known.map_or_else(|| h1_of_directory(dir.unchecked()), Ok)?))
+        let cached_hash = cache.and_then(|it| it.hash_installed_dir(dir.unchecked()));
+        Ok(Some(cached_hash.map_or_else(|| hash_directory(dir.unchecked()), Ok)?))
     }
 
     /// Unpacks a verified package next to its final place. Blocks, so call it on the blocking pool.
-    pub fn stage(&self, package: &VerifiedPackage) -> Result<InstalledPackage, CacheError> {
-        let staged = self.staging(package.id())?;
+    pub fn stage(&self, package: &VerifiedPackage) -> Result<StagedPackage, CacheError> {
+        let staged = self.create_staging_dir(package.id())?;
         let h1 = package.unpack(staged.path())?.h1_directory;
-        Ok(self.ready(package.id(), h1, Content::Staged(staged)))
+        Ok(self.staged_package(package.id(), h1, StagedContent::Staged(staged)))
     }
 
     /// Prepares an unpacked package from a filesystem mirror. If a lock file vouches for installed
     /// packages, this creates a link to its directory, as `terraform` and `tofu` do
     /// (facts/providers 6.6). Otherwise, or if links are not possible, it copies the package. Blocks.
-    pub fn stage_unpacked(
-        &self,
-        package: &UnpackedPackage,
-    ) -> Result<InstalledPackage, CacheError> {
-        let staged = self.staging(package.id())?;
+    pub fn stage_unpacked(&self, package: &UnpackedPackage) -> Result<StagedPackage, CacheError> {
+        let staged = self.create_staging_dir(package.id())?;
         let h1 = package.h1().clone();
         // With `-plugin-dir=.terraform/providers`, a link would replace its own target.
         let parent = |dir: &Path| dir.parent().and_then(|it| disk::real_path(it).ok());
         let is_installed = parent(package.path()) == parent(self.dir(package.id()).unchecked());
-        let is_linked = self.links == Links::Made
+        let is_linked = self.symlinks == SymlinkPolicy::Allow
             && !is_installed
-            && staged.path().join(LINK).symlink_to_dir(package.path()).is_ok();
+            && staged.path().join(STAGED_LINK_NAME).symlink_to_dir(package.path()).is_ok();
         if is_linked {
-            return Ok(self.ready(package.id(), h1, Content::Link(staged)));
+            return Ok(self.staged_package(package.id(), h1, StagedContent::Link(staged)));
         }
-        copy_unchanged(package.path(), &h1, &staged)?;
-        Ok(self.ready(package.id(), h1, Content::Staged(staged)))
+        copy_verified(package.path(), &h1, &staged)?;
+        Ok(self.staged_package(package.id(), h1, StagedContent::Staged(staged)))
     }
 
     /// Prepares the files of a package in the cache, or unpacks the package if `entry` has no files
@@ -194,25 +191,30 @@ impl InstallStore {
         package: &VerifiedPackage,
         cached: CachedPackage,
         entry: Arc<CacheEntry>,
-    ) -> Result<InstalledPackage, CacheError> {
+    ) -> Result<StagedPackage, CacheError> {
         match cached.unpacked {
             None => self.stage(package),
             Some(files) => {
-                let content = Content::Cached { files, _entry: entry };
-                Ok(self.ready(package.id(), cached.h1_directory, content))
+                let content = StagedContent::Cached { files, _entry: entry };
+                Ok(self.staged_package(package.id(), cached.h1_directory, content))
             }
         }
     }
 
-    fn ready(&self, id: &PackageId, h1: PackageHash, content: Content) -> InstalledPackage {
-        InstalledPackage { store: self.clone(), id: id.clone(), h1, content }
+    fn staged_package(
+        &self,
+        id: &PackageId,
+        h1: PackageHash,
+        content: StagedContent,
+    ) -> StagedPackage {
+        StagedPackage { store: self.clone(), id: id.clone(), h1, content }
     }
 
     /// Creates an empty directory next to the place of package `id`.
-    pub(super) fn staging(&self, id: &PackageId) -> Result<TempDir, CacheError> {
+    pub(super) fn create_staging_dir(&self, id: &PackageId) -> Result<TempDir, CacheError> {
         let target = self.dir(id);
         let staged = TempDir::create_beside(&target)?;
-        if let Some(versions) = target.dir() {
+        if let Some(versions) = target.parent_dir() {
             // A killed run leaves its temporary directories here.
             disk::remove_stale_temps(&versions)?;
         }
@@ -220,15 +222,15 @@ impl InstallStore {
     }
 }
 
-impl InstalledPackage {
+impl StagedPackage {
     /// Copies the files to the empty directory `to`.
     pub(super) fn copy_to(&self, to: &RootedPath) -> Result<(), CacheError> {
         let files: &Path = match &self.content {
-            Content::Staged(dir) | Content::Link(dir) => dir.path().unchecked(),
-            Content::Cached { files, .. } => files,
+            StagedContent::Staged(dir) | StagedContent::Link(dir) => dir.path().unchecked(),
+            StagedContent::Cached { files, .. } => files,
         };
-        let placement = disk::copy_tree(files, to, CopyOptions::REFLINKED)?;
-        tracing::info!("placed the files of {} by {placement}", self.id);
+        let copy_method = disk::copy_tree(files, to, CopyOptions::REFLINKED)?;
+        tracing::info!("placed the files of {} by {copy_method}", self.id);
         Ok(())
     }
 
@@ -238,55 +240,52 @@ impl InstalledPackage {
 
     /// Installs the package, in place of an older one. A link is replaced, never followed, since it
     /// may point to a cache that other root modules use. Blocks.
-    pub fn place(self) -> Result<(), CacheError> {
+    pub fn install(self) -> Result<(), CacheError> {
         let target = self.store.dir(&self.id);
         let staged = match self.content {
-            Content::Cached { .. } => self.staged_from_cache()?,
-            Content::Staged(dir) => dir,
-            Content::Link(dir) => {
-                remove_link(&target)?;
-                return Ok(disk::move_dir(&dir.path().join(LINK), &target)?);
+            StagedContent::Cached { .. } => self.stage_from_cache()?,
+            StagedContent::Staged(dir) => dir,
+            StagedContent::Link(dir) => {
+                remove_symlink(&target)?;
+                return Ok(disk::move_dir(&dir.path().join(STAGED_LINK_NAME), &target)?);
             }
         };
-        remove_link(&target)?;
+        remove_symlink(&target)?;
         staged.persist(&target)?;
-        if let Some(siblings) = self.store.siblings {
-            siblings.add(self.id, self.h1, target.unchecked().to_owned());
+        if let Some(hardlink_pool) = self.store.hardlink_pool {
+            hardlink_pool.insert(self.id, self.h1, target.unchecked().to_owned());
         }
         Ok(())
     }
 
-    fn staged_from_cache(&self) -> Result<TempDir, CacheError> {
-        let sibling = self.store.siblings.as_ref().and_then(|it| it.dir(&self.id, &self.h1));
-        if let Some(sibling) = sibling {
-            let staged = self.store.staging(&self.id)?;
-            if disk::copy_tree(&sibling, staged.path(), CopyOptions::HARD_LINKED).is_ok() {
+    fn stage_from_cache(&self) -> Result<TempDir, CacheError> {
+        let link_source =
+            self.store.hardlink_pool.as_ref().and_then(|it| it.find(&self.id, &self.h1));
+        if let Some(link_source) = link_source {
+            let staged = self.store.create_staging_dir(&self.id)?;
+            if disk::copy_tree(&link_source, staged.path(), CopyOptions::HARD_LINKED).is_ok() {
                 tracing::info!("linked {} to its files in another root module", self.id);
                 return Ok(staged);
             }
         }
-        let staged = self.store.staging(&self.id)?;
+        let staged = self.store.create_staging_dir(&self.id)?;
         self.copy_to(staged.path())?;
         Ok(staged)
     }
 }
 
 /// Copies the files of a package with this hash, from a directory that the tools may be changing.
-pub(super) fn copy_unchanged(
-    from: &Path,
-    h1: &PackageHash,
-    to: &TempDir,
-) -> Result<(), CacheError> {
+pub(super) fn copy_verified(from: &Path, h1: &PackageHash, to: &TempDir) -> Result<(), CacheError> {
     disk::copy_tree(from, to.path(), CopyOptions::RESOLVED)?;
-    if h1_of_directory(to.path().unchecked())? != *h1 {
+    if hash_directory(to.path().unchecked())? != *h1 {
         let error = std::io::Error::other("it changed while it was copied");
-        return Err(DiskError::on("copy", from)(error).into());
+        return Err(DiskError::wrap("copy", from)(error).into());
     }
     Ok(())
 }
 
-fn remove_link(place: &RootedPath) -> Result<(), DiskError> {
-    if place.unchecked().is_symlink() { disk::remove_dir_all(place) } else { Ok(()) }
+fn remove_symlink(path: &RootedPath) -> Result<(), DiskError> {
+    if path.unchecked().is_symlink() { disk::remove_dir_all(path) } else { Ok(()) }
 }
 
 #[cfg(all(test, unix))]
@@ -294,21 +293,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn directories_that_the_tools_may_take_for_a_provider_are_removed() {
+    fn ambiguous_provider_directories_are_removed() {
         let root = tempfile::tempdir().unwrap();
-        let store = InstallStore::new(RootedPath::new(root.path()));
+        let store = ProvidersDir::new(RootedPath::new(root.path()));
         let names =
             ["h.io/a/b", "XN--h-.io/a/b", "h.io/Xn－－a-/b", "h.io/A/xn－－b-", "h.io./a/b_"];
         let dirs = names.map(|name| root.path().join(name).join("1.0.0/linux_amd64"));
         for dir in &dirs {
             std::fs::create_dir_all(dir).unwrap();
         }
-        store.remove_doubles().unwrap();
+        store.remove_ambiguous_dirs().unwrap();
         assert_eq!(dirs.map(|dir| dir.exists()), [true, false, false, false, false]);
     }
 
     #[test]
-    fn unpacked_packages_are_linked_to_for_a_lock_file_and_copied_elsewhere() {
+    fn unpacked_packages_are_symlinked_in_root_modules_and_copied_in_mirrors() {
         let root = tempfile::tempdir().unwrap();
         let mirror = root.path().join("mirror");
         std::fs::create_dir(&mirror).unwrap();
@@ -318,13 +317,13 @@ mod tests {
             version: "1.0.0".parse().unwrap(),
             platform: "linux_amd64".parse().unwrap(),
         };
-        let package = UnpackedPackage::examine(id.clone(), mirror.clone()).unwrap();
-        let locked = InstallStore::new(RootedPath::new(root.path()).join("a"));
-        let copied = InstallStore::of_mirror(RootedPath::new(root.path()).join("b"));
+        let package = UnpackedPackage::open(id.clone(), mirror.clone()).unwrap();
+        let locked = ProvidersDir::new(RootedPath::new(root.path()).join("a"));
+        let copied = ProvidersDir::for_mirror(RootedPath::new(root.path()).join("b"));
         for store in [&locked, &copied] {
             // Over nothing, over a directory or link, and over itself.
             for _ in 0..2 {
-                store.stage_unpacked(&package).unwrap().place().unwrap();
+                store.stage_unpacked(&package).unwrap().install().unwrap();
                 let hash = store.hash(&id, None).unwrap();
                 assert_eq!(hash.as_ref(), Some(package.h1()));
             }
@@ -336,7 +335,7 @@ mod tests {
         assert!(!copied.dir(&id).unchecked().is_symlink());
         std::fs::remove_file(locked.dir(&id).unchecked()).unwrap();
         std::fs::create_dir(locked.dir(&id).unchecked()).unwrap();
-        locked.stage_unpacked(&package).unwrap().place().unwrap();
+        locked.stage_unpacked(&package).unwrap().install().unwrap();
         assert_eq!(std::fs::read_link(locked.dir(&id).unchecked()).unwrap(), mirror);
         assert!(mirror.join("terraform-provider-net").is_file());
     }

@@ -15,16 +15,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::document::{PackageId, Record, Release, Shasums};
+use crate::document::{ChecksumsDocument, PackageId, ProviderCatalogEntry, Shasums};
 use crate::failure::ExitCode;
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::VerifiedPackage;
-use crate::store::version_proof::is_by_key;
-use crate::store::{FiledRecord, MirrorError, ProofRules, ProvedDocument, ProviderProofs};
+use crate::store::version_proof::has_signing_keys;
+use crate::store::{
+    MirrorError, ProviderVerifier, StoredCatalogEntry, TrustPolicy, VerifiedDocument,
+};
 
 /// What a source says about a package.
 #[derive(Debug, Clone)]
-pub struct Offer {
+pub struct ReleaseMetadata {
     /// The source's name for the archive.
     pub filename: String,
     /// The plugin protocol versions in the source's spelling.
@@ -35,13 +37,18 @@ pub struct Offer {
     pub signed_at: Option<u64>,
     /// The signed document of the registry; `None` if the package came from another mirror, which
     /// has none. Its trusted key is the one that signed it.
-    pub release: Option<Arc<Release>>,
+    pub release: Option<Arc<ChecksumsDocument>>,
 }
 
-impl Offer {
+impl ReleaseMetadata {
     /// The record of the package, once it is verified. `mirrored_at` is in seconds since 1970.
-    pub fn record(&self, package: &VerifiedPackage, h1: PackageHash, mirrored_at: u64) -> Record {
-        Record {
+    pub fn catalog_entry(
+        &self,
+        package: &VerifiedPackage,
+        h1: PackageHash,
+        mirrored_at: u64,
+    ) -> ProviderCatalogEntry {
+        ProviderCatalogEntry {
             filename: self.filename.clone(),
             sha256: package.digest(),
             size: package.size(),
@@ -56,14 +63,14 @@ impl Offer {
     }
 
     /// Whether the package's record has the same document and signer, but differs in what nothing signs. Blocks.
-    pub fn corrects(&self, id: &PackageId, proofs: &ProviderProofs) -> bool {
-        let record = proofs.proved_record(id);
+    pub fn corrects(&self, id: &PackageId, verifier: &ProviderVerifier) -> bool {
+        let record = verifier.verified_entry(id);
         let known = record.and_then(|it| Some((&it.protocols, it.release.as_ref()?)));
         let (Some((protocols, known)), Some(offered)) = (known, &self.release) else {
             return false;
         };
         known.shasums == offered.shasums
-            && proofs.signer_of(id).as_ref() == offered.trusted_keys.first()
+            && verifier.package_signer(id).as_ref() == offered.trusted_keys.first()
             && (protocols, &known.signature, &known.signing_keys)
                 != (&self.protocols, &offered.signature, &offered.signing_keys)
     }
@@ -71,7 +78,7 @@ impl Offer {
 
 /// How well a package is proved.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Strength {
+enum VerificationLevel {
     /// A mirror names its digest.
     Claimed,
     /// A registry lists it, and needs no signature.
@@ -79,11 +86,11 @@ enum Strength {
     Signed,
 }
 
-impl Strength {
-    fn of(release: Option<&Release>) -> Self {
+impl VerificationLevel {
+    fn from_checksums(release: Option<&ChecksumsDocument>) -> Self {
         match release {
             None => Self::Claimed,
-            Some(release) if is_by_key(release) => Self::Signed,
+            Some(release) if has_signing_keys(release) => Self::Signed,
             Some(_) => Self::Listed,
         }
     }
@@ -91,26 +98,26 @@ impl Strength {
 
 /// What the mirror knows about the version of a package on offer.
 #[derive(Debug, Default)]
-pub(super) struct Binding {
+pub(super) struct ConsistencyCheck {
     /// The records that the package has to agree with.
-    records: Vec<FiledRecord>,
-    document: Option<ProvedDocument>,
+    records: Vec<StoredCatalogEntry>,
+    document: Option<VerifiedDocument>,
     /// The others, which it may replace.
-    pub(super) void: Vec<FiledRecord>,
+    pub(super) void: Vec<StoredCatalogEntry>,
 }
 
-impl Binding {
+impl ConsistencyCheck {
     /// Judges the records of the version, and fails if the offer contradicts them. The key that a
     /// registry offers is trusted by now, or will be refused later. That of another mirror only counts
     /// beside known ones, because it would otherwise be the only one.
-    pub(super) fn of(
+    pub(super) fn new(
         id: &PackageId,
-        offer: &Offer,
+        offer: &ReleaseMetadata,
         digest: Option<Sha256Digest>,
-        records: Vec<FiledRecord>,
-        rules: &ProofRules,
+        records: Vec<StoredCatalogEntry>,
+        rules: &TrustPolicy,
     ) -> Result<Self, MirrorError> {
-        let page = |release: &Arc<Release>| release.shasums.contains(&b'<');
+        let page = |release: &Arc<ChecksumsDocument>| release.shasums.contains(&b'<');
         if offer.release.as_ref().is_some_and(page) {
             let error = ExitCode::Verification.error(format!(
 "the SHA256SUMS document of {id} contains `<`, so a web server could serve it as a page"
@@ -118,22 +125,24 @@ impl Binding {
             return Err(error.hint("report it to the provider's publisher").into());
         }
         let is_from_registry = offer.download_url.is_some();
-        let counts = is_from_registry || !rules.signers_of(&id.addr).is_empty();
+        let counts = is_from_registry || !rules.allowed_signers(&id.addr).is_empty();
         let keys = offer.release.iter().filter(|_| counts);
         let keys = keys.flat_map(|it| it.trusted_keys.iter().cloned());
-        let rules = Arc::new(rules.accepting(&id.addr, keys));
+        let rules = Arc::new(rules.with_accepted_keys(&id.addr, keys));
         let records = BTreeMap::from([(id.version.clone(), records)]);
-        let proofs = ProviderProofs::new(&id.addr, &rules, records);
-        let proof = proofs.prove(&id.version);
-        let offered = Strength::of(offer.release.as_deref());
-        let is_binding = |it: &FiledRecord| {
-            let is_genuine = proof.flaw_of(it).is_none_or(|flaw| flaw.kind.is_genuine());
-            is_genuine && Strength::of(it.record.release.as_deref()) >= offered
+        let verifier = ProviderVerifier::new(&id.addr, &rules, records);
+        let proof = verifier.verify_version(&id.version);
+        let offered = VerificationLevel::from_checksums(offer.release.as_deref());
+        let is_binding = |it: &StoredCatalogEntry| {
+            let is_genuine =
+                proof.issue_for(it).is_none_or(|issue| issue.kind.is_signed_by_publisher());
+            is_genuine && VerificationLevel::from_checksums(it.record.release.as_deref()) >= offered
         };
-        let records = proofs.records_of(&id.version).iter().cloned();
+        let records = verifier.version_entries(&id.version).iter().cloned();
         let (records, void) = records.partition(is_binding);
         let document = proof.document.clone();
-        let document = document.filter(|it| Strength::of(Some(&it.release)) >= offered);
+        let document =
+            document.filter(|it| VerificationLevel::from_checksums(Some(&it.release)) >= offered);
         let binding = Self { records, document, void };
         binding.compare(id, offer, digest).map(|()| binding)
     }
@@ -141,14 +150,14 @@ impl Binding {
     fn compare(
         &self,
         id: &PackageId,
-        offer: &Offer,
+        offer: &ReleaseMetadata,
         digest: Option<Sha256Digest>,
     ) -> Result<(), MirrorError> {
         let name = offer.filename.as_str();
         let of_platform = self.records.iter().filter(|it| it.platform == id.platform);
         let known = of_platform.map(|it| it.record.sha256);
         let kept = self.document.as_ref().map(|it| &it.sums);
-        let listed = kept.and_then(|it| it.digest_of(name).ok());
+        let listed = kept.and_then(|it| it.file_digest(name).ok());
         known.chain(listed).try_for_each(|expected| agree(name, digest, expected))?;
         let Some(release) = &offer.release else {
             return Ok(());
@@ -161,11 +170,11 @@ impl Binding {
         let signer = self.document.as_ref().and_then(|it| it.signer.as_ref());
         let is_enough =
             listed.is_some() && signer.map(|it| &it.fingerprint) == release.trusted_keys.first();
-        for FiledRecord { platform, record, .. } in &self.records {
+        for StoredCatalogEntry { platform, record, .. } in &self.records {
             match offered.get(record.filename.as_bytes()) {
                 Some(got) => agree(&record.filename, Some(*got), record.sha256)?,
                 None if *platform == id.platform || is_enough => {}
-                None => return Err(replaced(&record.filename, None, record.sha256)),
+                None => return Err(replaced_error(&record.filename, None, record.sha256)),
             }
         }
         Ok(())
@@ -179,14 +188,18 @@ fn agree(
     expected: Sha256Digest,
 ) -> Result<(), MirrorError> {
     match got {
-        Some(other) if other != expected => Err(replaced(filename, got, expected)),
+        Some(other) if other != expected => Err(replaced_error(filename, got, expected)),
         Some(_) | None => Ok(()),
     }
 }
 
 /// The error for a version on offer that differs from the mirrored one. `got` is `None` if the source
 /// no longer lists the file.
-fn replaced(filename: &str, got: Option<Sha256Digest>, expected: Sha256Digest) -> MirrorError {
+fn replaced_error(
+    filename: &str,
+    got: Option<Sha256Digest>,
+    expected: Sha256Digest,
+) -> MirrorError {
     let expected = format!("the mirror's records have `{expected}` for `{filename}`");
     let message = match got {
         Some(got) => format!("the source announces SHA-256 `{got}`, but {expected}"),

@@ -12,14 +12,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use crate::address::{Hostname, Platform, ProviderAddr};
-use crate::disk::{DiskError, Entry, EntryKind, FileTree, Target};
+use crate::disk::{DiskError, FileTree, TargetKind, TreeEntry, TreeEntryKind};
 use crate::document::PackageId;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::store::MirrorLayout;
-use crate::store::mirror_layout::{DOWNLOAD_DIR, RECORDS_DIR, WITHHELD_DIR};
+use crate::store::mirror_layout::{DOWNLOAD_DIR, RECORDS_DIR, YANKED_DIR};
 use crate::store::module_mirror::DIRECTORIES;
-use crate::store::wanted_lists::WANTED_DIR;
+use crate::store::wanted_lists::RETENTION_DIR;
 use crate::version::Version;
 
 /// The settings for clients.
@@ -57,7 +57,7 @@ pub struct MirroredProvider {
     /// The versions of which there are records.
     pub records: BTreeSet<Version>,
     /// Whether there are versions that clients do not see.
-    pub withheld: bool,
+    pub yanked: bool,
     /// The files of a registry, with SHA256SUMS documents and their signatures.
     pub registry: Vec<PathBuf>,
     /// Archives with hidden names, which a failed run of `terraform providers mirror` left (facts
@@ -71,14 +71,14 @@ pub struct MirroredProvider {
 
 impl MirrorInventory {
     /// Lists a mirror. Blocks.
-    pub fn of(tree: &dyn FileTree) -> Result<Self, DiskError> {
-        let (inventory, failures) = Self::of_readable(tree)?;
+    pub fn read(tree: &dyn FileTree) -> Result<Self, DiskError> {
+        let (inventory, failures) = Self::read_partial(tree)?;
         failures.into_iter().next().map_or(Ok(inventory), Err)
     }
 
     /// Lists the readable part of a mirror, with errors for directories that cannot be read. Blocks.
-    pub fn of_readable(tree: &dyn FileTree) -> Result<(Self, Vec<DiskError>), DiskError> {
-        tree.look_ahead(Path::new(""))?;
+    pub fn read_partial(tree: &dyn FileTree) -> Result<(Self, Vec<DiskError>), DiskError> {
+        tree.prefetch(Path::new(""))?;
         let mut inventory = Self::default();
         let mut reader = Reader { tree, failures: Vec::new() };
         for entry in usual_first(tree.entries(Path::new(""))?, is_lower_case) {
@@ -89,7 +89,7 @@ impl MirrorInventory {
             if is_file || is_of_others || entry.is_temp_file() {
                 continue;
             }
-            if name == WANTED_DIR && entry.is_directory() {
+            if name == RETENTION_DIR && entry.is_directory() {
                 inventory.take_lists(&entry, &mut reader);
                 continue;
             }
@@ -109,10 +109,10 @@ impl MirrorInventory {
     }
 
     /// The packages that are not in their usual places but under equivalent names, and their places.
-    pub fn odd_places(&self) -> Vec<(PackageId, PathBuf)> {
+    pub fn nonstandard_paths(&self) -> Vec<(PackageId, PathBuf)> {
         let (layout, mut odd) = (MirrorLayout::new(""), Vec::new());
         for (addr, there) in &self.providers {
-            for ((version, platform), path) in there.places() {
+            for ((version, platform), path) in there.package_paths() {
                 let id = PackageId { addr: addr.clone(), version, platform };
                 if **path != *layout.archive(&id).unchecked()
                     && **path != *layout.unpacked(&id).unchecked()
@@ -141,7 +141,7 @@ impl MirrorInventory {
 
     /// The mirror of which `root` seems to be only a part, because provider files are on the wrong
     /// level. `self` is the inventory of `root`.
-    fn whole(&self, root: &Path) -> Option<PathBuf> {
+    fn enclosing_mirror(&self, root: &Path) -> Option<PathBuf> {
         let is_of_provider = |path: &&PathBuf| {
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             name == "index.json" || name.starts_with("terraform-provider-")
@@ -165,12 +165,12 @@ impl MirrorInventory {
                 whole.display()
             )
         };
-        ExitCode::Local.error(message).with_hints(self.whole(root).map(hint))
+        ExitCode::Local.error(message).with_hints(self.enclosing_mirror(root).map(hint))
     }
 
     /// Lists what runs of `mirror` wanted.
-    fn take_lists(&mut self, dir: &Entry, reader: &mut Reader<'_>) {
-        let is_list = |entry: &Entry| {
+    fn take_lists(&mut self, dir: &TreeEntry, reader: &mut Reader<'_>) {
+        let is_list = |entry: &TreeEntry| {
             let digest = entry.name.strip_suffix(".json");
             let digest = digest.and_then(|it| it.parse::<Sha256Digest>().ok());
             (digest.is_some() && entry.is_file()) || entry.is_temp_file()
@@ -179,14 +179,14 @@ impl MirrorInventory {
         self.stray.extend(others.map(|entry| entry.path));
     }
 
-    fn take_stray(&mut self, entry: Entry) {
+    fn take_stray(&mut self, entry: TreeEntry) {
         if entry.is_directory() {
             self.unparsed.push(entry.path.clone());
         }
         self.stray.push(entry.path);
     }
 
-    fn take_host(&mut self, host: &Hostname, dir: &Entry, reader: &mut Reader<'_>) {
+    fn take_host(&mut self, host: &Hostname, dir: &TreeEntry, reader: &mut Reader<'_>) {
         for namespace in usual_first(reader.entries(&dir.path), is_lower_case) {
             if !namespace.is_directory() {
                 self.stray.push(namespace.path);
@@ -209,10 +209,10 @@ impl MirrorInventory {
 
 impl MirroredProvider {
     /// Lists what a mirror has of a provider. Blocks.
-    pub(super) fn of(tree: &dyn FileTree, addr: &ProviderAddr) -> Result<Self, DiskError> {
+    pub(super) fn read(tree: &dyn FileTree, addr: &ProviderAddr) -> Result<Self, DiskError> {
         let (mut provider, mut reader) = (Self::default(), Reader { tree, failures: Vec::new() });
         let dir = MirrorLayout::new("").provider_dir(addr);
-        tree.look_ahead(dir.unchecked())?;
+        tree.prefetch(dir.unchecked())?;
         provider.take(addr, dir.unchecked(), &mut reader);
         reader.failures.into_iter().next().map_or(Ok(provider), Err)
     }
@@ -224,16 +224,16 @@ impl MirroredProvider {
 
     /// All places where the tools may find a package, with the version that they read there, the usual
     /// ones last.
-    pub(super) fn places(&self) -> impl Iterator<Item = ((Version, Platform), &PathBuf)> {
+    pub(super) fn package_paths(&self) -> impl Iterator<Item = ((Version, Platform), &PathBuf)> {
         let others = self.linked.iter().chain(&self.elsewhere).map(|(key, path)| (key, path));
-        let places = others.chain(&self.unpacked).chain(&self.archives);
-        places.map(|((version, platform), path)| {
+        let paths = others.chain(&self.unpacked).chain(&self.archives);
+        paths.map(|((version, platform), path)| {
             ((version_read(version, path), platform.clone()), path)
         })
     }
 
     fn take(&mut self, addr: &ProviderAddr, dir: &Path, reader: &mut Reader<'_>) {
-        let is_usual = |name: &str| match MirrorLayout::package_of_archive(addr, name) {
+        let is_usual = |name: &str| match MirrorLayout::parse_archive_name(addr, name) {
             Some((version, platform)) => {
                 name == PackageId { addr: addr.clone(), version, platform }.archive_name()
             }
@@ -242,8 +242,8 @@ impl MirroredProvider {
         for entry in usual_first(reader.entries(dir), is_usual) {
             if entry.is_directory() && entry.name == RECORDS_DIR {
                 self.take_records(&entry.path, Path::new(""), reader);
-            } else if entry.is_directory() && entry.name == WITHHELD_DIR {
-                self.take_withheld(addr, &entry.path, reader);
+            } else if entry.is_directory() && entry.name == YANKED_DIR {
+                self.add_yanked(addr, &entry.path, reader);
             } else if entry.is_directory() {
                 self.take_directory(addr, entry, reader);
             } else if !self.take_file(addr, &entry) {
@@ -253,14 +253,14 @@ impl MirroredProvider {
     }
 
     /// Adds a file to the inventory; `false` if it is not expected there.
-    fn take_file(&mut self, addr: &ProviderAddr, entry: &Entry) -> bool {
+    fn take_file(&mut self, addr: &ProviderAddr, entry: &TreeEntry) -> bool {
         let (name, path) = (entry.name.as_str(), &entry.path);
         if entry.is_temp_file() {
             // Our own temporary files and partial downloads. The running command or a later one
             // removes them.
             return true;
         }
-        if !entry.is_file() && MirrorLayout::package_of_archive(addr, name).is_none() {
+        if !entry.is_file() && MirrorLayout::parse_archive_name(addr, name).is_none() {
             // The target of a link could be exchanged later.
             return false;
         }
@@ -278,12 +278,12 @@ impl MirroredProvider {
         if let Some(version) = canonical_version(name.strip_suffix(".json")) {
             return is_first(&mut self.documents, version, path);
         }
-        if MirrorLayout::version_file_of(addr, name).is_some() {
+        if MirrorLayout::parse_shasums_name(addr, name).is_some() {
             self.registry.push(path.clone());
             return true;
         }
-        let is_archive = entry.target() == Target::File;
-        let Some(key) = MirrorLayout::package_of_archive(addr, name).filter(|_| is_archive) else {
+        let is_archive = entry.target() == TargetKind::File;
+        let Some(key) = MirrorLayout::parse_archive_name(addr, name).filter(|_| is_archive) else {
             return false;
         };
         if !entry.is_file() {
@@ -301,7 +301,7 @@ impl MirroredProvider {
         for entry in reader.entries(&dir.join(below)) {
             let is_of_version =
                 below.as_os_str().is_empty() && canonical_version(Some(&entry.name)).is_some();
-            let record = MirrorLayout::package_of_record(&below.join(&entry.name));
+            let record = MirrorLayout::parse_catalog_entry_path(&below.join(&entry.name));
             if is_of_version && entry.is_directory() {
                 self.take_records(dir, Path::new(&entry.name), reader);
             } else if let Some((version, ..)) = record.filter(|_| entry.is_file()) {
@@ -313,25 +313,25 @@ impl MirroredProvider {
     }
 
     /// Adds the notes about versions that clients do not see, with their archives.
-    fn take_withheld(&mut self, addr: &ProviderAddr, dir: &Path, reader: &mut Reader<'_>) {
+    fn add_yanked(&mut self, addr: &ProviderAddr, dir: &Path, reader: &mut Reader<'_>) {
         let entries = reader.entries(dir);
         let files = entries.iter().filter(|entry| entry.is_file());
         let noted: BTreeSet<Version> =
-            files.filter_map(|entry| MirrorLayout::withheld_version(&entry.name)).collect();
+            files.filter_map(|entry| MirrorLayout::parse_yank_marker_name(&entry.name)).collect();
         for entry in entries {
-            let archive = || Some(MirrorLayout::package_of_archive(addr, &entry.name)?.0);
-            let version = MirrorLayout::withheld_version(&entry.name).or_else(archive);
+            let archive = || Some(MirrorLayout::parse_archive_name(addr, &entry.name)?.0);
+            let version = MirrorLayout::parse_yank_marker_name(&entry.name).or_else(archive);
             let is_noted = version.is_some_and(|version| noted.contains(&version));
             let is_expected = is_noted && entry.is_file();
             if !is_expected && !entry.is_temp_file() {
                 self.stray.push(entry.path);
             }
         }
-        self.withheld = !noted.is_empty();
+        self.yanked = !noted.is_empty();
     }
 
     /// Adds the directory `VERSION/download/`, with a registry's answers for each `OS/ARCH`.
-    fn take_answers(&mut self, dir: &Path, reader: &mut Reader<'_>) {
+    fn add_download_responses(&mut self, dir: &Path, reader: &mut Reader<'_>) {
         for os in reader.entries(dir) {
             if !os.is_directory() {
                 self.stray.push(os.path);
@@ -350,7 +350,7 @@ impl MirroredProvider {
 
     /// Adds the directory `VERSION/`: a registry's answers, unpacked packages, and archives whose names `terraform` and
     /// `tofu` would change.
-    fn take_directory(&mut self, addr: &ProviderAddr, dir: Entry, reader: &mut Reader<'_>) {
+    fn take_directory(&mut self, addr: &ProviderAddr, dir: TreeEntry, reader: &mut Reader<'_>) {
         // `terraform` and `tofu` read `1.0` as 1.0.0 (facts 6.4).
         let Ok(version) = dir.name.parse::<Version>() else {
             self.stray.push(dir.path);
@@ -358,7 +358,7 @@ impl MirroredProvider {
         };
         for entry in reader.entries(&dir.path) {
             if entry.name == DOWNLOAD_DIR && entry.is_directory() {
-                self.take_answers(&entry.path, reader);
+                self.add_download_responses(&entry.path, reader);
                 continue;
             }
             let platform = entry.name.parse::<Platform>().ok();
@@ -370,14 +370,14 @@ impl MirroredProvider {
                 continue;
             }
             let platform = platform.filter(|_| entry.is_directory());
-            let archive = MirrorLayout::package_of_archive(addr, &entry.name);
-            let archive = archive.filter(|(of, _)| *of == version && is_kept_inside(of));
-            let (places, key) = match (platform, archive) {
+            let archive = MirrorLayout::parse_archive_name(addr, &entry.name);
+            let archive = archive.filter(|(read, _)| *read == version && is_kept_inside(read));
+            let (paths, key) = match (platform, archive) {
                 (Some(platform), _) => (&mut self.unpacked, Some((version.clone(), platform))),
                 (None, archive) => (&mut self.archives, archive),
             };
             if let Some(key) = key {
-                if !is_first(places, key.clone(), &entry.path) {
+                if !is_first(paths, key.clone(), &entry.path) {
                     self.elsewhere.push((key, entry.path));
                 }
             } else if !is_companion(&entry) && !entry.is_temp_file() {
@@ -387,7 +387,7 @@ impl MirroredProvider {
     }
 
     /// Whether this program has written the documents about the provider.
-    pub fn is_ours(&self) -> bool {
+    pub fn is_managed(&self) -> bool {
         !self.records.is_empty() || !self.registry.is_empty()
     }
 
@@ -422,10 +422,10 @@ fn is_kept_inside(version: &Version) -> bool {
 }
 
 /// OpenTofu's lock files next to unpacked packages, which are empty.
-fn is_companion(entry: &Entry) -> bool {
+fn is_companion(entry: &TreeEntry) -> bool {
     let is_of_platform = |name: &str| name.parse::<Platform>().is_ok();
     entry.name.strip_suffix(".lock").is_some_and(is_of_platform)
-        && entry.kind == EntryKind::File { size: 0 }
+        && entry.kind == TreeEntryKind::File { size: 0 }
 }
 
 fn canonical_version(text: Option<&str>) -> Option<Version> {
@@ -435,12 +435,12 @@ fn canonical_version(text: Option<&str>) -> Option<Version> {
 }
 
 /// Adds a place; `false` if the key already has another one.
-fn is_first<K: Ord>(places: &mut BTreeMap<K, PathBuf>, key: K, path: &Path) -> bool {
-    places.entry(key).or_insert_with(|| path.to_owned()) == path
+fn is_first<K: Ord>(paths: &mut BTreeMap<K, PathBuf>, key: K, path: &Path) -> bool {
+    paths.entry(key).or_insert_with(|| path.to_owned()) == path
 }
 
 /// Sorts entries with canonical names before others that may mean the same.
-fn usual_first(mut entries: Vec<Entry>, is_usual: impl Fn(&str) -> bool) -> Vec<Entry> {
+fn usual_first(mut entries: Vec<TreeEntry>, is_usual: impl Fn(&str) -> bool) -> Vec<TreeEntry> {
     entries.sort_by_key(|entry| !is_usual(&entry.name));
     entries
 }
@@ -456,7 +456,7 @@ struct Reader<'t> {
 }
 
 impl Reader<'_> {
-    fn entries(&mut self, dir: &Path) -> Vec<Entry> {
+    fn entries(&mut self, dir: &Path) -> Vec<TreeEntry> {
         self.tree.entries(dir).unwrap_or_else(|error| {
             self.failures.push(error);
             Vec::new()
@@ -476,7 +476,7 @@ mod tests {
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, "").unwrap();
         }
-        let inventory = MirrorInventory::of(&RootedPath::new(root.path())).unwrap();
+        let inventory = MirrorInventory::read(&RootedPath::new(root.path())).unwrap();
         (root, inventory)
     }
 
@@ -485,7 +485,7 @@ mod tests {
     }
 
     #[test]
-    fn every_file_has_its_place_or_is_stray() {
+    fn every_file_is_classified_or_stray() {
         let (_root, inventory) = inventory(&[
             ".provender.lock",
             ".provender-x.tmp",
@@ -539,7 +539,7 @@ mod tests {
     }
 
     #[test]
-    fn every_place_that_means_a_package_is_listed() {
+    fn every_path_of_a_package_is_listed() {
         let (_root, inventory) = inventory(&[
             "Example.com/acme/net/terraform-provider-net_1.0.0_linux_amd64.zip",
             "example.com/acme/Net/terraform-provider-net_1.0.0_linux_amd64.zip",
@@ -577,7 +577,7 @@ mod tests {
         let version = root.path().join("example.com/acme/net/1.0.0");
         let elsewhere = root.path().join("elsewhere");
         std::os::unix::fs::symlink(elsewhere, version.join("darwin_arm64")).unwrap();
-        let inventory = MirrorInventory::of(&RootedPath::new(root.path())).unwrap();
+        let inventory = MirrorInventory::read(&RootedPath::new(root.path())).unwrap();
         assert_eq!(
             names(&inventory.stray),
             ["client", "elsewhere/terraform-provider-net", "git", "\u{fffd}.html"]
@@ -596,9 +596,9 @@ mod tests {
         assert!(!whole.is_empty());
         for part in ["example.com", "example.com/acme", "example.com/acme/net"] {
             let dir = root.path().join(part);
-            let inventory = MirrorInventory::of(&RootedPath::new(&dir)).unwrap();
+            let inventory = MirrorInventory::read(&RootedPath::new(&dir)).unwrap();
             assert!(inventory.is_empty(), "{part}");
-            assert_eq!(inventory.whole(&dir).as_deref(), Some(root.path()), "{part}");
+            assert_eq!(inventory.enclosing_mirror(&dir).as_deref(), Some(root.path()), "{part}");
         }
     }
 
@@ -609,7 +609,7 @@ mod tests {
         std::os::unix::fs::symlink("/", root.path().join("other.example")).unwrap();
         let acme = root.path().join("example.com/acme");
         std::os::unix::fs::symlink(&acme, acme.join("loop")).unwrap();
-        let inventory = MirrorInventory::of(&RootedPath::new(root.path())).unwrap();
+        let inventory = MirrorInventory::read(&RootedPath::new(root.path())).unwrap();
         assert_eq!(names(&inventory.stray), ["example.com/acme/loop", "other.example"]);
     }
 }

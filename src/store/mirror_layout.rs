@@ -16,7 +16,7 @@ use url::Url;
 
 use crate::address::{Platform, ProviderAddr};
 use crate::disk::RootedPath;
-use crate::document::{PackageId, packed_name};
+use crate::document::{PackageId, parse_packed_name};
 use crate::failure::ExitCode;
 use crate::hash::Sha256Digest;
 use crate::store::MirrorError;
@@ -25,7 +25,7 @@ use crate::version::Version;
 /// The directory with the records of a provider's packages, by version. The tools ignore it.
 pub(super) const RECORDS_DIR: &str = "records";
 /// The directory with versions that clients do not see.
-pub(super) const WITHHELD_DIR: &str = "withheld";
+pub(super) const YANKED_DIR: &str = "withheld";
 /// The directory with a registry's answers about the packages of a version.
 pub(super) const DOWNLOAD_DIR: &str = "download";
 
@@ -37,7 +37,7 @@ pub struct MirrorLayout {
 
 /// How a package is stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Form {
+pub(super) enum StorageForm {
     /// Only the archive.
     Packed,
     /// The archive in the version's directory, with its unpacked files next to it.
@@ -65,9 +65,11 @@ impl MirrorLayout {
 
     pub fn archive(&self, id: &PackageId) -> RootedPath {
         let dir = self.provider_dir(&id.addr);
-        match Self::form(&id.version) {
-            Form::Packed => dir.join(id.archive_name()),
-            Form::PackedAndUnpacked => dir.join(id.version.to_string()).join(id.archive_name()),
+        match Self::storage_form(&id.version) {
+            StorageForm::Packed => dir.join(id.archive_name()),
+            StorageForm::PackedAndUnpacked => {
+                dir.join(id.version.to_string()).join(id.archive_name())
+            }
         }
     }
 
@@ -87,43 +89,45 @@ impl MirrorLayout {
     }
 
     /// The directory with one record for each package.
-    pub fn records_dir(&self, addr: &ProviderAddr) -> RootedPath {
+    pub fn catalog_dir(&self, addr: &ProviderAddr) -> RootedPath {
         self.provider_dir(addr).join(RECORDS_DIR)
     }
 
     /// The directory with the versions that are not listed, and why. The tools ignore it as well.
-    pub fn withheld_dir(&self, addr: &ProviderAddr) -> RootedPath {
-        self.provider_dir(addr).join(WITHHELD_DIR)
+    pub fn yanked_dir(&self, addr: &ProviderAddr) -> RootedPath {
+        self.provider_dir(addr).join(YANKED_DIR)
     }
 
     /// Why a version is not listed.
-    pub(super) fn withheld_note(&self, addr: &ProviderAddr, version: &Version) -> RootedPath {
-        self.withheld_dir(addr).join(format!("{version}.json"))
+    pub(super) fn yank_marker(&self, addr: &ProviderAddr, version: &Version) -> RootedPath {
+        self.yanked_dir(addr).join(format!("{version}.json"))
     }
 
     /// The version in the name of such a note.
-    pub(super) fn withheld_version(name: &str) -> Option<Version> {
+    pub(super) fn parse_yank_marker_name(name: &str) -> Option<Version> {
         let text = name.strip_suffix(".json")?;
         text.parse().ok().filter(|version: &Version| version.to_string() == text)
     }
 
     /// The record of a package whose archive has this digest.
-    pub fn record(&self, id: &PackageId, digest: Sha256Digest) -> RootedPath {
-        self.records_of(&id.addr, &id.version).join(record_name(id, digest))
+    pub fn catalog_entry(&self, id: &PackageId, digest: Sha256Digest) -> RootedPath {
+        self.version_catalog_dir(&id.addr, &id.version).join(record_name(id, digest))
     }
 
     /// The directory with the records of a version.
-    pub(super) fn records_of(&self, addr: &ProviderAddr, version: &Version) -> RootedPath {
-        self.records_dir(addr).join(version.to_string())
+    pub(super) fn version_catalog_dir(&self, addr: &ProviderAddr, version: &Version) -> RootedPath {
+        self.catalog_dir(addr).join(version.to_string())
     }
 
     /// Whether a path is that of records.
-    pub fn is_record(path: &Path) -> bool {
+    pub fn is_catalog_path(path: &Path) -> bool {
         path.ancestors().take(3).filter_map(Path::file_name).any(|it| it == RECORDS_DIR)
     }
 
     /// The version, platform and digest in the path of a record below their directory.
-    pub(super) fn package_of_record(path: &Path) -> Option<(Version, Platform, Sha256Digest)> {
+    pub(super) fn parse_catalog_entry_path(
+        path: &Path,
+    ) -> Option<(Version, Platform, Sha256Digest)> {
         let names: Vec<&str> = path.iter().map(|name| name.to_str()).collect::<Option<_>>()?;
         let [dir, name] = names[..] else { return None };
         let (version, rest) = name.strip_suffix(".json")?.split_once('_')?;
@@ -147,7 +151,7 @@ impl MirrorLayout {
     }
 
     /// The version in the name of a `SHA256SUMS` document or its signature.
-    pub(super) fn version_file_of(addr: &ProviderAddr, name: &str) -> Option<Version> {
+    pub(super) fn parse_shasums_name(addr: &ProviderAddr, name: &str) -> Option<Version> {
         let rest = name.strip_prefix("terraform-provider-")?;
         let rest = rest.strip_prefix(addr.ty())?.strip_prefix('_')?;
         let rest = rest.strip_suffix(".sig").unwrap_or(rest);
@@ -156,11 +160,11 @@ impl MirrorLayout {
 
     /// The version and platform in an archive's name, as far as the tools read it. They lower-case the
     /// version, too, but not that of our own archives in its directory.
-    pub(super) fn package_of_archive(
+    pub(super) fn parse_archive_name(
         addr: &ProviderAddr,
         name: &str,
     ) -> Option<(Version, Platform)> {
-        let (lower_cased, platform) = packed_name(name, addr.ty())?;
+        let (lower_cased, platform) = parse_packed_name(name, addr.ty())?;
         let version = name.split('_').nth(1).and_then(|it| it.parse().ok());
         Some((version.unwrap_or(lower_cased), platform))
     }
@@ -184,9 +188,9 @@ impl MirrorLayout {
     pub fn archive_url(&self, id: &PackageId) -> String {
         let name = id.archive_name();
         let version = id.version.to_string();
-        match Self::form(&id.version) {
-            Form::Packed => Self::url(&id.addr, &[&name]),
-            Form::PackedAndUnpacked => Self::url(&id.addr, &[&version, &name]),
+        match Self::storage_form(&id.version) {
+            StorageForm::Packed => Self::url(&id.addr, &[&name]),
+            StorageForm::PackedAndUnpacked => Self::url(&id.addr, &[&version, &name]),
         }
     }
 
@@ -208,11 +212,11 @@ impl MirrorLayout {
         format!("{up}{}", percent_encoded(&segments))
     }
 
-    pub(super) fn form(version: &Version) -> Form {
+    pub(super) fn storage_form(version: &Version) -> StorageForm {
         if version.to_string().chars().any(char::is_uppercase) {
-            Form::PackedAndUnpacked
+            StorageForm::PackedAndUnpacked
         } else {
-            Form::Packed
+            StorageForm::Packed
         }
     }
 
@@ -246,11 +250,11 @@ pub(super) fn check_version_name(
     others: &[&str],
 ) -> Result<(), MirrorError> {
     /// Leaves room for a digest and suffixes in the 255 bytes that file systems allow.
-    const LONGEST: usize = 150;
+    const MAX_NAME_LEN: usize = 150;
     let version = version.to_string();
     let refused =
         |message| Err(ExitCode::Verification.error(message).hint("choose another version").into());
-    if version.len() + others.concat().len() > LONGEST {
+    if version.len() + others.concat().len() > MAX_NAME_LEN {
         return refused("the name of the package is too long for the files of a mirror");
     }
     let is_document = version.to_ascii_lowercase().strip_suffix(".json").is_some();
@@ -282,7 +286,7 @@ mod tests {
             let id = id(&addr, &format!("1.0.0-{}", "a".repeat(suffix)));
             if check_version_name(&id.version, &[id.addr.ty(), "linux_amd64"]).is_ok() {
                 let signature = layout.signature(&id.addr, &id.version);
-                let files = [layout.archive(&id), layout.record(&id, digest), signature];
+                let files = [layout.archive(&id), layout.catalog_entry(&id, digest), signature];
                 assert!(
                     files.iter().all(|it| it.file_name().unwrap().len() <= 255),
                     "{ty} {suffix}"
@@ -328,17 +332,21 @@ mod tests {
 
     #[test]
     fn record_leads_back_to_its_package() {
-        let (layout, digest) = (MirrorLayout::new("/m"), Sha256Digest::of(b"x"));
+        let (layout, digest) = (MirrorLayout::new("/m"), Sha256Digest::compute(b"x"));
         for version in ["1.0.0", "1.0.0-Beta1", "1.0.0+b1"] {
             let id = id("example.com/acme/net", version);
-            let path = layout.record(&id, digest);
+            let path = layout.catalog_entry(&id, digest);
             let path =
-                path.unchecked().strip_prefix(layout.records_dir(&id.addr).unchecked()).unwrap();
+                path.unchecked().strip_prefix(layout.catalog_dir(&id.addr).unchecked()).unwrap();
             let expected = Some((id.version.clone(), id.platform.clone(), digest));
-            assert_eq!(MirrorLayout::package_of_record(path), expected);
+            assert_eq!(MirrorLayout::parse_catalog_entry_path(path), expected);
             let text = path.to_str().unwrap();
             for other in [text.replacen("1.0.0", "1.0", 1), text.to_uppercase()] {
-                assert_eq!(MirrorLayout::package_of_record(Path::new(&other)), None, "{other}");
+                assert_eq!(
+                    MirrorLayout::parse_catalog_entry_path(Path::new(&other)),
+                    None,
+                    "{other}"
+                );
             }
         }
     }

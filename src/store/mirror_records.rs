@@ -5,34 +5,34 @@ use std::path::{Path, PathBuf};
 
 use crate::address::{Platform, ProviderAddr};
 use crate::disk::FileTree;
-use crate::document::{JsonError, PackageId, Record, RecordReader};
+use crate::document::{CatalogEntryReader, JsonError, PackageId, ProviderCatalogEntry};
 use crate::store::provider_files::ProviderFiles;
 use crate::store::{MirrorError, MirrorLayout};
 use crate::version::Version;
 
 /// Even with many keys, a record is much smaller.
-pub(super) const RECORD_CAP: u64 = 8 << 20;
+pub(super) const MAX_ENTRY_BYTES: u64 = 8 << 20;
 
 /// A record and where it is.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FiledRecord {
+pub struct StoredCatalogEntry {
     pub platform: Platform,
-    pub record: Record,
+    pub record: ProviderCatalogEntry,
 }
 
 /// The records of each version. A package has several only if somebody added them.
-pub type ProviderRecords = BTreeMap<Version, Vec<FiledRecord>>;
+pub type ProviderCatalog = BTreeMap<Version, Vec<StoredCatalogEntry>>;
 
 /// The records that can be read, and the errors about the others.
 #[derive(Debug, Default)]
-pub struct ReadRecords {
-    pub records: ProviderRecords,
+pub struct PartialCatalog {
+    pub records: ProviderCatalog,
     pub failures: Vec<(Version, MirrorError)>,
 }
 
-impl ReadRecords {
+impl PartialCatalog {
     /// Fails if any record cannot be read.
-    pub fn all(self) -> Result<ProviderRecords, MirrorError> {
+    pub fn into_complete(self) -> Result<ProviderCatalog, MirrorError> {
         let first = self.failures.into_iter().next();
         first.map_or(Ok(self.records), |(_, error)| Err(error))
     }
@@ -40,15 +40,15 @@ impl ReadRecords {
     /// Reads the records among `files`. Blocks.
     pub(super) fn read(tree: &dyn FileTree, files: &ProviderFiles) -> Self {
         let mut found = Self::default();
-        let mut reader = RecordReader::default();
-        for (path, (version, platform, digest)) in files.records() {
+        let mut reader = CatalogEntryReader::default();
+        for (path, (version, platform, digest)) in files.catalog_entries() {
             let read = read_record(tree, path, &mut reader).and_then(|record| match record {
-                Some(record) if record.sha256 != digest => Err(misnamed(tree.place(path))),
+                Some(record) if record.sha256 != digest => Err(misnamed(tree.display_path(path))),
                 record => Ok(record),
             });
             match read {
                 Ok(Some(record)) => {
-                    let record = FiledRecord { platform, record };
+                    let record = StoredCatalogEntry { platform, record };
                     found.records.entry(version).or_default().push(record);
                 }
                 Ok(None) => {}
@@ -62,13 +62,15 @@ impl ReadRecords {
 fn read_record(
     tree: &dyn FileTree,
     path: &Path,
-    reader: &mut RecordReader,
-) -> Result<Option<Record>, MirrorError> {
-    let Some(document) = tree.read(path, RECORD_CAP)? else {
+    reader: &mut CatalogEntryReader,
+) -> Result<Option<ProviderCatalogEntry>, MirrorError> {
+    let Some(document) = tree.read(path, MAX_ENTRY_BYTES)? else {
         return Ok(None);
     };
     let record = reader.read(&document);
-    record.map(Some).map_err(|source| MirrorError::Document { path: tree.place(path), source })
+    record
+        .map(Some)
+        .map_err(|source| MirrorError::Document { path: tree.display_path(path), source })
 }
 
 /// The error for a record that is about another archive than its name says.
@@ -77,11 +79,11 @@ fn misnamed(path: PathBuf) -> MirrorError {
     MirrorError::Document { path, source }
 }
 
-impl FiledRecord {
+impl StoredCatalogEntry {
     /// The file with the record, relative to the mirror's root.
     pub(super) fn path(&self, addr: &ProviderAddr, version: &Version) -> PathBuf {
         MirrorLayout::new("")
-            .record(&self.id(addr, version), self.record.sha256)
+            .catalog_entry(&self.id(addr, version), self.record.sha256)
             .unchecked()
             .to_owned()
     }

@@ -8,7 +8,7 @@
 //! saves them work.
 //!
 //! Hostile input: the mirror may be shared. Paths are built only from validated values. An
-//! archive counts as present only if it has the recorded size. [`ProviderProofs`] decides what the
+//! archive counts as present only if it has the recorded size. [`ProviderVerifier`] decides what the
 //! records prove.
 
 use std::io;
@@ -19,23 +19,23 @@ use parking_lot::Mutex;
 
 use crate::address::ProviderAddr;
 use crate::disk::{self, DiskError, FileLock, FileTree, LocalCopy, RootedPath, TempDir, TempFile};
-use crate::document::{JsonError, PackageId, Record, RecordReader, Verdict};
+use crate::document::{CatalogEntryReader, JsonError, PackageId, ProviderCatalogEntry, Verdict};
 use crate::failure::ExitCode;
 use crate::hash::{PackageHash, Sha256Digest};
-use crate::package::{VerifiedPackage, h1_of_directory, inspect};
-use crate::store::mirror_binding::Binding;
-use crate::store::mirror_layout::Form;
+use crate::package::{VerifiedPackage, hash_directory, inspect};
+use crate::store::mirror_binding::ConsistencyCheck;
+use crate::store::mirror_layout::StorageForm;
 use crate::store::mirror_layout::check_version_name;
-use crate::store::mirror_records::RECORD_CAP;
+use crate::store::mirror_records::MAX_ENTRY_BYTES;
 use crate::store::provider_files::ProviderFiles;
 use crate::store::{
-    FiledRecord, MirrorError, MirrorInventory, MirrorLayout, ModuleInventory, ModuleMirror, Offer,
-    ProofRules, ProviderProofs, ReadRecords,
+    MirrorError, MirrorInventory, MirrorLayout, ModuleInventory, ModuleMirror, PartialCatalog,
+    ProviderVerifier, ReleaseMetadata, StoredCatalogEntry, TrustPolicy,
 };
 use crate::version::Version;
 
 /// Even with many platforms and keys, the documents of a mirror are much smaller.
-pub(super) const DOCUMENT_CAP: u64 = 64 << 20;
+pub(super) const MAX_DOCUMENT_BYTES: u64 = 64 << 20;
 
 /// Serves as filesystem mirror, network mirror and registry, and keeps records.
 #[derive(Debug, Clone)]
@@ -43,7 +43,7 @@ pub struct MirrorStore {
     /// Relative to the root of `tree`.
     pub(super) layout: MirrorLayout,
     pub(super) tree: Arc<dyn FileTree>,
-    pub(super) rules: Arc<ProofRules>,
+    pub(super) rules: Arc<TrustPolicy>,
     /// A temporary file in the mirror that shows other processes that this one is changing it. It exists
     /// from the first lock until the last clone of this value is dropped. Buckets have none.
     sign: Arc<Mutex<Option<TempFile>>>,
@@ -84,7 +84,7 @@ pub struct KeptPackage {
 }
 
 impl KeptPackage {
-    pub(super) fn of(record: &Record) -> Self {
+    pub(super) fn new(record: &ProviderCatalogEntry) -> Self {
         let has_release = record.release.is_some();
         Self { verdict: record.verdict.clone(), size: record.size, has_release }
     }
@@ -93,22 +93,22 @@ impl KeptPackage {
 impl MirrorStore {
     /// Creates a store for the mirror in directory `root`, which need not exist.
     pub fn new(root: impl Into<PathBuf>) -> Self {
-        Self::in_tree(Arc::new(RootedPath::new(root)))
+        Self::from_tree(Arc::new(RootedPath::new(root)))
     }
 
     /// Creates a store for the mirror in `tree`.
-    pub fn in_tree(tree: Arc<dyn FileTree>) -> Self {
+    pub fn from_tree(tree: Arc<dyn FileTree>) -> Self {
         let (rules, sign) = Default::default();
         Self { layout: MirrorLayout::new(""), tree, rules, sign }
     }
 
     /// Sets the rules for judging the mirror's proofs.
     #[must_use]
-    pub fn judged_by(self, rules: Arc<ProofRules>) -> Self {
+    pub fn with_trust_policy(self, rules: Arc<TrustPolicy>) -> Self {
         Self { rules, ..self }
     }
 
-    pub fn rules(&self) -> &Arc<ProofRules> {
+    pub fn trust_policy(&self) -> &Arc<TrustPolicy> {
         &self.rules
     }
 
@@ -123,24 +123,24 @@ impl MirrorStore {
 
     /// The name of the mirror in messages.
     pub fn root(&self) -> PathBuf {
-        self.tree.place(Path::new(""))
+        self.tree.display_path(Path::new(""))
     }
 
     /// Whether there is anything yet. Blocks.
     pub fn exists(&self) -> bool {
         self.tree
-            .directory()
+            .local_dir()
             .is_none_or(|dir| dir.exists_without_links() && dir.unchecked().is_dir())
     }
 
     /// All that the mirror has. Blocks.
     pub fn inventory(&self) -> Result<MirrorInventory, DiskError> {
-        MirrorInventory::of(&*self.tree)
+        MirrorInventory::read(&*self.tree)
     }
 
     /// The readable part, with errors for directories that cannot be read. Blocks.
     pub fn readable_inventory(&self) -> Result<(MirrorInventory, Vec<DiskError>), DiskError> {
-        MirrorInventory::of_readable(&*self.tree)
+        MirrorInventory::read_partial(&*self.tree)
     }
 
     pub fn modules(&self) -> ModuleMirror {
@@ -148,7 +148,7 @@ impl MirrorStore {
     }
 
     pub fn module_inventory(&self) -> Result<ModuleInventory, DiskError> {
-        ModuleInventory::of(&self.modules())
+        ModuleInventory::read(&self.modules())
     }
 
     /// Reads and parses a document of the mirror; `None` if it does not exist. Blocks.
@@ -170,8 +170,8 @@ impl MirrorStore {
     }
 
     /// The place on the disk beside which the archive of a package is prepared for [`Self::put`].
-    pub fn staging(&self, id: &PackageId) -> RootedPath {
-        self.tree.staging(self.layout.archive(id).unchecked())
+    pub fn staging_path(&self, id: &PackageId) -> RootedPath {
+        self.tree.staging_path(self.layout.archive(id).unchecked())
     }
 
     /// The archive of a package on this machine's disk. Blocks.
@@ -181,12 +181,12 @@ impl MirrorStore {
 
     /// The directory for the unpacked files of a package; `None` if no tool could use them there.
     pub(super) fn unpacked(&self, id: &PackageId) -> Option<RootedPath> {
-        Some(self.tree.directory()?.join(self.layout.unpacked(id).unchecked()))
+        Some(self.tree.local_dir()?.join(self.layout.unpacked(id).unchecked()))
     }
 
     /// The records of a provider that can be read. Blocks.
-    pub fn records(&self, addr: &ProviderAddr) -> Result<ReadRecords, MirrorError> {
-        Ok(ReadRecords::read(&*self.tree, &self.files(addr)?))
+    pub fn read_catalog(&self, addr: &ProviderAddr) -> Result<PartialCatalog, MirrorError> {
+        Ok(PartialCatalog::read(&*self.tree, &self.files(addr)?))
     }
 
     pub(super) fn files<'a>(
@@ -197,91 +197,93 @@ impl MirrorStore {
     }
 
     /// The records of one version, with those that other processes have just written. Blocks.
-    pub(super) fn records_of(
+    pub(super) fn read_version_entries(
         &self,
         addr: &ProviderAddr,
         version: &Version,
-    ) -> Result<Vec<FiledRecord>, MirrorError> {
-        self.tree.look_again(self.layout.records_of(addr, version).unchecked());
-        let files = ProviderFiles::records_of(&*self.tree, addr, version)?;
-        let records = ReadRecords::read(&*self.tree, &files).all()?;
+    ) -> Result<Vec<StoredCatalogEntry>, MirrorError> {
+        self.tree.invalidate(self.layout.version_catalog_dir(addr, version).unchecked());
+        let files = ProviderFiles::list_version(&*self.tree, addr, version)?;
+        let records = PartialCatalog::read(&*self.tree, &files).into_complete()?;
         Ok(records.into_values().flatten().collect())
     }
 
     /// What the records of a provider prove. Blocks.
-    pub fn proofs(&self, addr: &ProviderAddr) -> Result<ProviderProofs, MirrorError> {
-        let records = ReadRecords::read(&*self.tree, &self.files(addr)?);
-        Ok(ProviderProofs::new(addr, &self.rules, records.all()?))
+    pub fn verifier(&self, addr: &ProviderAddr) -> Result<ProviderVerifier, MirrorError> {
+        let records = PartialCatalog::read(&*self.tree, &self.files(addr)?);
+        Ok(ProviderVerifier::new(addr, &self.rules, records.into_complete()?))
     }
 
-    /// Like [`Self::proofs`], with what other processes have just written. Blocks.
-    pub fn proofs_now(&self, addr: &ProviderAddr) -> Result<ProviderProofs, MirrorError> {
-        self.tree.look_again(self.layout.records_dir(addr).unchecked());
-        self.proofs(addr)
+    /// Like [`Self::verifier`], with what other processes have just written. Blocks.
+    pub fn reload_verifier(&self, addr: &ProviderAddr) -> Result<ProviderVerifier, MirrorError> {
+        self.tree.invalidate(self.layout.catalog_dir(addr).unchecked());
+        self.verifier(addr)
     }
 
     /// The package, if its record is proved and it has the right size. If its provider is signed, its
     /// record has to say so. Blocks.
-    pub fn present(&self, id: &PackageId, proofs: &ProviderProofs) -> Option<KeptPackage> {
-        let record = proofs.proved_record(id)?;
+    pub fn find_present(&self, id: &PackageId, verifier: &ProviderVerifier) -> Option<KeptPackage> {
+        let record = verifier.verified_entry(id)?;
         let is_good_enough =
-            !proofs.is_signed() || matches!(record.verdict, Verdict::Signed { .. });
+            !verifier.is_signed() || matches!(record.verdict, Verdict::Signed { .. });
         let is_complete = is_good_enough
             && self.size_of(id) == Some(record.size)
-            && (MirrorLayout::form(&id.version) == Form::Packed
+            && (MirrorLayout::storage_form(&id.version) == StorageForm::Packed
                 || self.unpacked(id).is_none_or(|dir| dir.exists_without_links()));
-        is_complete.then(|| KeptPackage::of(record))
+        is_complete.then(|| KeptPackage::new(record))
     }
 
     /// Whether the mirror has a proved package of a version for any platform. Blocks.
-    pub fn has_proved_version(&self, version: &Version, proofs: &ProviderProofs) -> bool {
-        let mut records = proofs.records_of(version).iter();
-        records.any(|it| self.present(&it.id(proofs.addr(), version), proofs).is_some())
+    pub fn has_verified_version(&self, version: &Version, verifier: &ProviderVerifier) -> bool {
+        let mut records = verifier.version_entries(version).iter();
+        records.any(|it| self.find_present(&it.id(verifier.addr(), version), verifier).is_some())
     }
 
-    /// Like [`Self::present`], with the records that another process has added since `before`. Blocks.
-    pub fn present_now(
+    /// Like [`Self::find_present`], with the records that another process has added since `before`. Blocks.
+    pub fn reload_present(
         &self,
         id: &PackageId,
-        before: &ProviderProofs,
+        before: &ProviderVerifier,
     ) -> Result<Option<KeptPackage>, MirrorError> {
-        let mut records = self.records_of(&id.addr, &id.version)?;
-        let known = before.records_of(&id.version);
+        let mut records = self.read_version_entries(&id.addr, &id.version)?;
+        let known = before.version_entries(&id.version);
         records.retain(|it| !known.contains(it));
         let records = [(id.version.clone(), records)].into();
-        Ok(self.present(id, &ProviderProofs::new(&id.addr, &self.rules, records)))
+        Ok(self.find_present(id, &ProviderVerifier::new(&id.addr, &self.rules, records)))
     }
 
     /// The `zh:` and `h1:` of a package in its record.
-    pub fn known_hashes(id: &PackageId, proofs: &ProviderProofs) -> Vec<PackageHash> {
-        let record = proofs.record_of(id);
+    pub fn known_hashes(id: &PackageId, verifier: &ProviderVerifier) -> Vec<PackageHash> {
+        let record = verifier.package_entry(id);
         let zh = record.map(|it| PackageHash::zh(it.sha256));
         zh.into_iter().chain(record.map(|it| it.h1.clone())).collect()
     }
 
     /// The package, if its record is proved and has the hashes of its archive and unpacked files
     /// (`--check`). Blocks, and reads the whole package.
-    pub fn proved(
+    pub fn find_verified(
         &self,
         id: &PackageId,
-        proofs: &ProviderProofs,
+        verifier: &ProviderVerifier,
     ) -> Result<Option<KeptPackage>, MirrorError> {
-        let (Some(kept), Some(record)) = (self.present(id, proofs), proofs.record_of(id)) else {
+        let (Some(kept), Some(record)) =
+            (self.find_present(id, verifier), verifier.package_entry(id))
+        else {
             return Ok(None);
         };
         let unpacked = self.unpacked(id).filter(|dir| dir.unchecked().is_dir());
         let archive = self.fetch_archive(id)?;
-        let is_proved = match (proofs.digest_of(id), unpacked) {
+        let is_verified = match (verifier.expected_digest(id), unpacked) {
             (Ok(Some(digest)), Some(dir)) => self.is_unpacked(id, dir.unchecked(), digest),
-            (Ok(Some(digest)), None) => disk::sha256(&archive)? == digest,
+            (Ok(Some(digest)), None) => disk::sha256_file(&archive)? == digest,
             (Ok(None), _) => false,
-            (Err(flaw), _) => {
-                tracing::info!("{id} is not proved: {flaw}");
+            (Err(issue), _) => {
+                tracing::info!("{id} is not proved: {issue}");
                 false
             }
         };
         let has_h1 = || h1_if_valid(&archive).as_ref() == Some(&record.h1);
-        Ok((is_proved && has_h1()).then_some(kept))
+        Ok((is_verified && has_h1()).then_some(kept))
     }
 
     /// Deletes an archive and unpacked files that are not the proved ones, so that the mirror no longer claims
@@ -290,12 +292,12 @@ impl MirrorStore {
         &self,
         _lock: &MirrorLock,
         id: &PackageId,
-        proofs: &ProviderProofs,
+        verifier: &ProviderVerifier,
     ) -> Result<bool, MirrorError> {
-        let Some(record) = proofs.proved_record(id).filter(|_| self.has_archive(id)) else {
+        let Some(record) = verifier.verified_entry(id).filter(|_| self.has_archive(id)) else {
             return Ok(false);
         };
-        let is_damaged = disk::sha256(&self.fetch_archive(id)?)? != record.sha256;
+        let is_damaged = disk::sha256_file(&self.fetch_archive(id)?)? != record.sha256;
         if is_damaged {
             self.tree.remove(self.layout.archive(id).unchecked())?;
         }
@@ -313,13 +315,13 @@ impl MirrorStore {
         let Ok(archive) = self.fetch_archive(id) else {
             return false;
         };
-        let has_links = dir.is_symlink() || disk::stamps_below(dir).is_err();
-        let is_right = !has_links && disk::sha256(&archive).is_ok_and(|found| found == digest);
+        let has_links = dir.is_symlink() || disk::fingerprint_files(dir).is_err();
+        let is_right = !has_links && disk::sha256_file(&archive).is_ok_and(|found| found == digest);
         if !is_right {
             return false;
         }
         let packed = inspect(&archive, id.addr.ty());
-        let unpacked = h1_of_directory(dir);
+        let unpacked = hash_directory(dir);
         matches!((packed, unpacked), (Ok(packed), Ok(unpacked)) if packed.h1_directory == unpacked)
     }
 
@@ -328,37 +330,38 @@ impl MirrorStore {
     pub fn compare(
         &self,
         id: &PackageId,
-        offer: &Offer,
+        offer: &ReleaseMetadata,
         digest: Option<Sha256Digest>,
-        known: &ProviderProofs,
+        known: &ProviderVerifier,
     ) -> Result<(), MirrorError> {
-        let records = known.records_of(&id.version).to_vec();
-        Binding::of(id, offer, digest, records, &self.rules).map(drop)
+        let records = known.version_entries(&id.version).to_vec();
+        ConsistencyCheck::new(id, offer, digest, records, &self.rules).map(drop)
     }
 
-    /// Stores a package with its record. Clients see it after [`Self::write_views`]. Blocks.
+    /// Stores a package with its record. Clients see it after [`Self::write_index_files`]. Blocks.
     pub fn put(
         &self,
         _lock: &MirrorLock,
         package: &VerifiedPackage,
         file: TempFile,
-        (offer, record): (&Offer, &Record),
+        (offer, record): (&ReleaseMetadata, &ProviderCatalogEntry),
     ) -> Result<(), MirrorError> {
         let id = package.id();
         check_version_name(&id.version, &[id.addr.ty(), &id.platform.to_string()])?;
         // Another process may have changed the mirror, and the first comparison was made before the
         // digest was known.
-        let records = self.records_of(&id.addr, &id.version)?;
-        let binding = Binding::of(id, offer, Some(package.digest()), records, &self.rules)?;
+        let records = self.read_version_entries(&id.addr, &id.version)?;
+        let binding =
+            ConsistencyCheck::new(id, offer, Some(package.digest()), records, &self.rules)?;
         let (path, document) = self.rendered(id, record)?;
         // `terraform` and `tofu` prefer unpacked files to the archive, whoever created them.
-        let is_needed = MirrorLayout::form(&id.version) == Form::PackedAndUnpacked;
+        let is_needed = MirrorLayout::storage_form(&id.version) == StorageForm::PackedAndUnpacked;
         if let Some(target) =
             self.unpacked(id).filter(|target| is_needed || target.unchecked().is_dir())
         {
             let staged = TempDir::create_beside(&target)?;
             package.unpack(staged.path())?;
-            if let Some(name) = Self::page_in(staged.path().unchecked())? {
+            if let Some(name) = Self::find_executable_page(staged.path().unchecked())? {
                 let error = ExitCode::Verification.error(format!(
 "the package has to be stored unpacked, but a web server could show or run its file `{name}`"
 ));
@@ -371,12 +374,12 @@ impl MirrorStore {
         self.tree.write(&path, document.as_bytes())?;
         let void = binding.void.iter().filter(|it| it.platform == id.platform);
         let void = void.map(|it| it.record.sha256).filter(|digest| *digest != record.sha256);
-        void.into_iter().try_for_each(|digest| self.forget(id, digest))
+        void.into_iter().try_for_each(|digest| self.remove_catalog_entry(id, digest))
     }
 
     /// A file of an unpacked package that a web server may show as a page, run, or read as its settings.
     /// Blocks.
-    pub fn page_in(dir: &Path) -> Result<Option<String>, DiskError> {
+    pub fn find_executable_page(dir: &Path) -> Result<Option<String>, DiskError> {
         let is_inert = |suffix: &str| {
             suffix.starts_with(|c: char| c.is_ascii_digit())
                 || ["dll", "exe", "json", "md", "so", "txt"]
@@ -384,25 +387,33 @@ impl MirrorStore {
                     .any(|it| it.eq_ignore_ascii_case(suffix))
         };
         let is_plain = |name: &str| name.split('.').skip(1).all(is_inert);
-        Ok(disk::stamps_below(dir)?.into_keys().find(|path| !path.split('/').all(is_plain)))
+        Ok(disk::fingerprint_files(dir)?.into_keys().find(|path| !path.split('/').all(is_plain)))
     }
 
-    pub(super) fn write_record(&self, id: &PackageId, record: &Record) -> Result<(), MirrorError> {
+    pub(super) fn write_catalog_entry(
+        &self,
+        id: &PackageId,
+        record: &ProviderCatalogEntry,
+    ) -> Result<(), MirrorError> {
         let (path, document) = self.rendered(id, record)?;
         Ok(self.tree.write(&path, document.as_bytes())?)
     }
 
     /// A record's path and document. Fails if the document is too large to be read again, which a record
     /// from another mirror can cause.
-    fn rendered(&self, id: &PackageId, record: &Record) -> Result<(PathBuf, String), MirrorError> {
-        let path = self.layout.record(id, record.sha256).unchecked().to_owned();
+    fn rendered(
+        &self,
+        id: &PackageId,
+        record: &ProviderCatalogEntry,
+    ) -> Result<(PathBuf, String), MirrorError> {
+        let path = self.layout.catalog_entry(id, record.sha256).unchecked().to_owned();
         let document = record.render();
-        if document.len() as u64 > RECORD_CAP
-            || RecordReader::default().read(document.as_bytes()).is_err()
+        if document.len() as u64 > MAX_ENTRY_BYTES
+            || CatalogEntryReader::default().read(document.as_bytes()).is_err()
         {
             let error = "the record would be too large";
             let error = io::Error::new(io::ErrorKind::FileTooLarge, error);
-            return Err(DiskError::on("write", &self.tree.place(&path))(error).into());
+            return Err(DiskError::wrap("write", &self.tree.display_path(&path))(error).into());
         }
         Ok((path, document))
     }
@@ -411,15 +422,15 @@ impl MirrorStore {
     pub fn remove_leftovers(&self) {
         /// Root, host, namespace, type, version, `download` and operating system.
         const LEVELS: usize = 7;
-        let removed = self.tree.directory().map(|dir| disk::remove_stale_temps_below(dir, LEVELS));
-        if let Err(error) = removed.unwrap_or_else(|| self.tree.tidy()) {
+        let removed = self.tree.local_dir().map(|dir| disk::remove_stale_temps_below(dir, LEVELS));
+        if let Err(error) = removed.unwrap_or_else(|| self.tree.compact()) {
             tracing::info!("{error}");
         }
     }
 
     /// The file that processes lock while they change documents. Buckets have no locks.
     fn lock_file(&self) -> Option<RootedPath> {
-        Some(self.tree.directory()?.join(self.layout.lock_file().unchecked()))
+        Some(self.tree.local_dir()?.join(self.layout.lock_file().unchecked()))
     }
 
     /// Whether runs of other processes can be noticed, and there have been any.
@@ -433,7 +444,7 @@ impl MirrorStore {
         let Some(file) = self.lock_file() else {
             return Ok(Some(MirrorLock { _lock: None }));
         };
-        file.dir().map_or(Ok(()), |dir| disk::create_dir_all(&dir))?;
+        file.parent_dir().map_or(Ok(()), |dir| disk::create_dir_all(&dir))?;
         let lock = FileLock::try_exclusive(&file)?;
         let mut sign = self.sign.lock();
         if lock.is_some() && sign.is_none() {
@@ -451,10 +462,10 @@ impl MirrorStore {
         let lock = match FileLock::try_exclusive(&file) {
             Ok(None) => return Ok(None),
             Ok(lock) => lock,
-            Err(error) if error.is_forbidden() => None,
+            Err(error) if error.is_access_denied() => None,
             Err(error) => return Err(error.into()),
         };
-        let is_changing = disk::has_temps_in_use(&file.dir().unwrap_or(file))?;
+        let is_changing = disk::has_temps_in_use(&file.parent_dir().unwrap_or(file))?;
         Ok((!is_changing).then_some(MirrorPause { _lock: lock }))
     }
 }
@@ -465,13 +476,13 @@ pub fn read_document<T>(
     path: &Path,
     parse: impl FnOnce(&[u8]) -> Result<T, JsonError>,
 ) -> Result<Option<T>, MirrorError> {
-    let document = tree.read(path, DOCUMENT_CAP)?.map(|bytes| parse(&bytes));
-    let place = || tree.place(path);
-    document.transpose().map_err(|source| MirrorError::Document { path: place(), source })
+    let document = tree.read(path, MAX_DOCUMENT_BYTES)?.map(|bytes| parse(&bytes));
+    let path = || tree.display_path(path);
+    document.transpose().map_err(|source| MirrorError::Document { path: path(), source })
 }
 
 /// The `h1:` hash of an archive; `None` if the package is not valid. Blocks.
 pub(super) fn h1_if_valid(archive: &Path) -> Option<PackageHash> {
-    let h1 = crate::package::h1_of_zip(archive);
+    let h1 = crate::package::hash_zip(archive);
     h1.inspect_err(|error| tracing::info!("{}: {error}", archive.display())).ok()
 }

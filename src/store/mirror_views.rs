@@ -11,66 +11,69 @@ use std::sync::Arc;
 use serde_json::json;
 
 use crate::address::{Platform, ProviderAddr};
-use crate::disk::Clients;
+use crate::disk::MirrorProtocol;
 use crate::document::{
-    ArchiveEntry, GpgPublicKey, ListedPlatform, ListedVersion, MirrorIndex, PackageId,
-    PackageResponse, Record, Release, SigningKey, SigningKeys, VersionDocument, VersionsResponse,
-    Withheld, withheld_sentences,
+    ArchiveEntry, ChecksumsDocument, GpgPublicKey, ListedPlatform, ListedVersion, MirrorIndex,
+    PackageId, PackageResponse, ProviderCatalogEntry, SigningKey, SigningKeys, VersionDocument,
+    VersionsResponse, Yanked, describe_yanked,
 };
 use crate::hash::PackageHash;
 use crate::package::{Signer, fingerprints};
 use crate::store::mirror_layout::DOWNLOAD_DIR;
-use crate::store::{MirrorLayout, ProvedDocument, ProviderProofs, VersionProof, WithheldVersions};
+use crate::store::{
+    MirrorLayout, ProviderVerifier, VerifiedDocument, VersionVerification, YankedVersions,
+};
 use crate::version::Version;
 
 /// A file that clients read.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct View {
+pub struct IndexFile {
     /// Relative to the mirror's root.
     pub path: PathBuf,
     pub bytes: Vec<u8>,
 }
 
 /// Passes all views of a provider to `each`: first those of each version, at last the two lists of
-/// versions. The registry's list names the versions that are `withheld`, and `init` prints them. Returns
+/// versions. The registry's list names the versions that are `yanked`, and `init` prints them. Returns
 /// how many packages are left out because their records are not proved. Blocks for a few milliseconds for
 /// each version.
-pub fn each_view<E>(
-    proofs: &ProviderProofs,
-    withheld: &WithheldVersions,
-    clients: Clients,
-    mut each: impl FnMut(Vec<View>) -> Result<(), E>,
+pub fn for_each_index_file<E>(
+    verifier: &ProviderVerifier,
+    yanked: &YankedVersions,
+    clients: MirrorProtocol,
+    mut each: impl FnMut(Vec<IndexFile>) -> Result<(), E>,
 ) -> Result<usize, E> {
-    let mut views = Views::of(proofs.addr(), clients);
+    let mut index_files = IndexBuilder::new(verifier.addr(), clients);
     let mut left_out = 0;
-    let is_hidden = |version| withheld.get(version).is_some_and(Withheld::is_hidden);
-    for version in proofs.records().keys().filter(|version| !is_hidden(version)) {
-        let proof = proofs.prove(version);
-        left_out += proof.flaws.len();
-        let records = proofs.records_of(version).iter();
-        let records = records.filter(|it| proof.flaw_of(it).is_none());
+    let is_hidden = |version| yanked.get(version).is_some_and(Yanked::is_hidden);
+    for version in verifier.catalog().keys().filter(|version| !is_hidden(version)) {
+        let proof = verifier.verify_version(version);
+        left_out += proof.issues.len();
+        let records = verifier.version_entries(version).iter();
+        let records = records.filter(|it| proof.issue_for(it).is_none());
         let packages = records.map(|it| (&it.platform, &it.record)).collect();
-        each(views.of_version(version, &packages, &proof))?;
+        each(index_files.of_version(version, &packages, &proof))?;
     }
-    let mut withheld = withheld.clone();
-    withheld
-        .retain(|version, reason| reason.is_hidden() || !views.index.versions.contains(version));
-    each(views.lists(&withheld_sentences(&withheld)))?;
+    let mut yanked = yanked.clone();
+    yanked.retain(|version, reason| {
+        reason.is_hidden() || !index_files.index.versions.contains(version)
+    });
+    each(index_files.lists(&describe_yanked(&yanked)))?;
     Ok(left_out)
 }
 
 /// What a view is about.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ViewSubject {
+pub enum IndexFileSubject {
     Provider,
     Version(Version),
     Package(PackageId),
 }
 
-impl ViewSubject {
+impl IndexFileSubject {
     /// The subject of a view, current or not, by its path relative to the mirror's root; `None` if
     /// the file is no view.
-    pub fn of(addr: &ProviderAddr, path: &Path) -> Option<Self> {
+    pub fn from_path(addr: &ProviderAddr, path: &Path) -> Option<Self> {
         let layout = MirrorLayout::new("");
         let below = |dir: &Path| {
             let parts = path.strip_prefix(dir).ok()?.iter();
@@ -78,7 +81,7 @@ impl ViewSubject {
         };
         let version = |text: &str| text.parse::<Version>().ok().filter(|it| it.to_string() == text);
         if let Some([name]) = below(layout.provider_dir(addr).unchecked()).as_deref()
-            && let Some(version) = MirrorLayout::version_file_of(addr, name)
+            && let Some(version) = MirrorLayout::parse_shasums_name(addr, name)
         {
             return Some(Self::Version(version));
         }
@@ -96,18 +99,18 @@ impl ViewSubject {
 }
 
 /// The proved packages of a version.
-type Packages<'r> = BTreeMap<&'r Platform, &'r Record>;
+type Packages<'r> = BTreeMap<&'r Platform, &'r ProviderCatalogEntry>;
 
-struct Views<'a> {
+struct IndexBuilder<'a> {
     addr: &'a ProviderAddr,
-    clients: Clients,
+    clients: MirrorProtocol,
     layout: MirrorLayout,
     index: MirrorIndex,
     offered: Vec<ListedVersion>,
 }
 
-impl<'a> Views<'a> {
-    fn of(addr: &'a ProviderAddr, clients: Clients) -> Self {
+impl<'a> IndexBuilder<'a> {
+    fn new(addr: &'a ProviderAddr, clients: MirrorProtocol) -> Self {
         let (layout, index) = (MirrorLayout::new(""), MirrorIndex::default());
         Self { addr, clients, layout, index, offered: Vec::new() }
     }
@@ -116,27 +119,27 @@ impl<'a> Views<'a> {
         &mut self,
         version: &Version,
         packages: &Packages<'_>,
-        proof: &VersionProof,
-    ) -> Vec<View> {
+        proof: &VersionVerification,
+    ) -> Vec<IndexFile> {
         if packages.is_empty() {
             return Vec::new();
         }
         self.index.versions.insert(version.clone());
-        let entry = |(platform, record): (&&Platform, &&Record)| {
+        let entry = |(platform, record): (&&Platform, &&ProviderCatalogEntry)| {
             let hashes = [record.h1.clone(), PackageHash::zh(record.sha256)].into_iter();
             let url = self.layout.archive_url(&self.id(version, platform));
             ((*platform).clone(), ArchiveEntry::new(url, hashes))
         };
         let document = VersionDocument { archives: packages.iter().map(entry).collect() };
         let path = self.layout.version_document(self.addr, version);
-        let mut views = vec![view(path.unchecked(), document.render())];
-        if self.clients == Clients::Web
+        let mut index_files = vec![index_file(path.unchecked(), document.render())];
+        if self.clients == MirrorProtocol::Http
             && let Some(document) = &proof.document
             && let Some(signer) = &document.signer
         {
-            views.extend(self.of_registry(version, packages, document, signer));
+            index_files.extend(self.of_registry(version, packages, document, signer));
         }
-        views
+        index_files
     }
 
     /// What the registry has of a version: the packages that the signed document lists.
@@ -144,10 +147,10 @@ impl<'a> Views<'a> {
         &mut self,
         version: &Version,
         packages: &Packages<'_>,
-        ProvedDocument { release, sums, .. }: &ProvedDocument,
+        VerifiedDocument { release, sums, .. }: &VerifiedDocument,
         signer: &Signer,
-    ) -> Vec<View> {
-        let packages = packages.iter().filter(|(_, it)| sums.digest_of(&it.filename).is_ok());
+    ) -> Vec<IndexFile> {
+        let packages = packages.iter().filter(|(_, it)| sums.file_digest(&it.filename).is_ok());
         let Some((_, first)) = packages.clone().next() else {
             return Vec::new();
         };
@@ -162,17 +165,20 @@ impl<'a> Views<'a> {
             discovered: None,
         });
         let keys = signing_keys(release, signer);
-        let answers = packages.map(|(platform, record)| {
+        let responses = packages.map(|(platform, record)| {
             let id = self.id(version, platform);
-            view(self.layout.registry_package(&id).unchecked(), self.answer(&id, record, &keys))
+            index_file(
+                self.layout.registry_package(&id).unchecked(),
+                self.download_response(&id, record, &keys),
+            )
         });
         let shasums = self.layout.shasums(self.addr, version);
         let signature = self.layout.signature(self.addr, version);
         let document = [
-            view(shasums.unchecked(), release.shasums.clone()),
-            view(signature.unchecked(), release.signature.clone()),
+            index_file(shasums.unchecked(), release.shasums.clone()),
+            index_file(signature.unchecked(), release.signature.clone()),
         ];
-        document.into_iter().chain(answers).collect()
+        document.into_iter().chain(responses).collect()
     }
 
     fn id(&self, version: &Version, platform: &Platform) -> PackageId {
@@ -180,7 +186,12 @@ impl<'a> Views<'a> {
     }
 
     /// The registry's answer about a package. Its URLs are relative.
-    fn answer(&self, id: &PackageId, record: &Record, keys: &SigningKeys) -> String {
+    fn download_response(
+        &self,
+        id: &PackageId,
+        record: &ProviderCatalogEntry,
+        keys: &SigningKeys,
+    ) -> String {
         let shasums_url = self.layout.shasums_url(&id.addr, &id.version);
         let response = PackageResponse {
             protocols: record.protocols.clone(),
@@ -198,26 +209,30 @@ impl<'a> Views<'a> {
     }
 
     /// The lists of versions, which lead to all other views.
-    fn lists(self, warnings: &[String]) -> Vec<View> {
-        let mut views = Vec::new();
+    fn lists(self, warnings: &[String]) -> Vec<IndexFile> {
+        let mut index_files = Vec::new();
         if !self.offered.is_empty() {
             let path = self.layout.registry_versions(self.addr);
             let list = VersionsResponse { versions: self.offered, warnings: warnings.to_vec() };
-            views.push(view(path.unchecked(), serde_json::to_vec(&list).expect("texts make JSON")));
+            index_files.push(index_file(
+                path.unchecked(),
+                serde_json::to_vec(&list).expect("texts make JSON"),
+            ));
         }
         if !self.index.versions.is_empty() {
-            views.push(view(self.layout.index(self.addr).unchecked(), self.index.render()));
+            index_files
+                .push(index_file(self.layout.index(self.addr).unchecked(), self.index.render()));
         }
-        views
+        index_files
     }
 }
 
-fn view(path: &Path, bytes: impl Into<Vec<u8>>) -> View {
-    View { path: path.to_owned(), bytes: bytes.into() }
+fn index_file(path: &Path, bytes: impl Into<Vec<u8>>) -> IndexFile {
+    IndexFile { path: path.to_owned(), bytes: bytes.into() }
 }
 
 /// The key that signed the release. Others are only claimed to belong to the publisher.
-fn signing_keys(release: &Release, signer: &Signer) -> SigningKeys {
+fn signing_keys(release: &ChecksumsDocument, signer: &Signer) -> SigningKeys {
     let keys = Arc::clone(&release.signing_keys);
     let has_signed = |key: &&SigningKey| {
         keys.len() == 1 || fingerprints(&[(*key).clone()]).contains(&signer.fingerprint)

@@ -35,33 +35,33 @@ mod wanted_lists;
 mod withheld_modules;
 mod withheld_versions;
 
-pub use cache_entry::{CacheDamage, CacheEntry, CachedPackage};
+pub use cache_entry::{CacheCorruption, CacheEntry, CachedPackage};
 pub use cache_error::CacheError;
-pub use checked_signatures::CheckedSignatures;
-pub use install_store::{InstallStore, InstalledPackage};
-pub use mirror_binding::Offer;
+pub use checked_signatures::SignatureCache;
+pub use install_store::{ProvidersDir, StagedPackage};
+pub use mirror_binding::ReleaseMetadata;
 pub use mirror_error::MirrorError;
 pub use mirror_inventory::{MirrorInventory, MirroredProvider};
 pub use mirror_layout::MirrorLayout;
-pub use mirror_records::{FiledRecord, ProviderRecords, ReadRecords};
+pub use mirror_records::{PartialCatalog, ProviderCatalog, StoredCatalogEntry};
 pub use mirror_store::{
     KeptPackage, MirrorLock, MirrorPause, MirrorStore, PresentCheck, read_document,
 };
-pub use mirror_views::{View, ViewSubject, each_view};
-pub use module_cache::{CachedModule, ModuleCache, ModuleKey};
+pub use mirror_views::{IndexFile, IndexFileSubject, for_each_index_file};
+pub use module_cache::{CachedModule, ModuleCache, ModuleCacheKey};
 pub use module_inventory::ModuleInventory;
 pub use module_mirror::{
-    FLAT_LOCATION, ModuleMirror, download_answer, flat_directory, flat_location,
+    FLAT_LOCATION, ModuleMirror, download_response, flat_directory, flat_location,
     unservable_location,
 };
-pub use module_releases::{ModuleRelease, ModuleReleases};
-pub use oci::{OciMirrorPlace, OciTree};
-pub use package_cache::{CacheContents, CachedFacts, PackageCache};
-pub use plugin_cache::{EntryLock, PluginCache, UnlockedEntries};
-pub use proof_flaw::{Flaw, FlawKind};
-pub use siblings::Siblings;
-pub use signer_file::SignerFile;
-pub use version_proof::{ProofRules, ProvedDocument, ProviderProofs, VersionProof};
-pub use wanted_lists::{LastWanted, WantedDates};
-pub use withheld_modules::WithheldModules;
-pub use withheld_versions::WithheldVersions;
+pub use module_releases::{CachedRelease, ModuleReleaseIndex};
+pub use oci::{OciMirrorLocation, OciTree};
+pub use package_cache::{CacheContents, CachedProvider, PackageCache};
+pub use plugin_cache::{PluginCache, PluginCacheLock, UnlockedEntryPolicy};
+pub use proof_flaw::{VerificationIssue, VerificationIssueKind};
+pub use siblings::HardlinkPool;
+pub use signer_file::KnownSignersFile;
+pub use version_proof::{ProviderVerifier, TrustPolicy, VerifiedDocument, VersionVerification};
+pub use wanted_lists::{LastRequest, LastRequests};
+pub use withheld_modules::YankedModules;
+pub use withheld_versions::YankedVersions;

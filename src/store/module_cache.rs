@@ -22,27 +22,27 @@ use std::time::SystemTime;
 
 use sha2::{Digest as _, Sha256};
 
-use crate::disk::{self, FileLock, RootedPath, TempDir, TreeContent};
+use crate::disk::{self, FileLock, RootedPath, TempDir, TreeDigest};
 use crate::document::PackageIdentity;
 use crate::hash::Sha256Digest;
-use crate::store::cache_layout::{CacheLayout, digest_of};
-use crate::store::module_record::{ModuleCacheRecord, identity_of, name_of};
-use crate::store::{CacheDamage, CacheError, PackageCache};
+use crate::store::cache_layout::{CacheLayout, parse_digest};
+use crate::store::module_record::{ModuleCacheRecord, format_identity, parse_identity};
+use crate::store::{CacheCorruption, CacheError, PackageCache};
 
 /// A record is one line of text.
-const RECORD_CAP: u64 = 1 << 20;
-const LATEST: &str = "latest";
+const MAX_RECORD_BYTES: u64 = 1 << 20;
+const LATEST_FILE_NAME: &str = "latest";
 /// How much of a damaged note is reported.
-const SHOWN_CHARS: usize = 80;
+const MAX_EXCERPT_CHARS: usize = 80;
 const RECORD_SUFFIX: &str = ".json";
 
 /// Identifies the packages of one source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ModuleKey(Sha256Digest);
+pub struct ModuleCacheKey(Sha256Digest);
 
-impl ModuleKey {
+impl ModuleCacheKey {
     /// The key for a source's exact text, including secrets.
-    pub fn of(source: &str) -> Self {
+    pub fn from_source(source: &str) -> Self {
         Self(Sha256Digest(Sha256::digest(source).into()))
     }
 
@@ -66,7 +66,7 @@ pub struct ModuleCache {
 /// Facts about a cached package that are known without reading its files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CachedModule {
-    pub key: ModuleKey,
+    pub key: ModuleCacheKey,
     pub identity: PackageIdentity,
     /// As shown in messages.
     pub source: String,
@@ -82,63 +82,65 @@ impl ModuleCache {
     }
 
     /// Whether the cache has any package of this source. Blocks.
-    pub fn has(&self, key: ModuleKey) -> bool {
+    pub fn has_source(&self, key: ModuleCacheKey) -> bool {
         self.latest(key).is_some()
     }
 
     /// The last known identity of the source, if that package is cached. Without a usable note, the
     /// only package of the source. Blocks.
-    pub fn latest(&self, key: ModuleKey) -> Option<PackageIdentity> {
-        let latest = self.noted(key).or_else(|| self.only(key))?;
+    pub fn latest(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
+        let latest = self.read_latest(key).or_else(|| self.sole_identity(key))?;
         self.contains(key, &latest).then_some(latest)
     }
 
     /// Whether the package has a record. Does not check its files. Blocks.
-    pub fn contains(&self, key: ModuleKey, identity: &PackageIdentity) -> bool {
+    pub fn contains(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> bool {
         // In a shared cache, a record proves nothing about the files next to it.
-        !self.cache.is_shared() && self.record(key, identity).is_some()
+        !self.cache.is_shared() && self.read_record(key, identity).is_some()
     }
 
-    fn noted(&self, key: ModuleKey) -> Option<PackageIdentity> {
-        let text = disk::read_capped(self.dir(key).join(LATEST).unchecked(), RECORD_CAP).ok()?;
-        identity_of(str::from_utf8(&text).ok()?)
+    fn read_latest(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
+        let text =
+            disk::read_capped(self.dir(key).join(LATEST_FILE_NAME).unchecked(), MAX_RECORD_BYTES)
+                .ok()?;
+        parse_identity(str::from_utf8(&text).ok()?)
     }
 
-    fn only(&self, key: ModuleKey) -> Option<PackageIdentity> {
+    fn sole_identity(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
         let names = disk::file_names(self.dir(key).unchecked()).ok()?;
         let records = names.iter().filter_map(|name| name.strip_suffix(RECORD_SUFFIX));
-        let mut identities = records.filter_map(identity_of);
+        let mut identities = records.filter_map(parse_identity);
         let only = identities.next()?;
         identities.next().is_none().then_some(only)
     }
 
     /// Copies a package into the empty directory `dest` and returns whether it was complete and
     /// unchanged. If not, `dest` may contain anything, and a damaged tree is dropped. Blocks.
-    pub fn place(
+    pub fn copy_to(
         &self,
-        key: ModuleKey,
+        key: ModuleCacheKey,
         identity: &PackageIdentity,
         dest: &RootedPath,
     ) -> Result<bool, CacheError> {
-        let record = self.record(key, identity);
+        let record = self.read_record(key, identity);
         let Some(record) = record.filter(|_| !self.cache.is_shared()) else {
             return Ok(false);
         };
-        let Some(tree) = self.tree(key, identity) else {
+        let Some(tree) = self.tree_path(key, identity) else {
             return Ok(false);
         };
         let copied = disk::copy_tree_hashed(tree.unchecked(), dest);
         if copied.as_ref().is_ok_and(|copied| *copied == record.content) {
-            self.note_use(key, identity);
+            self.touch(key, identity);
             return Ok(true);
         }
         // Another process may be replacing or deleting the tree. The lock settles that.
         let lock = self.lock(key)?;
-        if self.record(key, identity).is_none() {
+        if self.read_record(key, identity).is_none() {
             // Another process deleted it.
             return Ok(false);
         }
-        if self.damage(key, identity)?.is_none() {
+        if self.find_corruption(key, identity)?.is_none() {
             drop(lock);
             // The problem is at the destination, or the tree was replaced just now.
             return copied.map(|_| false).map_err(CacheError::from);
@@ -147,30 +149,32 @@ impl ModuleCache {
             "a package of `{}` in the package cache is damaged and will be downloaded again",
             record.source
         );
-        self.drop_locked(key, identity)?;
+        self.remove_while_locked(key, identity)?;
         Ok(false)
     }
 
     /// Adds the package with the files in `tree`. `source` is its text without secrets. Blocks.
     ///
     /// After a failure, the old package is unchanged.
-    pub fn put(
+    pub fn insert(
         &self,
-        key: ModuleKey,
+        key: ModuleCacheKey,
         source: &str,
         identity: &PackageIdentity,
         tree: &Path,
     ) -> Result<(), CacheError> {
-        let Some(place) = self.tree(key, identity) else {
+        let Some(target) = self.tree_path(key, identity) else {
             return Ok(());
         };
         // For example, the same archive was downloaded again.
-        if self.record(key, identity).is_some() && self.damage(key, identity)?.is_none() {
-            self.note_use(key, identity);
-            return self.note_latest(key, identity);
+        if self.read_record(key, identity).is_some()
+            && self.find_corruption(key, identity)?.is_none()
+        {
+            self.touch(key, identity);
+            return self.set_latest(key, identity);
         }
-        self.cache.note_growth();
-        let staged = TempDir::create_beside(&place)?;
+        self.cache.mark_grown();
+        let staged = TempDir::create_beside(&target)?;
         let content = staged.path().join("tree");
         disk::create_dir_all(&content)?;
         let record = ModuleCacheRecord {
@@ -180,128 +184,133 @@ impl ModuleCache {
         };
         let _lock = self.lock(key)?;
         // The old record does not match the new tree, so a process that reads now uses neither.
-        disk::rename_dir(&content, &place)?;
+        disk::rename_dir(&content, &target)?;
         let path = self.record_path(key, identity);
         disk::write_atomically(&path, record.render().as_bytes())?;
-        self.note_latest(key, identity)
+        self.set_latest(key, identity)
     }
 
     /// Records this package as the current one of the source. Blocks.
-    pub fn note_latest(
+    pub fn set_latest(
         &self,
-        key: ModuleKey,
+        key: ModuleCacheKey,
         identity: &PackageIdentity,
     ) -> Result<(), CacheError> {
-        let Some(name) = name_of(identity) else {
+        let Some(name) = format_identity(identity) else {
             return Ok(());
         };
-        let path = self.dir(key).join(LATEST);
-        let known = disk::read_capped(path.unchecked(), RECORD_CAP);
-        if known.is_ok_and(|known| known == name.as_bytes()) {
+        let path = self.dir(key).join(LATEST_FILE_NAME);
+        let current = disk::read_capped(path.unchecked(), MAX_RECORD_BYTES);
+        if current.is_ok_and(|current| current == name.as_bytes()) {
             return Ok(());
         }
         Ok(disk::write_atomically(&path, name.as_bytes())?)
     }
 
-    /// Like [`Self::note_latest`], but only if there is no usable note. Blocks.
-    pub fn mend_latest(
+    /// Like [`Self::set_latest`], but only if there is no usable note. Blocks.
+    pub fn repair_latest(
         &self,
-        key: ModuleKey,
+        key: ModuleCacheKey,
         identity: &PackageIdentity,
     ) -> Result<(), CacheError> {
-        match self.noted(key) {
+        match self.read_latest(key) {
             Some(_) => Ok(()),
-            None => self.note_latest(key, identity),
+            None => self.set_latest(key, identity),
         }
     }
 
     /// Deletes unreadable notes about the current package of a source, and returns what they
     /// contained. Blocks.
-    pub fn drop_damaged_notes(&self) -> Result<Vec<CacheDamage>, CacheError> {
-        let mut damages = Vec::new();
+    pub fn remove_corrupted_latest_files(&self) -> Result<Vec<CacheCorruption>, CacheError> {
+        let mut corruptions = Vec::new();
         for key in self.keys()? {
-            let path = self.dir(key).join(LATEST);
-            if !path.unchecked().exists() || self.noted(key).is_some() {
+            let path = self.dir(key).join(LATEST_FILE_NAME);
+            if !path.unchecked().exists() || self.read_latest(key).is_some() {
                 continue;
             }
-            let bytes = disk::read_capped(path.unchecked(), RECORD_CAP).unwrap_or_default();
+            let bytes = disk::read_capped(path.unchecked(), MAX_RECORD_BYTES).unwrap_or_default();
             let text = String::from_utf8_lossy(&bytes);
-            let text: String = text.chars().take(SHOWN_CHARS).collect();
+            let text: String = text.chars().take(MAX_EXCERPT_CHARS).collect();
             let _lock = self.lock(key)?;
             disk::remove_dir_all(&path)?;
-            damages.push(CacheDamage {
+            corruptions.push(CacheCorruption {
                 path: path.unchecked().to_owned(),
-                got: Some(text.escape_debug().to_string()),
+                actual: Some(text.escape_debug().to_string()),
                 expected: "the name of a package".to_owned(),
             });
         }
-        Ok(damages)
+        Ok(corruptions)
     }
 
     /// Facts about all packages, by key and identity. Blocks.
-    pub fn facts(&self) -> Result<Vec<CachedModule>, CacheError> {
-        let mut found = Vec::new();
+    pub fn list(&self) -> Result<Vec<CachedModule>, CacheError> {
+        let mut modules = Vec::new();
         for key in self.keys()? {
             for name in disk::file_names(self.dir(key).unchecked())? {
-                let identity = name.strip_suffix(RECORD_SUFFIX).and_then(identity_of);
-                found.extend(identity.and_then(|identity| self.facts_of(key, &identity)));
+                let identity = name.strip_suffix(RECORD_SUFFIX).and_then(parse_identity);
+                modules.extend(identity.and_then(|identity| self.stat(key, &identity)));
             }
         }
-        found.sort_by(|a, b| (a.key, &a.identity).cmp(&(b.key, &b.identity)));
-        Ok(found)
+        modules.sort_by(|a, b| (a.key, &a.identity).cmp(&(b.key, &b.identity)));
+        Ok(modules)
     }
 
     /// Deletes a package if its files do not match the record, and returns the difference. Blocks.
-    pub fn drop_damaged(
+    pub fn remove_if_corrupted(
         &self,
-        key: ModuleKey,
+        key: ModuleCacheKey,
         identity: &PackageIdentity,
-    ) -> Result<Option<CacheDamage>, CacheError> {
+    ) -> Result<Option<CacheCorruption>, CacheError> {
         let _lock = self.lock(key)?;
-        let damage = self.damage(key, identity)?;
-        if damage.is_some() {
-            self.drop_locked(key, identity)?;
+        let corruption = self.find_corruption(key, identity)?;
+        if corruption.is_some() {
+            self.remove_while_locked(key, identity)?;
         }
-        Ok(damage)
+        Ok(corruption)
     }
 
-    fn damage(
+    fn find_corruption(
         &self,
-        key: ModuleKey,
+        key: ModuleCacheKey,
         identity: &PackageIdentity,
-    ) -> Result<Option<CacheDamage>, CacheError> {
-        let (Some(record), Some(path)) = (self.record(key, identity), self.tree(key, identity))
+    ) -> Result<Option<CacheCorruption>, CacheError> {
+        let (Some(record), Some(path)) =
+            (self.read_record(key, identity), self.tree_path(key, identity))
         else {
             return Ok(None);
         };
-        let got =
-            path.unchecked().is_dir().then(|| disk::tree_content(path.unchecked())).transpose()?;
-        let digest = |content: TreeContent| content.digest.to_string();
-        let is_intact = got == Some(record.content);
-        Ok((!is_intact).then(|| CacheDamage {
+        let actual =
+            path.unchecked().is_dir().then(|| disk::hash_tree(path.unchecked())).transpose()?;
+        let digest = |content: TreeDigest| content.digest.to_string();
+        let is_intact = actual == Some(record.content);
+        Ok((!is_intact).then(|| CacheCorruption {
             path: path.unchecked().to_owned(),
-            got: got.map(digest),
+            actual: actual.map(digest),
             expected: digest(record.content),
         }))
     }
 
-    pub fn remove(&self, key: ModuleKey, identity: &PackageIdentity) -> Result<(), CacheError> {
+    pub fn remove(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Result<(), CacheError> {
         let _lock = self.lock(key)?;
-        self.drop_locked(key, identity)
+        self.remove_while_locked(key, identity)
     }
 
     /// Removes leftovers of killed processes and trees without a record, and returns their number.
     /// Blocks.
-    pub(super) fn remove_leftovers(&self) -> Result<usize, CacheError> {
+    pub(super) fn remove_stale_files(&self) -> Result<usize, CacheError> {
         let mut removed = 0;
         for key in self.keys()? {
             let dir = self.dir(key);
             removed += disk::remove_stale_temps(&dir)?;
             let _lock = self.lock(key)?;
             for name in disk::file_names(dir.unchecked())? {
-                let orphan = identity_of(&name).filter(|it| self.record(key, it).is_none());
+                let orphan = parse_identity(&name).filter(|it| self.read_record(key, it).is_none());
                 if let Some(identity) = orphan {
-                    self.drop_locked(key, &identity)?;
+                    self.remove_while_locked(key, &identity)?;
                     removed += 1;
                 }
             }
@@ -313,65 +322,74 @@ impl ModuleCache {
         self.cache.layout()
     }
 
-    fn dir(&self, key: ModuleKey) -> RootedPath {
+    fn dir(&self, key: ModuleCacheKey) -> RootedPath {
         self.layout().modules().join(key.0.to_string())
     }
 
-    fn tree(&self, key: ModuleKey, identity: &PackageIdentity) -> Option<RootedPath> {
-        name_of(identity).map(|name| self.dir(key).join(name))
+    fn tree_path(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> Option<RootedPath> {
+        format_identity(identity).map(|name| self.dir(key).join(name))
     }
 
-    fn record_path(&self, key: ModuleKey, identity: &PackageIdentity) -> RootedPath {
-        let name = name_of(identity).unwrap_or_default();
+    fn record_path(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> RootedPath {
+        let name = format_identity(identity).unwrap_or_default();
         self.dir(key).join(format!("{name}{RECORD_SUFFIX}"))
     }
 
-    fn record(&self, key: ModuleKey, identity: &PackageIdentity) -> Option<ModuleCacheRecord> {
+    fn read_record(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Option<ModuleCacheRecord> {
         let bytes =
-            disk::read_capped(self.record_path(key, identity).unchecked(), RECORD_CAP).ok()?;
+            disk::read_capped(self.record_path(key, identity).unchecked(), MAX_RECORD_BYTES)
+                .ok()?;
         ModuleCacheRecord::parse(&bytes).filter(|record| record.identity == *identity)
     }
 
-    fn keys(&self) -> Result<Vec<ModuleKey>, CacheError> {
+    fn keys(&self) -> Result<Vec<ModuleCacheKey>, CacheError> {
         let dir = self.layout().modules();
         if !dir.unchecked().is_dir() {
             return Ok(Vec::new());
         }
         let names = disk::file_names(dir.unchecked())?;
-        let digests = names.iter().filter_map(|name| digest_of(name, ""));
-        Ok(digests.map(ModuleKey).collect())
+        let digests = names.iter().filter_map(|name| parse_digest(name, ""));
+        Ok(digests.map(ModuleCacheKey).collect())
     }
 
-    fn facts_of(&self, key: ModuleKey, identity: &PackageIdentity) -> Option<CachedModule> {
-        let record = self.record(key, identity)?;
-        let used = self.record_path(key, identity).unchecked().metadata();
+    fn stat(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> Option<CachedModule> {
+        let record = self.read_record(key, identity)?;
+        let metadata = self.record_path(key, identity).unchecked().metadata();
         Some(CachedModule {
             key,
             identity: identity.clone(),
             source: record.source,
             bytes: record.content.bytes,
-            last_used: used.and_then(|found| found.modified()).ok(),
+            last_used: metadata.and_then(|metadata| metadata.modified()).ok(),
         })
     }
 
     /// Sets the time of the record, which is the time of the last use. This fails in a read-only
     /// cache, but nothing is deleted from one either.
-    fn note_use(&self, key: ModuleKey, identity: &PackageIdentity) {
+    fn touch(&self, key: ModuleCacheKey, identity: &PackageIdentity) {
         disk::touch(&self.record_path(key, identity));
     }
 
     /// Deletes the record first, so that it never describes missing files.
-    fn drop_locked(&self, key: ModuleKey, identity: &PackageIdentity) -> Result<(), CacheError> {
+    fn remove_while_locked(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Result<(), CacheError> {
         disk::remove_dir_all(&self.record_path(key, identity))?;
-        if let Some(tree) = self.tree(key, identity) {
+        if let Some(tree) = self.tree_path(key, identity) {
             disk::remove_dir_all(&tree)?;
         }
         Ok(())
     }
 
-    fn lock(&self, key: ModuleKey) -> Result<FileLock, CacheError> {
-        let waiting = || tracing::warn!("waiting for another process that uses the package cache");
-        let lock = FileLock::exclusive(&self.layout().lock(key.0), waiting);
+    fn lock(&self, key: ModuleCacheKey) -> Result<FileLock, CacheError> {
+        let on_wait = || tracing::warn!("waiting for another process that uses the package cache");
+        let lock = FileLock::exclusive(&self.layout().lock(key.0), on_wait);
         Ok(lock?)
     }
 }

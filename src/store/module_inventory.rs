@@ -7,18 +7,19 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::address::{ARCHIVE_SUFFIX, Hostname, ModuleAddr, PackagePlace, Tool};
-use crate::disk::{DiskError, Entry, EntryKind, FileTree, Target};
+use crate::address::{ARCHIVE_SUFFIX, Hostname, MirrorPackagePath, ModuleAddr, Tool};
+use crate::disk::{DiskError, FileTree, TargetKind, TreeEntry, TreeEntryKind};
 use crate::hash::Sha256Digest;
 use crate::store::ModuleMirror;
-use crate::store::mirror_layout::WITHHELD_DIR;
+use crate::store::mirror_layout::YANKED_DIR;
 use crate::store::module_mirror::{
-    ARCHIVE_NAME, DIRECTORIES, DOWNLOAD_NAME, EVIDENCE_NAME, EVIDENCE_SUFFIX, VERSIONS_NAME,
+    ARCHIVE_NAME, CATALOG_ENTRY_NAME, CATALOG_ENTRY_SUFFIX, DIRECTORIES, DOWNLOAD_NAME,
+    VERSIONS_NAME,
 };
 use crate::version::ModuleVersion;
 
 /// The maximum depth of paths to repositories and archives.
-const DEEPEST: usize = 64;
+const MAX_DEPTH: usize = 64;
 
 /// All paths are relative to the mirror's root.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -28,17 +29,17 @@ pub struct ModuleInventory {
     /// The modules with their lists of versions. A module may have no version.
     pub lists: Vec<(ModuleAddr, PathBuf)>,
     /// The modules with notes about versions that clients do not see.
-    pub withheld: BTreeSet<ModuleAddr>,
-    pub repositories: Vec<(PackagePlace, PathBuf)>,
+    pub yanked: BTreeSet<ModuleAddr>,
+    pub repositories: Vec<(MirrorPackagePath, PathBuf)>,
     /// Archives and redirects. A place may have only evidence or only a file.
-    pub archives: Vec<(PackagePlace, PathBuf)>,
+    pub archives: Vec<(MirrorPackagePath, PathBuf)>,
     /// Unexpected files and directories.
     pub stray: Vec<PathBuf>,
 }
 
 impl ModuleInventory {
     /// Lists the modules in `mirror`. Blocks.
-    pub fn of(mirror: &ModuleMirror) -> Result<Self, DiskError> {
+    pub fn read(mirror: &ModuleMirror) -> Result<Self, DiskError> {
         let mut inventory = Self::default();
         let tree = &**mirror.tree();
         for dir in directories(tree)? {
@@ -73,7 +74,7 @@ impl ModuleInventory {
         self.modules.is_empty() && self.repositories.is_empty() && self.archives.is_empty()
     }
 
-    fn take_registry(&mut self, tree: &dyn FileTree, dir: &Entry) -> Result<(), DiskError> {
+    fn take_registry(&mut self, tree: &dyn FileTree, dir: &TreeEntry) -> Result<(), DiskError> {
         each_module(tree, dir, &mut Vec::new(), &mut |addr, entry| {
             if let Some(addr) = addr {
                 return self.take_module(tree, &addr, &entry);
@@ -87,18 +88,18 @@ impl ModuleInventory {
         &mut self,
         tree: &dyn FileTree,
         addr: &ModuleAddr,
-        dir: &Entry,
+        dir: &TreeEntry,
     ) -> Result<(), DiskError> {
         self.lists.push((addr.clone(), dir.path.join(VERSIONS_NAME)));
         for entry in entries(tree, dir)? {
-            match version_named(&entry.name).filter(|_| entry.is_directory()) {
+            match parse_version_dir(&entry.name).filter(|_| entry.is_directory()) {
                 Some(version) => {
                     self.take_version(tree, &entry)?;
                     self.modules.push((addr.clone(), version, entry.path));
                 }
                 None if entry.name == VERSIONS_NAME => {}
-                None if entry.name == WITHHELD_DIR && entry.is_directory() => {
-                    self.take_withheld(tree, addr, &entry)?;
+                None if entry.name == YANKED_DIR && entry.is_directory() => {
+                    self.add_yanked(tree, addr, &entry)?;
                 }
                 None => self.stray.push(entry.path),
             }
@@ -106,8 +107,8 @@ impl ModuleInventory {
         Ok(())
     }
 
-    fn take_version(&mut self, tree: &dyn FileTree, dir: &Entry) -> Result<(), DiskError> {
-        let names = [ARCHIVE_NAME, DOWNLOAD_NAME, EVIDENCE_NAME];
+    fn take_version(&mut self, tree: &dyn FileTree, dir: &TreeEntry) -> Result<(), DiskError> {
+        let names = [ARCHIVE_NAME, DOWNLOAD_NAME, CATALOG_ENTRY_NAME];
         let files = entries(tree, dir)?.into_iter();
         let others = files.filter(|file| !names.contains(&file.name.as_str()));
         self.stray.extend(others.map(|file| file.path));
@@ -115,21 +116,21 @@ impl ModuleInventory {
     }
 
     /// Lists `VERSION.json`, which says why a version is hidden, and the directories `VERSION`.
-    fn take_withheld(
+    fn add_yanked(
         &mut self,
         tree: &dyn FileTree,
         addr: &ModuleAddr,
-        dir: &Entry,
+        dir: &TreeEntry,
     ) -> Result<(), DiskError> {
         let entries = entries(tree, dir)?;
         let notes = entries.iter().filter(|it| it.is_file());
-        let notes: BTreeSet<_> = notes.filter_map(|it| withheld_version(&it.name)).collect();
+        let notes: BTreeSet<_> = notes.filter_map(|it| parse_yank_marker_name(&it.name)).collect();
         for entry in &entries {
-            let version = version_named(&entry.name).filter(|_| entry.is_directory());
+            let version = parse_version_dir(&entry.name).filter(|_| entry.is_directory());
             if version.is_some_and(|version| notes.contains(&version)) {
                 self.take_version(tree, entry)?;
-            } else if entry.is_file() && withheld_version(&entry.name).is_some() {
-                self.withheld.insert(addr.clone());
+            } else if entry.is_file() && parse_yank_marker_name(&entry.name).is_some() {
+                self.yanked.insert(addr.clone());
             } else {
                 self.stray.push(entry.path.clone());
             }
@@ -140,18 +141,18 @@ impl ModuleInventory {
     fn take_repositories(
         &mut self,
         tree: &dyn FileTree,
-        dir: &Entry,
+        dir: &TreeEntry,
         above: &mut Vec<String>,
     ) -> Result<(), DiskError> {
         for entry in entries(tree, dir)? {
             let is_repository = !above.is_empty()
                 && Path::new(&entry.name).extension().is_some_and(|it| it == "git");
             above.push(entry.name.clone());
-            if !entry.is_directory() || above.len() > DEEPEST {
+            if !entry.is_directory() || above.len() > MAX_DEPTH {
                 self.stray.push(entry.path);
             } else if is_repository {
-                let place = PackagePlace::from_parts(above.clone());
-                self.repositories.push((place, entry.path));
+                let path = MirrorPackagePath::from_parts(above.clone());
+                self.repositories.push((path, entry.path));
             } else {
                 self.take_repositories(tree, &entry, above)?;
             }
@@ -161,25 +162,25 @@ impl ModuleInventory {
     }
 
     /// Lists `HOST/DIGEST.bin` and `HOST/DIGEST.bin.evidence.json`. Either may be missing.
-    fn take_archives(&mut self, tree: &dyn FileTree, dir: &Entry) -> Result<(), DiskError> {
+    fn take_archives(&mut self, tree: &dyn FileTree, dir: &TreeEntry) -> Result<(), DiskError> {
         for host in entries(tree, dir)? {
             if !host.is_directory() {
                 self.stray.push(host.path);
                 continue;
             }
-            let mut places = BTreeSet::new();
+            let mut paths = BTreeSet::new();
             for entry in entries(tree, &host)? {
-                let archive = entry.name.strip_suffix(EVIDENCE_SUFFIX).unwrap_or(&entry.name);
+                let archive = entry.name.strip_suffix(CATALOG_ENTRY_SUFFIX).unwrap_or(&entry.name);
                 let digest = archive.strip_suffix(ARCHIVE_SUFFIX).unwrap_or_default();
                 if digest.parse::<Sha256Digest>().is_ok() && !is_link(&entry) {
-                    places.insert(archive.to_owned());
+                    paths.insert(archive.to_owned());
                 } else {
                     self.stray.push(entry.path);
                 }
             }
-            self.archives.extend(places.into_iter().map(|name| {
+            self.archives.extend(paths.into_iter().map(|name| {
                 let path = host.path.join(&name);
-                (PackagePlace::from_parts(vec![host.name.clone(), name]), path)
+                (MirrorPackagePath::from_parts(vec![host.name.clone(), name]), path)
             }));
         }
         Ok(())
@@ -187,20 +188,22 @@ impl ModuleInventory {
 }
 
 /// The directories with modules, and links in their places. In a bucket, a missing one is like an empty one.
-fn directories(tree: &dyn FileTree) -> Result<Vec<Entry>, DiskError> {
+fn directories(tree: &dyn FileTree) -> Result<Vec<TreeEntry>, DiskError> {
     let mut found = Vec::new();
     for name in DIRECTORIES {
-        let on_disk = tree.directory().map(|root| root.join(name).unchecked().symlink_metadata());
+        let on_disk = tree.local_dir().map(|root| root.join(name).unchecked().symlink_metadata());
         let kind = match on_disk {
-            Some(Ok(it)) if it.is_symlink() => EntryKind::Other { leads_to: Target::Nothing },
+            Some(Ok(it)) if it.is_symlink() => {
+                TreeEntryKind::Other { target_kind: TargetKind::Missing }
+            }
             Some(Ok(it)) if !it.is_dir() => continue,
             Some(Err(_)) => continue,
-            Some(Ok(_)) | None => EntryKind::Directory,
+            Some(Ok(_)) | None => TreeEntryKind::Directory,
         };
-        if kind == EntryKind::Directory {
-            tree.look_ahead(Path::new(name))?;
+        if kind == TreeEntryKind::Directory {
+            tree.prefetch(Path::new(name))?;
         }
-        found.push(Entry { name: name.to_owned(), path: name.into(), kind });
+        found.push(TreeEntry { name: name.to_owned(), path: name.into(), kind });
     }
     Ok(found)
 }
@@ -209,9 +212,9 @@ fn directories(tree: &dyn FileTree) -> Result<Vec<Entry>, DiskError> {
 /// everything that is not on the way to one.
 fn each_module(
     tree: &dyn FileTree,
-    dir: &Entry,
+    dir: &TreeEntry,
     above: &mut Vec<String>,
-    take: &mut dyn FnMut(Option<ModuleAddr>, Entry) -> Result<(), DiskError>,
+    take: &mut dyn FnMut(Option<ModuleAddr>, TreeEntry) -> Result<(), DiskError>,
 ) -> Result<(), DiskError> {
     for entry in entries(tree, dir)? {
         if !entry.is_directory() {
@@ -233,24 +236,24 @@ fn each_module(
 }
 
 /// The version whose directory has this name.
-pub(super) fn version_named(name: &str) -> Option<ModuleVersion> {
+pub(super) fn parse_version_dir(name: &str) -> Option<ModuleVersion> {
     let version = name.parse::<ModuleVersion>().ok();
     version.filter(|version| version.to_string() == name)
 }
 
 /// The version that the note with this name is about.
-pub(super) fn withheld_version(name: &str) -> Option<ModuleVersion> {
-    version_named(name.strip_suffix(".json")?)
+pub(super) fn parse_yank_marker_name(name: &str) -> Option<ModuleVersion> {
+    parse_version_dir(name.strip_suffix(".json")?)
 }
 
 /// The sorted entries of a directory without our own temporary files.
-fn entries(tree: &dyn FileTree, dir: &Entry) -> Result<Vec<Entry>, DiskError> {
+fn entries(tree: &dyn FileTree, dir: &TreeEntry) -> Result<Vec<TreeEntry>, DiskError> {
     let mut entries = tree.entries(&dir.path)?;
     entries.retain(|entry| !entry.is_temp_file());
     Ok(entries)
 }
 
-fn is_link(entry: &Entry) -> bool {
+fn is_link(entry: &TreeEntry) -> bool {
     !entry.is_file() && !entry.is_directory()
 }
 
@@ -262,7 +265,7 @@ mod tests {
     use std::sync::Arc;
 
     #[test]
-    fn every_file_has_its_place_or_is_stray() {
+    fn every_file_is_classified_or_stray() {
         let root = tempfile::tempdir().unwrap();
         for file in [
             "modules/h.example/acme/vpc/aws/versions",
@@ -293,7 +296,7 @@ mod tests {
             fs::write(path, "").unwrap();
         }
         let inventory =
-            ModuleInventory::of(&ModuleMirror::new(Arc::new(RootedPath::new(root.path()))))
+            ModuleInventory::read(&ModuleMirror::new(Arc::new(RootedPath::new(root.path()))))
                 .unwrap();
         let stray: Vec<_> = inventory.stray.iter().map(|path| path.to_str().unwrap()).collect();
         assert_eq!(
@@ -314,11 +317,11 @@ mod tests {
         );
         assert_eq!(inventory.modules.len(), 1);
         assert_eq!(inventory.lists.len(), 1);
-        let places = |all: &[(PackagePlace, PathBuf)]| {
-            let places = all.iter().map(|(place, _)| place.to_string());
-            places.collect::<Vec<_>>()
+        let paths = |all: &[(MirrorPackagePath, PathBuf)]| {
+            let paths = all.iter().map(|(path, _)| path.to_string());
+            paths.collect::<Vec<_>>()
         };
-        assert_eq!(places(&inventory.repositories), ["h.example/acme/net.git"]);
+        assert_eq!(paths(&inventory.repositories), ["h.example/acme/net.git"]);
         assert_eq!(inventory.archives.len(), 2);
     }
 
@@ -331,7 +334,7 @@ mod tests {
             std::os::unix::fs::symlink("/", root.path().join(dir).join("away")).unwrap();
         }
         let inventory =
-            ModuleInventory::of(&ModuleMirror::new(Arc::new(RootedPath::new(root.path()))))
+            ModuleInventory::read(&ModuleMirror::new(Arc::new(RootedPath::new(root.path()))))
                 .unwrap();
         assert_eq!(inventory.stray.len(), 3);
         assert!(inventory.is_empty());
@@ -340,7 +343,7 @@ mod tests {
             std::os::unix::fs::symlink("/", root.path().join(name)).unwrap();
         }
         let inventory =
-            ModuleInventory::of(&ModuleMirror::new(Arc::new(RootedPath::new(root.path()))))
+            ModuleInventory::read(&ModuleMirror::new(Arc::new(RootedPath::new(root.path()))))
                 .unwrap();
         assert_eq!(inventory.stray.len(), 3);
     }

@@ -5,11 +5,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::disk::TreeContent;
+use crate::disk::TreeDigest;
 use crate::document::PackageIdentity;
 
 const FORMAT_VERSION: &str = "1.0";
-const KNOWN_MAJOR: &str = "1.";
+const SUPPORTED_MAJOR_PREFIX: &str = "1.";
 
 /// What is known about a package.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -18,11 +18,11 @@ pub(super) struct ModuleCacheRecord {
     pub(super) source: String,
     pub(super) identity: PackageIdentity,
     /// The digest and size of the files when they were cached.
-    pub(super) content: TreeContent,
+    pub(super) content: TreeDigest,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-struct Document {
+struct RecordJson {
     format_version: String,
     source: String,
     identity: String,
@@ -33,14 +33,14 @@ struct Document {
 impl ModuleCacheRecord {
     /// Parses a record; `None` if it is invalid.
     pub(super) fn parse(bytes: &[u8]) -> Option<Self> {
-        let document: Document = serde_json::from_slice(bytes).ok()?;
-        if !document.format_version.starts_with(KNOWN_MAJOR) {
+        let document: RecordJson = serde_json::from_slice(bytes).ok()?;
+        if !document.format_version.starts_with(SUPPORTED_MAJOR_PREFIX) {
             return None;
         }
         Some(Self {
             source: document.source,
-            identity: identity_of(&document.identity)?,
-            content: TreeContent {
+            identity: parse_identity(&document.identity)?,
+            content: TreeDigest {
                 digest: document.tree_sha256.parse().ok()?,
                 bytes: document.bytes,
             },
@@ -48,10 +48,10 @@ impl ModuleCacheRecord {
     }
 
     pub(super) fn render(&self) -> String {
-        let document = Document {
+        let document = RecordJson {
             format_version: FORMAT_VERSION.to_owned(),
             source: self.source.clone(),
-            identity: name_of(&self.identity).unwrap_or_default(),
+            identity: format_identity(&self.identity).unwrap_or_default(),
             tree_sha256: self.content.digest.to_string(),
             bytes: self.content.bytes,
         };
@@ -60,7 +60,7 @@ impl ModuleCacheRecord {
 }
 
 /// The name of an identity, also used as a file name. A local directory has none and is not cached.
-pub(super) fn name_of(identity: &PackageIdentity) -> Option<String> {
+pub(super) fn format_identity(identity: &PackageIdentity) -> Option<String> {
     match identity {
         PackageIdentity::Commit(commit) => Some(format!("commit-{commit}")),
         PackageIdentity::Archive(digest) => Some(format!("sha256-{digest}")),
@@ -68,7 +68,7 @@ pub(super) fn name_of(identity: &PackageIdentity) -> Option<String> {
     }
 }
 
-pub(super) fn identity_of(name: &str) -> Option<PackageIdentity> {
+pub(super) fn parse_identity(name: &str) -> Option<PackageIdentity> {
     match name.split_once('-')? {
         ("commit", commit) => commit.parse().ok().map(PackageIdentity::Commit),
         ("sha256", digest) => digest.parse().ok().map(PackageIdentity::Archive),
@@ -85,12 +85,12 @@ mod tests {
         ModuleCacheRecord {
             source: "git::https://example.com/a.git?ref=v1".to_owned(),
             identity: PackageIdentity::Commit("0a".repeat(20).parse().unwrap()),
-            content: TreeContent { digest: Sha256Digest([7; 32]), bytes: 5 },
+            content: TreeDigest { digest: Sha256Digest([7; 32]), bytes: 5 },
         }
     }
 
     #[test]
-    fn record_is_read_as_it_was_written() {
+    fn record_round_trips() {
         let archive = PackageIdentity::Archive(Sha256Digest([8; 32]));
         for identity in [record().identity, archive] {
             let record = ModuleCacheRecord { identity, ..record() };
@@ -100,20 +100,20 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_record_of_this_format_counts_as_absent() {
+    fn invalid_or_unsupported_record_is_ignored() {
         let text = record().render();
-        let later = text.replace("\"1.0\"", "\"2.0\"");
+        let next_major = text.replace("\"1.0\"", "\"2.0\"");
         let other = text.replace("commit-", "blob-");
-        for other in ["", "{}", "null", &text[..text.len() / 2], &later, &other] {
+        for other in ["", "{}", "null", &text[..text.len() / 2], &next_major, &other] {
             assert_eq!(ModuleCacheRecord::parse(other.as_bytes()), None, "{other}");
         }
     }
 
     #[test]
-    fn names_are_those_of_identities_alone() {
+    fn invalid_identity_names_are_rejected() {
         for name in ["", "commit-", "commit-../x", "sha256-0", "directory", "commit"] {
-            assert_eq!(identity_of(name), None, "{name}");
+            assert_eq!(parse_identity(name), None, "{name}");
         }
-        assert_eq!(name_of(&PackageIdentity::Directory), None);
+        assert_eq!(format_identity(&PackageIdentity::Directory), None);
     }
 }

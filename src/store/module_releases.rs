@@ -13,19 +13,19 @@ use serde::{Deserialize, Serialize};
 use crate::address::{ModuleAddr, PackageDir, Tool};
 use crate::disk::{self, RootedPath};
 use crate::document::PackageIdentity;
-use crate::store::module_cache::ModuleKey;
+use crate::store::module_cache::ModuleCacheKey;
 use crate::store::{CacheError, PackageCache};
 use crate::version::ModuleVersion;
 
 const FORMAT_VERSION: &str = "1.0";
-const KNOWN_MAJOR: &str = "1.";
-const ENTRY_CAP: u64 = 1 << 20;
+const SUPPORTED_MAJOR_PREFIX: &str = "1.";
+const MAX_ENTRY_BYTES: u64 = 1 << 20;
 
 /// The package of a version.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ModuleRelease {
+pub struct CachedRelease {
     /// Identifies the package's source in the cache.
-    pub key: ModuleKey,
+    pub key: ModuleCacheKey,
     /// The package's source as shown in messages.
     pub source: String,
     /// The directory in the registry's answer.
@@ -34,12 +34,12 @@ pub struct ModuleRelease {
 
 /// What the cache knows about registry modules.
 #[derive(Debug, Clone)]
-pub struct ModuleReleases {
+pub struct ModuleReleaseIndex {
     cache: PackageCache,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-struct Document {
+struct ReleaseJson {
     format_version: String,
     address: String,
     version: String,
@@ -48,7 +48,7 @@ struct Document {
     subdir: String,
 }
 
-impl ModuleReleases {
+impl ModuleReleaseIndex {
     pub(super) fn new(cache: PackageCache) -> Self {
         Self { cache }
     }
@@ -64,15 +64,16 @@ impl ModuleReleases {
             return Ok(Vec::new());
         }
         let modules = self.cache.modules();
-        let mut found = Vec::new();
+        let mut versions = Vec::new();
         for name in disk::file_names(dir.unchecked())? {
-            let Ok(bytes) = disk::read_capped(dir.join(&name).unchecked(), ENTRY_CAP) else {
+            let Ok(bytes) = disk::read_capped(dir.join(&name).unchecked(), MAX_ENTRY_BYTES) else {
                 continue;
             };
-            let release = read(&bytes, addr).filter(|(_, release)| modules.has(release.key));
-            found.extend(release.map(|(version, _)| version));
+            let release =
+                parse_entry(&bytes, addr).filter(|(_, release)| modules.has_source(release.key));
+            versions.extend(release.map(|(version, _)| version));
         }
-        Ok(found)
+        Ok(versions)
     }
 
     /// The package of a version according to its registry, even if it is not cached. Blocks.
@@ -81,28 +82,28 @@ impl ModuleReleases {
         addr: &ModuleAddr,
         tool: Tool,
         version: &ModuleVersion,
-    ) -> Option<ModuleRelease> {
+    ) -> Option<CachedRelease> {
         let bytes =
-            disk::read_capped(self.path(addr, tool, version).unchecked(), ENTRY_CAP).ok()?;
-        let (found, release) = read(&bytes, addr)?;
-        (found == *version).then_some(release)
+            disk::read_capped(self.path(addr, tool, version).unchecked(), MAX_ENTRY_BYTES).ok()?;
+        let (stored_version, release) = parse_entry(&bytes, addr)?;
+        (stored_version == *version).then_some(release)
     }
 
     /// Whether the package of a release is recorded in the cache. Blocks.
-    pub fn holds(&self, release: &ModuleRelease, identity: &PackageIdentity) -> bool {
+    pub fn is_cached(&self, release: &CachedRelease, identity: &PackageIdentity) -> bool {
         self.cache.modules().contains(release.key, identity)
     }
 
     /// Records which package a registry returned for a version. Blocks.
     #[expect(clippy::missing_panics_doc, reason = "texts always make JSON")]
-    pub fn note(
+    pub fn insert(
         &self,
         addr: &ModuleAddr,
         tool: Tool,
         version: &ModuleVersion,
-        release: &ModuleRelease,
+        release: &CachedRelease,
     ) -> Result<(), CacheError> {
-        let document = Document {
+        let document = ReleaseJson {
             format_version: FORMAT_VERSION.to_owned(),
             address: addr.to_string(),
             version: version.to_string(),
@@ -112,8 +113,8 @@ impl ModuleReleases {
         };
         let text = serde_json::to_string_pretty(&document).expect("texts make JSON");
         let path = self.path(addr, tool, version);
-        let known = disk::read_capped(path.unchecked(), ENTRY_CAP);
-        if known.is_ok_and(|known| known == text.as_bytes()) {
+        let current = disk::read_capped(path.unchecked(), MAX_ENTRY_BYTES);
+        if current.is_ok_and(|current| current == text.as_bytes()) {
             return Ok(());
         }
         Ok(disk::write_atomically(&path, text.as_bytes())?)
@@ -134,13 +135,15 @@ impl ModuleReleases {
 
 /// Parses an entry. File systems may treat two module addresses as the same path, so the address in
 /// the entry decides.
-fn read(bytes: &[u8], addr: &ModuleAddr) -> Option<(ModuleVersion, ModuleRelease)> {
-    let document: Document = serde_json::from_slice(bytes).ok()?;
-    if !document.format_version.starts_with(KNOWN_MAJOR) || document.address != addr.to_string() {
+fn parse_entry(bytes: &[u8], addr: &ModuleAddr) -> Option<(ModuleVersion, CachedRelease)> {
+    let document: ReleaseJson = serde_json::from_slice(bytes).ok()?;
+    if !document.format_version.starts_with(SUPPORTED_MAJOR_PREFIX)
+        || document.address != addr.to_string()
+    {
         return None;
     }
-    let release = ModuleRelease {
-        key: ModuleKey::from_digest(document.key.parse().ok()?),
+    let release = CachedRelease {
+        key: ModuleCacheKey::from_digest(document.key.parse().ok()?),
         source: document.source,
         subdir: document.subdir.parse().ok()?,
     };

@@ -30,30 +30,30 @@ use crate::address::{Platform, ProviderAddr};
 use crate::disk::{self, DiskError, FileLock, RootedPath, TempDir, TempFile};
 use crate::document::{PackageId, Verdict};
 use crate::hash::Sha256Digest;
-use crate::package::{Enforcement, Revocations};
-use crate::store::cache_layout::{CacheLayout, digest_of};
+use crate::package::{GpgEnforcement, RevokedKeys};
+use crate::store::cache_layout::{CacheLayout, parse_digest};
 use crate::store::cache_record::CacheRecord;
-use crate::store::installed_note::InstalledNotes;
-use crate::store::{CacheEntry, CacheError, CachedModule, ModuleCache, ModuleReleases};
+use crate::store::installed_note::DirHashCache;
+use crate::store::{CacheEntry, CacheError, CachedModule, ModuleCache, ModuleReleaseIndex};
 use crate::version::Version;
 
 /// A record for thousands of files has a few hundred kilobytes.
-const RECORD_CAP: u64 = 64 << 20;
+const MAX_RECORD_BYTES: u64 = 64 << 20;
 
 /// Backup programs skip directories that contain this file.
-const TAG_NAME: &str = "CACHEDIR.TAG";
-const TAG: &[u8] = b"Signature: 8a477f597d28d172789f06886806bc55\n";
+const CACHEDIR_TAG_NAME: &str = "CACHEDIR.TAG";
+const CACHEDIR_TAG: &[u8] = b"Signature: 8a477f597d28d172789f06886806bc55\n";
 
 /// The packages downloaded on this machine.
 #[derive(Debug, Clone)]
 pub struct PackageCache {
     layout: CacheLayout,
-    installed: InstalledNotes,
-    writers: Writers,
+    dir_hashes: DirHashCache,
+    trust: CacheTrust,
     /// The keys whose signatures no longer count.
-    revocations: Revocations,
+    revocations: RevokedKeys,
     /// Whether packages from OpenTofu's registry count without a signature.
-    enforcement: Enforcement,
+    enforcement: GpgEnforcement,
     /// Whether this handle or a clone of it has added anything.
     has_grown: Arc<AtomicBool>,
     /// The directory of a temporary cache, which is deleted with the last handle.
@@ -62,25 +62,25 @@ pub struct PackageCache {
 
 /// Who can write to a cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Writers {
+enum CacheTrust {
     /// Those whom its owner has chosen.
     Trusted,
     /// Every user, or the author of the repository that contains it, so its records are not
     /// trusted.
-    Anyone,
+    Untrusted,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CacheContents {
     /// Provider archives and their files, by digest.
-    pub archives: Vec<CachedFacts>,
+    pub archives: Vec<CachedProvider>,
     /// Module packages, by source and identity.
     pub modules: Vec<CachedModule>,
 }
 
 /// Facts about an entry that are known without reading its archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CachedFacts {
+pub struct CachedProvider {
     pub digest: Sha256Digest,
     /// The packages with this archive and their verdicts; empty if the record is missing.
     pub packages: Vec<(PackageId, Verdict)>,
@@ -92,7 +92,7 @@ pub struct CachedFacts {
     pub last_used: Option<SystemTime>,
 }
 
-impl CachedFacts {
+impl CachedProvider {
     /// The size of the archive and the unpacked files.
     pub fn bytes(&self) -> u64 {
         self.archive_bytes + self.unpacked_bytes
@@ -103,21 +103,21 @@ impl PackageCache {
     /// Opens the cache in `dir`, and creates it if it is missing. An existing one may be read-only.
     pub fn open(dir: impl Into<PathBuf>) -> Result<Self, CacheError> {
         let layout = CacheLayout::new(dir.into());
-        layout.root().refuse_links()?;
-        layout.parts().iter().try_for_each(RootedPath::refuse_all_links)?;
-        match create_missing(&layout) {
+        layout.root().check_no_symlink_parents()?;
+        layout.subdirs().iter().try_for_each(RootedPath::check_no_symlinks)?;
+        match create_layout(&layout) {
             // Restored caches often lack empty directories.
-            Err(error) if error.is_forbidden() && layout.root().unchecked().is_dir() => {
+            Err(error) if error.is_access_denied() && layout.root().unchecked().is_dir() => {
                 tracing::debug!("{error}: {}", error.source);
             }
             created => created?,
         }
-        Ok(Self::of(layout))
+        Ok(Self::from_layout(layout))
     }
 
-    fn of(layout: CacheLayout) -> Self {
-        let writers = writers(&layout);
-        if writers == Writers::Anyone {
+    fn from_layout(layout: CacheLayout) -> Self {
+        let trust = detect_trust(&layout);
+        if trust == CacheTrust::Untrusted {
             tracing::info!(
                 "every user can write to the package cache `{}`, so its packages are copied and hashed before use, \
                  and its records are ignored",
@@ -125,44 +125,48 @@ impl PackageCache {
             );
         }
         Self {
-            installed: InstalledNotes::new(layout.installed()),
+            dir_hashes: DirHashCache::new(layout.installed()),
             layout,
-            writers,
-            revocations: Revocations::default(),
-            enforcement: Enforcement::default(),
+            trust,
+            revocations: RevokedKeys::default(),
+            enforcement: GpgEnforcement::default(),
             has_grown: Arc::default(),
             temporary: None,
         }
     }
 
     /// What is known about installed directories, unless the cache is shared.
-    pub(super) fn installed(&self) -> Option<&InstalledNotes> {
-        (!self.is_shared()).then_some(&self.installed)
+    pub(super) fn dir_hashes(&self) -> Option<&DirHashCache> {
+        (!self.is_shared()).then_some(&self.dir_hashes)
     }
 
     /// The same cache, as part of a repository whose author may have put packages into it.
     #[must_use]
     pub fn in_checkout(self) -> Self {
-        Self { writers: Writers::Anyone, ..self }
+        Self { trust: CacheTrust::Untrusted, ..self }
     }
 
     /// Sets which keys are revoked and whether signatures are enforced. Packages that do not meet
     /// this are ignored.
     #[must_use]
-    pub fn judged_by(self, revocations: Revocations, enforcement: Enforcement) -> Self {
+    pub fn with_signature_rules(
+        self,
+        revocations: RevokedKeys,
+        enforcement: GpgEnforcement,
+    ) -> Self {
         Self { revocations, enforcement, ..self }
     }
 
     /// Whether a package counts only if it is signed.
     pub(super) fn needs_signature(&self, id: &PackageId) -> bool {
-        self.enforcement.counts_for(id.addr.hostname())
+        self.enforcement.applies_to(id.addr.hostname())
     }
 
-    pub(super) fn revocations(&self) -> &Revocations {
+    pub(super) fn revocations(&self) -> &RevokedKeys {
         &self.revocations
     }
 
-    pub(super) fn note_growth(&self) {
+    pub(super) fn mark_grown(&self) {
         self.has_grown.store(true, Ordering::Relaxed);
     }
 
@@ -174,7 +178,7 @@ impl PackageCache {
     /// Whether every user or the author of the repository can write to the cache, so that its files
     /// must be copied and hashed before use.
     pub fn is_shared(&self) -> bool {
-        self.writers == Writers::Anyone
+        self.trust == CacheTrust::Untrusted
     }
 
     /// Creates a cache in a new hidden directory in `dir`, which is created if it is missing. It is
@@ -187,10 +191,10 @@ impl PackageCache {
     }
 
     /// The cache in `dir`, if it exists.
-    pub fn existing(dir: impl Into<PathBuf>) -> Option<Self> {
+    pub fn open_existing(dir: impl Into<PathBuf>) -> Option<Self> {
         let layout = CacheLayout::new(dir.into());
-        let is_there = layout.root().unchecked().is_dir();
-        is_there.then(|| Self::of(layout))
+        let exists = layout.root().unchecked().is_dir();
+        exists.then(|| Self::from_layout(layout))
     }
 
     pub fn dir(&self) -> &Path {
@@ -203,8 +207,8 @@ impl PackageCache {
     }
 
     /// The path next to which temporary files for new archives are created.
-    pub fn new_archive(&self) -> RootedPath {
-        self.note_growth();
+    pub fn new_archive_path(&self) -> RootedPath {
+        self.mark_grown();
         match &self.temporary {
             Some(dir) => dir.path().clone(),
             None => self.layout.archives().join("new"),
@@ -212,34 +216,34 @@ impl PackageCache {
     }
 
     /// Locks the entry of `digest`, which need not exist; `None` if another process holds the lock.
-    pub fn try_entry(&self, digest: Sha256Digest) -> Result<Option<CacheEntry>, CacheError> {
+    pub fn try_lock_entry(&self, digest: Sha256Digest) -> Result<Option<CacheEntry>, CacheError> {
         let lock = FileLock::try_exclusive(&self.layout.lock(digest));
         let lock = match lock {
-            Err(error) if self.is_only_readable(&error, digest) => Some(None),
+            Err(error) if self.is_read_only_hit(&error, digest) => Some(None),
             other => other?.map(Some),
         };
         Ok(lock.map(|lock| CacheEntry::new(self.clone(), digest, lock)))
     }
 
     /// Locks the entry of `digest`, and waits if another process holds the lock. Blocks.
-    pub fn entry(&self, digest: Sha256Digest) -> Result<CacheEntry, CacheError> {
-        let waiting = || tracing::warn!("waiting for another process that uses the package cache");
-        let lock = match FileLock::exclusive(&self.layout.lock(digest), waiting) {
-            Err(error) if self.is_only_readable(&error, digest) => None,
+    pub fn lock_entry(&self, digest: Sha256Digest) -> Result<CacheEntry, CacheError> {
+        let on_wait = || tracing::warn!("waiting for another process that uses the package cache");
+        let lock = match FileLock::exclusive(&self.layout.lock(digest), on_wait) {
+            Err(error) if self.is_read_only_hit(&error, digest) => None,
             other => Some(other?),
         };
         Ok(CacheEntry::new(self.clone(), digest, lock))
     }
 
     /// Whether an archive can still be used although the cache is not writable.
-    fn is_only_readable(&self, error: &DiskError, digest: Sha256Digest) -> bool {
-        error.is_forbidden() && self.has_archive(digest)
+    fn is_read_only_hit(&self, error: &DiskError, digest: Sha256Digest) -> bool {
+        error.is_access_denied() && self.has_archive(digest)
     }
 
     /// The known archives of package `id`. Blocks.
-    pub fn candidates(&self, id: &PackageId) -> Result<Vec<Sha256Digest>, CacheError> {
-        let names = names_in(self.layout.index(id).unchecked())?;
-        Ok(names.iter().filter_map(|name| digest_of(name, "")).collect())
+    pub fn archive_digests(&self, id: &PackageId) -> Result<Vec<Sha256Digest>, CacheError> {
+        let names = list_names(self.layout.index(id).unchecked())?;
+        Ok(names.iter().filter_map(|name| parse_digest(name, "")).collect())
     }
 
     /// The platforms for which the cache has packages of this version. Blocks.
@@ -248,13 +252,13 @@ impl PackageCache {
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<Vec<Platform>, CacheError> {
-        let names = names_in(self.layout.index_of_version(addr, version).unchecked())?;
+        let names = list_names(self.layout.version_index(addr, version).unchecked())?;
         Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
     }
 
     /// Copies an archive to a [shared](Self::is_shared) cache, unless it already has one.
     /// Blocks.
-    pub fn lend(&self, digest: Sha256Digest, archive: &Path) -> Result<(), CacheError> {
+    pub fn insert_shared(&self, digest: Sha256Digest, archive: &Path) -> Result<(), CacheError> {
         if !self.has_archive(digest) {
             let target = self.layout.archive(digest);
             let copy = TempFile::create_beside(&target)?;
@@ -266,37 +270,37 @@ impl PackageCache {
 
     /// Facts about everything in the cache. Blocks.
     pub fn contents(&self) -> Result<CacheContents, CacheError> {
-        Ok(CacheContents { archives: self.facts()?, modules: self.modules().facts()? })
+        Ok(CacheContents { archives: self.list_archives()?, modules: self.modules().list()? })
     }
 
     /// Facts about all entries, by digest. Blocks.
-    pub fn facts(&self) -> Result<Vec<CachedFacts>, CacheError> {
+    pub fn list_archives(&self) -> Result<Vec<CachedProvider>, CacheError> {
         let mut digests = Vec::new();
         for (dir, suffix) in [
             (self.layout.records(), ".json"),
             (self.layout.archives(), ".zip"),
             (self.layout.unpacked_dirs(), ""),
         ] {
-            let names = names_in(dir.unchecked())?;
-            digests.extend(names.iter().filter_map(|name| digest_of(name, suffix)));
+            let names = list_names(dir.unchecked())?;
+            digests.extend(names.iter().filter_map(|name| parse_digest(name, suffix)));
         }
-        let archives = names_in(self.layout.archives().unchecked())?;
-        digests.extend(archives.iter().filter_map(|name| disk::digest_of_partial(name)));
+        let archives = list_names(self.layout.archives().unchecked())?;
+        digests.extend(archives.iter().filter_map(|name| disk::parse_partial_name(name)));
         digests.sort();
         digests.dedup();
-        Ok(digests.into_iter().map(|digest| self.facts_of(digest)).collect())
+        Ok(digests.into_iter().map(|digest| self.stat(digest)).collect())
     }
 
     /// Removes leftovers of killed processes and returns their number. Blocks.
-    pub fn remove_leftovers(&self) -> Result<usize, CacheError> {
-        let removed = self.remove_temporaries()? + self.modules().remove_leftovers()?;
-        self.installed.remove_orphans();
+    pub fn remove_stale_files(&self) -> Result<usize, CacheError> {
+        let removed = self.remove_stale_temps()? + self.modules().remove_stale_files()?;
+        self.dir_hashes.remove_orphans();
         Ok(removed)
     }
 
     /// Removes the temporary files and directories that killed processes left beside providers, and
     /// returns their number. Blocks.
-    pub fn remove_temporaries(&self) -> Result<usize, CacheError> {
+    pub fn remove_stale_temps(&self) -> Result<usize, CacheError> {
         let layout = &self.layout;
         let dirs =
             [layout.root().clone(), layout.archives(), layout.unpacked_dirs(), layout.records()];
@@ -311,8 +315,8 @@ impl PackageCache {
         ModuleCache::new(self.clone())
     }
 
-    pub fn module_releases(&self) -> ModuleReleases {
-        ModuleReleases::new(self.clone())
+    pub fn module_releases(&self) -> ModuleReleaseIndex {
+        ModuleReleaseIndex::new(self.clone())
     }
 
     pub(super) fn layout(&self) -> &CacheLayout {
@@ -320,52 +324,53 @@ impl PackageCache {
     }
 
     /// The record of an archive, if it can be trusted.
-    pub(super) fn record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
-        self.written_record(digest).filter(|_| !self.is_shared())
+    pub(super) fn trusted_record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
+        self.read_record(digest).filter(|_| !self.is_shared())
     }
 
     /// The record of an archive, trusted or not. A record that is damaged or about another archive
     /// is ignored.
-    pub(super) fn written_record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
-        let bytes = disk::read_capped(self.layout.record(digest).unchecked(), RECORD_CAP).ok()?;
+    pub(super) fn read_record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
+        let bytes =
+            disk::read_capped(self.layout.record(digest).unchecked(), MAX_RECORD_BYTES).ok()?;
         CacheRecord::parse(&bytes).filter(|record| record.digest == digest)
     }
 
-    fn facts_of(&self, digest: Sha256Digest) -> CachedFacts {
-        let size = |path: &Path| path.symlink_metadata().map_or(0, |found| found.len());
-        let record = self.written_record(digest);
+    fn stat(&self, digest: Sha256Digest) -> CachedProvider {
+        let size = |path: &Path| path.symlink_metadata().map_or(0, |metadata| metadata.len());
+        let record = self.read_record(digest);
         let files =
-            disk::stamps_below(self.layout.unpacked(digest).unchecked()).unwrap_or_default();
-        let used =
-            fs::metadata(self.layout.lock(digest).unchecked()).and_then(|found| found.modified());
-        CachedFacts {
+            disk::fingerprint_files(self.layout.unpacked(digest).unchecked()).unwrap_or_default();
+        let modified = fs::metadata(self.layout.lock(digest).unchecked())
+            .and_then(|metadata| metadata.modified());
+        CachedProvider {
             digest,
             packages: record.map_or_else(Vec::new, |record| {
-                let proofs = record.proofs.into_iter();
-                proofs.map(|(id, proof)| (id, proof.verdict)).collect()
+                let verifications = record.verifications.into_iter();
+                verifications.map(|(id, verification)| (id, verification.verdict)).collect()
             }),
             archive_bytes: size(self.layout.archive(digest).unchecked())
                 + size(self.layout.partial(digest).unchecked()),
             unpacked_bytes: files.values().map(|stamp| stamp.size).sum(),
-            last_used: used.ok(),
+            last_used: modified.ok(),
         }
     }
 }
 
-fn create_missing(layout: &CacheLayout) -> Result<(), DiskError> {
-    layout.parts().iter().try_for_each(|dir| disk::create_private_dir_all(dir.unchecked()))?;
-    let tag = layout.root().join(TAG_NAME);
-    if tag.unchecked().exists() { Ok(()) } else { disk::write_atomically(&tag, TAG) }
+fn create_layout(layout: &CacheLayout) -> Result<(), DiskError> {
+    layout.subdirs().iter().try_for_each(|dir| disk::create_private_dir_all(dir.unchecked()))?;
+    let tag = layout.root().join(CACHEDIR_TAG_NAME);
+    if tag.unchecked().exists() { Ok(()) } else { disk::write_atomically(&tag, CACHEDIR_TAG) }
 }
 
-fn writers(layout: &CacheLayout) -> Writers {
+fn detect_trust(layout: &CacheLayout) -> CacheTrust {
     let is_shared = disk::is_world_writable(layout.dir())
         || disk::is_world_writable(layout.root().unchecked())
-        || layout.parts().iter().any(|part| disk::is_world_writable(part.unchecked()));
-    if is_shared { Writers::Anyone } else { Writers::Trusted }
+        || layout.subdirs().iter().any(|part| disk::is_world_writable(part.unchecked()));
+    if is_shared { CacheTrust::Untrusted } else { CacheTrust::Trusted }
 }
 
 /// The names in a directory; empty if it does not exist.
-fn names_in(dir: &Path) -> Result<Vec<String>, DiskError> {
+fn list_names(dir: &Path) -> Result<Vec<String>, DiskError> {
     if dir.is_dir() { disk::file_names(dir) } else { Ok(Vec::new()) }
 }

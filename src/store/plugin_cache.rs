@@ -17,42 +17,42 @@ use std::fs;
 use std::path::Path;
 
 use crate::address::Tool;
-use crate::disk::{self, RecordLock, RootedPath};
+use crate::disk::{self, FcntlLock, RootedPath};
 use crate::document::PackageId;
 use crate::hash::PackageHash;
-use crate::package::plugin_in;
-use crate::store::install_store::copy_unchanged;
-use crate::store::installed_note::key_of_new;
-use crate::store::{CacheError, InstallStore, InstalledPackage, PackageCache};
+use crate::package::find_plugin;
+use crate::store::install_store::copy_verified;
+use crate::store::installed_note::fingerprint_new_dir;
+use crate::store::{CacheError, PackageCache, ProvidersDir, StagedPackage};
 
 /// How to treat an entry if the lock file has no hash to check it with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum UnlockedEntries {
+pub enum UnlockedEntryPolicy {
     /// Do not use it.
-    Refused,
+    Reject,
     /// Use it as it is (`plugin_cache_may_break_dependency_lock_file`).
-    Accepted,
+    Accept,
 }
 
 /// The directory in which `terraform` and `tofu` share packages. All operations block.
 #[derive(Debug, Clone)]
 pub struct PluginCache {
-    entries: InstallStore,
+    entries: ProvidersDir,
     tool: Tool,
-    unlocked: UnlockedEntries,
+    unlocked_policy: UnlockedEntryPolicy,
 }
 
 /// The lock of an entry.
 #[derive(Debug)]
-pub struct EntryLock {
+pub struct PluginCacheLock {
     /// `None` for `terraform`, which does not lock entries, and if this user cannot write the lock file.
-    _lock: Option<RecordLock>,
+    _lock: Option<FcntlLock>,
 }
 
 impl PluginCache {
     /// The plugin cache of `tool` in `dir`, an absolute path that need not exist.
-    pub fn new(dir: RootedPath, tool: Tool, unlocked: UnlockedEntries) -> Self {
-        Self { entries: InstallStore::new(dir), tool, unlocked }
+    pub fn new(dir: RootedPath, tool: Tool, unlocked_policy: UnlockedEntryPolicy) -> Self {
+        Self { entries: ProvidersDir::new(dir), tool, unlocked_policy }
     }
 
     pub fn dir(&self) -> &Path {
@@ -60,8 +60,8 @@ impl PluginCache {
     }
 
     /// How to treat an entry that no locked hash can vouch for.
-    pub fn unlocked_entries(&self) -> UnlockedEntries {
-        self.unlocked
+    pub fn unlocked_policy(&self) -> UnlockedEntryPolicy {
+        self.unlocked_policy
     }
 
     /// The `h1:` hash of the entry of package `id`; `None` if it is missing or cannot be read. Its
@@ -76,21 +76,21 @@ impl PluginCache {
     /// Whether the entry of package `id` contains a plugin. `terraform` and `tofu` ignore entries
     /// without one.
     pub fn has_plugin(&self, id: &PackageId) -> bool {
-        plugin_in(self.entries.dir(id).unchecked(), id.addr.ty())
+        find_plugin(self.entries.dir(id).unchecked(), id.addr.ty())
             .is_ok_and(|plugin| plugin.is_some())
     }
 
     /// Locks the entry of package `id`, which need not exist, in the same way as the tool that owns
     /// the plugin cache; `None` if another process holds the lock.
-    pub fn try_lock(&self, id: &PackageId) -> Result<Option<EntryLock>, CacheError> {
+    pub fn try_lock(&self, id: &PackageId) -> Result<Option<PluginCacheLock>, CacheError> {
         if self.tool == Tool::Terraform {
-            return Ok(Some(EntryLock { _lock: None }));
+            return Ok(Some(PluginCacheLock { _lock: None }));
         }
         let path = self.lock_path(id);
-        let created = path.dir().map_or(Ok(()), |dir| disk::create_dir_all(&dir));
-        match created.and_then(|()| RecordLock::try_exclusive(&path)) {
-            Err(error) if error.is_forbidden() => Ok(Some(EntryLock { _lock: None })),
-            lock => Ok(lock?.map(|lock| EntryLock { _lock: Some(lock) })),
+        let created = path.parent_dir().map_or(Ok(()), |dir| disk::create_dir_all(&dir));
+        match created.and_then(|()| FcntlLock::try_exclusive(&path)) {
+            Err(error) if error.is_access_denied() => Ok(Some(PluginCacheLock { _lock: None })),
+            lock => Ok(lock?.map(|lock| PluginCacheLock { _lock: Some(lock) })),
         }
     }
 
@@ -98,23 +98,23 @@ impl PluginCache {
     /// caller must hold the lock of the entry. `cache` will remember the files.
     ///
     /// After a failure, the entry is unchanged.
-    pub fn fill(
+    pub fn insert(
         &self,
         id: &PackageId,
-        package: &InstalledPackage,
+        package: &StagedPackage,
         cache: Option<&PackageCache>,
     ) -> Result<(), CacheError> {
         if self.hash(id, cache).as_ref() == Some(package.h1()) {
             return Ok(());
         }
-        let (staged, entry) = (self.entries.staging(id)?, self.entries.dir(id));
+        let (staged, entry) = (self.entries.create_staging_dir(id)?, self.entries.dir(id));
         package.copy_to(staged.path())?;
-        let notes = cache.and_then(PackageCache::installed);
+        let dir_hashes = cache.and_then(PackageCache::dir_hashes);
         // Other processes can change the entry as soon as it is in place.
-        let key = notes.and_then(|_| key_of_new(staged.path().unchecked()));
+        let key = dir_hashes.and_then(|_| fingerprint_new_dir(staged.path().unchecked()));
         staged.persist(&entry)?;
-        if let (Some(notes), Some(key)) = (notes, key) {
-            notes.add(entry.unchecked(), key, package.h1());
+        if let (Some(dir_hashes), Some(key)) = (dir_hashes, key) {
+            dir_hashes.insert(entry.unchecked(), key, package.h1());
         }
         tracing::info!("added {id} to the plugin cache");
         Ok(())
@@ -126,24 +126,24 @@ impl PluginCache {
         &self,
         id: &PackageId,
         h1: &PackageHash,
-        store: &InstallStore,
+        store: &ProvidersDir,
     ) -> Result<(), CacheError> {
-        let (entry, place) = (self.entries.dir(id), store.dir(id));
-        // After a failure, `InstallStore::make_executable` replaces the link with a copy.
-        if let Some(plugin) = self.entries.unexecutable_plugin(id)
+        let (entry, target) = (self.entries.dir(id), store.dir(id));
+        // After a failure, `ProvidersDir::make_executable` replaces the link with a copy.
+        if let Some(plugin) = self.entries.non_executable_plugin(id)
             && let Err(error) = disk::make_executable(&plugin)
         {
             tracing::info!("{error}: {}", error.source);
         }
-        if is_same(entry.unchecked(), place.unchecked()) {
+        if is_same_dir(entry.unchecked(), target.unchecked()) {
             return Ok(());
         }
-        if let Err(error) = disk::link_dir(entry.unchecked(), &place) {
+        if let Err(error) = disk::link_dir(entry.unchecked(), &target) {
             let cause = &error.source;
             tracing::info!("{error} ({cause}): copying {id} instead");
-            let staged = store.staging(id)?;
-            copy_unchanged(entry.unchecked(), h1, &staged)?;
-            staged.persist(&place)?;
+            let staged = store.create_staging_dir(id)?;
+            copy_verified(entry.unchecked(), h1, &staged)?;
+            staged.persist(&target)?;
         }
         Ok(())
     }
@@ -156,7 +156,7 @@ impl PluginCache {
 }
 
 /// Whether both paths lead to the same directory.
-fn is_same(one: &Path, other: &Path) -> bool {
+fn is_same_dir(one: &Path, other: &Path) -> bool {
     match (fs::canonicalize(one), fs::canonicalize(other)) {
         (Ok(one), Ok(other)) => one == other,
         _ => false,

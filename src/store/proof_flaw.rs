@@ -10,16 +10,16 @@ use crate::package::SignatureError;
 /// A problem with a proof.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{}`: {kind}", path.display())]
-pub struct Flaw {
+pub struct VerificationIssue {
     /// The platform of the package that is not proved.
     pub platform: Platform,
     /// Its record, relative to the mirror's root.
     pub path: PathBuf,
-    pub kind: FlawKind,
+    pub kind: VerificationIssueKind,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum FlawKind {
+pub enum VerificationIssueKind {
     #[error("the SHA256SUMS document of the version or its signature is missing")]
     Absent,
     #[error("the provider is signed, but no signature covers this package")]
@@ -54,10 +54,10 @@ pub enum FlawKind {
     OtherDigest { listed: Sha256Digest, expected: Sha256Digest },
 }
 
-impl FlawKind {
+impl VerificationIssueKind {
     /// Whether the publisher has signed the record in spite of the flaw, so that other packages of the
     /// version have to agree with it.
-    pub(super) fn is_genuine(&self) -> bool {
+    pub(super) fn is_signed_by_publisher(&self) -> bool {
         matches!(self, Self::ExpiredKey { .. } | Self::OtherDigest { .. })
     }
 }

@@ -7,11 +7,11 @@ use crate::address::{Platform, ProviderAddr};
 use crate::disk::FileTree;
 use crate::document::PackageId;
 use crate::hash::Sha256Digest;
-use crate::store::{MirrorError, MirrorLayout, ViewSubject};
+use crate::store::{IndexFileSubject, MirrorError, MirrorLayout};
 use crate::version::Version;
 
 /// A record's version, platform and digest.
-pub(super) type RecordKey = (Version, Platform, Sha256Digest);
+pub(super) type CatalogEntryKey = (Version, Platform, Sha256Digest);
 
 pub(super) struct ProviderFiles<'a> {
     addr: &'a ProviderAddr,
@@ -36,20 +36,21 @@ impl<'a> ProviderFiles<'a> {
     }
 
     /// Only what is known of one version.
-    pub(super) fn records_of(
+    pub(super) fn list_version(
         tree: &dyn FileTree,
         addr: &'a ProviderAddr,
         version: &Version,
     ) -> Result<Self, MirrorError> {
-        let paths = tree.files(MirrorLayout::new("").records_of(addr, version).unchecked())?;
+        let paths =
+            tree.files(MirrorLayout::new("").version_catalog_dir(addr, version).unchecked())?;
         Ok(Self { addr, paths })
     }
 
-    pub(super) fn records(&self) -> impl Iterator<Item = (&Path, RecordKey)> {
-        let dir = MirrorLayout::new("").records_dir(self.addr);
+    pub(super) fn catalog_entries(&self) -> impl Iterator<Item = (&Path, CatalogEntryKey)> {
+        let dir = MirrorLayout::new("").catalog_dir(self.addr);
         self.paths.iter().filter_map(move |path| {
             let below = path.strip_prefix(dir.unchecked()).ok()?;
-            Some((path.as_path(), MirrorLayout::package_of_record(below)?))
+            Some((path.as_path(), MirrorLayout::parse_catalog_entry_path(below)?))
         })
     }
 
@@ -57,16 +58,16 @@ impl<'a> ProviderFiles<'a> {
     pub(super) fn archives(&self) -> impl Iterator<Item = PackageId> {
         let layout = MirrorLayout::new("");
         self.names().filter_map(move |(path, name)| {
-            let (version, platform) = MirrorLayout::package_of_archive(self.addr, name)?;
+            let (version, platform) = MirrorLayout::parse_archive_name(self.addr, name)?;
             let id = PackageId { addr: self.addr.clone(), version, platform };
             (*layout.archive(&id).unchecked() == *path).then_some(id)
         })
     }
 
     /// The views that exist, current or not.
-    pub(super) fn views(&self) -> HashSet<&Path> {
+    pub(super) fn index_files(&self) -> HashSet<&Path> {
         let paths = self.paths.iter().map(PathBuf::as_path);
-        paths.filter(|path| ViewSubject::of(self.addr, path).is_some()).collect()
+        paths.filter(|path| IndexFileSubject::from_path(self.addr, path).is_some()).collect()
     }
 
     fn names(&self) -> impl Iterator<Item = (&Path, &str)> {

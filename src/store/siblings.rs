@@ -14,16 +14,16 @@ use crate::hash::PackageHash;
 /// The packages that were installed for the root modules of a repository, each with its hash and
 /// directory. Clones share them.
 #[derive(Debug, Clone, Default)]
-pub struct Siblings(Arc<Mutex<BTreeMap<PackageId, (PackageHash, PathBuf)>>>);
+pub struct HardlinkPool(Arc<Mutex<BTreeMap<PackageId, (PackageHash, PathBuf)>>>);
 
-impl Siblings {
+impl HardlinkPool {
     /// The directory with these files, if another root module has them.
-    pub(super) fn dir(&self, id: &PackageId, h1: &PackageHash) -> Option<PathBuf> {
-        let known = self.0.lock();
-        known.get(id).filter(|(hash, _)| hash == h1).map(|(_, dir)| dir.clone())
+    pub(super) fn find(&self, id: &PackageId, h1: &PackageHash) -> Option<PathBuf> {
+        let packages = self.0.lock();
+        packages.get(id).filter(|(hash, _)| hash == h1).map(|(_, dir)| dir.clone())
     }
 
-    pub(super) fn add(&self, id: PackageId, h1: PackageHash, dir: PathBuf) {
+    pub(super) fn insert(&self, id: PackageId, h1: PackageHash, dir: PathBuf) {
         self.0.lock().insert(id, (h1, dir));
     }
 }

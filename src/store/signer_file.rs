@@ -8,17 +8,17 @@ use crate::document::KnownSigners;
 use crate::failure::{Diagnostic, ExitCode};
 
 /// A line has about 100 bytes.
-const FILE_CAP: u64 = 16 << 20;
+const MAX_FILE_BYTES: u64 = 16 << 20;
 
 /// The lock file next to the list, held while a process adds to it.
-const LOCK_NAME: &str = "signing-keys.lock";
+const LOCK_FILE_NAME: &str = "signing-keys.lock";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SignerFile {
+pub struct KnownSignersFile {
     path: PathBuf,
 }
 
-impl SignerFile {
+impl KnownSignersFile {
     /// A file specified by the user.
     pub fn new(path: impl Into<PathBuf>) -> Self {
         Self { path: path.into() }
@@ -30,8 +30,8 @@ impl SignerFile {
     }
 
     /// Reads the list, which must exist. Blocks.
-    pub fn existing(&self) -> Result<KnownSigners, Diagnostic> {
-        let bytes = disk::read_capped(&self.path, FILE_CAP)?;
+    pub fn read_existing(&self) -> Result<KnownSigners, Diagnostic> {
+        let bytes = disk::read_capped(&self.path, MAX_FILE_BYTES)?;
         let known = KnownSigners::parse(&String::from_utf8_lossy(&bytes));
         known.map_err(|error| {
             let path = self.path.display();
@@ -50,38 +50,38 @@ impl SignerFile {
         if !self.path.exists() {
             return Ok(KnownSigners::default());
         }
-        self.existing()
+        self.read_existing()
     }
 
     /// Adds missing keys to the list; `None` if another process holds the lock. Blocks.
     pub fn try_add(&self, new: &KnownSigners) -> Result<Option<()>, Diagnostic> {
-        let path = RootedPath::of_file(&self.path);
+        let path = RootedPath::from_file(&self.path);
         let dir = path.unchecked().parent().filter(|dir| !dir.as_os_str().is_empty());
         if let Some(dir) = dir.filter(|dir| dir.is_dir()) {
             // A killed run may have left its temporary file.
             disk::remove_stale_temps(&RootedPath::new(dir))?;
         }
-        if self.with(new)?.is_none() {
+        if self.merged_with(new)?.is_none() {
             return Ok(Some(()));
         }
         if let Some(dir) = dir {
             disk::create_private_dir_all(dir)?;
         }
-        let Some(_lock) = FileLock::try_exclusive(&path.with_file_name(LOCK_NAME))? else {
+        let Some(_lock) = FileLock::try_exclusive(&path.with_file_name(LOCK_FILE_NAME))? else {
             return Ok(None);
         };
-        if let Some(joined) = self.with(new)? {
-            disk::write_atomically(&path, joined.to_string().as_bytes())?;
+        if let Some(merged) = self.merged_with(new)? {
+            disk::write_atomically(&path, merged.to_string().as_bytes())?;
         }
         Ok(Some(()))
     }
 
     /// The list combined with `new`; `None` if nothing changes.
-    fn with(&self, new: &KnownSigners) -> Result<Option<KnownSigners>, Diagnostic> {
+    fn merged_with(&self, new: &KnownSigners) -> Result<Option<KnownSigners>, Diagnostic> {
         let known = self.read()?;
-        let mut joined = known.clone();
-        joined.merge(new);
-        Ok((joined != known).then_some(joined))
+        let mut merged = known.clone();
+        merged.merge(new);
+        Ok((merged != known).then_some(merged))
     }
 }
 
@@ -91,9 +91,9 @@ mod tests {
     use crate::address::ProviderAddr;
 
     #[test]
-    fn lists_of_several_runs_are_joined() {
+    fn keys_of_several_runs_are_merged() {
         let root = tempfile::tempdir().unwrap();
-        let file = SignerFile::in_dir(&root.path().join("data"));
+        let file = KnownSignersFile::in_dir(&root.path().join("data"));
         let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
         for (key, day) in [("A", "1"), ("B", "2"), ("A", "3")] {
             let mut new = KnownSigners::default();
@@ -101,7 +101,7 @@ mod tests {
             file.try_add(&new).unwrap().unwrap();
         }
         let known = file.read().unwrap();
-        assert_eq!(known.of(&addr).len(), 2);
+        assert_eq!(known.fingerprints(&addr).len(), 2);
         assert!(known.to_string().contains(&format!("{} since 1", "A".repeat(40))));
     }
 }

@@ -6,27 +6,27 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::address::Platform;
-use crate::document::{FileNames, PackageId, Record, ShasumsError};
+use crate::document::{FilenamePolicy, PackageId, ProviderCatalogEntry, ShasumsError};
 use crate::hash::Sha256Digest;
 use crate::store::version_proof::claims_signature;
-use crate::store::{FiledRecord, FlawKind, ProvedDocument};
+use crate::store::{StoredCatalogEntry, VerificationIssueKind, VerifiedDocument};
 
 type Digests = BTreeSet<Sha256Digest>;
 
 #[derive(Debug)]
-pub(super) struct Statements<'r> {
+pub(super) struct KnownDigests<'r> {
     /// The digests in the documents by file name. Documents only differ if the release was replaced.
     listed: BTreeMap<&'r [u8], Digests>,
     has_documents: bool,
     recorded: BTreeMap<&'r Platform, Digests>,
-    names: FileNames,
+    names: FilenamePolicy,
 }
 
-impl<'r> Statements<'r> {
-    pub(super) fn of(
-        documents: &[&'r ProvedDocument],
-        records: &'r [FiledRecord],
-        names: FileNames,
+impl<'r> KnownDigests<'r> {
+    pub(super) fn new(
+        documents: &[&'r VerifiedDocument],
+        records: &'r [StoredCatalogEntry],
+        names: FilenamePolicy,
     ) -> Self {
         let (listed, recorded) = (BTreeMap::new(), BTreeMap::new());
         let has_documents = !documents.is_empty();
@@ -42,30 +42,33 @@ impl<'r> Statements<'r> {
 
     /// Compares a record with the documents: one has to list the package, and none may contradict it.
     /// Without documents, the records have to agree, unless the package `must_be_signed`.
-    pub(super) fn disagreement(
+    pub(super) fn find_conflict(
         &self,
         id: &PackageId,
-        record: &Record,
+        record: &ProviderCatalogEntry,
         must_be_signed: bool,
-    ) -> Option<FlawKind> {
+    ) -> Option<VerificationIssueKind> {
         let own = record.sha256;
         let other = |digests: &Digests| digests.iter().copied().find(|it| *it != own);
         match self.listed(id, &record.filename) {
-            Ok(digests) if digests.contains(&own) => {
-                other(digests).map(|listed| FlawKind::OtherDigest { listed, expected: own })
+            Ok(digests) if digests.contains(&own) => other(digests)
+                .map(|listed| VerificationIssueKind::OtherDigest { listed, expected: own }),
+            Ok(digests) => other(digests)
+                .map(|listed| VerificationIssueKind::Contradicted { listed, got: own }),
+            Err(error) if self.has_documents => Some(VerificationIssueKind::Unlisted(error)),
+            Err(_) if must_be_signed || claims_signature(record) => {
+                Some(VerificationIssueKind::Unsigned)
             }
-            Ok(digests) => other(digests).map(|listed| FlawKind::Contradicted { listed, got: own }),
-            Err(error) if self.has_documents => Some(FlawKind::Unlisted(error)),
-            Err(_) if must_be_signed || claims_signature(record) => Some(FlawKind::Unsigned),
             Err(_) => {
                 let listed = self.recorded.get(&id.platform).and_then(other)?;
-                Some(FlawKind::OtherDigest { listed, expected: own })
+                Some(VerificationIssueKind::OtherDigest { listed, expected: own })
             }
         }
     }
 
     fn listed(&self, id: &PackageId, filename: &str) -> Result<&Digests, ShasumsError> {
-        let is_usual = |name: &&[u8]| str::from_utf8(name).is_ok_and(|name| id.is_named(name));
+        let is_usual =
+            |name: &&[u8]| str::from_utf8(name).is_ok_and(|name| id.matches_filename(name));
         self.names.check(id, filename, || self.listed.keys().any(is_usual))?;
         let listed = self.listed.get(filename.as_bytes());
         listed.ok_or_else(|| ShasumsError::NotListed { filename: filename.to_owned() })

@@ -2,55 +2,59 @@
 //! mirror gave them.
 
 use crate::disk;
-use crate::document::{ArchiveEntry, PackageId, Record, Verdict, VersionDocument};
+use crate::document::{ArchiveEntry, PackageId, ProviderCatalogEntry, Verdict, VersionDocument};
 use crate::hash::{PackageHash, Sha256Digest};
-use crate::store::mirror_store::DOCUMENT_CAP;
+use crate::store::mirror_store::MAX_DOCUMENT_BYTES;
 use crate::store::mirror_store::h1_if_valid;
 use crate::store::version_proof::claims_signature;
-use crate::store::{KeptPackage, MirrorError, MirrorStore, ProviderProofs};
+use crate::store::{KeptPackage, MirrorError, MirrorStore, ProviderVerifier};
 
 impl MirrorStore {
     /// The archives of a provider for which no registry vouches, because another program or a mirror
     /// gave them. Blocks.
-    pub fn unproved(&self, proofs: &ProviderProofs) -> Result<Vec<PackageId>, MirrorError> {
-        let is_unproved = |id: &PackageId| {
+    pub fn unverified_archives(
+        &self,
+        verifier: &ProviderVerifier,
+    ) -> Result<Vec<PackageId>, MirrorError> {
+        let is_unverified = |id: &PackageId| {
             // A publisher may have begun to sign.
-            let is_unsigned = |it: &Record| proofs.is_signed() && !claims_signature(it);
-            let record = proofs.record_of(id);
+            let is_unsigned =
+                |it: &ProviderCatalogEntry| verifier.is_signed() && !claims_signature(it);
+            let record = verifier.package_entry(id);
             record.is_none_or(|it| it.release.is_none() || is_unsigned(it))
         };
-        Ok(self.files(proofs.addr())?.archives().filter(is_unproved).collect())
+        Ok(self.files(verifier.addr())?.archives().filter(is_unverified).collect())
     }
 
     /// Records an archive that nothing proves, so that it stays listed; `None` if its provider has
     /// to be signed, or if the archive is not what its record says. Blocks.
-    pub fn record_unproved(
+    pub fn record_unverified(
         &self,
         id: &PackageId,
-        proofs: &ProviderProofs,
+        verifier: &ProviderVerifier,
     ) -> Result<Option<KeptPackage>, MirrorError> {
         let Some(size) = self.size_of(id) else {
             return Ok(None);
         };
-        if let Some(record) = proofs.record_of(id) {
-            let is_kept = record.release.is_none() && record.size == size && !proofs.is_signed();
-            return Ok(is_kept.then(|| KeptPackage::of(record)));
+        if let Some(record) = verifier.package_entry(id) {
+            let is_kept = record.release.is_none() && record.size == size && !verifier.is_signed();
+            return Ok(is_kept.then(|| KeptPackage::new(record)));
         }
         // Another process may have proved it since the run began.
-        if !self.is_unproved(id)? {
-            return self.present_now(id, proofs);
+        if !self.is_unverified(id)? {
+            return self.reload_present(id, verifier);
         }
-        if proofs.is_signed() {
+        if verifier.is_signed() {
             // Without any record, the documents of the other program stay what they are.
             let verdict = Verdict::Unauthenticated;
             let kept = KeptPackage { verdict, size, has_release: false };
-            return Ok(proofs.records().is_empty().then_some(kept));
+            return Ok(verifier.catalog().is_empty().then_some(kept));
         }
         let Some(entry) = self.entry(id)? else {
             return Ok(None);
         };
         let archive = self.fetch_archive(id)?;
-        let sha256 = disk::sha256(&archive)?;
+        let sha256 = disk::sha256_file(&archive)?;
         let Some(h1) = h1_if_valid(&archive) else {
             return Ok(None);
         };
@@ -58,7 +62,7 @@ impl MirrorStore {
         if ![PackageHash::zh(sha256), h1.clone()].iter().any(|hash| entry.hashes.contains(hash)) {
             return Ok(None);
         }
-        let record = Record {
+        let record = ProviderCatalogEntry {
             filename: id.archive_name(),
             sha256,
             size,
@@ -70,27 +74,31 @@ impl MirrorStore {
             signed_at: None,
             release: None,
         };
-        self.write_record(id, &record)?;
-        Ok(Some(KeptPackage::of(&record)))
+        self.write_catalog_entry(id, &record)?;
+        Ok(Some(KeptPackage::new(&record)))
     }
 
     /// What clients see of an archive.
     pub(super) fn entry(&self, id: &PackageId) -> Result<Option<ArchiveEntry>, MirrorError> {
         let path = self.layout.version_document(&id.addr, &id.version);
-        let document = self.tree.read(path.unchecked(), DOCUMENT_CAP)?;
+        let document = self.tree.read(path.unchecked(), MAX_DOCUMENT_BYTES)?;
         let document = document.and_then(|it| VersionDocument::parse(&it).ok());
         Ok(document.and_then(|mut it| it.archives.remove(&id.platform)))
     }
 
     /// Whether nothing proves an archive, so that its source has to. Blocks.
-    pub fn is_unproved(&self, id: &PackageId) -> Result<bool, MirrorError> {
-        let records = self.records_of(&id.addr, &id.version)?;
+    pub fn is_unverified(&self, id: &PackageId) -> Result<bool, MirrorError> {
+        let records = self.read_version_entries(&id.addr, &id.version)?;
         let mut records = records.iter().filter(|it| it.platform == id.platform);
         Ok(records.all(|it| it.record.release.is_none()))
     }
 
     /// Deletes the record of an archive that is not the package of its source. Blocks.
-    pub fn forget(&self, id: &PackageId, digest: Sha256Digest) -> Result<(), MirrorError> {
-        Ok(self.tree.remove(self.layout.record(id, digest).unchecked())?)
+    pub fn remove_catalog_entry(
+        &self,
+        id: &PackageId,
+        digest: Sha256Digest,
+    ) -> Result<(), MirrorError> {
+        Ok(self.tree.remove(self.layout.catalog_entry(id, digest).unchecked())?)
     }
 }

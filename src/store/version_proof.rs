@@ -11,7 +11,7 @@
 //!   the registry's place: the key that signed it must be accepted like that of a record;
 //! - a record that only claims a signature, so that others seem to need one: only signatures count;
 //! - another key added, and everything signed with it: the key must be known from elsewhere
-//!   ([`ProofRules`]), or otherwise from the other versions, and the verdict must name it;
+//!   ([`TrustPolicy`]), or otherwise from the other versions, and the verdict must name it;
 //! - a revoked key, with a copy from before its revocation: a revocation found in any version
 //!   counts for all;
 //! - the signed documents of another version: the names in them must be those of this version's
@@ -27,26 +27,28 @@ use parking_lot::Mutex;
 
 use crate::address::{Platform, ProviderAddr, Tool};
 use crate::document::{
-    FileNames, KnownSigners, PackageId, Record, Release, Shasums, SigningKey, Verdict,
+    ChecksumsDocument, FilenamePolicy, KnownSigners, PackageId, ProviderCatalogEntry, Shasums,
+    SigningKey, Verdict,
 };
 use crate::hash::{PackageHash, Sha256Digest};
-use crate::package::{Enforcement, ExpiredKeys, SignatureError, Signer, fingerprints};
-use crate::store::statements::Statements;
+use crate::package::{ExpiredKeyPolicy, GpgEnforcement, SignatureError, Signer, fingerprints};
+use crate::store::statements::KnownDigests;
 use crate::store::{
-    CheckedSignatures, FiledRecord, Flaw, FlawKind, MirrorLayout, PackageCache, ProviderRecords,
+    MirrorLayout, PackageCache, ProviderCatalog, SignatureCache, StoredCatalogEntry,
+    VerificationIssue, VerificationIssueKind,
 };
 use crate::version::Version;
 
 /// In hex digits.
-const LONGEST_FINGERPRINT: usize = 64;
+const MAX_FINGERPRINT_LEN: usize = 64;
 /// How many of the known keys a flaw names.
-const MOST_NAMED: usize = 10;
+const MAX_KEYS_SHOWN: usize = 10;
 
 /// The rules for judging a proof, which do not come from the mirror itself.
 #[derive(Debug, Clone, Default)]
-pub struct ProofRules {
+pub struct TrustPolicy {
     /// The accepted names for archives in SHA256SUMS.
-    pub names: FileNames,
+    pub names: FilenamePolicy,
     /// The signers that this machine remembers.
     pub remembered: KnownSigners,
     /// The signers in the user's list (`--keys`). Their providers must be signed.
@@ -56,24 +58,24 @@ pub struct ProofRules {
     /// The packages that this machine verified earlier.
     pub cache: Option<PackageCache>,
     /// How to treat signatures by expired keys.
-    pub expired_keys: ExpiredKeys,
+    pub expired_keys: ExpiredKeyPolicy,
     /// Whether OpenTofu's registry may omit signatures.
-    pub enforcement: Enforcement,
-    pub signatures: CheckedSignatures,
+    pub enforcement: GpgEnforcement,
+    pub signatures: SignatureCache,
 }
 
-impl ProofRules {
+impl TrustPolicy {
     /// The keys that may sign a provider; empty if the provider is unknown.
-    pub fn signers_of(&self, addr: &ProviderAddr) -> BTreeSet<String> {
-        let mut signers = self.remembered.of(addr);
-        signers.extend(self.named.of(addr));
+    pub fn allowed_signers(&self, addr: &ProviderAddr) -> BTreeSet<String> {
+        let mut signers = self.remembered.fingerprints(addr);
+        signers.extend(self.named.fingerprints(addr));
         signers
     }
 
     /// The same rules, but only the user's list says who signs the providers in it.
     #[must_use]
-    pub fn with_named_alone(mut self) -> Self {
-        self.remembered.forget_known(&self.named);
+    pub fn prefer_explicit_keys(mut self) -> Self {
+        self.remembered.remove_providers_in(&self.named);
         self
     }
 
@@ -85,8 +87,13 @@ impl ProofRules {
 
     /// The rules for one provider, which accept `keys` as well.
     #[must_use]
-    pub fn accepting(&self, addr: &ProviderAddr, keys: impl Iterator<Item = String>) -> Self {
-        let (mut remembered, named) = (self.remembered.about(addr), self.named.about(addr));
+    pub fn with_accepted_keys(
+        &self,
+        addr: &ProviderAddr,
+        keys: impl Iterator<Item = String>,
+    ) -> Self {
+        let (mut remembered, named) =
+            (self.remembered.for_provider(addr), self.named.for_provider(addr));
         remembered.add(addr, keys, "");
         // The lists for all providers can be long.
         let (cache, signatures) = (self.cache.clone(), self.signatures.clone());
@@ -96,14 +103,14 @@ impl ProofRules {
 
 /// The records of a provider's packages, with the rules for judging them.
 #[derive(Debug)]
-pub struct ProviderProofs {
+pub struct ProviderVerifier {
     addr: ProviderAddr,
-    rules: Arc<ProofRules>,
-    records: ProviderRecords,
+    rules: Arc<TrustPolicy>,
+    records: ProviderCatalog,
     /// The parsed documents by the address of their release, since a stranger can use one for thousands
     /// of versions.
     parsed: Mutex<HashMap<usize, Arc<Shasums>>>,
-    proved: BTreeMap<Version, OnceLock<Arc<VersionProof>>>,
+    verified: BTreeMap<Version, OnceLock<Arc<VersionVerification>>>,
     /// The signers that this machine knows.
     known: BTreeSet<String>,
     /// The keys that have signed versions, and the first version of each.
@@ -118,32 +125,32 @@ pub struct ProviderProofs {
 
 /// What is proved about a version.
 #[derive(Debug, Default)]
-pub struct VersionProof {
+pub struct VersionVerification {
     /// Of the documents that are verified, the one that lists most packages.
-    pub document: Option<ProvedDocument>,
+    pub document: Option<VerifiedDocument>,
     /// The flaws of records by platform and digest.
-    pub flaws: BTreeMap<(Platform, Sha256Digest), Flaw>,
+    pub issues: BTreeMap<(Platform, Sha256Digest), VerificationIssue>,
 }
 
 /// A SHA256SUMS document that is verified.
 #[derive(Debug, Clone)]
-pub struct ProvedDocument {
-    pub release: Arc<Release>,
+pub struct VerifiedDocument {
+    pub release: Arc<ChecksumsDocument>,
     pub sums: Arc<Shasums>,
     /// `None` if the registry may omit signatures.
     pub signer: Option<Signer>,
 }
 
-impl VersionProof {
+impl VersionVerification {
     /// The flaw of a record.
-    pub fn flaw_of(&self, filed: &FiledRecord) -> Option<&Flaw> {
-        self.flaws.get(&(filed.platform.clone(), filed.record.sha256))
+    pub fn issue_for(&self, filed: &StoredCatalogEntry) -> Option<&VerificationIssue> {
+        self.issues.get(&(filed.platform.clone(), filed.record.sha256))
     }
 }
 
-impl ProviderProofs {
+impl ProviderVerifier {
     /// Blocks, because it looks for a signature.
-    pub fn new(addr: &ProviderAddr, rules: &Arc<ProofRules>, records: ProviderRecords) -> Self {
+    pub fn new(addr: &ProviderAddr, rules: &Arc<TrustPolicy>, records: ProviderCatalog) -> Self {
         let releases = || distinct_releases(records.values().flatten());
         // Each list is checked separately, because the effort per list is limited.
         let lists: HashSet<&Arc<Vec<SigningKey>>> = releases().map(|it| &it.signing_keys).collect();
@@ -151,15 +158,17 @@ impl ProviderProofs {
         let mut revoked: BTreeSet<String> = lists.flat_map(|it| BTreeSet::clone(&it)).collect();
         let lists = [&rules.remembered, &rules.named];
         revoked.extend(lists.iter().flat_map(|it| it.revoked()).cloned());
-        let is_in = |list: &KnownSigners| !list.of(addr).is_empty();
+        let is_in = |list: &KnownSigners| !list.fingerprints(addr).is_empty();
         let is_known = is_in(&rules.named) || (rules.is_strict && is_in(&rules.remembered));
-        let is_enforced = rules.enforcement.counts_for(addr.hostname());
-        let has_signed = |it: &Arc<Release>| is_by_key(it) && rules.signatures.check(it).is_ok();
+        let is_enforced = rules.enforcement.applies_to(addr.hostname());
+        let has_signed = |it: &Arc<ChecksumsDocument>| {
+            has_signing_keys(it) && rules.signatures.check(it).is_ok()
+        };
         Self {
             trusted: releases().flat_map(|it| &it.trusted_keys).cloned().collect(),
             parsed: Mutex::default(),
-            proved: records.keys().map(|it| (it.clone(), OnceLock::new())).collect(),
-            known: rules.signers_of(addr),
+            verified: records.keys().map(|it| (it.clone(), OnceLock::new())).collect(),
+            known: rules.allowed_signers(addr),
             signers: OnceLock::new(),
             seen_keys: OnceLock::new(),
             is_signed: is_known || is_enforced || releases().any(has_signed),
@@ -177,14 +186,14 @@ impl ProviderProofs {
 
     /// The first signed version, if only the mirror itself says that the provider is signed. Blocks.
     pub fn unconfirmed_signature(&self) -> Option<&Version> {
-        let is_enforced = self.rules.enforcement.counts_for(self.addr.hostname());
+        let is_enforced = self.rules.enforcement.applies_to(self.addr.hostname());
         let is_confirmed = is_enforced || !self.known.is_empty();
         self.first_signed().values().min().filter(|_| !is_confirmed)
     }
 
     /// Whether the records show that the registry offers the provider without signatures. Blocks.
     pub fn is_published_unsigned(&self) -> bool {
-        let has_document = |version| self.prove(version).document.is_some();
+        let has_document = |version| self.verify_version(version).document.is_some();
         !self.is_signed && self.records.keys().any(has_document)
     }
 
@@ -204,41 +213,42 @@ impl ProviderProofs {
         &self.addr
     }
 
-    pub fn records(&self) -> &ProviderRecords {
+    pub fn catalog(&self) -> &ProviderCatalog {
         &self.records
     }
 
     /// The records of a version.
-    pub fn records_of(&self, version: &Version) -> &[FiledRecord] {
+    pub fn version_entries(&self, version: &Version) -> &[StoredCatalogEntry] {
         self.records.get(version).map(Vec::as_slice).unwrap_or_default()
     }
 
     /// The record of a package. Of several, one that is proved: somebody may have added the others.
-    pub fn record_of(&self, id: &PackageId) -> Option<&Record> {
-        let mut records = self.records_of(&id.version).iter();
+    pub fn package_entry(&self, id: &PackageId) -> Option<&ProviderCatalogEntry> {
+        let mut records = self.version_entries(&id.version).iter();
         let first = records.find(|it| it.platform == id.platform)?;
-        Some(self.proved_record(id).unwrap_or(&first.record))
+        Some(self.verified_entry(id).unwrap_or(&first.record))
     }
 
     /// The record of a package, if it is proved. Blocks for a few milliseconds.
-    pub fn proved_record(&self, id: &PackageId) -> Option<&Record> {
-        let proof = self.prove(&id.version);
-        let mut records = self.records_of(&id.version).iter();
-        let is_proved =
-            |it: &&FiledRecord| it.platform == id.platform && proof.flaw_of(it).is_none();
-        records.find(is_proved).map(|it| &it.record)
+    pub fn verified_entry(&self, id: &PackageId) -> Option<&ProviderCatalogEntry> {
+        let proof = self.verify_version(&id.version);
+        let mut records = self.version_entries(&id.version).iter();
+        let is_verified =
+            |it: &&StoredCatalogEntry| it.platform == id.platform && proof.issue_for(it).is_none();
+        records.find(is_verified).map(|it| &it.record)
     }
 
     /// The signed document that proves a package; `None` if it is missing or unsigned.
     /// Blocks for a few milliseconds.
-    pub fn signed_release(&self, id: &PackageId) -> Option<Arc<Release>> {
-        let own = self.proved_record(id).and_then(|it| it.release.clone());
-        let shared = || Some(Arc::clone(&self.prove(&id.version).document.as_ref()?.release));
-        own.or_else(shared).filter(|it| is_by_key(it))
+    pub fn signed_release(&self, id: &PackageId) -> Option<Arc<ChecksumsDocument>> {
+        let own = self.verified_entry(id).and_then(|it| it.release.clone());
+        let shared =
+            || Some(Arc::clone(&self.verify_version(&id.version).document.as_ref()?.release));
+        own.or_else(shared).filter(|it| has_signing_keys(it))
     }
 
     /// The key that has signed a package. Blocks for a few milliseconds.
-    pub fn signer_of(&self, id: &PackageId) -> Option<String> {
+    pub fn package_signer(&self, id: &PackageId) -> Option<String> {
         let signer = self.rules.signatures.check(&*self.signed_release(id)?);
         signer.ok().map(|it| it.fingerprint)
     }
@@ -250,7 +260,7 @@ impl ProviderProofs {
         let ids = records.flat_map(|(version, of_version)| {
             of_version.iter().map(|it| it.id(&self.addr, version))
         });
-        ids.filter(|id| self.signer_of(id).is_some_and(|it| !keys.contains(&it))).collect()
+        ids.filter(|id| self.package_signer(id).is_some_and(|it| !keys.contains(&it))).collect()
     }
 
     /// Whether a key was ever revoked.
@@ -276,18 +286,18 @@ impl ProviderProofs {
     /// Whether this machine has verified a signature for the archive or files with this hash, by a key
     /// that may sign the provider. The cache has packages by all keys that registries have listed.
     /// Blocks.
-    pub fn has_proved(&self, id: &PackageId, hash: &PackageHash) -> bool {
+    pub fn was_verified_locally(&self, id: &PackageId, hash: &PackageHash) -> bool {
         let signers = self.signers();
         let is_accepted = |key: &str| signers.is_empty() || signers.contains(key);
         let cache = self.rules.cache.as_ref();
-        cache.is_some_and(|cache| cache.has_signed_by(id, hash, is_accepted))
+        cache.is_some_and(|cache| cache.is_signed_by(id, hash, is_accepted))
     }
 
     fn first_signed(&self) -> &BTreeMap<String, Version> {
         self.signers.get_or_init(|| {
             let mut first = BTreeMap::new();
             for (version, records) in &self.records {
-                let releases = distinct_releases(records).filter(|it| is_by_key(it));
+                let releases = distinct_releases(records).filter(|it| has_signing_keys(it));
                 for signer in releases.filter_map(|it| self.rules.signatures.check(it).ok()) {
                     first.entry(signer.fingerprint).or_insert_with(|| version.clone());
                 }
@@ -296,47 +306,52 @@ impl ProviderProofs {
         })
     }
 
-    fn releases(&self) -> impl Iterator<Item = &Arc<Release>> {
+    fn releases(&self) -> impl Iterator<Item = &Arc<ChecksumsDocument>> {
         distinct_releases(self.records.values().flatten())
     }
 
     /// The expected digest of a package's archive; `None` if the mirror has no information about
     /// the provider. Blocks.
-    pub fn digest_of(&self, id: &PackageId) -> Result<Option<Sha256Digest>, Box<Flaw>> {
+    pub fn expected_digest(
+        &self,
+        id: &PackageId,
+    ) -> Result<Option<Sha256Digest>, Box<VerificationIssue>> {
         if self.records.is_empty() && !self.is_signed {
             return Ok(None);
         }
-        let proof = self.prove(&id.version);
-        if let Some(record) = self.record_of(id) {
-            let flaw = proof.flaws.get(&(id.platform.clone(), record.sha256));
-            return flaw.map_or(Ok(Some(record.sha256)), |flaw| Err(Box::new(flaw.clone())));
+        let proof = self.verify_version(&id.version);
+        if let Some(record) = self.package_entry(id) {
+            let issue = proof.issues.get(&(id.platform.clone(), record.sha256));
+            return issue.map_or(Ok(Some(record.sha256)), |issue| Err(Box::new(issue.clone())));
         }
-        match proof.document.as_ref().and_then(|it| it.sums.digest_of_package(id)) {
-            None if self.is_signed => Err(Box::new(Flaw {
+        match proof.document.as_ref().and_then(|it| it.sums.find_package_digest(id)) {
+            None if self.is_signed => Err(Box::new(VerificationIssue {
                 platform: id.platform.clone(),
-                path: MirrorLayout::new("").records_dir(&self.addr).unchecked().to_owned(),
-                kind: FlawKind::Unsigned,
+                path: MirrorLayout::new("").catalog_dir(&self.addr).unchecked().to_owned(),
+                kind: VerificationIssueKind::Unsigned,
             })),
             digest => Ok(digest),
         }
     }
 
     /// Verifies the records of a version. Blocks for a few milliseconds, the first time.
-    pub fn prove(&self, version: &Version) -> Arc<VersionProof> {
-        let proof = || Arc::new(self.proof_of(version));
-        self.proved.get(version).map_or_else(proof, |it| Arc::clone(it.get_or_init(proof)))
+    pub fn verify_version(&self, version: &Version) -> Arc<VersionVerification> {
+        let proof = || Arc::new(self.verify_uncached(version));
+        self.verified.get(version).map_or_else(proof, |it| Arc::clone(it.get_or_init(proof)))
     }
 
-    fn proof_of(&self, version: &Version) -> VersionProof {
-        let records = self.records_of(version);
+    fn verify_uncached(&self, version: &Version) -> VersionVerification {
+        let records = self.version_entries(version);
         let releases: Vec<_> = distinct_releases(records).collect();
-        let judged: HashMap<_, _> =
-            releases.iter().map(|it| (Arc::as_ptr(it), self.judge(version, it))).collect();
-        let accepted = releases.iter().filter_map(|it| judged[&Arc::as_ptr(it)].as_ref().ok());
-        let accepted: Vec<&ProvedDocument> = accepted.collect();
-        let statements = Statements::of(&accepted, records, self.rules.names);
-        let flaw = |filed: &FiledRecord| {
-            let own = filed.record.release.as_ref().map(|own| &judged[&Arc::as_ptr(own)]);
+        let verified: HashMap<_, _> = releases
+            .iter()
+            .map(|it| (Arc::as_ptr(it), self.verify_document(version, it)))
+            .collect();
+        let accepted = releases.iter().filter_map(|it| verified[&Arc::as_ptr(it)].as_ref().ok());
+        let accepted: Vec<&VerifiedDocument> = accepted.collect();
+        let statements = KnownDigests::new(&accepted, records, self.rules.names);
+        let issue = |filed: &StoredCatalogEntry| {
+            let own = filed.record.release.as_ref().map(|own| &verified[&Arc::as_ptr(own)]);
             let kind = match own {
                 Some(Err(kind)) => Some(kind.clone()),
                 Some(Ok(document)) => other_signer(&filed.record, document),
@@ -344,43 +359,48 @@ impl ProviderProofs {
             };
             let id = filed.id(&self.addr, version);
             let kind =
-                kind.or_else(|| statements.disagreement(&id, &filed.record, self.is_signed))?;
+                kind.or_else(|| statements.find_conflict(&id, &filed.record, self.is_signed))?;
             let path = filed.path(&self.addr, version);
-            let flaw = Flaw { platform: id.platform.clone(), path, kind };
-            Some(((id.platform, filed.record.sha256), flaw))
+            let issue = VerificationIssue { platform: id.platform.clone(), path, kind };
+            Some(((id.platform, filed.record.sha256), issue))
         };
         let recorded: HashSet<&[u8]> =
             records.iter().map(|it| it.record.filename.as_bytes()).collect();
-        let listed = |document: &&ProvedDocument| {
+        let listed = |document: &&VerifiedDocument| {
             let digests = document.sums.digests();
             (digests.keys().filter(|name| recorded.contains(*name)).count(), digests.len())
         };
-        VersionProof {
+        VersionVerification {
             document: accepted.iter().copied().max_by_key(listed).cloned(),
-            flaws: records.iter().filter_map(flaw).collect(),
+            issues: records.iter().filter_map(issue).collect(),
         }
     }
 
     /// Only OpenTofu's registry may omit signatures, if it lists no keys (facts/providers 3.9).
-    fn needs_signature(&self, release: &Release) -> bool {
+    fn needs_signature(&self, release: &ChecksumsDocument) -> bool {
         let is_of_tofu = self.addr.hostname().for_comparison() == Tool::Tofu.default_host();
-        is_by_key(release) || !is_of_tofu
+        has_signing_keys(release) || !is_of_tofu
     }
 
-    fn judge(&self, version: &Version, release: &Arc<Release>) -> Result<ProvedDocument, FlawKind> {
+    fn verify_document(
+        &self,
+        version: &Version,
+        release: &Arc<ChecksumsDocument>,
+    ) -> Result<VerifiedDocument, VerificationIssueKind> {
         let (document, signature) = (&release.shasums, &release.signature);
         // Browsers would display such a document as a page.
         if document.is_empty() || document.trim_ascii_start().starts_with(b"<") {
-            return Err(FlawKind::Absent);
+            return Err(VerificationIssueKind::Absent);
         }
         let signer = if self.needs_signature(release) {
             if signature.is_empty() {
-                return Err(FlawKind::Absent);
+                return Err(VerificationIssueKind::Absent);
             }
-            let signer = self.rules.signatures.check(release).map_err(FlawKind::Signature)?;
+            let signer =
+                self.rules.signatures.check(release).map_err(VerificationIssueKind::Signature)?;
             if self.is_revoked(&signer.fingerprint) {
                 let key_id = signer.key_id;
-                return Err(FlawKind::Signature(SignatureError::Revoked { key_id }));
+                return Err(VerificationIssueKind::Signature(SignatureError::Revoked { key_id }));
             }
             let wrong = self.unknown_signer(version, &signer);
             match wrong.or_else(|| self.expired_signer(&signer)) {
@@ -388,14 +408,14 @@ impl ProviderProofs {
                 None => Some(signer),
             }
         } else if self.is_signed {
-            return Err(FlawKind::Unsigned);
+            return Err(VerificationIssueKind::Unsigned);
         } else {
             None
         };
-        Ok(ProvedDocument { release: Arc::clone(release), sums: self.parsed(release), signer })
+        Ok(VerifiedDocument { release: Arc::clone(release), sums: self.parsed(release), signer })
     }
 
-    fn parsed(&self, release: &Arc<Release>) -> Arc<Shasums> {
+    fn parsed(&self, release: &Arc<ChecksumsDocument>) -> Arc<Shasums> {
         let mut parsed = self.parsed.lock();
         let new = || Arc::new(Shasums::parse(&release.shasums));
         Arc::clone(parsed.entry(Arc::as_ptr(release).addr()).or_insert_with(new))
@@ -403,7 +423,7 @@ impl ProviderProofs {
 
     /// Checks the signer. Without keys from elsewhere, the keys count that were trusted for any
     /// version or signed an earlier one.
-    fn unknown_signer(&self, version: &Version, signer: &Signer) -> Option<FlawKind> {
+    fn unknown_signer(&self, version: &Version, signer: &Signer) -> Option<VerificationIssueKind> {
         let mut known = self.known.clone();
         if known.is_empty() {
             known.extend(self.trusted.iter().cloned());
@@ -412,48 +432,54 @@ impl ProviderProofs {
         }
         let is_known = known.is_empty() || known.contains(&signer.fingerprint);
         // Each of thousands of flaws has a list of its own, for a message.
-        let named = known.into_iter().filter(|it| it.len() <= LONGEST_FINGERPRINT).take(MOST_NAMED);
-        (!is_known).then(|| FlawKind::UnknownSigner {
+        let named =
+            known.into_iter().filter(|it| it.len() <= MAX_FINGERPRINT_LEN).take(MAX_KEYS_SHOWN);
+        (!is_known).then(|| VerificationIssueKind::UnknownSigner {
             got: signer.fingerprint.clone(),
             known: named.collect(),
         })
     }
 
-    fn expired_signer(&self, signer: &Signer) -> Option<FlawKind> {
-        let is_refused = signer.expired.is_some() && self.rules.expired_keys == ExpiredKeys::Reject;
-        is_refused.then(|| FlawKind::ExpiredKey { key_id: signer.key_id.clone() })
+    fn expired_signer(&self, signer: &Signer) -> Option<VerificationIssueKind> {
+        let is_refused =
+            signer.expired.is_some() && self.rules.expired_keys == ExpiredKeyPolicy::Reject;
+        is_refused.then(|| VerificationIssueKind::ExpiredKey { key_id: signer.key_id.clone() })
     }
 }
 
 /// The signed documents in the records, which share them.
 fn distinct_releases<'r>(
-    records: impl IntoIterator<Item = &'r FiledRecord>,
-) -> impl Iterator<Item = &'r Arc<Release>> {
+    records: impl IntoIterator<Item = &'r StoredCatalogEntry>,
+) -> impl Iterator<Item = &'r Arc<ChecksumsDocument>> {
     let mut seen = HashSet::new();
     let releases = records.into_iter().filter_map(|it| it.record.release.as_ref());
     releases.filter(move |it| seen.insert(Arc::as_ptr(it)))
 }
 
 /// Whether the record claims that its version is signed.
-pub(super) fn claims_signature(record: &Record) -> bool {
+pub(super) fn claims_signature(record: &ProviderCatalogEntry) -> bool {
     let is_signed = matches!(record.verdict, Verdict::Signed { .. });
-    is_signed || record.release.as_deref().is_some_and(is_by_key)
+    is_signed || record.release.as_deref().is_some_and(has_signing_keys)
 }
 
 /// Whether any key is named that may have signed the release.
-pub(super) fn is_by_key(release: &Release) -> bool {
+pub(super) fn has_signing_keys(release: &ChecksumsDocument) -> bool {
     !release.trusted_keys.is_empty() || !release.signing_keys.is_empty()
 }
 
-fn other_signer(record: &Record, document: &ProvedDocument) -> Option<FlawKind> {
+fn other_signer(
+    record: &ProviderCatalogEntry,
+    document: &VerifiedDocument,
+) -> Option<VerificationIssueKind> {
     let Verdict::Signed { key_id, .. } = &record.verdict else {
         return None;
     };
     match &document.signer {
         Some(signer) if *key_id == signer.key_id => None,
-        Some(signer) => {
-            Some(FlawKind::OtherSigner { got: signer.key_id.clone(), expected: key_id.clone() })
-        }
-        None => Some(FlawKind::Unsigned),
+        Some(signer) => Some(VerificationIssueKind::OtherSigner {
+            got: signer.key_id.clone(),
+            expected: key_id.clone(),
+        }),
+        None => Some(VerificationIssueKind::Unsigned),
     }
 }

@@ -9,22 +9,26 @@ use crate::failure::ExitCode;
 use crate::hash::Sha256Digest;
 use crate::store::provider_files::ProviderFiles;
 use crate::store::{
-    MirrorError, MirrorStore, ProviderProofs, ReadRecords, View, WithheldVersions, each_view,
+    IndexFile, MirrorError, MirrorStore, PartialCatalog, ProviderVerifier, YankedVersions,
+    for_each_index_file,
 };
 use crate::version::Version;
 
 impl MirrorStore {
-    /// The result of [`Self::write_views`] if it would change nothing, and if the records are still
-    /// those of `proofs`. Blocks.
-    pub fn current_views(&self, proofs: &ProviderProofs) -> Result<Option<usize>, MirrorError> {
-        let files = self.files(proofs.addr())?;
-        let is_known = has_only_records_of(&files, proofs);
-        if !is_known || proofs.records().is_empty() {
+    /// The result of [`Self::write_index_files`] if it would change nothing, and if the records are still
+    /// those of `verifier`. Blocks.
+    pub fn current_index_files(
+        &self,
+        verifier: &ProviderVerifier,
+    ) -> Result<Option<usize>, MirrorError> {
+        let files = self.files(verifier.addr())?;
+        let is_known = has_only_records_of(&files, verifier);
+        if !is_known || verifier.catalog().is_empty() {
             return Ok(is_known.then_some(0));
         }
         let mut is_current = true;
-        let withheld = self.withheld(proofs.addr())?;
-        let (left_out, outdated) = self.each_change(proofs, &files, &withheld, |_| {
+        let yanked = self.yanked(verifier.addr())?;
+        let (left_out, outdated) = self.each_change(verifier, &files, &yanked, |_| {
             is_current = false;
             Ok(())
         })?;
@@ -37,27 +41,27 @@ impl MirrorStore {
     ///
     /// Fails without any change if clients would lose a package that nothing has proved yet, except
     /// those that are `disproved`. Blocks.
-    pub fn write_views(
+    pub fn write_index_files(
         &self,
         addr: &ProviderAddr,
         disproved: &BTreeSet<PackageId>,
     ) -> Result<usize, MirrorError> {
         let mut files = self.files(addr)?;
         loop {
-            let records = ReadRecords::read(&*self.tree, &files).all()?;
-            let proofs = ProviderProofs::new(addr, &self.rules, records);
-            if proofs.records().is_empty() {
+            let records = PartialCatalog::read(&*self.tree, &files).into_complete()?;
+            let verifier = ProviderVerifier::new(addr, &self.rules, records);
+            if verifier.catalog().is_empty() {
                 return Ok(0);
             }
-            self.check_undecided(&proofs, disproved)?;
-            let withheld = self.withheld(addr)?;
-            let write = |views: &[(&Path, &[u8])]| Ok(self.tree.write_all(views)?);
-            let (left_out, outdated) = self.each_change(&proofs, &files, &withheld, write)?;
+            self.check_undecided(&verifier, disproved)?;
+            let yanked = self.yanked(addr)?;
+            let write = |index_files: &[(&Path, &[u8])]| Ok(self.tree.write_all(index_files)?);
+            let (left_out, outdated) = self.each_change(&verifier, &files, &yanked, write)?;
             outdated.iter().try_for_each(|path| self.tree.remove(path))?;
-            self.put_away(addr, &withheld)?;
+            self.quarantine(addr, &yanked)?;
             files = self.files(addr)?;
             // Where there are no locks, others may have denied a version meanwhile.
-            if has_only_records_of(&files, &proofs) && self.withheld(addr)? == withheld {
+            if has_only_records_of(&files, &verifier) && self.yanked(addr)? == yanked {
                 return Ok(left_out);
             }
         }
@@ -67,21 +71,24 @@ impl MirrorStore {
     /// views leave out, and the views that have to go.
     fn each_change(
         &self,
-        proofs: &ProviderProofs,
+        verifier: &ProviderVerifier,
         files: &ProviderFiles,
-        withheld: &WithheldVersions,
+        yanked: &YankedVersions,
         mut change: impl FnMut(&[(&Path, &[u8])]) -> Result<(), MirrorError>,
     ) -> Result<(usize, BTreeSet<PathBuf>), MirrorError> {
-        let mut outdated = files.views();
-        let left_out = each_view(proofs, withheld, self.tree.clients(), |views| {
-            let mut is_current = |view: &View| {
-                outdated.remove(view.path.as_path()) && self.tree.holds(&view.path, &view.bytes)
-            };
-            let changed: Vec<View> = views.into_iter().filter(|it| !is_current(it)).collect();
-            let changed: Vec<(&Path, &[u8])> =
-                changed.iter().map(|it| (it.path.as_path(), it.bytes.as_slice())).collect();
-            if changed.is_empty() { Ok(()) } else { change(&changed) }
-        })?;
+        let mut outdated = files.index_files();
+        let left_out =
+            for_each_index_file(verifier, yanked, self.tree.protocol(), |index_files| {
+                let mut is_current = |index_file: &IndexFile| {
+                    outdated.remove(index_file.path.as_path())
+                        && self.tree.has_content(&index_file.path, &index_file.bytes)
+                };
+                let changed: Vec<IndexFile> =
+                    index_files.into_iter().filter(|it| !is_current(it)).collect();
+                let changed: Vec<(&Path, &[u8])> =
+                    changed.iter().map(|it| (it.path.as_path(), it.bytes.as_slice())).collect();
+                if changed.is_empty() { Ok(()) } else { change(&changed) }
+            })?;
         Ok((left_out, outdated.into_iter().map(Path::to_owned).collect()))
     }
 
@@ -89,11 +96,13 @@ impl MirrorStore {
     /// views.
     fn check_undecided(
         &self,
-        proofs: &ProviderProofs,
+        verifier: &ProviderVerifier,
         disproved: &BTreeSet<PackageId>,
     ) -> Result<(), MirrorError> {
-        let unproved = self.unproved(proofs)?.into_iter();
-        for id in unproved.filter(|id| !disproved.contains(id) && proofs.record_of(id).is_none()) {
+        let unverified = self.unverified_archives(verifier)?.into_iter();
+        for id in
+            unverified.filter(|id| !disproved.contains(id) && verifier.package_entry(id).is_none())
+        {
             if self.entry(&id)?.is_some() {
                 let error = ExitCode::Verification.error(format!(
 "clients do not see new packages of `{}` yet, because nothing proves {id}, which the mirror lists",
@@ -107,10 +116,10 @@ id.addr
     }
 }
 
-fn has_only_records_of(files: &ProviderFiles, proofs: &ProviderProofs) -> bool {
+fn has_only_records_of(files: &ProviderFiles, verifier: &ProviderVerifier) -> bool {
     let has = |(version, platform, digest): (Version, Platform, Sha256Digest)| {
-        let mut records = proofs.records_of(&version).iter();
+        let mut records = verifier.version_entries(&version).iter();
         records.any(|it| it.platform == platform && it.record.sha256 == digest)
     };
-    files.records().all(|(_, key)| has(key))
+    files.catalog_entries().all(|(_, key)| has(key))
 }

@@ -15,14 +15,14 @@ use std::path::Path;
 
 use crate::address::ProviderAddr;
 use crate::disk::{self, LocalCopy, RootedPath, TempDir};
-use crate::document::{MirrorIndex, PackageId, Verdict, Withheld};
+use crate::document::{MirrorIndex, PackageId, Verdict, Yanked};
 use crate::hash::Sha256Digest;
 use crate::package::unpack;
-use crate::store::mirror_layout::Form;
-use crate::store::mirror_store::DOCUMENT_CAP;
+use crate::store::mirror_layout::StorageForm;
+use crate::store::mirror_store::MAX_DOCUMENT_BYTES;
 use crate::store::{
-    FiledRecord, MirrorError, MirrorLayout, MirrorLock, MirrorStore, MirroredProvider,
-    ProviderProofs,
+    MirrorError, MirrorLayout, MirrorLock, MirrorStore, MirroredProvider, ProviderVerifier,
+    StoredCatalogEntry,
 };
 use crate::version::Version;
 
@@ -30,63 +30,64 @@ use crate::version::Version;
 const NOTE_CAP: u64 = 16 << 10;
 
 /// The reasons by version.
-pub type WithheldVersions = BTreeMap<Version, Withheld>;
+pub type YankedVersions = BTreeMap<Version, Yanked>;
 
 impl MirrorStore {
     /// The versions of a provider that are not listed. Blocks.
-    pub fn withheld(&self, addr: &ProviderAddr) -> Result<WithheldVersions, MirrorError> {
-        let dir = self.layout.withheld_dir(addr);
-        let mut withheld = WithheldVersions::new();
+    pub fn yanked(&self, addr: &ProviderAddr) -> Result<YankedVersions, MirrorError> {
+        let dir = self.layout.yanked_dir(addr);
+        let mut yanked = YankedVersions::new();
         for path in self.tree.files(dir.unchecked())? {
             let name = path.strip_prefix(dir.unchecked()).ok().and_then(Path::to_str);
-            let Some(version) = name.and_then(MirrorLayout::withheld_version) else {
+            let Some(version) = name.and_then(MirrorLayout::parse_yank_marker_name) else {
                 continue;
             };
-            withheld.extend(self.withheld_note(&path)?.map(|reason| (version, reason)));
+            yanked.extend(self.read_yank_marker(&path)?.map(|reason| (version, reason)));
         }
-        Ok(withheld)
+        Ok(yanked)
     }
 
     /// Those that clients must not see, even if their archives are there. Blocks.
-    pub fn hidden(&self, addr: &ProviderAddr) -> Result<WithheldVersions, MirrorError> {
-        let mut hidden = self.withheld(addr)?;
+    pub fn hidden(&self, addr: &ProviderAddr) -> Result<YankedVersions, MirrorError> {
+        let mut hidden = self.yanked(addr)?;
         hidden.retain(|_, reason| reason.is_hidden());
         Ok(hidden)
     }
 
-    fn withheld_note(&self, path: &Path) -> Result<Option<Withheld>, MirrorError> {
+    fn read_yank_marker(&self, path: &Path) -> Result<Option<Yanked>, MirrorError> {
         let document = self.tree.read(path, NOTE_CAP)?;
-        let reason = document.map(|it| Withheld::parse(&it)).transpose();
-        reason.map_err(|source| MirrorError::Document { path: self.tree.place(path), source })
+        let reason = document.map(|it| Yanked::parse(&it)).transpose();
+        reason
+            .map_err(|source| MirrorError::Document { path: self.tree.display_path(path), source })
     }
 
-    /// Notes that a version is not listed from now on. Clients see that after [`Self::put_away`] and
-    /// [`Self::write_views`]. Blocks.
-    pub fn withhold(
+    /// Notes that a version is not listed from now on. Clients see that after [`Self::quarantine`] and
+    /// [`Self::write_index_files`]. Blocks.
+    pub fn yank(
         &self,
         _lock: &MirrorLock,
         addr: &ProviderAddr,
         version: &Version,
-        reason: &Withheld,
+        reason: &Yanked,
     ) -> Result<(), MirrorError> {
-        let path = self.layout.withheld_note(addr, version);
+        let path = self.layout.yank_marker(addr, version);
         Ok(self.tree.write(path.unchecked(), reason.render().as_bytes())?)
     }
 
     /// Deletes the note about a version that was only held back. Blocks.
-    pub fn forget_held_back(
+    pub fn clear_held_back(
         &self,
         _lock: &MirrorLock,
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<(), MirrorError> {
-        Ok(self.tree.remove(self.layout.withheld_note(addr, version).unchecked())?)
+        Ok(self.tree.remove(self.layout.yank_marker(addr, version).unchecked())?)
     }
 
     /// Makes hidden versions available again, with those of their archives that are proved. Clients see
-    /// them after [`Self::write_views`]. Returns the versions of which no archive is proved. They count as
+    /// them after [`Self::write_index_files`]. Returns the versions of which no archive is proved. They count as
     /// pruned until one has been mirrored again, so that what is known of their signers stays. Blocks.
-    pub fn release<'v>(
+    pub fn restore<'v>(
         &self,
         lock: &MirrorLock,
         addr: &ProviderAddr,
@@ -97,14 +98,14 @@ impl MirrorStore {
             return Ok(lost);
         }
         // Reading all records takes long if there are many versions.
-        let (proofs, away) = (self.proofs(addr)?, self.put_away_versions(addr)?);
+        let (verifier, away) = (self.verifier(addr)?, self.quarantined_versions(addr)?);
         for version in versions {
-            let is_known = away.contains(version) || !proofs.records_of(version).is_empty();
-            if self.release_version(version, &proofs)? || !is_known {
-                self.tree.remove(self.layout.withheld_note(addr, version).unchecked())?;
+            let is_known = away.contains(version) || !verifier.version_entries(version).is_empty();
+            if self.release_version(version, &verifier)? || !is_known {
+                self.tree.remove(self.layout.yank_marker(addr, version).unchecked())?;
             } else {
-                let pruned = Withheld::Pruned { at: jiff::Timestamp::now() };
-                self.withhold(lock, addr, version, &pruned)?;
+                let pruned = Yanked::Pruned { at: jiff::Timestamp::now() };
+                self.yank(lock, addr, version, &pruned)?;
                 lost.insert(version.clone());
             }
         }
@@ -115,19 +116,19 @@ impl MirrorStore {
     fn release_version(
         &self,
         version: &Version,
-        proofs: &ProviderProofs,
+        verifier: &ProviderVerifier,
     ) -> Result<bool, MirrorError> {
-        let addr = proofs.addr();
+        let addr = verifier.addr();
         let (mut is_there, mut lost) = (false, Vec::new());
-        for filed in proofs.records_of(version) {
+        for filed in verifier.version_entries(version) {
             let id = filed.id(addr, version);
             let archive = self.layout.archive(&id);
-            let recorded = proofs.record_of(&id).map(|record| record.sha256);
+            let recorded = verifier.package_entry(&id).map(|record| record.sha256);
             if self.fetch_matching(archive.unchecked(), recorded)?.is_some() {
                 // A killed run may have copied it back.
                 self.tree.remove(self.away(&id).unchecked())?;
                 is_there = true;
-            } else if self.bring_back(&id, proofs)? {
+            } else if self.bring_back(&id, verifier)? {
                 is_there = true;
             } else {
                 if self.has_archive(&id) {
@@ -137,7 +138,7 @@ impl MirrorStore {
             }
         }
         if is_there {
-            lost.iter().try_for_each(|(id, digest)| self.forget(id, *digest))?;
+            lost.iter().try_for_each(|(id, digest)| self.remove_catalog_entry(id, *digest))?;
         }
         Ok(is_there)
     }
@@ -152,18 +153,18 @@ impl MirrorStore {
             return Ok(None);
         }
         let file = self.tree.fetch(path)?;
-        Ok((Some(disk::sha256(&file)?) == digest).then_some(file))
+        Ok((Some(disk::sha256_file(&file)?) == digest).then_some(file))
     }
 
     /// Moves an archive back if it is the proved one.
-    fn bring_back(&self, id: &PackageId, proofs: &ProviderProofs) -> Result<bool, MirrorError> {
+    fn bring_back(&self, id: &PackageId, verifier: &ProviderVerifier) -> Result<bool, MirrorError> {
         let away = self.away(id);
         let Some(archive) =
-            self.fetch_matching(away.unchecked(), proofs.digest_of(id).ok().flatten())?
+            self.fetch_matching(away.unchecked(), verifier.expected_digest(id).ok().flatten())?
         else {
             return Ok(false);
         };
-        let is_needed = MirrorLayout::form(&id.version) == Form::PackedAndUnpacked;
+        let is_needed = MirrorLayout::storage_form(&id.version) == StorageForm::PackedAndUnpacked;
         if let Some(target) = self.unpacked(id).filter(|_| is_needed) {
             let staged = TempDir::create_beside(&target)?;
             unpack(&archive, staged.path(), id.addr.ty())?;
@@ -175,117 +176,120 @@ impl MirrorStore {
 
     /// Moves the packages of hidden versions away, whatever the spelling of their names. What is known of
     /// them is recorded before, so that they can come back. Blocks.
-    pub fn put_away(
+    pub fn quarantine(
         &self,
         addr: &ProviderAddr,
-        withheld: &WithheldVersions,
+        yanked: &YankedVersions,
     ) -> Result<(), MirrorError> {
-        if !withheld.values().any(Withheld::is_hidden) {
+        if !yanked.values().any(Yanked::is_hidden) {
             return Ok(());
         }
-        let there = MirroredProvider::of(&*self.tree, addr)?;
-        let hidden = there.places().filter(|((version, _), _)| is_hidden(withheld, version));
+        let there = MirroredProvider::read(&*self.tree, addr)?;
+        let hidden = there.package_paths().filter(|((version, _), _)| is_hidden(yanked, version));
         let mut hidden = hidden.peekable();
         if hidden.peek().is_some() {
-            let proofs = self.proofs(addr)?;
+            let verifier = self.verifier(addr)?;
             for ((version, platform), path) in hidden {
                 let id = PackageId { addr: addr.clone(), version, platform };
-                self.record_hidden(&id, &proofs);
-                self.put_away_place(&id, path)?;
+                self.record_hidden(&id, &verifier);
+                self.quarantine_path(&id, path)?;
             }
         }
         // The views may not be written: without records, or because of another package.
-        self.unlist(addr, withheld)
+        self.unlist(addr, yanked)
     }
 
     /// Records an archive of another program, which clients must not see even if that fails.
-    fn record_hidden(&self, id: &PackageId, proofs: &ProviderProofs) {
-        if proofs.record_of(id).is_none()
-            && let Err(error) = self.record_unproved(id, proofs)
+    fn record_hidden(&self, id: &PackageId, verifier: &ProviderVerifier) {
+        if verifier.package_entry(id).is_none()
+            && let Err(error) = self.record_unverified(id, verifier)
         {
             tracing::info!("{id} cannot come back: {error}");
         }
     }
 
     /// Removes hidden versions from the documents of the network mirror.
-    fn unlist(&self, addr: &ProviderAddr, withheld: &WithheldVersions) -> Result<(), MirrorError> {
+    fn unlist(&self, addr: &ProviderAddr, yanked: &YankedVersions) -> Result<(), MirrorError> {
         // Other programs write them beside the archives.
         for dir in [self.layout.provider_dir(addr), self.layout.network_dir(addr)] {
             let path = dir.join("index.json");
-            if let Some(document) = self.tree.read(path.unchecked(), DOCUMENT_CAP)? {
+            if let Some(document) = self.tree.read(path.unchecked(), MAX_DOCUMENT_BYTES)? {
                 let mut left = MirrorIndex::parse(&document).unwrap_or_default();
                 let before = left.versions.len();
-                left.versions.retain(|version| !is_hidden(withheld, version));
+                left.versions.retain(|version| !is_hidden(yanked, version));
                 if left.versions.is_empty() {
                     self.tree.remove(path.unchecked())?;
                 } else if left.versions.len() < before {
                     self.tree.write(path.unchecked(), left.render().as_bytes())?;
                 }
             }
-            for (version, _) in withheld.iter().filter(|(_, reason)| reason.is_hidden()) {
+            for (version, _) in yanked.iter().filter(|(_, reason)| reason.is_hidden()) {
                 self.tree.remove(dir.join(format!("{version}.json")).unchecked())?;
             }
         }
         Ok(())
     }
 
-    fn put_away_place(&self, id: &PackageId, place: &Path) -> Result<(), MirrorError> {
+    fn quarantine_path(&self, id: &PackageId, path: &Path) -> Result<(), MirrorError> {
         let away = self.away(id);
-        if self.tree.size(place)?.is_some() {
-            return Ok(self.tree.rename(place, away.unchecked())?);
+        if self.tree.size(path)?.is_some() {
+            return Ok(self.tree.rename(path, away.unchecked())?);
         }
         // The archive can be unpacked again. Without one, these may be the only files of the package.
-        let has_files = self.tree.files(place).is_ok_and(|files| !files.is_empty());
+        let has_files = self.tree.files(path).is_ok_and(|files| !files.is_empty());
         if has_files && !self.has_archive(id) && self.tree.size(away.unchecked())?.is_none() {
-            let version = self.layout.withheld_dir(&id.addr).join(id.version.to_string());
+            let version = self.layout.yanked_dir(&id.addr).join(id.version.to_string());
             return Ok(self
                 .tree
-                .rename(place, version.join(id.platform.to_string()).unchecked())?);
+                .rename(path, version.join(id.platform.to_string()).unchecked())?);
         }
-        Ok(self.tree.remove(place)?)
+        Ok(self.tree.remove(path)?)
     }
 
     /// The hidden versions that clients still see, because a run was killed or somebody put them back.
     /// Blocks.
-    pub fn shown_though_hidden(
+    pub fn exposed_hidden_versions(
         &self,
         addr: &ProviderAddr,
-        withheld: &WithheldVersions,
+        yanked: &YankedVersions,
     ) -> Result<BTreeSet<Version>, MirrorError> {
-        if !withheld.values().any(Withheld::is_hidden) {
+        if !yanked.values().any(Yanked::is_hidden) {
             return Ok(BTreeSet::new());
         }
-        let there = MirroredProvider::of(&*self.tree, addr)?;
-        let index = self.tree.read(self.layout.index(addr).unchecked(), DOCUMENT_CAP)?;
+        let there = MirroredProvider::read(&*self.tree, addr)?;
+        let index = self.tree.read(self.layout.index(addr).unchecked(), MAX_DOCUMENT_BYTES)?;
         let index = index.map(|it| MirrorIndex::parse(&it).unwrap_or_default());
         let listed = index.unwrap_or_default().versions;
         let listed = listed.iter().chain(there.documents.keys()).cloned();
-        let shown = listed.chain(there.places().map(|((version, _), _)| version));
-        Ok(shown.filter(|version| is_hidden(withheld, version)).collect())
+        let shown = listed.chain(there.package_paths().map(|((version, _), _)| version));
+        Ok(shown.filter(|version| is_hidden(yanked, version)).collect())
     }
 
     /// All versions of which the mirror has a record or a package. Blocks.
     pub fn versions(&self, addr: &ProviderAddr) -> Result<BTreeSet<Version>, MirrorError> {
-        let there = MirroredProvider::of(&*self.tree, addr)?;
-        let places = there.places().map(|((version, _), _)| version);
+        let there = MirroredProvider::read(&*self.tree, addr)?;
+        let paths = there.package_paths().map(|((version, _), _)| version);
         let recorded = there.records.iter().cloned();
-        Ok(recorded.chain(places).collect())
+        Ok(recorded.chain(paths).collect())
     }
 
     /// Notes that a package has been mirrored again after its version was pruned. Blocks.
-    pub fn end_pruning(&self, lock: &MirrorLock, id: &PackageId) -> Result<(), MirrorError> {
-        let note = self.layout.withheld_note(&id.addr, &id.version);
-        match self.withheld_note(note.unchecked())? {
-            Some(Withheld::Pruned { .. }) => self.release(lock, &id.addr, [&id.version]).map(drop),
-            Some(Withheld::Denied { .. } | Withheld::HeldBack { .. }) | None => Ok(()),
+    pub fn clear_pruned(&self, lock: &MirrorLock, id: &PackageId) -> Result<(), MirrorError> {
+        let note = self.layout.yank_marker(&id.addr, &id.version);
+        match self.read_yank_marker(note.unchecked())? {
+            Some(Yanked::Pruned { .. }) => self.restore(lock, &id.addr, [&id.version]).map(drop),
+            Some(Yanked::Denied { .. } | Yanked::HeldBack { .. }) | None => Ok(()),
         }
     }
 
     /// The hidden versions of a provider whose archives are still there. Blocks.
-    pub fn put_away_versions(&self, addr: &ProviderAddr) -> Result<BTreeSet<Version>, MirrorError> {
-        let files = self.tree.files(self.layout.withheld_dir(addr).unchecked())?;
+    pub fn quarantined_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<BTreeSet<Version>, MirrorError> {
+        let files = self.tree.files(self.layout.yanked_dir(addr).unchecked())?;
         let names = files.iter().filter_map(|path| path.file_name()?.to_str());
-        let packages = names.filter_map(|name| MirrorLayout::package_of_archive(addr, name));
+        let packages = names.filter_map(|name| MirrorLayout::parse_archive_name(addr, name));
         Ok(packages.map(|(version, _)| version).collect())
     }
 
@@ -298,40 +302,42 @@ impl MirrorStore {
         addr: &ProviderAddr,
         doomed: &BTreeSet<Version>,
     ) -> Result<(), MirrorError> {
-        let (proofs, dir) = (self.proofs(addr)?, self.layout.withheld_dir(addr));
+        let (verifier, dir) = (self.verifier(addr)?, self.layout.yanked_dir(addr));
         for path in self.tree.files(dir.unchecked())? {
             let name = path.file_name().and_then(|it| it.to_str()).unwrap_or_default();
-            let package = MirrorLayout::package_of_archive(addr, name);
+            let package = MirrorLayout::parse_archive_name(addr, name);
             if package.is_some_and(|(version, _)| doomed.contains(&version)) {
                 self.tree.remove(&path)?;
             }
         }
-        let others = proofs.records().iter().filter(|(version, _)| !doomed.contains(*version));
+        let others = verifier.catalog().iter().filter(|(version, _)| !doomed.contains(*version));
         let mut signers: BTreeSet<&str> = others.flat_map(|(_, it)| signers_in(it)).collect();
         for version in doomed.iter().rev() {
-            let records = proofs.records_of(version);
+            let records = verifier.version_entries(version);
             if signers_in(records).all(|signer| signers.contains(signer)) {
                 let mut records = records.iter();
-                records.try_for_each(|it| self.forget(&it.id(addr, version), it.record.sha256))?;
+                records.try_for_each(|it| {
+                    self.remove_catalog_entry(&it.id(addr, version), it.record.sha256)
+                })?;
             }
-            signers.extend(signers_in(proofs.records_of(version)));
+            signers.extend(signers_in(verifier.version_entries(version)));
         }
         Ok(())
     }
 
     /// Where an archive is while its version is hidden.
     fn away(&self, id: &PackageId) -> RootedPath {
-        self.layout.withheld_dir(&id.addr).join(id.archive_name())
+        self.layout.yanked_dir(&id.addr).join(id.archive_name())
     }
 }
 
-fn signers_in(records: &[FiledRecord]) -> impl Iterator<Item = &str> {
+fn signers_in(records: &[StoredCatalogEntry]) -> impl Iterator<Item = &str> {
     records.iter().filter_map(|filed| match &filed.record.verdict {
         Verdict::Signed { key_id, .. } => Some(key_id.as_str()),
         Verdict::Checksum | Verdict::Unauthenticated => None,
     })
 }
 
-fn is_hidden(withheld: &WithheldVersions, version: &Version) -> bool {
-    withheld.get(version).is_some_and(Withheld::is_hidden)
+fn is_hidden(yanked: &YankedVersions, version: &Version) -> bool {
+    yanked.get(version).is_some_and(Yanked::is_hidden)
 }

@@ -27,11 +27,11 @@ pub struct CredentialsRow {
 }
 
 impl CredentialsRow {
-    pub fn of_status(status: &HostStatus) -> Self {
+    pub fn from_status(status: &HostStatus) -> Self {
         Self {
             host: status.host.to_string(),
-            source: status.source.as_ref().map(kind),
-            place: status.source.as_ref().map(place),
+            source: status.source.as_ref().map(source_kind),
+            place: status.source.as_ref().map(source_location),
             has_token: status.has_token,
             expires_at: None,
             account: None,
@@ -39,17 +39,17 @@ impl CredentialsRow {
         }
     }
 
-    pub fn of_login(outcome: &LoginOutcome) -> Self {
-        let (source, place) = match &outcome.storage {
-            crate::auth::Storage::File(path) => ("file", path.display().to_string()),
-            crate::auth::Storage::Helper(helper) => ("helper", helper.name().to_owned()),
+    pub fn from_login(outcome: &LoginOutcome) -> Self {
+        let (source, location) = match &outcome.storage {
+            crate::auth::TokenStorage::File(path) => ("file", path.display().to_string()),
+            crate::auth::TokenStorage::Helper(helper) => ("helper", helper.name().to_owned()),
         };
         let now = SystemTime::now().duration_since(UNIX_EPOCH);
         let now = now.map_or(0, |since| since.as_secs());
         Self {
             host: outcome.host.to_string(),
             source: Some(source),
-            place: Some(place),
+            place: Some(location),
             has_token: true,
             expires_at: outcome.expires_in.map(|seconds| now.saturating_add(seconds)),
             account: outcome.account.clone(),
@@ -58,11 +58,11 @@ impl CredentialsRow {
     }
 
     /// The source that still provides a token after a logout.
-    pub fn of_logout(outcome: &LogoutOutcome) -> Self {
+    pub fn from_logout(outcome: &LogoutOutcome) -> Self {
         Self {
             host: outcome.host.to_string(),
-            source: outcome.remaining.as_ref().map(kind),
-            place: outcome.remaining.as_ref().map(place),
+            source: outcome.remaining.as_ref().map(source_kind),
+            place: outcome.remaining.as_ref().map(source_location),
             has_token: outcome.remaining.is_some(),
             expires_at: None,
             account: None,
@@ -71,7 +71,7 @@ impl CredentialsRow {
     }
 }
 
-fn kind(source: &CredentialsSource) -> &'static str {
+fn source_kind(source: &CredentialsSource) -> &'static str {
     match source {
         CredentialsSource::Variable(_) => "variable",
         CredentialsSource::File(_) => "file",
@@ -79,10 +79,10 @@ fn kind(source: &CredentialsSource) -> &'static str {
     }
 }
 
-fn place(source: &CredentialsSource) -> String {
+fn source_location(source: &CredentialsSource) -> String {
     match source {
         CredentialsSource::Variable(name) | CredentialsSource::Helper(name) => name.clone(),
-        CredentialsSource::File(place) => place.to_string(),
+        CredentialsSource::File(location) => location.to_string(),
     }
 }
 
@@ -97,7 +97,7 @@ pub fn login_lines(outcome: &LoginOutcome) -> Lines {
         let host = &outcome.host;
         lines.push(format!(
             "it expires in {}; to renew it, run `provender login {host}`",
-            span(seconds)
+            format_duration(seconds)
         ));
     }
     lines
@@ -130,12 +130,12 @@ pub fn status_lines(statuses: &[HostStatus]) -> Lines {
             (None, Some(failure)) => failure.to_string(),
             (None, None) => "-".to_owned(),
         };
-        table.row(vec![status.host.to_string(), token_words(status).to_owned(), source]);
+        table.add_row(vec![status.host.to_string(), token_state(status).to_owned(), source]);
     }
     table.render()
 }
 
-fn token_words(status: &HostStatus) -> &'static str {
+fn token_state(status: &HostStatus) -> &'static str {
     match (status.has_token, &status.source, &status.failure) {
         (true, _, _) => "yes",
         (false, Some(_), _) => "unusable",
@@ -145,14 +145,14 @@ fn token_words(status: &HostStatus) -> &'static str {
 }
 
 /// A time span in a suitable unit, rounded down.
-fn span(seconds: u64) -> String {
+fn format_duration(seconds: u64) -> String {
     let (count, unit) = match seconds {
         0..120 => (seconds, "second"),
         120..7200 => (seconds / 60, "minute"),
         7200..172_800 => (seconds / 3600, "hour"),
         172_800.. => (seconds / 86_400, "day"),
     };
-    crate::ui::counted(usize::try_from(count).unwrap_or(usize::MAX), unit)
+    crate::ui::pluralize(usize::try_from(count).unwrap_or(usize::MAX), unit)
 }
 
 #[cfg(test)]
@@ -160,15 +160,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spans_are_told_in_bearable_units() {
-        for (seconds, words) in [
+    fn durations_use_a_suitable_unit() {
+        for (seconds, expected) in [
             (1, "1 second"),
             (119, "119 seconds"),
             (3600, "60 minutes"),
             (7200, "2 hours"),
             (172_800, "2 days"),
         ] {
-            assert_eq!(span(seconds), words);
+            assert_eq!(format_duration(seconds), expected);
         }
     }
 }

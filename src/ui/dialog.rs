@@ -11,7 +11,7 @@ use crate::secret::Secret;
 use crate::ui::{Printer, keyboard};
 
 /// Far longer than any real answer.
-const LINE_CAP: u64 = 64 << 10;
+const MAX_LINE_BYTES: u64 = 64 << 10;
 
 /// Asks on the terminal. Without one, each line of standard input is an answer.
 #[derive(Clone)]
@@ -30,31 +30,31 @@ impl LoginDialog for TerminalDialog {
         self.printer.note(text);
     }
 
-    fn url(&self, url: &Url) {
-        self.printer.request(url.as_str());
+    fn show_url(&self, url: &Url) {
+        self.printer.print_url(url.as_str());
     }
 
     fn is_interactive(&self) -> bool {
         io::stdin().is_terminal()
     }
 
-    fn ask(&self, question: &str) -> io::Result<String> {
+    fn prompt(&self, question: &str) -> io::Result<String> {
         self.printer.prompt(question);
         keyboard::wait_for_foreground();
         let line = read_line(&mut io::stdin().lock())?;
         line.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
     }
 
-    fn ask_hidden(&self, question: &str) -> io::Result<Secret> {
+    fn prompt_secret(&self, question: &str) -> io::Result<Secret> {
         if !io::stdin().is_terminal() {
             // A script does not need to see the question.
             let line = read_line(&mut io::stdin().lock())?;
             return line.map(Secret::new).ok_or_else(|| io::ErrorKind::UnexpectedEof.into());
         }
-        keyboard::ask_hidden(question)
+        keyboard::prompt_hidden(question)
     }
 
-    fn lines(&self) -> mpsc::Receiver<Secret> {
+    fn stdin_lines(&self) -> mpsc::Receiver<Secret> {
         let (sender, lines) = mpsc::channel(1);
         // On a separate thread, because reading standard input cannot be interrupted. The program
         // exits without waiting for it.
@@ -76,12 +76,12 @@ impl LoginDialog for TerminalDialog {
 /// token would be a different token.
 fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
     let mut line = Vec::new();
-    let mut capped = io::Read::take(&mut *input, LINE_CAP);
+    let mut capped = io::Read::take(&mut *input, MAX_LINE_BYTES);
     if capped.read_until(b'\n', &mut line)? == 0 {
         return Ok(None);
     }
-    let is_whole = line.ends_with(b"\n") || (line.len() as u64) < LINE_CAP;
-    let line = String::from_utf8(line).ok().filter(|_| is_whole);
+    let is_complete = line.ends_with(b"\n") || (line.len() as u64) < MAX_LINE_BYTES;
+    let line = String::from_utf8(line).ok().filter(|_| is_complete);
     let line = line.ok_or(io::ErrorKind::InvalidData)?;
     let line = line.strip_prefix('\u{feff}').unwrap_or(&line);
     Ok(Some(line.trim_end_matches(['\n', '\r']).to_owned()))
@@ -92,17 +92,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_lose_their_ends_and_floods_are_refused() {
+    fn line_endings_are_stripped_and_long_lines_are_rejected() {
         let mut input = &b"a b\r\nlast"[..];
         assert_eq!(read_line(&mut input).unwrap().as_deref(), Some("a b"));
         assert_eq!(read_line(&mut input).unwrap().as_deref(), Some("last"));
         assert_eq!(read_line(&mut input).unwrap(), None);
-        let flood = vec![b'a'; 1 << 20];
-        for odd in [flood.as_slice(), b"\xff\xfe\n"] {
-            let error = read_line(&mut &*odd).unwrap_err();
+        let oversized = vec![b'a'; 1 << 20];
+        for invalid in [oversized.as_slice(), b"\xff\xfe\n"] {
+            let error = read_line(&mut &*invalid).unwrap_err();
             assert_eq!(error.kind(), io::ErrorKind::InvalidData);
         }
-        let mut marked = "\u{feff}token\r\n".as_bytes();
-        assert_eq!(read_line(&mut marked).unwrap().as_deref(), Some("token"));
+        let mut with_bom = "\u{feff}token\r\n".as_bytes();
+        assert_eq!(read_line(&mut with_bom).unwrap().as_deref(), Some("token"));
     }
 }

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 
 use crate::failure::{Diagnostic, Problem, RootOption, Scope, Snippet};
-use crate::ui::hints::useful;
-use crate::ui::words::listed;
+use crate::ui::hints::filter_hints;
+use crate::ui::words::format_list;
 
 pub(super) struct ErrorReport {
     pub(super) message: String,
@@ -17,29 +17,29 @@ pub(super) struct ErrorReport {
     pub(super) hints: Vec<String>,
     /// Set if service discovery of a host failed: the index of the first cause that is shared by
     /// all requests to this host.
-    pub(super) of_host: Option<usize>,
+    pub(super) host_cause_index: Option<usize>,
 }
 
 /// The root modules of a run that have the same error.
-struct Affected<'e> {
+struct AffectedRoots<'e> {
     verb: &'static str,
     /// The error of the first, without its root module.
     cause: &'e Diagnostic,
     /// In backticks.
     roots: Vec<String>,
     /// Where their configurations have what the error is about.
-    places: Vec<String>,
+    locations: Vec<String>,
 }
 
-impl<'e> Affected<'e> {
+impl<'e> AffectedRoots<'e> {
     /// The root module that `error` is about; `None` if the run has only one.
-    fn by(error: &'e Diagnostic) -> Option<Self> {
+    fn from_error(error: &'e Diagnostic) -> Option<Self> {
         let (Some(Scope::Root { verb, dir }), Some(cause)) = (error.scope(), error.chain().nth(1))
         else {
             return None;
         };
-        let places = cause.location().iter().map(ToString::to_string).collect();
-        Some(Self { verb, cause, roots: vec![format!("`{dir}`")], places })
+        let locations = cause.location().iter().map(ToString::to_string).collect();
+        Some(Self { verb, cause, roots: vec![format!("`{dir}`")], locations })
     }
 
     /// What is equal for all root modules that have the error.
@@ -59,14 +59,14 @@ fn root_option(error: &Diagnostic) -> Option<RootOption> {
 }
 
 impl ErrorReport {
-    pub(super) fn of(error: &Diagnostic) -> Self {
+    pub(super) fn new(error: &Diagnostic) -> Self {
         let mut report = Self {
             message: error.to_string(),
             causes: Vec::new(),
             problems: Vec::new(),
             snippet: error.chain().find_map(Diagnostic::snippet).cloned(),
-            hints: useful(error.hints(), root_option(error).as_ref()),
-            of_host: None,
+            hints: filter_hints(error.hints(), root_option(error).as_ref()),
+            host_cause_index: None,
         };
         let mut last = report.message.clone();
         for cause in error.chain().skip(1) {
@@ -77,7 +77,7 @@ impl ErrorReport {
             }
             if cause.scope() == Some(&Scope::Host) {
                 // The previous cause already names the host.
-                report.of_host = report.causes.len().checked_sub(1);
+                report.host_cause_index = report.causes.len().checked_sub(1);
             }
             let message = cause.to_string();
             if !last.ends_with(&message) {
@@ -90,53 +90,56 @@ impl ErrorReport {
 
     /// One report for each error. What several root modules have in common is reported once, with
     /// their names.
-    pub(super) fn distinct<'e>(errors: impl IntoIterator<Item = &'e Diagnostic>) -> Vec<Self> {
-        let mut distinct: Vec<(&Diagnostic, Option<Affected<'_>>)> = Vec::new();
-        let mut known = HashMap::new();
+    pub(super) fn deduplicate<'e>(errors: impl IntoIterator<Item = &'e Diagnostic>) -> Vec<Self> {
+        let mut deduplicate: Vec<(&Diagnostic, Option<AffectedRoots<'_>>)> = Vec::new();
+        let mut index_by_reason = HashMap::new();
         for error in errors {
-            let Some(affected) = Affected::by(error) else {
-                distinct.push((error, None));
+            let Some(affected) = AffectedRoots::from_error(error) else {
+                deduplicate.push((error, None));
                 continue;
             };
-            let number = *known.entry(affected.reason()).or_insert(distinct.len());
-            match distinct.get_mut(number) {
+            let index = *index_by_reason.entry(affected.reason()).or_insert(deduplicate.len());
+            match deduplicate.get_mut(index) {
                 Some((_, Some(all))) => {
                     all.roots.extend(affected.roots);
-                    all.places.extend(affected.places);
+                    all.locations.extend(affected.locations);
                 }
-                Some((_, None)) | None => distinct.push((error, Some(affected))),
+                Some((_, None)) | None => deduplicate.push((error, Some(affected))),
             }
         }
-        distinct.into_iter().map(|(error, affected)| Self::about(error, affected)).collect()
+        deduplicate
+            .into_iter()
+            .map(|(error, affected)| Self::with_affected_roots(error, affected))
+            .collect()
     }
 
     /// The report of `error`, which names the root modules if there are several.
-    fn about(error: &Diagnostic, affected: Option<Affected<'_>>) -> Self {
-        let mut report = Self::of(error);
-        if let Some(Affected { verb, cause, roots, places }) =
+    fn with_affected_roots(error: &Diagnostic, affected: Option<AffectedRoots<'_>>) -> Self {
+        let mut report = Self::new(error);
+        if let Some(AffectedRoots { verb, cause, roots, locations }) =
             affected.filter(|it| it.roots.len() > 1)
         {
-            report.hints = useful(error.hints(), Some(&RootOption::Recursive));
+            report.hints = filter_hints(error.hints(), Some(&RootOption::Recursive));
             report.snippet = None;
-            report.message = format!("cannot {verb} the root modules {}", listed(&roots));
-            if let Some(first) = report.causes.first_mut().filter(|_| !places.is_empty()) {
-                *first = cause.message_citing(&listed(&places));
+            report.message = format!("cannot {verb} the root modules {}", format_list(&roots));
+            if let Some(first) = report.causes.first_mut().filter(|_| !locations.is_empty()) {
+                *first = cause.message_citing(&format_list(&locations));
             }
         }
         report
     }
 
     /// Groups errors with the same failed host, in order of first appearance.
-    pub(super) fn grouped(reports: Vec<Self>) -> Vec<Vec<Self>> {
+    pub(super) fn group_by_host(reports: Vec<Self>) -> Vec<Vec<Self>> {
         let mut groups: Vec<Vec<Self>> = Vec::new();
-        let mut places = HashMap::new();
+        let mut group_indices = HashMap::new();
         for report in reports {
-            let mut place = groups.len();
-            if let Some(start) = report.of_host {
+            let mut index = groups.len();
+            if let Some(start) = report.host_cause_index {
                 let causes = report.causes[start..].to_vec();
-                place = *places.entry(causes).or_insert(place);
+                index = *group_indices.entry(causes).or_insert(index);
             }
-            match groups.get_mut(place) {
+            match groups.get_mut(index) {
                 Some(group) => group.push(report),
                 None => groups.push(vec![report]),
             }
@@ -148,7 +151,7 @@ impl ErrorReport {
 
     /// Moves the causes that are not shared into the message.
     fn join_own_causes(&mut self) {
-        for cause in self.causes.drain(..self.of_host.unwrap_or_default()) {
+        for cause in self.causes.drain(..self.host_cause_index.unwrap_or_default()) {
             self.message.extend([": ", &cause]);
         }
     }
@@ -160,11 +163,11 @@ mod tests {
     use crate::failure::{Citation, ExitCode, Location, Problems, hint};
 
     #[test]
-    fn causes_that_repeat_the_message_are_left_out_and_problems_stand_apart() {
+    fn repeated_causes_are_omitted_and_problems_are_listed_separately() {
         let inner = ExitCode::Verification.error("the signature is by another key");
         let inner = inner.caused_by(&Problems::of(&["a", "b"]));
         let report =
-            ErrorReport::of(&inner.context("cannot mirror it: the signature is by another key"));
+            ErrorReport::new(&inner.context("cannot mirror it: the signature is by another key"));
         assert!(report.causes.is_empty());
         assert!(report.problems.iter().map(|problem| &problem.message).eq(["a", "b"]));
     }
@@ -176,8 +179,8 @@ mod tests {
             let error = ExitCode::Local.error("no module").citing(&location, Citation::Parentheses);
             error.hint(hint!("run ", ["install"])).in_root("lock", Some(dir))
         };
-        assert_eq!(ErrorReport::of(&error("a")).hints, ["run `provender install -C a`"]);
-        let reports = ErrorReport::distinct(&[error("a"), error("b")]);
+        assert_eq!(ErrorReport::new(&error("a")).hints, ["run `provender install -C a`"]);
+        let reports = ErrorReport::deduplicate(&[error("a"), error("b")]);
         assert_eq!(reports.len(), 1);
         assert_eq!(reports[0].message, "cannot lock the root modules `a`, `b`");
         assert_eq!(reports[0].causes, ["no module (a/main.tf:3, b/main.tf:3)"]);

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::address::Hostname;
 use crate::ops::{ExplainedHost, ExplainedMethod, Explanation};
-use crate::ui::{Lines, counted};
+use crate::ui::{Lines, pluralize};
 
 #[derive(Debug)]
 pub struct ExplanationReport<'e> {
@@ -57,7 +57,7 @@ struct JsonHost {
 pub fn explanation_lines(report: &ExplanationReport<'_>) -> Lines {
     let explanation = report.explanation;
     let mut lines = Lines::from(format!("`{}`", explanation.addr));
-    if let Some(dir) = &explanation.overridden {
+    if let Some(dir) = &explanation.dev_override {
         lines.push(format!(
             "under development: `dev_overrides` takes it from `{}`, so `install` skips it",
             dir.display()
@@ -71,14 +71,16 @@ pub fn explanation_lines(report: &ExplanationReport<'_>) -> Lines {
     if let Some(version) = &explanation.version {
         let served = explanation.methods.iter().zip(1..);
         let mut served =
-            served.filter_map(|(method, number)| Some((method.serves.as_ref()?, number)));
+            served.filter_map(|(method, number)| Some((method.package_location.as_ref()?, number)));
         lines.push(match served.next() {
-            Some((place, number)) => format!("version {version} comes from {number}: `{place}`"),
+            Some((location, number)) => {
+                format!("version {version} comes from {number}: `{location}`")
+            }
             None => format!("version {version} would be selected, but no method has it"),
         });
     }
     let mut numbered = explanation.methods.iter().zip(1..);
-    if let Some((_, number)) = numbered.find(|(method, _)| method.stops_the_tools) {
+    if let Some((_, number)) = numbered.find(|(method, _)| method.fails_in_tools) {
         lines.push(format!(
             "`terraform` and `tofu` fail at {number}, because it does not have this version"
         ));
@@ -88,15 +90,15 @@ pub fn explanation_lines(report: &ExplanationReport<'_>) -> Lines {
 }
 
 fn method_line(method: &ExplainedMethod) -> String {
-    if !method.is_asked {
+    if !method.is_applicable {
         return format!("{}: not asked, {}", method.name, method.reason);
     }
-    let answer = match (method.version_count, &method.failure) {
-        (Some(count), _) => counted(count, "version"),
+    let result = match (method.version_count, &method.failure) {
+        (Some(count), _) => pluralize(count, "version"),
         (None, Some(failure)) => failure.clone(),
         (None, None) => "no answer".to_owned(),
     };
-    format!("{}: asked, {}; {answer}", method.name, method.reason)
+    format!("{}: asked, {}; {result}", method.name, method.reason)
 }
 
 fn host_lines(host: &HostReport) -> Vec<String> {
@@ -105,10 +107,11 @@ fn host_lines(host: &HostReport) -> Vec<String> {
         lines.push(format!("services of `{}` come from the `host` block in `{block}`", host.host));
     }
     if let Some(discovered) = &host.discovered {
-        let hops: Vec<String> = discovered.hops.iter().map(|hop| format!("`{hop}`")).collect();
+        let hops: Vec<String> =
+            discovered.redirect_chain.iter().map(|hop| format!("`{hop}`")).collect();
         if !hops.is_empty() {
-            let way = hops.join(", redirected to ");
-            lines.push(format!("services of `{}` come from {way}", host.host));
+            let redirect_chain = hops.join(", redirected to ");
+            lines.push(format!("services of `{}` come from {redirect_chain}", host.host));
         }
         lines.extend(
             discovered
@@ -123,37 +126,37 @@ fn host_lines(host: &HostReport) -> Vec<String> {
 }
 
 impl JsonExplanation {
-    pub(super) fn of(report: &ExplanationReport<'_>) -> Self {
+    pub(super) fn new(report: &ExplanationReport<'_>) -> Self {
         let explanation = report.explanation;
         let path = |dir: &std::path::PathBuf| dir.display().to_string();
         Self {
             address: explanation.addr.to_string(),
-            dev_override: explanation.overridden.as_ref().map(path),
+            dev_override: explanation.dev_override.as_ref().map(path),
             version: explanation.version.as_ref().map(ToString::to_string),
-            methods: explanation.methods.iter().map(JsonMethod::of).collect(),
-            hosts: report.hosts.iter().map(JsonHost::of).collect(),
+            methods: explanation.methods.iter().map(JsonMethod::new).collect(),
+            hosts: report.hosts.iter().map(JsonHost::new).collect(),
         }
     }
 }
 
 impl JsonMethod {
-    fn of(method: &ExplainedMethod) -> Self {
+    fn new(method: &ExplainedMethod) -> Self {
         Self {
             method: method.name.clone(),
-            asked: method.is_asked,
+            asked: method.is_applicable,
             reason: method.reason.clone(),
             versions: method.version_count,
             failure: method.failure.clone(),
-            serves: method.serves.clone(),
-            stops_the_tools: method.stops_the_tools,
+            serves: method.package_location.clone(),
+            stops_the_tools: method.fails_in_tools,
         }
     }
 }
 
 impl JsonHost {
-    fn of(host: &HostReport) -> Self {
+    fn new(host: &HostReport) -> Self {
         let discovered = host.discovered.as_ref();
-        let hops = discovered.into_iter().flat_map(|it| &it.hops);
+        let hops = discovered.into_iter().flat_map(|it| &it.redirect_chain);
         Self {
             host: host.host.to_string(),
             credentials: host.credentials.clone(),

@@ -4,9 +4,9 @@
 //! too narrow for the table, each problem starts with a wrapped line instead of a row.
 
 use crate::document::Verdict;
-use crate::ops::{Action, Authority, Finding, Summary, Verification};
-use crate::secret::masked;
-use crate::ui::{Lines, Table, bytes, counted};
+use crate::ops::{Action, Finding, Summary, VerifiedAgainst, VerifyReport};
+use crate::secret::redact;
+use crate::ui::{Lines, Table, format_bytes, pluralize};
 
 const INDENT: usize = 4;
 
@@ -17,14 +17,14 @@ pub fn finding_lines(findings: &[Finding], width: Option<usize>) -> Lines {
     if findings.is_empty() {
         return lines;
     }
-    let has_roots = findings.iter().any(|finding| finding.lock.is_some());
+    let has_roots = findings.iter().any(|finding| finding.lock_name.is_some());
     let mut header = vec!["problem", "address", "version", "platform"];
     if has_roots {
         header.push("root module");
     }
     let mut table = Table::new(&header);
     for finding in findings {
-        table.row(cells(finding, has_roots));
+        table.add_row(cells(finding, has_roots));
     }
     let table: Vec<String> = table.render().into_iter().collect();
     let fits = |line: &String| width.is_none_or(|width| line.chars().count() <= width);
@@ -33,46 +33,46 @@ pub fn finding_lines(findings: &[Finding], width: Option<usize>) -> Lines {
     for finding in findings {
         match rows.as_mut().and_then(Iterator::next) {
             Some(row) => lines.push(row),
-            None => lines.extend(stacked(finding, width)),
+            None => lines.extend(stacked_lines(finding, width)),
         }
-        lines.extend(details_of(finding, width));
+        lines.extend(detail_lines(finding, width));
     }
     lines
 }
 
 /// The summary line: how much was verified, and how many problems were found.
-pub fn verification_line(verification: &Verification) -> String {
+pub fn verification_line(verification: &VerifyReport) -> String {
     let summary = &verification.summary;
     let verified = summary.count(Action::Verified);
     let size = match summary.bytes(Action::Verified) {
         (0, _) | (_, false) => None,
-        (size, true) => Some(bytes(size)),
+        (size, true) => Some(format_bytes(size)),
     };
-    let verdicts = match verification.authority {
-        Authority::Evidence => verdicts(summary),
-        Authority::LockFile => Vec::new(),
+    let verdicts = match verification.verified_against {
+        VerifiedAgainst::Signatures => verdict_counts(summary),
+        VerifiedAgainst::LockFile => Vec::new(),
     };
-    let facts: Vec<String> = size.into_iter().chain(verdicts).collect();
-    let facts = match facts.as_slice() {
+    let details: Vec<String> = size.into_iter().chain(verdicts).collect();
+    let details = match details.as_slice() {
         [] => String::new(),
-        facts => format!(" ({})", facts.join(", ")),
+        details => format!(" ({})", details.join(", ")),
     };
-    let mut parts = vec![format!("verified {}{facts}", counted(verified, "package"))];
+    let mut parts = vec![format!("verified {}{details}", pluralize(verified, "package"))];
     let modules = summary.count_modules(Action::Verified);
     if modules > 0 {
-        parts.push(counted(modules, "module"));
+        parts.push(pluralize(modules, "module"));
     }
     let remaining = verification.remaining().count();
     let fixed = verification.findings.len() - remaining;
     if fixed > 0 {
-        parts.push(format!("fixed {}", counted(fixed, "problem")));
+        parts.push(format!("fixed {}", pluralize(fixed, "problem")));
     }
     if remaining > 0 {
-        parts.push(counted(remaining, "problem"));
+        parts.push(pluralize(remaining, "problem"));
     }
     let failures = summary.errors().count();
     if failures > 0 {
-        parts.push(counted(failures, "failure"));
+        parts.push(pluralize(failures, "failure"));
     }
     if remaining + failures == 0 {
         parts.push(if fixed > 0 { "none left" } else { "no problems" }.to_owned());
@@ -81,17 +81,17 @@ pub fn verification_line(verification: &Verification) -> String {
 }
 
 /// Counts the verified packages by how they were verified.
-fn verdicts(summary: &Summary) -> Vec<String> {
+fn verdict_counts(summary: &Summary) -> Vec<String> {
     let verified = summary.packages.iter();
     let verified = verified.filter(|outcome| outcome.action == Action::Verified);
-    let words = verified.filter_map(|outcome| match outcome.verdict.as_ref()? {
+    let labels = verified.filter_map(|outcome| match outcome.verdict.as_ref()? {
         Verdict::Signed { expired: false, .. } => Some("signed"),
         Verdict::Signed { expired: true, .. } => Some("signed by an expired key"),
         Verdict::Checksum => Some("checksum only"),
         Verdict::Unauthenticated => Some("unauthenticated"),
     });
-    let words: Vec<&str> = words.collect();
-    let count = |word: &str| words.iter().filter(|it| **it == word).count();
+    let labels: Vec<&str> = labels.collect();
+    let count = |word: &str| labels.iter().filter(|it| **it == word).count();
     VERDICTS
         .into_iter()
         .filter(|word| count(word) > 0)
@@ -104,59 +104,59 @@ const VERDICTS: [&str; 4] =
     ["signed", "signed by an expired key", "checksum only", "unauthenticated"];
 
 fn cells(finding: &Finding, has_roots: bool) -> Vec<String> {
-    let mut cells = vec![kind(finding)];
-    cells.extend(subject(finding));
+    let mut cells = vec![kind_label(finding)];
+    cells.extend(subject_cells(finding));
     if has_roots {
-        cells.push(finding.lock.clone().unwrap_or_default());
+        cells.push(finding.lock_name.clone().unwrap_or_default());
     }
     cells
 }
 
-fn kind(finding: &Finding) -> String {
+fn kind_label(finding: &Finding) -> String {
     let fixed = if finding.fixed { " (fixed)" } else { "" };
     format!("{}{fixed}", finding.kind.name())
 }
 
-fn subject(finding: &Finding) -> [String; 3] {
+fn subject_cells(finding: &Finding) -> [String; 3] {
     let subject = &finding.subject;
     [subject.address(), subject.version_text(), subject.platform.as_ref().map(ToString::to_string)]
         .map(Option::unwrap_or_default)
 }
 
 /// The cells of a row as wrapped text.
-fn stacked(finding: &Finding, width: Option<usize>) -> Vec<String> {
-    let root = finding.lock.as_ref().map(|root| format!("in {root}"));
+fn stacked_lines(finding: &Finding, width: Option<usize>) -> Vec<String> {
+    let root = finding.lock_name.as_ref().map(|root| format!("in {root}"));
     let words: Vec<String> =
-        subject(finding).into_iter().chain(root).filter(|word| !word.is_empty()).collect();
+        subject_cells(finding).into_iter().chain(root).filter(|word| !word.is_empty()).collect();
     if words.is_empty() {
-        return vec![kind(finding)];
+        return vec![kind_label(finding)];
     }
-    wrapped(&format!("{}: {}", kind(finding), words.join(" ")), 0, width)
+    wrap(&format!("{}: {}", kind_label(finding), words.join(" ")), 0, width)
 }
 
-fn details_of(finding: &Finding, width: Option<usize>) -> Vec<String> {
+fn detail_lines(finding: &Finding, width: Option<usize>) -> Vec<String> {
     let path = finding.path.as_ref().map(|path| path.display().to_string());
     let key = finding.subject.module.as_ref().map(|module| &module.key);
     let details = [
         ("module: ", key),
         ("path: ", path.as_ref()),
-        ("got: ", finding.got.as_ref()),
+        ("got: ", finding.actual.as_ref()),
         ("expected: ", finding.expected.as_ref()),
         ("", finding.explanation.as_ref()),
     ];
-    let known = details.into_iter().filter_map(|(name, value)| Some(format!("{name}{}", value?)));
-    known.flat_map(|detail| wrapped(&masked(&detail), INDENT, width)).collect()
+    let present = details.into_iter().filter_map(|(name, value)| Some(format!("{name}{}", value?)));
+    present.flat_map(|detail| wrap(&redact(&detail), INDENT, width)).collect()
 }
 
 /// Wraps text at spaces. The first line is indented by `indent`, the others by two more. A word
 /// longer than a line is not split, so that it can be copied.
-fn wrapped(text: &str, indent: usize, width: Option<usize>) -> Vec<String> {
+fn wrap(text: &str, indent: usize, width: Option<usize>) -> Vec<String> {
     let mut lines = Vec::new();
     let mut line = " ".repeat(indent);
     let (mut length, mut is_empty) = (indent, true);
     for word in text.split(' ') {
-        let more = word.chars().count();
-        if !is_empty && width.is_some_and(|width| length + 1 + more > width) {
+        let word_length = word.chars().count();
+        if !is_empty && width.is_some_and(|width| length + 1 + word_length > width) {
             lines.push(line.trim_end().to_owned());
             line = " ".repeat(indent + 2);
             (length, is_empty) = (indent + 2, true);
@@ -166,7 +166,7 @@ fn wrapped(text: &str, indent: usize, width: Option<usize>) -> Vec<String> {
             length += 1;
         }
         line.push_str(word);
-        length += more;
+        length += word_length;
         is_empty = false;
     }
     lines.push(line.trim_end().to_owned());
@@ -189,7 +189,7 @@ mod tests {
         };
         Finding::new(FindingKind::Mismatch, &id)
             .at(Path::new("mirror/a.zip"))
-            .got("zh:11")
+            .actual("zh:11")
             .expected("zh:22")
             .because("the archive has been replaced since it was mirrored")
     }
@@ -212,7 +212,7 @@ mismatch  registry.example.com/acme/net  1.0.0    linux_amd64
 
     #[test]
     fn narrow_terminals_get_short_lines() {
-        let fixed = Finding { fixed: true, lock: Some("envs/prod".to_owned()), ..finding() };
+        let fixed = Finding { fixed: true, lock_name: Some("envs/prod".to_owned()), ..finding() };
         let expected = "\
 mismatch (fixed):
   registry.example.com/acme/net 1.0.0

@@ -25,25 +25,25 @@ impl RunningCommand {
 
     /// Whether `command` does the same.
     fn is_repeated_by(&self, command: &CommandLine) -> bool {
-        let mut advised = vec![command.subcommand];
-        advised.extend(command.args.iter().map(String::as_str));
+        let mut suggested = vec![command.subcommand];
+        suggested.extend(command.args.iter().map(String::as_str));
         // A run over all root modules includes the one that the hint names.
-        advised.extend(command.roots.as_ref().map(|_| "--recursive"));
-        let mut own: Vec<&str> = self.0.iter().map(String::as_str).collect();
-        for words in [&mut advised, &mut own] {
+        suggested.extend(command.roots.as_ref().map(|_| "--recursive"));
+        let mut running: Vec<&str> = self.0.iter().map(String::as_str).collect();
+        for words in [&mut suggested, &mut running] {
             words.sort_by_key(|word| word.starts_with('-').then_some(*word));
         }
         // Hints have addresses in full.
-        let is_same = |(advised, own): (&&str, &&str)| {
-            *advised == ANY_DIR || format!("/{advised}").ends_with(&format!("/{own}"))
+        let is_same = |(suggested, running): (&&str, &&str)| {
+            *suggested == ANY_DIR || format!("/{suggested}").ends_with(&format!("/{running}"))
         };
-        advised.len() == own.len() && advised.iter().zip(&own).all(is_same)
+        suggested.len() == running.len() && suggested.iter().zip(&running).all(is_same)
     }
 }
 
 /// The hints as they are printed: their commands select the root modules `roots`, and none advises
 /// the command that failed.
-pub(super) fn useful(hints: Vec<Hint>, roots: Option<&RootOption>) -> Vec<String> {
+pub(super) fn filter_hints(hints: Vec<Hint>, roots: Option<&RootOption>) -> Vec<String> {
     let has_failed =
         |command: &CommandLine| RUNNING.get().is_some_and(|it| it.is_repeated_by(command));
     let completed = hints.into_iter().map(|hint| roots.into_iter().fold(hint, Hint::for_roots));
@@ -56,7 +56,7 @@ mod tests {
     use crate::failure::hint;
 
     #[test]
-    fn no_hint_advises_the_command_that_failed() {
+    fn no_hint_suggests_the_command_that_failed() {
         let in_root = hint!(["lock", "--upgrade"]).for_roots(&RootOption::for_dir("a"));
         for (command, hint, is_repeated) in [
             ("versions a/b", hint!(["versions", "h.test/a/b"]), true),

@@ -24,7 +24,7 @@ pub struct CacheReport<'r> {
 
 impl<'r> CacheReport<'r> {
     /// A report without summary and findings.
-    pub fn of(dir: &'r Path, contents: &'r CacheContents) -> Self {
+    pub fn new(dir: &'r Path, contents: &'r CacheContents) -> Self {
         Self { dir, contents, summary: None, findings: None, failure: None }
     }
 }
@@ -47,21 +47,21 @@ struct JsonCachedModule {
 }
 
 impl JsonCache {
-    pub(super) fn of(report: &CacheReport<'_>) -> Self {
+    pub(super) fn new(report: &CacheReport<'_>) -> Self {
         let CacheContents { archives, modules } = report.contents;
         Self {
             directory: report.dir.display().to_string(),
             archives: archives.len(),
-            archive_bytes: archives.iter().map(|facts| facts.archive_bytes).sum(),
-            unpacked_bytes: archives.iter().map(|facts| facts.unpacked_bytes).sum(),
+            archive_bytes: archives.iter().map(|entry| entry.archive_bytes).sum(),
+            unpacked_bytes: archives.iter().map(|entry| entry.unpacked_bytes).sum(),
             module_bytes: modules.iter().map(|module| module.bytes).sum(),
-            modules: modules.iter().map(JsonCachedModule::of).collect(),
+            modules: modules.iter().map(JsonCachedModule::new).collect(),
         }
     }
 }
 
 impl JsonCachedModule {
-    fn of(module: &CachedModule) -> Self {
+    fn new(module: &CachedModule) -> Self {
         Self {
             source: module.source.clone(),
             package: module.identity.to_string(),

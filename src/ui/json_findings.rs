@@ -42,17 +42,17 @@ pub(super) struct JsonFinding {
 }
 
 impl JsonFindings {
-    pub(super) fn of_cache(findings: &[CacheFinding]) -> Self {
-        Self::Cache(findings.iter().map(JsonCacheFinding::of).collect())
+    pub(super) fn from_cache(findings: &[CacheFinding]) -> Self {
+        Self::Cache(findings.iter().map(JsonCacheFinding::new).collect())
     }
 
-    pub(super) fn of_verification(findings: &[Finding]) -> Self {
-        Self::Verify(findings.iter().map(JsonFinding::of).collect())
+    pub(super) fn from_verification(findings: &[Finding]) -> Self {
+        Self::Verify(findings.iter().map(JsonFinding::new).collect())
     }
 }
 
 impl JsonCacheFinding {
-    fn of(finding: &CacheFinding) -> Self {
+    fn new(finding: &CacheFinding) -> Self {
         let packages = finding.packages.iter();
         Self {
             kind: finding.kind(),
@@ -60,15 +60,15 @@ impl JsonCacheFinding {
                 .map(|id| format!("{} {} {}", id.addr, id.version, id.platform))
                 .collect(),
             module: finding.module.clone(),
-            path: finding.damage.path.display().to_string(),
-            got: finding.damage.got.clone(),
-            expected: finding.damage.expected.clone(),
+            path: finding.corruption.path.display().to_string(),
+            got: finding.corruption.actual.clone(),
+            expected: finding.corruption.expected.clone(),
         }
     }
 }
 
 impl JsonFinding {
-    fn of(finding: &Finding) -> Self {
+    fn new(finding: &Finding) -> Self {
         let subject = &finding.subject;
         Self {
             kind: finding.kind.name(),
@@ -77,12 +77,12 @@ impl JsonFinding {
             platform: subject.platform.as_ref().map(ToString::to_string),
             key: subject.module.as_ref().map(|module| module.key.clone()),
             path: finding.path.as_ref().map(|path| path.display().to_string()),
-            got: finding.got.clone(),
+            got: finding.actual.clone(),
             expected: finding.expected.clone(),
             explanation: finding.explanation.clone(),
             exit_code: finding.kind.exit_code().number(),
             fixed: finding.fixed,
-            root: finding.lock.clone(),
+            root: finding.lock_name.clone(),
         }
     }
 }

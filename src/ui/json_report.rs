@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use serde::Serialize;
 
-use crate::document::{Verdict, Withheld};
+use crate::document::{Verdict, Yanked};
 use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{
-    Action, ModuleOutcome, PackageOutcome, RootOutcome, Summary, TreeSummary, Verification,
+    Action, ModuleOutcome, PackageOutcome, RootOutcome, RootsSummary, Summary, VerifyReport,
 };
 use crate::ui::ExplanationReport;
 use crate::ui::credentials_text::CredentialsRow;
@@ -66,7 +66,7 @@ pub struct MirroredRow {
     pub wanted: Option<String>,
     /// What needs it.
     pub wanted_by: Vec<String>,
-    pub withheld: Option<Withheld>,
+    pub withheld: Option<Yanked>,
 }
 
 /// What a root module has of a provider or module.
@@ -139,96 +139,104 @@ struct JsonError {
 }
 
 impl JsonReport {
-    pub fn of_summary(command: &'static str, summary: &Summary) -> Self {
-        Self::of_summaries(command, &[summary])
+    pub fn from_summary(command: &'static str, summary: &Summary) -> Self {
+        Self::from_summaries(command, &[summary])
     }
 
-    pub fn of_tree(command: &'static str, tree: &TreeSummary) -> Self {
+    pub fn from_tree(command: &'static str, tree: &RootsSummary) -> Self {
         let summaries: Vec<&Summary> = tree.summaries().collect();
         Self {
-            roots: Some(tree.roots.iter().map(JsonRoot::of).collect()),
-            ..Self::of_summaries(command, &summaries)
+            roots: Some(tree.roots.iter().map(JsonRoot::new).collect()),
+            ..Self::from_summaries(command, &summaries)
         }
     }
 
-    fn of_summaries(command: &'static str, summaries: &[&Summary]) -> Self {
+    fn from_summaries(command: &'static str, summaries: &[&Summary]) -> Self {
         let errors = || summaries.iter().flat_map(|summary| summary.errors());
-        let packages = summaries.iter().copied().flat_map(JsonPackage::all_of);
+        let packages = summaries.iter().copied().flat_map(JsonPackage::all_in);
         let packages: Vec<_> = packages.collect();
         Self {
             summary: JsonSummary {
                 failed: errors().count(),
-                ..JsonSummary::of_packages(&packages)
+                ..JsonSummary::from_packages(&packages)
             },
             packages,
-            error: gravest(errors),
+            error: most_serious_error(errors),
             ..Self::empty(command)
         }
     }
 
     /// The report of a run that failed, or was interrupted after it finished these packages.
-    pub fn of_error(command: &'static str, error: &Diagnostic, finished: Vec<JsonPackage>) -> Self {
+    pub fn from_error(
+        command: &'static str,
+        error: &Diagnostic,
+        finished: Vec<JsonPackage>,
+    ) -> Self {
         Self {
-            summary: JsonSummary::of_packages(&finished),
+            summary: JsonSummary::from_packages(&finished),
             packages: finished,
-            error: Some(JsonError::of(error)),
+            error: Some(JsonError::new(error)),
             ..Self::empty(command)
         }
     }
 
-    pub fn of_explanation(command: &'static str, report: &ExplanationReport<'_>) -> Self {
+    pub fn from_explanation(command: &'static str, report: &ExplanationReport<'_>) -> Self {
         let error = report.explanation.error.as_ref();
         Self {
-            explanation: Some(JsonExplanation::of(report)),
-            error: error.map(JsonError::of),
+            explanation: Some(JsonExplanation::new(report)),
+            error: error.map(JsonError::new),
             ..Self::empty(command)
         }
     }
 
-    pub fn of_outdated(rows: Vec<OutdatedJsonRow>, failures: &[Diagnostic]) -> Self {
-        Self { outdated: Some(rows), error: gravest(|| failures.iter()), ..Self::empty("outdated") }
+    pub fn from_outdated(rows: Vec<OutdatedJsonRow>, failures: &[Diagnostic]) -> Self {
+        Self {
+            outdated: Some(rows),
+            error: most_serious_error(|| failures.iter()),
+            ..Self::empty("outdated")
+        }
     }
 
-    pub fn of_versions(command: &'static str, versions: Vec<VersionRow>) -> Self {
+    pub fn from_versions(command: &'static str, versions: Vec<VersionRow>) -> Self {
         Self { versions: Some(versions), ..Self::empty(command) }
     }
 
-    pub fn of_listed(rows: Vec<ListedRow>) -> Self {
+    pub fn from_listed(rows: Vec<ListedRow>) -> Self {
         Self { listed: Some(rows), ..Self::empty("list") }
     }
 
-    pub fn of_mirror(summary: &Summary, rows: Vec<MirroredRow>) -> Self {
-        Self { mirrored: Some(rows), ..Self::of_summary("list", summary) }
+    pub fn from_mirror(summary: &Summary, rows: Vec<MirroredRow>) -> Self {
+        Self { mirrored: Some(rows), ..Self::from_summary("list", summary) }
     }
 
-    pub fn of_credentials(command: &'static str, credentials: Vec<CredentialsRow>) -> Self {
+    pub fn from_credentials(command: &'static str, credentials: Vec<CredentialsRow>) -> Self {
         Self { credentials: Some(credentials), ..Self::empty(command) }
     }
 
     /// Lists all cached packages as kept, unless the command has a summary.
-    pub fn of_cache(command: &'static str, report: &CacheReport<'_>) -> Self {
-        let cached = Summary::of_cached(report.contents, Action::Kept);
+    pub fn from_cache(command: &'static str, report: &CacheReport<'_>) -> Self {
+        let cached = Summary::from_cache_contents(report.contents, Action::Kept);
         let findings = report.findings;
         Self {
-            cache: Some(JsonCache::of(report)),
-            findings: findings.map(JsonFindings::of_cache),
-            error: report.failure.map(JsonError::of),
-            ..Self::of_summary(command, report.summary.unwrap_or(&cached))
+            cache: Some(JsonCache::new(report)),
+            findings: findings.map(JsonFindings::from_cache),
+            error: report.failure.map(JsonError::new),
+            ..Self::from_summary(command, report.summary.unwrap_or(&cached))
         }
     }
 
-    pub fn of_verification(command: &'static str, verification: &Verification) -> Self {
+    pub fn from_verification(command: &'static str, verification: &VerifyReport) -> Self {
         let failure = verification.failure();
         let summary = &verification.summary;
         let failed = summary.count(Action::Failed) + summary.count_modules(Action::Failed);
-        let report = Self::of_summary(command, &verification.summary);
+        let report = Self::from_summary(command, &verification.summary);
         Self {
-            findings: Some(JsonFindings::of_verification(&verification.findings)),
+            findings: Some(JsonFindings::from_verification(&verification.findings)),
             summary: JsonSummary {
                 failed: failed + verification.summary.failures.len(),
                 ..report.summary
             },
-            error: gravest(|| failure.iter().chain(summary.errors())),
+            error: most_serious_error(|| failure.iter().chain(summary.errors())),
             ..report
         }
     }
@@ -253,14 +261,16 @@ impl JsonReport {
     }
 }
 
-fn gravest<'e, I: Iterator<Item = &'e Diagnostic>>(errors: impl Fn() -> I) -> Option<JsonError> {
+fn most_serious_error<'e, I: Iterator<Item = &'e Diagnostic>>(
+    errors: impl Fn() -> I,
+) -> Option<JsonError> {
     let code = ExitCode::gravest(errors().map(Diagnostic::exit_code));
-    let gravest = errors().find(|error| Some(error.exit_code()) == code);
-    gravest.map(JsonError::of)
+    let most_serious = errors().find(|error| Some(error.exit_code()) == code);
+    most_serious.map(JsonError::new)
 }
 
 impl JsonPackage {
-    pub(super) fn of(outcome: &PackageOutcome) -> Self {
+    pub(super) fn from_provider(outcome: &PackageOutcome) -> Self {
         let (verdict, signed_by) = match &outcome.verdict {
             Some(Verdict::Signed { key_id, .. }) => (Some("signed"), Some(key_id.clone())),
             Some(Verdict::Checksum) => (Some("checksum"), None),
@@ -278,14 +288,14 @@ impl JsonPackage {
             verdict,
             signed_by,
             size: outcome.size,
-            error: outcome.error.as_ref().map(JsonError::of),
+            error: outcome.error.as_ref().map(JsonError::new),
         }
     }
 }
 
 impl JsonPackage {
     /// A module has its source as address, and the `key` of its call.
-    fn of_module(outcome: &ModuleOutcome) -> Self {
+    fn from_module(outcome: &ModuleOutcome) -> Self {
         Self {
             kind: "module",
             address: outcome.source.clone(),
@@ -297,7 +307,7 @@ impl JsonPackage {
             verdict: None,
             signed_by: None,
             size: None,
-            error: outcome.error.as_ref().map(JsonError::of),
+            error: outcome.error.as_ref().map(JsonError::new),
         }
     }
 
@@ -306,23 +316,23 @@ impl JsonPackage {
         (&self.address, self.version.as_ref(), self.platform.as_ref())
     }
 
-    fn all_of(summary: &Summary) -> impl Iterator<Item = Self> {
-        let packages = summary.packages.iter().map(Self::of);
-        packages.chain(summary.modules.iter().map(Self::of_module))
+    fn all_in(summary: &Summary) -> impl Iterator<Item = Self> {
+        let packages = summary.packages.iter().map(Self::from_provider);
+        packages.chain(summary.modules.iter().map(Self::from_module))
     }
 }
 
 impl JsonRoot {
-    fn of(root: &RootOutcome) -> Self {
+    fn new(root: &RootOutcome) -> Self {
         let summary = &root.summary;
-        let packages: Vec<_> = JsonPackage::all_of(summary).collect();
-        let error = |error: &Diagnostic| JsonError::of(error);
+        let packages: Vec<_> = JsonPackage::all_in(summary).collect();
+        let error = |error: &Diagnostic| JsonError::new(error);
         Self {
             root: root.name.clone(),
             tool: root.tool.name(),
             summary: JsonSummary {
                 failed: summary.errors().count(),
-                ..JsonSummary::of_packages(&packages)
+                ..JsonSummary::from_packages(&packages)
             },
             errors: summary.failures.iter().map(error).collect(),
         }
@@ -330,7 +340,7 @@ impl JsonRoot {
 }
 
 impl JsonSummary {
-    fn of_packages(packages: &[JsonPackage]) -> Self {
+    fn from_packages(packages: &[JsonPackage]) -> Self {
         let count = |action: Action| {
             packages.iter().filter(|package| package.action == action.name()).count()
         };
@@ -357,9 +367,9 @@ impl JsonSummary {
 }
 
 impl JsonError {
-    fn of(error: &Diagnostic) -> Self {
-        let ErrorReport { message, causes, problems, hints, snippet: _, of_host: _ } =
-            ErrorReport::of(error);
+    fn new(error: &Diagnostic) -> Self {
+        let ErrorReport { message, causes, problems, hints, snippet: _, host_cause_index: _ } =
+            ErrorReport::new(error);
         Self {
             kind: error.exit_code().kind().to_owned(),
             exit_code: error.exit_code().number(),

@@ -11,22 +11,22 @@ type Restore = Box<dyn FnOnce() + Send>;
 /// Set while a prompt is open.
 static RESTORE: Mutex<Option<Restore>> = Mutex::new(None);
 
-pub(super) fn ask_hidden(question: &str) -> io::Result<Secret> {
+pub(super) fn prompt_hidden(question: &str) -> io::Result<Secret> {
     wait_for_foreground();
-    *restore() = saved_settings();
-    let answer = rpassword::prompt_password(question);
+    *lock_restore() = save_settings();
+    let input = rpassword::prompt_password(question);
     restore_terminal();
-    answer.map(Secret::new)
+    input.map(Secret::new)
 }
 
 /// Undoes what an open prompt has changed in the terminal's settings.
 pub fn restore_terminal() {
-    if let Some(restore) = restore().take() {
+    if let Some(restore) = lock_restore().take() {
         restore();
     }
 }
 
-fn restore() -> MutexGuard<'static, Option<Restore>> {
+fn lock_restore() -> MutexGuard<'static, Option<Restore>> {
     RESTORE.lock()
 }
 
@@ -44,7 +44,7 @@ pub(super) fn wait_for_foreground() {
 pub(super) fn wait_for_foreground() {}
 
 #[cfg(unix)]
-fn saved_settings() -> Option<Restore> {
+fn save_settings() -> Option<Restore> {
     use rustix::termios::{OptionalActions, tcgetattr, tcsetattr};
 
     let settings = tcgetattr(io::stdin()).ok()?;
@@ -56,6 +56,6 @@ fn saved_settings() -> Option<Restore> {
 
 /// Shells on this system set the console up again themselves.
 #[cfg(not(unix))]
-fn saved_settings() -> Option<Restore> {
+fn save_settings() -> Option<Restore> {
     None
 }

@@ -13,13 +13,13 @@
 
 use std::fmt;
 
-use crate::secret::masked;
+use crate::secret::redact;
 
 /// The maximum number of characters in a line.
-const LONGEST_LINE: usize = 16 << 10;
+const MAX_LINE_CHARS: usize = 16 << 10;
 
 /// Line prefixes that start a collapsed group in Buildkite's logs.
-const GROUPS: [&str; 4] = ["--- ", "+++ ", "~~~ ", "^^^ "];
+const BUILDKITE_GROUP_PREFIXES: [&str; 4] = ["--- ", "+++ ", "~~~ ", "^^^ "];
 
 /// Lines of text. Each added string becomes exactly one line, whatever it contains.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -70,31 +70,31 @@ impl IntoIterator for Lines {
 
 impl fmt::Display for Lines {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|line| writeln!(f, "{}", one_line(line)))
+        self.0.iter().try_for_each(|line| writeln!(f, "{}", sanitize_line(line)))
     }
 }
 
 /// Prepares a message for printing: a single line, without secrets in URLs and without control
 /// characters.
-pub(super) fn one_line(text: &str) -> String {
+pub(super) fn sanitize_line(text: &str) -> String {
     // Text beyond the limit is not printed, but a secret that begins before the limit may end after
     // it.
-    let end = text.char_indices().nth(2 * LONGEST_LINE);
-    let text = masked(&text[..end.map_or(text.len(), |(end, _)| end)]);
-    match text.char_indices().nth(LONGEST_LINE) {
-        Some((end, _)) => escaped(&text[..end], escape_character) + "…",
-        None => escaped(&text, escape_character),
+    let end = text.char_indices().nth(2 * MAX_LINE_CHARS);
+    let text = redact(&text[..end.map_or(text.len(), |(end, _)| end)]);
+    match text.char_indices().nth(MAX_LINE_CHARS) {
+        Some((end, _)) => escape_unsafe(&text[..end], escape_character) + "…",
+        None => escape_unsafe(&text, escape_character),
     }
 }
 
 /// Whether a text is printed unchanged.
-pub fn is_one_line(text: &str) -> bool {
-    one_line(text) == text
+pub fn is_safe_line(text: &str) -> bool {
+    sanitize_line(text) == text
 }
 
 /// A URL that the user has to open, including its secrets.
-pub(super) fn address_line(address: &str) -> String {
-    escaped(address, escape_character)
+pub(super) fn sanitize_url(url: &str) -> String {
+    escape_unsafe(url, escape_character)
 }
 
 fn escape_character(c: char) -> String {
@@ -107,49 +107,50 @@ fn escape_character(c: char) -> String {
 
 /// Masks the secrets in the strings of a JSON document. Then escapes them, so that parsers read the same
 /// values but terminals and CI systems see no commands. Line breaks between values stay.
-pub(super) fn inert_json(document: &str) -> String {
+pub(super) fn sanitize_json(document: &str) -> String {
     let escape = |c: char| {
         let mut units = [0; 2];
         let units = c.encode_utf16(&mut units).iter();
         let units: Vec<String> = units.map(|unit| format!("\\u{unit:04x}")).collect();
         units.concat()
     };
-    let lines = document.split('\n').map(|line| escaped(&masked_strings(line), escape));
+    let lines = document.split('\n').map(|line| escape_unsafe(&mask_json_strings(line), escape));
     lines.collect::<Vec<String>>().join("\n")
 }
 
-fn masked_strings(mut json: &str) -> String {
-    let mut shown = String::with_capacity(json.len());
+fn mask_json_strings(mut json: &str) -> String {
+    let mut output = String::with_capacity(json.len());
     while let Some(start) = json.find('"') {
         let mut strings = serde_json::Deserializer::from_str(&json[start..]).into_iter::<String>();
         let Some(Ok(string)) = strings.next() else { break };
-        shown.push_str(&json[..start]);
-        shown.push_str(&serde_json::Value::from(masked(&string)).to_string());
+        output.push_str(&json[..start]);
+        output.push_str(&serde_json::Value::from(redact(&string)).to_string());
         json = &json[start + strings.byte_offset()..];
     }
-    shown + json
+    output + json
 }
 
-fn escaped(text: &str, escape: impl Fn(char) -> String) -> String {
-    let mut shown = String::with_capacity(text.len());
-    let mut before = None;
-    let begins_group = GROUPS.iter().any(|group| text.trim_start().starts_with(group));
+fn escape_unsafe(text: &str, escape: impl Fn(char) -> String) -> String {
+    let mut output = String::with_capacity(text.len());
+    let mut previous = None;
+    let begins_group =
+        BUILDKITE_GROUP_PREFIXES.iter().any(|group| text.trim_start().starts_with(group));
     let mut characters = text.chars().peekable();
     while let Some(c) = characters.next() {
         let begins_command = match c {
-            '#' => before == Some('#'),
-            ':' => characters.peek() == Some(&':') && shown.trim_start().is_empty(),
-            '-' | '+' | '~' | '^' => begins_group && shown.trim_start().is_empty(),
+            '#' => previous == Some('#'),
+            ':' => characters.peek() == Some(&':') && output.trim_start().is_empty(),
+            '-' | '+' | '~' | '^' => begins_group && output.trim_start().is_empty(),
             _ => false,
         };
         if begins_command || is_deceptive(c) {
-            shown.push_str(&escape(c));
+            output.push_str(&escape(c));
         } else {
-            shown.push(c);
+            output.push(c);
         }
-        before = Some(c);
+        previous = Some(c);
     }
-    shown
+    output
 }
 
 /// Whether the character breaks a line, controls a terminal, is invisible, or reorders text, which
@@ -172,12 +173,12 @@ mod tests {
     fn every_string_of_a_json_document_is_masked() {
         let document = |url: &str| serde_json::json!({"a": ["x\"y\n", 1], "b": {"any": url}});
         let text = serde_json::to_string_pretty(&document("https://u:pw@a.test/?sig=x")).unwrap();
-        let shown: serde_json::Value = serde_json::from_str(&inert_json(&text)).unwrap();
-        assert_eq!(shown, document("https://***@a.test/?sig=***"));
+        let output: serde_json::Value = serde_json::from_str(&sanitize_json(&text)).unwrap();
+        assert_eq!(output, document("https://***@a.test/?sig=***"));
     }
 
     #[test]
-    fn foreign_text_ends_no_line_and_controls_no_terminal() {
+    fn untrusted_text_cannot_break_lines_or_control_the_terminal() {
         for (text, expected) in [
             ("a\nhint: b\r\n", "a\\nhint: b\\r\\n"),
             ("a\u{2028}b\u{2029}c\u{85}d\u{b}", "a\\u{2028}b\\u{2029}c\\u{85}d\\u{b}"),
@@ -187,20 +188,20 @@ mod tests {
             (" ~~~ x", " \\u{7e}~~ x"),
             ("--tool", "--tool"),
         ] {
-            assert_eq!(one_line(text), expected);
-            assert_eq!(one_line(expected), expected, "twice");
+            assert_eq!(sanitize_line(text), expected);
+            assert_eq!(sanitize_line(expected), expected, "twice");
         }
     }
 
     #[test]
-    fn foreign_text_fills_no_log() {
-        let shown = one_line(&"é".repeat(3 << 20));
-        assert_eq!(shown.chars().count(), LONGEST_LINE + 1);
-        assert!(shown.ends_with("é…"));
+    fn long_text_is_truncated() {
+        let output = sanitize_line(&"é".repeat(3 << 20));
+        assert_eq!(output.chars().count(), MAX_LINE_CHARS + 1);
+        assert!(output.ends_with("é…"));
     }
 
     #[test]
-    fn foreign_text_gives_no_commands_to_a_ci_system() {
+    fn untrusted_text_cannot_inject_ci_commands() {
         for (text, expected) in [
             ("::error::x", "\\u{3a}:error::x"),
             (" \u{a0}::error::x", " \u{a0}\\u{3a}:error::x"),
@@ -208,14 +209,14 @@ mod tests {
             ("###[x]", "#\\u{23}\\u{23}[x]"),
             ("git::https://h ::x #1", "git::https://h ::x #1"),
         ] {
-            assert_eq!(one_line(text), expected);
+            assert_eq!(sanitize_line(text), expected);
         }
     }
 
     #[test]
-    fn json_keeps_its_meaning() {
+    fn sanitized_json_parses_to_the_same_value() {
         let value = serde_json::json!({"a": "##vso[x]\n\u{2028}\u{7f}\u{202e}🙂\u{1}"});
-        let text = inert_json(&format!("{value:#}\n"));
+        let text = sanitize_json(&format!("{value:#}\n"));
         assert_eq!(text, "{\n  \"a\": \"#\\u0023vso[x]\\n\\u2028\\u007f\\u202e🙂\\u0001\"\n}\n");
         assert_eq!(serde_json::from_str::<serde_json::Value>(&text).unwrap(), value);
     }

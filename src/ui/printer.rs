@@ -12,7 +12,7 @@ use crate::ops::PackageOutcome;
 use crate::secret::Secret;
 use crate::ui::error_report::ErrorReport;
 use crate::ui::json_report::{JsonPackage, JsonReport};
-use crate::ui::lines::{Lines, address_line, inert_json, one_line};
+use crate::ui::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
 use crate::ui::snippet;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -50,7 +50,7 @@ pub struct Printer {
     bars: Option<MultiProgress>,
     stdout: Arc<Mutex<dyn Write + Send>>,
     stderr: Arc<Mutex<dyn Write + Send>>,
-    unwritten: Arc<Mutex<Option<io::Error>>>,
+    write_error: Arc<Mutex<Option<io::Error>>>,
     finished: Arc<Mutex<Vec<JsonPackage>>>,
     warned: Arc<Mutex<HashSet<String>>>,
 }
@@ -58,11 +58,15 @@ pub struct Printer {
 impl Printer {
     /// A printer for stdout and stderr of the process.
     pub fn new(options: PrinterOptions) -> Self {
-        Self::to(options, Arc::new(Mutex::new(io::stdout())), Arc::new(Mutex::new(io::stderr())))
+        Self::with_streams(
+            options,
+            Arc::new(Mutex::new(io::stdout())),
+            Arc::new(Mutex::new(io::stderr())),
+        )
     }
 
     /// A printer for other streams.
-    pub fn to(
+    pub fn with_streams(
         options: PrinterOptions,
         stdout: Arc<Mutex<dyn Write + Send>>,
         stderr: Arc<Mutex<dyn Write + Send>>,
@@ -74,7 +78,7 @@ impl Printer {
             bars: bars.then(MultiProgress::new),
             stdout,
             stderr,
-            unwritten: Arc::default(),
+            write_error: Arc::default(),
             finished: Arc::default(),
             warned: Arc::default(),
         }
@@ -104,48 +108,48 @@ impl Printer {
     }
 
     /// Prints a result on stdout, even with `-q`.
-    pub fn answer(&self, lines: impl Into<Lines>) {
-        self.write_answer(&lines.into().to_string());
+    pub fn output(&self, lines: impl Into<Lines>) {
+        self.write_stdout(&lines.into().to_string());
     }
 
     pub fn json(&self, report: &JsonReport) {
         match serde_json::to_string_pretty(report) {
-            Ok(document) => self.write_answer(&format!("{}\n", inert_json(&document))),
-            Err(error) => self.not_written(error.into()),
+            Ok(document) => self.write_stdout(&format!("{}\n", sanitize_json(&document))),
+            Err(error) => self.record_write_error(error.into()),
         }
     }
 
     /// Prints what a run has done on stdout, unless `-q` is given.
     pub fn summary(&self, lines: impl Into<Lines>) {
         if self.options.verbosity >= Verbosity::Normal {
-            self.answer(lines);
+            self.output(lines);
         }
     }
 
     /// Prints a document of our own on stdout, unchanged.
     pub fn document(&self, text: &str) {
-        self.write_answer(text);
+        self.write_stdout(text);
     }
 
-    fn write_answer(&self, text: &str) {
+    fn write_stdout(&self, text: &str) {
         // A closed pipe means that the reader has stopped reading, which is not an error.
         if let Err(error) = Self::write(&self.stdout, text)
             && error.kind() != io::ErrorKind::BrokenPipe
         {
-            self.not_written(error);
+            self.record_write_error(error);
         }
     }
 
-    fn not_written(&self, error: io::Error) {
-        let mut unwritten = self.unwritten.lock();
-        *unwritten = Some(error);
+    fn record_write_error(&self, error: io::Error) {
+        let mut write_error = self.write_error.lock();
+        *write_error = Some(error);
     }
 
     /// Remembers a finished package for the JSON document, in case the run is interrupted.
-    pub(super) fn keep(&self, outcome: &PackageOutcome) {
+    pub(super) fn record_finished(&self, outcome: &PackageOutcome) {
         if self.options.json {
             let mut finished = self.finished.lock();
-            finished.push(JsonPackage::of(outcome));
+            finished.push(JsonPackage::from_provider(outcome));
         }
     }
 
@@ -155,34 +159,34 @@ impl Printer {
     }
 
     /// The error that prevented a result from being written to stdout, if any.
-    pub fn unwritten(&self) -> Option<io::Error> {
-        self.unwritten.lock().take()
+    pub fn take_write_error(&self) -> Option<io::Error> {
+        self.write_error.lock().take()
     }
 
     /// Prints a line on stderr, unless `-q` is given.
     pub fn note(&self, text: &str) {
         if self.options.verbosity >= Verbosity::Normal {
-            self.line(&one_line(text));
+            self.write_stderr_line(&sanitize_line(text));
         }
     }
 
     /// Prints a URL that the user must open on a line of its own on stderr, including its secrets.
     /// Ignores `-q`, because the command cannot continue otherwise.
-    pub fn request(&self, address: &str) {
-        self.line(&address_line(address));
+    pub fn print_url(&self, url: &str) {
+        self.write_stderr_line(&sanitize_url(url));
     }
 
     /// Prints a question on stderr, without a line break.
     pub fn prompt(&self, question: &str) {
         // If stderr fails, there is nowhere to report it.
-        drop(Self::write(&self.stderr, &one_line(question)));
+        drop(Self::write(&self.stderr, &sanitize_line(question)));
     }
 
     /// Prints a secret that the user asked for, unmasked, on stdout.
-    pub fn reveal(&self, secret: &Secret) {
+    pub fn print_secret(&self, secret: &Secret) {
         let written = Self::write(&self.stdout, &format!("{}\n", secret.expose()));
         if let Err(error) = written {
-            self.not_written(error);
+            self.record_write_error(error);
         }
     }
 
@@ -197,23 +201,23 @@ impl Printer {
             return;
         }
         drop(warned);
-        self.line(&self.labelled("warning:", "33", text));
+        self.write_stderr_line(&self.labelled("warning:", "33", text));
     }
 
     /// Prints an error on stderr: message, causes, a blank line, hints.
     pub fn error(&self, error: &Diagnostic) {
-        self.group(&[ErrorReport::of(error)]);
+        self.print_error_group(&[ErrorReport::new(error)]);
     }
 
     /// Prints errors on stderr: those that root modules have in common once. Errors caused by the
     /// same unreachable host share one explanation.
     pub fn errors<'e>(&self, errors: impl IntoIterator<Item = &'e Diagnostic>) {
-        for group in ErrorReport::grouped(ErrorReport::distinct(errors)) {
-            self.group(&group);
+        for group in ErrorReport::group_by_host(ErrorReport::deduplicate(errors)) {
+            self.print_error_group(&group);
         }
     }
 
-    fn group(&self, reports: &[ErrorReport]) {
+    fn print_error_group(&self, reports: &[ErrorReport]) {
         let Some(report) = reports.first() else {
             return;
         };
@@ -222,12 +226,12 @@ impl Printer {
         let mut text = messages.collect::<Vec<_>>().join("\n");
         for cause in &report.causes {
             text.push_str("\n  caused by: ");
-            text.push_str(&one_line(cause));
+            text.push_str(&sanitize_line(cause));
         }
         let reason = report.causes.last().unwrap_or(&report.message);
         let mut details = snippet::render(report.snippet.as_ref(), reason);
         for problem in &report.problems {
-            details.push(one_line(&problem.message));
+            details.push(sanitize_line(&problem.message));
             details.extend(snippet::render(problem.snippet.as_ref(), &problem.message));
         }
         text.extend(details.iter().flat_map(|line| ["\n  ", line]));
@@ -238,20 +242,20 @@ impl Printer {
             text.push('\n');
             text.push_str(&self.labelled("hint:", "36", hint));
         }
-        self.line(&text);
+        self.write_stderr_line(&text);
     }
 
-    /// Prints a decision or request with `-v`, or only with `-vv` if `deep`.
-    pub fn detail(&self, text: &str, deep: bool) {
-        let wanted = if deep { Verbosity::Debug } else { Verbosity::Verbose };
-        if self.options.verbosity >= wanted {
-            self.line(&one_line(text));
+    /// Prints a decision or request with `-v`, or only with `-vv` if `is_debug`.
+    pub fn detail(&self, text: &str, is_debug: bool) {
+        let required = if is_debug { Verbosity::Debug } else { Verbosity::Verbose };
+        if self.options.verbosity >= required {
+            self.write_stderr_line(&sanitize_line(text));
         }
     }
 
     /// A line that starts with a label. Only the label is coloured.
     fn labelled(&self, label: &str, colour: &str, text: &str) -> String {
-        format!("{} {}", self.paint(label, colour), one_line(text))
+        format!("{} {}", self.paint(label, colour), sanitize_line(text))
     }
 
     fn paint(&self, text: &str, colour: &str) -> String {
@@ -262,7 +266,7 @@ impl Printer {
     }
 
     /// Writes text that has already been escaped.
-    fn line(&self, text: &str) {
+    fn write_stderr_line(&self, text: &str) {
         // If stderr fails, there is nowhere to report it.
         let write = || drop(Self::write(&self.stderr, &format!("{text}\n")));
         match &self.bars {
@@ -284,11 +288,11 @@ mod tests {
     use crate::failure::{ExitCode, Problems};
     use crate::ui::Table;
 
-    fn printed(options: PrinterOptions, act: impl Fn(&Printer)) -> (String, String) {
+    fn capture(options: PrinterOptions, act: impl Fn(&Printer)) -> (String, String) {
         let (out, err) = (Arc::new(Mutex::new(Vec::new())), Arc::new(Mutex::new(Vec::new())));
         let stdout: Arc<Mutex<dyn Write + Send>> = out.clone();
         let stderr: Arc<Mutex<dyn Write + Send>> = err.clone();
-        act(&Printer::to(options, stdout, stderr));
+        act(&Printer::with_streams(options, stdout, stderr));
         let text = |stream: &Mutex<Vec<u8>>| String::from_utf8(stream.lock().clone()).unwrap();
         (text(&out), text(&err))
     }
@@ -304,9 +308,9 @@ mod tests {
     }
 
     #[test]
-    fn quiet_still_answers_and_fails() {
-        let (out, err) = printed(options(Verbosity::Quiet, Colour::Off), |printer| {
-            printer.answer("42");
+    fn quiet_still_prints_results_and_errors() {
+        let (out, err) = capture(options(Verbosity::Quiet, Colour::Off), |printer| {
+            printer.output("42");
             printer.note("not shown");
             printer.detail("not shown", false);
             printer.warning("not shown");
@@ -317,8 +321,8 @@ mod tests {
     }
 
     #[test]
-    fn every_problem_has_a_line_and_no_text_has_two() {
-        let (_, err) = printed(options(Verbosity::Normal, Colour::On), |printer| {
+    fn each_problem_takes_exactly_one_line() {
+        let (_, err) = capture(options(Verbosity::Normal, Colour::On), |printer| {
             printer.error(&broken());
         });
         let expected = [
@@ -334,17 +338,17 @@ mod tests {
     }
 
     #[test]
-    fn words_of_strangers_stay_on_one_line_of_every_kind() {
-        let (out, err) = printed(options(Verbosity::Debug, Colour::Off), |printer| {
+    fn untrusted_text_stays_on_one_line_in_every_kind_of_output() {
+        let (out, err) = capture(options(Verbosity::Debug, Colour::Off), |printer| {
             let text = "\n::error::forged\n##vso[x]\u{2028}";
-            printer.answer(text);
+            printer.output(text);
             printer.note(text);
             printer.detail(text, true);
             printer.warning(text);
-            printer.request(text);
+            printer.print_url(text);
             let mut table = Table::new(&["a"]);
-            table.row(vec![text.to_owned()]);
-            printer.answer(table.render());
+            table.add_row(vec![text.to_owned()]);
+            printer.output(table.render());
         });
         for line in out.lines().chain(err.lines()) {
             assert!(!line.trim_start().starts_with("::"), "{out}{err}");

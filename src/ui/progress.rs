@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use crate::address::Tool;
 use crate::document::{PackageId, Verdict};
 use crate::ops::{Action, PackageOutcome, Reporter, Stage};
-use crate::ui::{Printer, Verbosity, bytes};
+use crate::ui::{Printer, Verbosity, format_bytes};
 
 /// Draws bars if the printer supports them, and prints a line for each finished package.
 pub struct ProgressReporter {
@@ -19,18 +19,19 @@ pub struct ProgressReporter {
     tool: Tool,
     bars: Option<Bars>,
     /// The lines about modules and packages so far. Several root modules share most of them.
-    told: Mutex<BTreeSet<String>>,
+    printed: Mutex<BTreeSet<String>>,
 }
 
-const PACKAGE: &str = "{prefix:36!} {wide_bar} {bytes:>9}/{total_bytes:<9} {msg}";
-const UNSIZED: &str = "{prefix:36!} {spinner} {bytes:>9} {msg}";
-const TOTAL: &str = "{prefix} packages {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta} left";
+const PACKAGE_TEMPLATE: &str = "{prefix:36!} {wide_bar} {bytes:>9}/{total_bytes:<9} {msg}";
+const UNKNOWN_SIZE_TEMPLATE: &str = "{prefix:36!} {spinner} {bytes:>9} {msg}";
+const TOTAL_TEMPLATE: &str =
+    "{prefix} packages {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta} left";
 
 /// How often the bars are redrawn while no data arrives.
-const TICK: Duration = Duration::from_millis(200);
+const TICK_INTERVAL: Duration = Duration::from_millis(200);
 
 struct Bars {
-    board: MultiProgress,
+    multi: MultiProgress,
     total: ProgressBar,
     planned: AtomicUsize,
     finished: AtomicUsize,
@@ -38,9 +39,9 @@ struct Bars {
 }
 
 impl Bars {
-    fn new(board: &MultiProgress) -> Self {
+    fn new(multi: &MultiProgress) -> Self {
         Self {
-            board: board.clone(),
+            multi: multi.clone(),
             total: ProgressBar::hidden(),
             planned: AtomicUsize::new(0),
             finished: AtomicUsize::new(0),
@@ -58,93 +59,93 @@ impl Bars {
 impl ProgressReporter {
     pub fn new(printer: Printer, tool: Tool) -> Self {
         let bars = printer.bars().map(Bars::new);
-        Self { printer, tool, bars, told: Mutex::default() }
+        Self { printer, tool, bars, printed: Mutex::default() }
     }
 
     /// Prints a line for the first root module that it is about, and with `-v` for each.
     fn note_once(&self, key: String, text: &str) {
-        let mut told = self.told.lock();
-        let is_new = told.insert(key);
-        drop(told);
+        let mut printed = self.printed.lock();
+        let is_new = printed.insert(key);
+        drop(printed);
         if is_new || self.printer.verbosity() >= Verbosity::Verbose {
             self.printer.note(text);
         }
     }
 
-    fn active(&self, id: &PackageId, act: impl FnOnce(&Bars, &ProgressBar)) {
+    fn with_active_bar(&self, id: &PackageId, update: impl FnOnce(&Bars, &ProgressBar)) {
         let Some(bars) = &self.bars else { return };
         let bar = bars.active.lock().get(id).cloned();
         if let Some(bar) = bar {
-            act(bars, &bar);
+            update(bars, &bar);
         }
     }
 }
 
 impl Reporter for ProgressReporter {
-    fn planned(&self, packages: usize) {
+    fn on_plan(&self, packages: usize) {
         let Some(bars) = &self.bars else { return };
-        bars.board.add(bars.total.clone());
-        bars.total.set_style(style(TOTAL));
+        bars.multi.add(bars.total.clone());
+        bars.total.set_style(style(TOTAL_TEMPLATE));
         bars.planned.store(packages, Ordering::Relaxed);
         bars.show_count();
-        bars.total.enable_steady_tick(TICK);
+        bars.total.enable_steady_tick(TICK_INTERVAL);
     }
 
-    fn started(&self, id: &PackageId) {
+    fn on_download_start(&self, id: &PackageId) {
         let Some(bars) = &self.bars else { return };
-        let bar = ProgressBar::new_spinner().with_style(style(UNSIZED));
-        let bar = bars.board.insert_before(&bars.total, bar);
+        let bar = ProgressBar::new_spinner().with_style(style(UNKNOWN_SIZE_TEMPLATE));
+        let bar = bars.multi.insert_before(&bars.total, bar);
         bar.set_prefix(short_name(id));
-        bar.enable_steady_tick(TICK);
+        bar.enable_steady_tick(TICK_INTERVAL);
         bars.active.lock().insert(id.clone(), bar);
     }
 
-    fn sized(&self, id: &PackageId, bytes: u64) {
-        self.active(id, |bars, bar| {
+    fn on_download_size(&self, id: &PackageId, bytes: u64) {
+        self.with_active_bar(id, |bars, bar| {
             let before = bar.length().unwrap_or(0);
             let total = bars.total.length().unwrap_or(0);
             bars.total.set_length(total.saturating_add(bytes).saturating_sub(before));
             bar.set_length(bytes);
-            bar.set_style(style(PACKAGE));
+            bar.set_style(style(PACKAGE_TEMPLATE));
         });
     }
 
-    fn advanced(&self, id: &PackageId, bytes: u64) {
-        self.active(id, |bars, bar| {
+    fn on_download_progress(&self, id: &PackageId, bytes: u64) {
+        self.with_active_bar(id, |bars, bar| {
             bar.inc(bytes);
             bars.total.inc(bytes);
         });
     }
 
-    fn resumed(&self, id: &PackageId, bytes: u64) {
-        self.advanced(id, bytes);
+    fn on_download_resume(&self, id: &PackageId, bytes: u64) {
+        self.on_download_progress(id, bytes);
         // These bytes say nothing about the speed.
-        self.active(id, |bars, _| bars.total.reset_eta());
+        self.with_active_bar(id, |bars, _| bars.total.reset_eta());
     }
 
-    fn restarted(&self, id: &PackageId) {
-        self.active(id, |bars, bar| {
+    fn on_download_restart(&self, id: &PackageId) {
+        self.with_active_bar(id, |bars, bar| {
             bars.total.set_position(bars.total.position().saturating_sub(bar.position()));
             bar.set_position(0);
         });
     }
 
     fn stage(&self, id: &PackageId, stage: Stage) {
-        self.active(id, |_, bar| {
+        self.with_active_bar(id, |_, bar| {
             bar.set_message(match stage {
-                Stage::Proving => "verifying",
+                Stage::Verifying => "verifying",
                 Stage::Unpacking => "unpacking",
             });
         });
     }
 
-    fn finished(&self, outcome: &PackageOutcome) {
-        self.printer.keep(outcome);
+    fn on_finish(&self, outcome: &PackageOutcome) {
+        self.printer.record_finished(outcome);
         if let Some(bars) = &self.bars {
             let bar = bars.active.lock().remove(&outcome.id);
             if let Some(bar) = bar {
                 bar.finish_and_clear();
-                bars.board.remove(&bar);
+                bars.multi.remove(&bar);
             }
             bars.finished.fetch_add(1, Ordering::Relaxed);
             bars.show_count();
@@ -200,22 +201,23 @@ fn outcome_line(outcome: &PackageOutcome, tool: Tool, verbosity: Verbosity) -> S
     let verdict = outcome.verdict.as_ref().map(|verdict| match verdict {
         Verdict::Signed { expired: false, .. } if !is_detailed => "signed".to_owned(),
         Verdict::Signed { .. } | Verdict::Checksum | Verdict::Unauthenticated => {
-            verdict_words(verdict)
+            describe_verdict(verdict)
         }
     });
-    let size = outcome.size.map(bytes);
-    let facts: Vec<String> = verdict.into_iter().chain(size).collect();
-    let facts = if facts.is_empty() { String::new() } else { format!(" ({})", facts.join(", ")) };
+    let size = outcome.size.map(format_bytes);
+    let details: Vec<String> = verdict.into_iter().chain(size).collect();
+    let details =
+        if details.is_empty() { String::new() } else { format!(" ({})", details.join(", ")) };
     let root = outcome.root.as_ref().filter(|_| is_detailed);
     let root = root.map_or_else(String::new, |root| format!(" in `{root}`"));
     let previous = outcome.previous.as_ref();
     let previous = previous.map_or_else(String::new, |version| format!("{version} -> "));
     let PackageId { addr, version, platform } = &outcome.id;
     let addr = addr.for_display(tool);
-    format!("{verb} `{addr}` {previous}{version} for `{platform}`{root}{facts}")
+    format!("{verb} `{addr}` {previous}{version} for `{platform}`{root}{details}")
 }
 
-pub fn verdict_words(verdict: &Verdict) -> String {
+pub fn describe_verdict(verdict: &Verdict) -> String {
     match verdict {
         Verdict::Signed { key_id, expired: false } => format!("signed by {key_id}"),
         Verdict::Signed { key_id, expired: true } => format!("signed by {key_id}, expired"),
@@ -238,13 +240,13 @@ mod tests {
 
     #[test]
     fn templates_are_valid() {
-        for template in [PACKAGE, UNSIZED, TOTAL] {
+        for template in [PACKAGE_TEMPLATE, UNKNOWN_SIZE_TEMPLATE, TOTAL_TEMPLATE] {
             ProgressStyle::with_template(template).unwrap();
         }
     }
 
     #[test]
-    fn a_line_tells_action_verdict_and_size() {
+    fn outcome_line_shows_action_verdict_and_size() {
         let id = PackageId {
             addr: crate::address::ProviderAddr::parse_canonical("registry.terraform.io/acme/net")
                 .unwrap(),
@@ -252,7 +254,7 @@ mod tests {
             platform: "linux_amd64".parse().unwrap(),
         };
         let verdict = Verdict::Signed { key_id: "0123456789ABCDEF".to_owned(), expired: false };
-        let outcome = PackageOutcome::done(id, Action::Mirrored, Some(verdict), Some(2048));
+        let outcome = PackageOutcome::new(id, Action::Mirrored, Some(verdict), Some(2048));
         let outcome = PackageOutcome {
             previous: "0.9.0".parse().ok(),
             root: Some("envs/prod".to_owned()),

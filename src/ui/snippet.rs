@@ -7,8 +7,8 @@
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer};
 
 use crate::failure::Snippet;
-use crate::secret::masked_url;
-use crate::ui::lines::one_line;
+use crate::secret::redact_url;
+use crate::ui::lines::sanitize_line;
 
 /// How many characters of a line are read. The renderer cuts it further, around the marker.
 const MAX_LINE_LEN: usize = 2000;
@@ -79,7 +79,7 @@ pub(super) fn render(snippet: Option<&Snippet>, message: &str) -> Vec<String> {
     let marker = AnnotationKind::Primary.span(marker.unwrap_or(text.len()..text.len()));
     let source = annotate_snippets::Snippet::source(&text).line_start(snippet.position.line);
     let group = Group::with_level(Level::ERROR).element(source.annotation(marker));
-    Renderer::plain().render(&[group]).lines().map(one_line).collect()
+    Renderer::plain().render(&[group]).lines().map(sanitize_line).collect()
 }
 
 /// The length of the string, comment, word or single character at the start of `text`.
@@ -145,7 +145,7 @@ impl<'t> TokenFilter<'t> {
             self.mask_word(token, rest).to_owned()
         };
         self.previous = token;
-        one_line(&text)
+        sanitize_line(&text)
     }
 
     fn mask_string(&mut self, token: &str, rest: &str) -> String {
@@ -161,7 +161,7 @@ impl<'t> TokenFilter<'t> {
         let is_whole = !content.contains("${") && rest.chars().next().is_none_or(is_separator);
         if is_name || content.is_empty() || (is_whole && self.shows_strings) || self.quotes(content)
         {
-            return format!("\"{}\"", masked_url(content));
+            return format!("\"{}\"", redact_url(content));
         }
         format!("\"{MASK}\"")
     }

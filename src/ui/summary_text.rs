@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME, PackageId};
-use crate::ops::{Action, RootOutcome, Summary, TreeSummary};
+use crate::ops::{Action, RootOutcome, RootsSummary, Summary};
 use crate::ui::error_report::ErrorReport;
-use crate::ui::words::listed;
-use crate::ui::{Lines, Table, Verbosity, bytes, counted};
+use crate::ui::words::format_list;
+use crate::ui::{Lines, Table, Verbosity, format_bytes, pluralize};
 
 /// What a command counts in its summary.
 #[derive(Debug, Clone, Copy)]
-pub enum Totals {
+pub enum SummaryFormat {
     /// `install`: providers, and the time since its start.
     Providers { since: Instant },
     /// Other commands: packages and their sizes.
@@ -31,64 +31,64 @@ const ACTIONS: [(Action, &str); 9] = [
 ];
 
 /// The length of a list of root modules that fits into the summary, which has 80 columns.
-const SHORT: usize = 30;
+const MAX_ROOT_LIST_LEN: usize = 30;
 
-impl Totals {
+impl SummaryFormat {
     /// The summary of a run, e.g. `mirrored 3 packages (12.0 MiB) and 1 module, 2 failures`.
     pub fn lines(self, summary: &Summary) -> Lines {
-        self.of_roots(&[(None, summary)])
+        self.lines_for_roots(&[(None, summary)])
     }
 
     /// The summary of a run over several root modules, with `-v` after one for each.
-    pub fn tree_lines(self, tree: &TreeSummary, verbosity: Verbosity) -> Lines {
+    pub fn tree_lines(self, tree: &RootsSummary, verbosity: Verbosity) -> Lines {
         let line = |root: &RootOutcome| {
-            format!("`{}`: {}", root.name, joined(&self.parts(&[&root.summary])))
+            format!("`{}`: {}", root.name, join_parts(&self.parts(&[&root.summary])))
         };
         let roots = tree.roots.iter().filter(|_| verbosity >= Verbosity::Verbose);
         let mut lines: Lines = roots.map(line).collect();
         let roots = tree.roots.iter().map(|root| (Some(root.name.as_str()), &root.summary));
-        lines.extend(self.of_roots(&roots.collect::<Vec<_>>()));
+        lines.extend(self.lines_for_roots(&roots.collect::<Vec<_>>()));
         lines
     }
 
     /// One line for everything, and one for each kind of lock file that was written.
-    fn of_roots(self, roots: &[(Option<&str>, &Summary)]) -> Lines {
+    fn lines_for_roots(self, roots: &[(Option<&str>, &Summary)]) -> Lines {
         let summaries: Vec<&Summary> = roots.iter().map(|(_, summary)| *summary).collect();
         let (mut parts, written) = (self.parts(&summaries), written_lines(roots));
         if let Some(first) = parts.first_mut() {
-            first.push_str(&self.circumstances(roots));
+            first.push_str(&self.location_and_duration(roots));
         }
-        let has_news = !parts.is_empty() || written.is_empty();
-        has_news.then(|| joined(&parts)).into_iter().chain(written).collect()
+        let needs_summary_line = !parts.is_empty() || written.is_empty();
+        needs_summary_line.then(|| join_parts(&parts)).into_iter().chain(written).collect()
     }
 
     /// Where the most important action was done, and how fast.
-    fn circumstances(self, roots: &[(Option<&str>, &Summary)]) -> String {
+    fn location_and_duration(self, roots: &[(Option<&str>, &Summary)]) -> String {
         let is_done = |action: &Action| roots.iter().any(|(_, it)| has_any(it, *action));
         let Some(action) = ACTIONS.iter().map(|(action, _)| *action).find(is_done) else {
             return String::new();
         };
-        let place = self.place(roots, action);
+        let location = self.roots_suffix(roots, action);
         match self {
             Self::Providers { since } => {
-                format!("{place} in {:.1} s", since.elapsed().as_secs_f64())
+                format!("{location} in {:.1} s", since.elapsed().as_secs_f64())
             }
-            Self::Packages => place,
+            Self::Packages => location,
         }
     }
 
     /// The root modules with this action. The lines for written lock files name them, too.
-    fn place(self, roots: &[(Option<&str>, &Summary)], action: Action) -> String {
+    fn roots_suffix(self, roots: &[(Option<&str>, &Summary)], action: Action) -> String {
         let names =
             roots.iter().filter(|(_, it)| has_any(it, action)).filter_map(|(root, _)| *root);
         let names: Vec<String> = names.map(|root| format!("`{root}`")).collect();
         let preposition = if action == Action::Installed { "into" } else { "in" };
         match (self, names.join(", ")) {
             (_, list) if list.is_empty() => list,
-            (Self::Providers { .. }, list) if list.len() <= SHORT => {
+            (Self::Providers { .. }, list) if list.len() <= MAX_ROOT_LIST_LEN => {
                 format!(" {preposition} {list}")
             }
-            _ => format!(" {preposition} {}", counted(names.len(), "root module")),
+            _ => format!(" {preposition} {}", pluralize(names.len(), "root module")),
         }
     }
 
@@ -101,22 +101,22 @@ impl Totals {
             let modules: BTreeSet<_> =
                 modules.map(|outcome| (&outcome.key, &outcome.source, &outcome.version)).collect();
             let modules = Some(modules.len()).filter(|count| *count > 0);
-            let modules = modules.map(|count| counted(count, "module"));
-            let things: Vec<String> =
-                self.packages(summaries, *action).into_iter().chain(modules).collect();
-            (!things.is_empty()).then(|| format!("{verb} {}", things.join(" and ")))
+            let modules = modules.map(|count| pluralize(count, "module"));
+            let counts: Vec<String> =
+                self.package_count(summaries, *action).into_iter().chain(modules).collect();
+            (!counts.is_empty()).then(|| format!("{verb} {}", counts.join(" and ")))
         };
         let mut parts: Vec<String> = ACTIONS.iter().filter_map(part).collect();
         let errors = summaries.iter().flat_map(|it| it.errors());
-        let failed = ErrorReport::distinct(errors).len();
+        let failed = ErrorReport::deduplicate(errors).len();
         if failed > 0 {
-            parts.push(counted(failed, "failure"));
+            parts.push(pluralize(failed, "failure"));
         }
         parts
     }
 
     /// Counts the packages with this action, if there are any.
-    fn packages(self, summaries: &[&Summary], action: Action) -> Option<String> {
+    fn package_count(self, summaries: &[&Summary], action: Action) -> Option<String> {
         let packages = summaries.iter().flat_map(|it| &it.packages);
         let packages = packages.filter(|outcome| outcome.action == action);
         let ids: BTreeSet<&PackageId> = packages.map(|outcome| &outcome.id).collect();
@@ -126,14 +126,14 @@ impl Totals {
         Some(match self {
             Self::Providers { .. } => {
                 let providers: BTreeSet<_> = ids.iter().map(|id| (&id.addr, &id.version)).collect();
-                counted(providers.len(), "provider")
+                pluralize(providers.len(), "provider")
             }
-            Self::Packages => counted(ids.len(), "package") + &size_words(summaries, action),
+            Self::Packages => pluralize(ids.len(), "package") + &size_suffix(summaries, action),
         })
     }
 }
 
-fn joined(parts: &[String]) -> String {
+fn join_parts(parts: &[String]) -> String {
     if parts.is_empty() { "nothing to do".to_owned() } else { parts.join(", ") }
 }
 
@@ -144,13 +144,14 @@ fn has_any(summary: &Summary, action: Action) -> bool {
 /// One line for each kind of lock file, with the names of the root modules.
 fn written_lines(summaries: &[(Option<&str>, &Summary)]) -> Vec<String> {
     let line = |file| {
-        let written = summaries.iter().filter(|(_, summary)| summary.written.contains(&file));
+        let written =
+            summaries.iter().filter(|(_, summary)| summary.written_lock_files.contains(&file));
         let roots: Vec<Option<&str>> = written.map(|(root, _)| *root).collect();
         let names = roots.iter().flatten().map(|root| format!("`{root}`"));
         let names: Vec<String> = names.collect();
-        let places =
-            if names.is_empty() { String::new() } else { format!(" in {}", listed(&names)) };
-        (!roots.is_empty()).then(|| format!("wrote `{file}`{places}"))
+        let suffix =
+            if names.is_empty() { String::new() } else { format!(" in {}", format_list(&names)) };
+        (!roots.is_empty()).then(|| format!("wrote `{file}`{suffix}"))
     };
     [LOCK_FILE_NAME, MODULE_LOCK_NAME].into_iter().filter_map(line).collect()
 }
@@ -163,24 +164,24 @@ pub fn plan_lines(summary: &Summary) -> Lines {
 /// The same with more columns for packages.
 pub fn plan_lines_with(
     summary: &Summary,
-    titles: &[&str],
-    more: impl Fn(&PackageId) -> Vec<String>,
+    extra_headers: &[&str],
+    extra_cells: impl Fn(&PackageId) -> Vec<String>,
 ) -> Lines {
-    let usual = ["action", "address", "version", "platform", "size"];
-    let mut table = Table::new(&[&usual, titles].concat());
+    let headers = ["action", "address", "version", "platform", "size"];
+    let mut table = Table::new(&[&headers, extra_headers].concat());
     for outcome in &summary.packages {
         let cells = vec![
-            planned(outcome.action).to_owned(),
+            plan_verb(outcome.action).to_owned(),
             outcome.id.addr.to_string(),
             outcome.id.version.to_string(),
             outcome.id.platform.to_string(),
-            outcome.size.map_or_else(|| "?".to_owned(), bytes),
+            outcome.size.map_or_else(|| "?".to_owned(), format_bytes),
         ];
-        table.row([cells, more(&outcome.id)].concat());
+        table.add_row([cells, extra_cells(&outcome.id)].concat());
     }
     for outcome in &summary.modules {
-        table.row(vec![
-            planned(outcome.action).to_owned(),
+        table.add_row(vec![
+            plan_verb(outcome.action).to_owned(),
             outcome.source.clone(),
             outcome.version.clone().unwrap_or_default(),
             String::new(),
@@ -190,7 +191,7 @@ pub fn plan_lines_with(
     table.render()
 }
 
-fn planned(action: Action) -> &'static str {
+fn plan_verb(action: Action) -> &'static str {
     match action {
         Action::Installed => "install",
         Action::Mirrored => "mirror",
@@ -206,7 +207,7 @@ fn planned(action: Action) -> &'static str {
 
 /// The total size of the packages with this action. Packages used by several root modules count
 /// once.
-fn size_words(summaries: &[&Summary], action: Action) -> String {
+fn size_suffix(summaries: &[&Summary], action: Action) -> String {
     let outcomes = summaries.iter().flat_map(|summary| &summary.packages);
     let outcomes = outcomes.filter(|outcome| outcome.action == action);
     let mut sizes: BTreeMap<&PackageId, Option<u64>> = BTreeMap::new();
@@ -217,7 +218,7 @@ fn size_words(summaries: &[&Summary], action: Action) -> String {
     let all = sizes.values().flatten().sum();
     match (all, sizes.values().all(Option::is_some)) {
         (0, _) => String::new(),
-        (size, true) => format!(" ({})", bytes(size)),
-        (size, false) => format!(" (at least {})", bytes(size)),
+        (size, true) => format!(" ({})", format_bytes(size)),
+        (size, false) => format!(" (at least {})", format_bytes(size)),
     }
 }

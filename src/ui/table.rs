@@ -1,9 +1,9 @@
 //! Plain tables: columns padded to their widest cell, without borders, readable without colours.
 
-use crate::ui::lines::{Lines, one_line};
+use crate::ui::lines::{Lines, sanitize_line};
 
 /// Longer cells are cut; the JSON report has the full text.
-const LONGEST_CELL: usize = 400;
+const MAX_CELL_CHARS: usize = 400;
 
 #[derive(Debug, Clone)]
 pub struct Table {
@@ -17,12 +17,12 @@ impl Table {
 
     /// Adds a row. Missing cells are empty. Long cells are cut, because their text may come from a
     /// registry.
-    pub fn row(&mut self, cells: Vec<String>) {
-        let cut = |cell: String| match cell.char_indices().nth(LONGEST_CELL) {
-            Some((end, _)) => format!("{}…", one_line(&cell[..end])),
-            None => one_line(&cell),
+    pub fn add_row(&mut self, cells: Vec<String>) {
+        let truncate = |cell: String| match cell.char_indices().nth(MAX_CELL_CHARS) {
+            Some((end, _)) => format!("{}…", sanitize_line(&cell[..end])),
+            None => sanitize_line(&cell),
         };
-        self.rows.push(cells.into_iter().map(cut).collect());
+        self.rows.push(cells.into_iter().map(truncate).collect());
     }
 
     /// One line per row, without trailing spaces.
@@ -35,16 +35,16 @@ impl Table {
         let widths: Vec<usize> = (0..columns).map(width).collect();
         let line = |row: &Vec<String>| {
             let cells = row.iter().zip(&widths);
-            let cells = cells.map(|(cell, &width)| padded(cell, width));
+            let cells = cells.map(|(cell, &width)| pad(cell, width));
             cells.collect::<Vec<_>>().join("  ").trim_end().to_owned()
         };
         self.rows.iter().map(line).collect()
     }
 }
 
-fn padded(cell: &str, width: usize) -> String {
-    let blanks = width.saturating_sub(cell.chars().count());
-    format!("{cell}{}", " ".repeat(blanks))
+fn pad(cell: &str, width: usize) -> String {
+    let padding = width.saturating_sub(cell.chars().count());
+    format!("{cell}{}", " ".repeat(padding))
 }
 
 #[cfg(test)]
@@ -52,18 +52,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cells_of_strangers_are_cut() {
+    fn long_cells_are_truncated() {
         let mut table = Table::new(&["a", "b"]);
-        table.row(vec!["x".repeat(70_000), "y".to_owned()]);
+        table.add_row(vec!["x".repeat(70_000), "y".to_owned()]);
         let text = table.render().to_string();
-        assert!(text.ends_with(&format!("{}…  y\n", "x".repeat(LONGEST_CELL))));
+        assert!(text.ends_with(&format!("{}…  y\n", "x".repeat(MAX_CELL_CHARS))));
     }
 
     #[test]
-    fn columns_align_and_lines_end_without_blanks() {
+    fn columns_align_without_trailing_spaces() {
         let mut table = Table::new(&["version", "platforms"]);
-        table.row(vec!["1.0.0-beta1".to_owned(), "linux_amd64".to_owned()]);
-        table.row(vec!["2.0.0".to_owned(), String::new()]);
+        table.add_row(vec!["1.0.0-beta1".to_owned(), "linux_amd64".to_owned()]);
+        table.add_row(vec!["2.0.0".to_owned(), String::new()]);
         assert_eq!(
             table.render().to_string(),
             "version      platforms\n1.0.0-beta1  linux_amd64\n2.0.0\n"

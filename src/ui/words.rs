@@ -1,20 +1,20 @@
 //! Formats counts and sizes.
 
 /// A count with its noun: `1 package`, `2 packages`.
-pub fn counted(count: usize, noun: &str) -> String {
+pub fn pluralize(count: usize, noun: &str) -> String {
     if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
 }
 
 /// The first few of many texts.
-pub fn listed(texts: &[String]) -> String {
-    const MOST: usize = 10;
-    let (first, rest) = texts.split_at(texts.len().min(MOST));
+pub fn format_list(texts: &[String]) -> String {
+    const MAX_ITEMS: usize = 10;
+    let (first, rest) = texts.split_at(texts.len().min(MAX_ITEMS));
     let first = first.join(", ");
     if rest.is_empty() { first } else { format!("{first} and {} more", rest.len()) }
 }
 
 /// A size for people, e.g. `17 B` or `1.2 MiB`.
-pub fn bytes(size: u64) -> String {
+pub fn format_bytes(size: u64) -> String {
     const UNITS: [(&str, u64); 3] = [("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
     for (unit, factor) in UNITS {
         if size >= factor {
@@ -31,12 +31,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn counts_and_sizes_read_well() {
-        assert_eq!(counted(1, "package"), "1 package");
-        assert_eq!(counted(0, "package"), "0 packages");
+    fn counts_lists_and_sizes_are_formatted() {
+        assert_eq!(pluralize(1, "package"), "1 package");
+        assert_eq!(pluralize(0, "package"), "0 packages");
         let texts = vec!["a".to_owned(); 12];
-        assert_eq!(listed(&texts[..2]), "a, a");
-        assert!(listed(&texts).ends_with("a, a and 2 more"));
+        assert_eq!(format_list(&texts[..2]), "a, a");
+        assert!(format_list(&texts).ends_with("a, a and 2 more"));
         for (size, text) in [
             (0, "0 B"),
             (1023, "1023 B"),
@@ -44,7 +44,7 @@ mod tests {
             (1 << 20, "1.0 MiB"),
             (1 << 34, "16.0 GiB"),
         ] {
-            assert_eq!(bytes(size), text);
+            assert_eq!(format_bytes(size), text);
         }
     }
 }

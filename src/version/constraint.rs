@@ -62,7 +62,7 @@ impl Constraint {
     ///
     /// When prereleases are included, `~>` still excludes those of its upper bound: `~> 1.0` never
     /// matches `2.0.0-beta1`. An explicit `< 2.0.0` does match it, because its precedence is lower.
-    pub(super) fn holds(&self, version: &Version, prereleases: Prereleases) -> bool {
+    pub(super) fn matches(&self, version: &Version, prereleases: Prereleases) -> bool {
         let boundary = self.boundary();
         let order = version.cmp_precedence(&boundary);
         match self.op {
@@ -73,15 +73,15 @@ impl Constraint {
             ConstraintOp::Less => order == Ordering::Less,
             ConstraintOp::LessOrEqual => order != Ordering::Greater,
             ConstraintOp::PessimisticMinor | ConstraintOp::PessimisticPatch => {
-                order != Ordering::Less && self.is_below_upper(version, prereleases)
+                order != Ordering::Less && self.is_below_upper_bound(version, prereleases)
             }
         }
     }
 
     /// Whether `version` is below the upper bound of `~>` (facts 11.5). If the bound exceeds 64
     /// bits, there is no limit.
-    fn is_below_upper(&self, version: &Version, prereleases: Prereleases) -> bool {
-        let Some(upper) = self.upper() else {
+    fn is_below_upper_bound(&self, version: &Version, prereleases: Prereleases) -> bool {
+        let Some(upper) = self.upper_bound() else {
             return true;
         };
         match prereleases {
@@ -90,7 +90,7 @@ impl Constraint {
         }
     }
 
-    fn upper(&self) -> Option<Version> {
+    fn upper_bound(&self) -> Option<Version> {
         if self.op == ConstraintOp::PessimisticPatch {
             let minor = self.minor.unwrap_or(0).checked_add(1)?;
             return Some(Version::new(self.major, minor, 0));
@@ -100,12 +100,12 @@ impl Constraint {
 
     /// The order of terms in lock files: by boundary, metadata, then operator (facts 11.8).
     pub(super) fn cmp_canonical(&self, other: &Self) -> Ordering {
-        let (one, two) = (self.boundary(), other.boundary());
-        one.cmp(&two).then_with(|| self.op.rank().cmp(&other.op.rank()))
+        let (left, right) = (self.boundary(), other.boundary());
+        left.cmp(&right).then_with(|| self.op.rank().cmp(&other.op.rank()))
     }
 
     /// Whether both terms are equal once missing numbers are filled in.
-    pub(super) fn is_same(&self, other: &Self) -> bool {
+    pub(super) fn is_equivalent(&self, other: &Self) -> bool {
         self.op == other.op && self.boundary() == other.boundary()
     }
 }
@@ -126,7 +126,7 @@ impl ConstraintOp {
     }
 
     /// The operator in canonical text, with the space after it.
-    fn canonical(self) -> &'static str {
+    fn canonical_prefix(self) -> &'static str {
         match self {
             Self::Equal => "",
             Self::NotEqual => "!= ",
@@ -142,7 +142,7 @@ impl ConstraintOp {
 impl fmt::Display for Constraint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let minor = self.minor.unwrap_or(0);
-        write!(f, "{}{}.{minor}", self.op.canonical(), self.major)?;
+        write!(f, "{}{}.{minor}", self.op.canonical_prefix(), self.major)?;
         if self.op != ConstraintOp::PessimisticMinor {
             write!(f, ".{}", self.patch.unwrap_or(0))?;
         }

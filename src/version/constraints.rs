@@ -5,8 +5,8 @@ use std::fmt;
 use std::str::FromStr;
 
 use super::constraint::{Constraint, ConstraintOp, Prereleases};
-use super::scan::{Scanned, scan};
-use super::{ConstraintsError, TermProblem, Version};
+use super::scan::{VersionParts, scan};
+use super::{ConstraintsError, TermErrorKind, Version};
 
 /// Longer operators come before those that they begin with.
 const OPERATORS: [(&str, ConstraintOp); 7] = [
@@ -66,9 +66,9 @@ impl VersionConstraints {
     }
 
     /// Whether `version` is 0.0.0, and only that keeps it from being allowed.
-    pub fn refuses_as_zero(&self, version: &Version) -> bool {
-        let holds = |term: &Constraint| term.holds(version, Prereleases::ExactOnly);
-        version.is_unspecified() && self.terms.iter().all(holds)
+    pub fn rejects_only_as_zero(&self, version: &Version) -> bool {
+        let matches = |term: &Constraint| term.matches(version, Prereleases::ExactOnly);
+        version.is_unspecified() && self.terms.iter().all(matches)
     }
 
     /// The allowed versions of `available`, in the same order.
@@ -88,7 +88,7 @@ impl VersionConstraints {
         available.into_iter().filter(move |version| {
             !version.is_unspecified()
                 && may_match(version)
-                && self.terms.iter().all(|term| term.holds(version, prereleases))
+                && self.terms.iter().all(|term| term.matches(version, prereleases))
         })
     }
 
@@ -117,7 +117,7 @@ impl FromStr for VersionConstraints {
     type Err = ConstraintsError;
 
     fn from_str(text: &str) -> Result<Self, ConstraintsError> {
-        let refuse = |term: &str, problem| ConstraintsError {
+        let error = |term: &str, problem| ConstraintsError {
             text: text.to_owned(),
             term: term.to_owned(),
             problem,
@@ -127,45 +127,46 @@ impl FromStr for VersionConstraints {
             return Ok(Self::default());
         }
         // A trailing comma is allowed, but a leading or double comma is not (facts 11.3).
-        let listed = trimmed.strip_suffix(',').unwrap_or(trimmed);
-        if listed.split(',').nth(MAX_TERMS).is_some() {
-            return Err(refuse("", TermProblem::TooMany));
+        let term_list = trimmed.strip_suffix(',').unwrap_or(trimmed);
+        if term_list.split(',').nth(MAX_TERMS).is_some() {
+            return Err(error("", TermErrorKind::TooMany));
         }
-        let terms = listed
+        let terms = term_list
             .split(',')
-            .map(|term| parse_term(term.trim()).map_err(|problem| refuse(term.trim(), problem)))
+            .map(|term| parse_term(term.trim()).map_err(|problem| error(term.trim(), problem)))
             .collect::<Result<_, _>>()?;
         Ok(Self { terms })
     }
 }
 
 /// Parses `[OPERATOR][one space]VERSION`.
-fn parse_term(term: &str) -> Result<Constraint, TermProblem> {
+fn parse_term(term: &str) -> Result<Constraint, TermErrorKind> {
     if term.is_empty() {
-        return Err(TermProblem::Empty);
+        return Err(TermErrorKind::Empty);
     }
     let (op, number) = OPERATORS
         .into_iter()
-        .find_map(|(sign, op)| Some((op, term.strip_prefix(sign)?)))
+        .find_map(|(symbol, op)| Some((op, term.strip_prefix(symbol)?)))
         .map_or((ConstraintOp::Equal, term), |(op, rest)| {
             (op, rest.strip_prefix(' ').unwrap_or(rest))
         });
-    let scanned = scan(number).map_err(|problem| TermProblem::of_scan(term, number, problem))?;
-    Ok(build(op, &scanned))
+    let scanned =
+        scan(number).map_err(|problem| TermErrorKind::from_scan_error(term, number, problem))?;
+    Ok(build_term(op, &scanned))
 }
 
 /// Builds the term. The meaning of `~>` depends on how many numbers were written (facts 11.5).
-fn build(op: ConstraintOp, scanned: &Scanned) -> Constraint {
+fn build_term(op: ConstraintOp, scanned: &VersionParts) -> Constraint {
     let is_patch = op == ConstraintOp::PessimisticMinor && scanned.numbers.len() == 3;
     let op = if is_patch { ConstraintOp::PessimisticPatch } else { op };
     // Before a prerelease or build part, missing numbers are zero.
-    let is_full = !scanned.pre.is_empty() || !scanned.meta.is_empty();
-    let filler = is_full.then_some(0);
+    let has_suffix = !scanned.pre.is_empty() || !scanned.meta.is_empty();
+    let default_number = has_suffix.then_some(0);
     Constraint {
         op,
         major: scanned.number(0).unwrap_or(0),
-        minor: scanned.number(1).or(filler),
-        patch: scanned.number(2).or(filler),
+        minor: scanned.number(1).or(default_number),
+        patch: scanned.number(2).or(default_number),
         pre: scanned.pre.clone(),
         meta: scanned.meta.clone(),
     }
@@ -175,7 +176,7 @@ impl fmt::Display for VersionConstraints {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut terms: Vec<&Constraint> = self.terms.iter().collect();
         terms.sort_by(|one, other| one.cmp_canonical(other));
-        terms.dedup_by(|one, other| one.is_same(other));
+        terms.dedup_by(|one, other| one.is_equivalent(other));
         for (index, term) in terms.into_iter().enumerate() {
             if index > 0 {
                 f.write_str(", ")?;
@@ -256,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn choice_among_build_metadata_does_not_depend_on_order() {
+    fn selection_among_build_metadata_does_not_depend_on_order() {
         let mut available = ["1.0.0+a", "1.0.0+c", "1.0.0+b"].map(version);
         for _ in 0..3 {
             available.rotate_left(1);

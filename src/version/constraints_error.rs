@@ -1,41 +1,41 @@
 //! Errors of version constraints, and how Terraform writes what was meant.
 
-use super::scan::ScanProblem;
+use super::scan::ScanError;
 use crate::failure::{Classification, Classify, ExitCode};
 
 /// The invalid term, and what is wrong with it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{text}` is not a version constraint: {}", problem.phrase(term))]
+#[error("`{text}` is not a version constraint: {}", problem.describe(term))]
 pub struct ConstraintsError {
     pub text: String,
     /// The term, without surrounding whitespace.
     pub term: String,
-    pub problem: TermProblem,
+    pub problem: TermErrorKind,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TermProblem {
+pub enum TermErrorKind {
     /// Nothing before the first comma or between two commas.
     Empty,
     /// More terms than any real constraint has.
     TooMany,
     /// An operator from another tool, with Terraform's equivalent if there is one.
-    ForeignOperator(Option<&'static str>),
+    UnsupportedOperator(Option<&'static str>),
     /// Several terms without commas between them, or alternatives.
     SeveralTerms,
     /// `*` or `x` in place of a number.
     Wildcard,
     /// Tabs, or more than one space, after the operator.
-    Blanks,
-    Prefix,
+    ExtraWhitespace,
+    VPrefix,
     /// Any other problem with the version number, as a phrase for the message.
-    Number(&'static str),
+    InvalidNumber(&'static str),
 }
 
-impl TermProblem {
+impl TermErrorKind {
     /// Recognises common mistakes in `term`. `number` is the rest of the term after the operator.
-    pub(super) fn of_scan(term: &str, number: &str, problem: ScanProblem) -> Self {
-        const FOREIGN: [(&str, Option<&str>); 7] = [
+    pub(super) fn from_scan_error(term: &str, number: &str, problem: ScanError) -> Self {
+        const UNSUPPORTED_OPERATORS: [(&str, Option<&str>); 7] = [
             ("==", Some("=")),
             ("=>", Some(">=")),
             ("=<", Some("<=")),
@@ -44,38 +44,40 @@ impl TermProblem {
             ("≥", Some(">=")),
             ("≤", Some("<=")),
         ];
-        let foreign = FOREIGN.iter().find(|(sign, _)| term.starts_with(sign));
-        if let Some((_, instead)) = foreign
+        let unsupported = UNSUPPORTED_OPERATORS.iter().find(|(symbol, _)| term.starts_with(symbol));
+        if let Some((_, replacement)) = unsupported
             && !term.starts_with("~>")
         {
-            return Self::ForeignOperator(*instead);
+            return Self::UnsupportedOperator(*replacement);
         }
         if number.starts_with(char::is_whitespace) {
-            return Self::Blanks;
+            return Self::ExtraWhitespace;
         }
         if number.contains(char::is_whitespace) || number.contains('|') {
             return Self::SeveralTerms;
         }
-        if problem == ScanProblem::Prefix {
-            return Self::Prefix;
+        if problem == ScanError::VPrefix {
+            return Self::VPrefix;
         }
         let is_wildcard = |part: &str| matches!(part, "*" | "x" | "X");
         if number.split('.').any(is_wildcard) {
             return Self::Wildcard;
         }
-        Self::Number(problem.phrase())
+        Self::InvalidNumber(problem.description())
     }
 
-    fn phrase(self, term: &str) -> String {
+    fn describe(self, term: &str) -> String {
         match self {
             Self::Empty => "there is no term before a comma".to_owned(),
             Self::TooMany => "it has too many terms".to_owned(),
-            Self::ForeignOperator(_) => format!("`{term}` has an operator that Terraform lacks"),
+            Self::UnsupportedOperator(_) => {
+                format!("`{term}` has an operator that Terraform lacks")
+            }
             Self::SeveralTerms => format!("`{term}` is more than one term"),
             Self::Wildcard => format!("`{term}` has a wildcard in place of a number"),
-            Self::Blanks => format!("`{term}` has more than one space after its operator"),
-            Self::Prefix => format!("`{term}` has a `v` before its number"),
-            Self::Number(phrase) => format!("`{term}` {phrase}"),
+            Self::ExtraWhitespace => format!("`{term}` has more than one space after its operator"),
+            Self::VPrefix => format!("`{term}` has a `v` before its number"),
+            Self::InvalidNumber(description) => format!("`{term}` {description}"),
         }
     }
 }
@@ -83,23 +85,23 @@ impl TermProblem {
 impl Classify for ConstraintsError {
     fn classify(&self) -> Classification {
         match self.problem {
-            TermProblem::ForeignOperator(Some(instead)) => {
-                ExitCode::Usage.hint(format!("use `{instead}` instead"))
+            TermErrorKind::UnsupportedOperator(Some(replacement)) => {
+                ExitCode::Usage.hint(format!("use `{replacement}` instead"))
             }
-            TermProblem::SeveralTerms if self.term.contains('|') => ExitCode::Usage
+            TermErrorKind::SeveralTerms if self.term.contains('|') => ExitCode::Usage
                 .hint("Terraform does not support alternatives; use a range, e.g. `>= 1.0, < 3.0`"),
-            TermProblem::SeveralTerms => {
+            TermErrorKind::SeveralTerms => {
                 ExitCode::Usage.hint("separate terms with commas, e.g. `>= 1.0, < 2.0`")
             }
-            TermProblem::Wildcard => ExitCode::Usage.hint(
+            TermErrorKind::Wildcard => ExitCode::Usage.hint(
                 "use `~> 1.2.0` for `1.2.*` and `~> 1.0` for `1.*`, or no constraint for `*`",
             ),
-            TermProblem::Prefix => ExitCode::Usage.hint("remove the `v`"),
-            TermProblem::Empty
-            | TermProblem::TooMany
-            | TermProblem::ForeignOperator(None)
-            | TermProblem::Blanks
-            | TermProblem::Number(_) => ExitCode::Usage.into(),
+            TermErrorKind::VPrefix => ExitCode::Usage.hint("remove the `v`"),
+            TermErrorKind::Empty
+            | TermErrorKind::TooMany
+            | TermErrorKind::UnsupportedOperator(None)
+            | TermErrorKind::ExtraWhitespace
+            | TermErrorKind::InvalidNumber(_) => ExitCode::Usage.into(),
         }
     }
 }
@@ -110,28 +112,28 @@ mod tests {
     use crate::version::VersionConstraints;
 
     #[test]
-    fn habits_of_other_tools_are_recognised() {
+    fn syntax_of_other_tools_is_recognised() {
         let cases = [
-            ("^1.2", TermProblem::ForeignOperator(Some("~>"))),
-            ("~1.2", TermProblem::ForeignOperator(Some("~>"))),
-            ("==1.2", TermProblem::ForeignOperator(Some("="))),
-            ("=> 1.2", TermProblem::ForeignOperator(Some(">="))),
-            (">= 1.0 < 2.0", TermProblem::SeveralTerms),
-            ("1.0 || 2.0", TermProblem::SeveralTerms),
-            ("1.*", TermProblem::Wildcard),
-            ("1.x", TermProblem::Wildcard),
-            ("~> v1.0", TermProblem::Prefix),
-            (">=  1.0", TermProblem::Blanks),
-            (", 1.0", TermProblem::Empty),
-            ("1.0.0.0", TermProblem::Number("has more than three numbers")),
+            ("^1.2", TermErrorKind::UnsupportedOperator(Some("~>"))),
+            ("~1.2", TermErrorKind::UnsupportedOperator(Some("~>"))),
+            ("==1.2", TermErrorKind::UnsupportedOperator(Some("="))),
+            ("=> 1.2", TermErrorKind::UnsupportedOperator(Some(">="))),
+            (">= 1.0 < 2.0", TermErrorKind::SeveralTerms),
+            ("1.0 || 2.0", TermErrorKind::SeveralTerms),
+            ("1.*", TermErrorKind::Wildcard),
+            ("1.x", TermErrorKind::Wildcard),
+            ("~> v1.0", TermErrorKind::VPrefix),
+            (">=  1.0", TermErrorKind::ExtraWhitespace),
+            (", 1.0", TermErrorKind::Empty),
+            ("1.0.0.0", TermErrorKind::InvalidNumber("has more than three numbers")),
         ];
         for (text, problem) in cases {
             let error = text.parse::<VersionConstraints>().unwrap_err();
             assert_eq!(error.problem, problem, "{text}");
         }
-        let endless = "!= 1.0,".repeat(20_000);
-        let error = endless.parse::<VersionConstraints>().unwrap_err();
-        assert_eq!(error.problem, TermProblem::TooMany);
+        let too_many = "!= 1.0,".repeat(20_000);
+        let error = too_many.parse::<VersionConstraints>().unwrap_err();
+        assert_eq!(error.problem, TermErrorKind::TooMany);
     }
 
     #[test]

@@ -6,14 +6,14 @@ use std::num::NonZeroUsize;
 use super::{ModuleVersion, Version};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Latest {
+pub struct LatestVersions {
     pub count: NonZeroUsize,
-    pub per: Series,
+    pub per: VersionGrouping,
 }
 
 /// Versions that are counted together.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Series {
+pub enum VersionGrouping {
     #[default]
     All,
     /// Those with the same major version.
@@ -24,53 +24,54 @@ pub enum Series {
 
 /// Counts the versions that have been taken.
 #[derive(Debug)]
-pub struct Quota {
-    latest: Latest,
+pub struct VersionQuota {
+    latest: LatestVersions,
     taken: BTreeMap<[u64; 2], usize>,
 }
 
-impl Latest {
-    pub const ALL: Self = Self { count: NonZeroUsize::MAX, per: Series::All };
-    pub const ONE: Self = Self { count: NonZeroUsize::MIN, per: Series::All };
+impl LatestVersions {
+    pub const ALL: Self = Self { count: NonZeroUsize::MAX, per: VersionGrouping::All };
+    pub const ONE: Self = Self { count: NonZeroUsize::MIN, per: VersionGrouping::All };
 
     /// The newest `count` versions of all.
-    pub fn of(count: NonZeroUsize) -> Self {
-        Self { count, per: Series::All }
+    pub fn new(count: NonZeroUsize) -> Self {
+        Self { count, per: VersionGrouping::All }
     }
 
-    pub fn quota(self) -> Quota {
-        Quota { latest: self, taken: BTreeMap::new() }
+    pub fn quota(self) -> VersionQuota {
+        VersionQuota { latest: self, taken: BTreeMap::new() }
     }
 }
 
-impl Quota {
+impl VersionQuota {
     /// Whether a version may be taken in addition to the newer ones that were.
-    pub fn admits(&self, version: impl Into<MajorMinor>) -> bool {
-        let taken = self.taken.get(&self.series(version.into()));
+    pub fn has_room_for(&self, version: impl Into<MajorMinor>) -> bool {
+        let taken = self.taken.get(&self.group_key(version.into()));
         taken.is_none_or(|taken| *taken < self.latest.count.get())
     }
 
     /// Whether all versions are chosen, so that older ones need no check.
     pub fn is_full(&self) -> bool {
         let taken = self.taken.get(&[0, 0]);
-        self.latest.per == Series::All && taken.is_some_and(|it| *it >= self.latest.count.get())
+        self.latest.per == VersionGrouping::All
+            && taken.is_some_and(|it| *it >= self.latest.count.get())
     }
 
     /// Takes a version, if it may be taken.
-    pub fn take(&mut self, version: impl Into<MajorMinor>) -> bool {
+    pub fn try_take(&mut self, version: impl Into<MajorMinor>) -> bool {
         let version = version.into();
-        let is_admitted = self.admits(version);
-        if is_admitted {
-            *self.taken.entry(self.series(version)).or_default() += 1;
+        let has_room = self.has_room_for(version);
+        if has_room {
+            *self.taken.entry(self.group_key(version)).or_default() += 1;
         }
-        is_admitted
+        has_room
     }
 
-    fn series(&self, MajorMinor([major, minor]): MajorMinor) -> [u64; 2] {
+    fn group_key(&self, MajorMinor([major, minor]): MajorMinor) -> [u64; 2] {
         match self.latest.per {
-            Series::All => [0, 0],
-            Series::Major => [major, 0],
-            Series::Minor => [major, minor],
+            VersionGrouping::All => [0, 0],
+            VersionGrouping::Major => [major, 0],
+            VersionGrouping::Minor => [major, minor],
         }
     }
 }
@@ -97,16 +98,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn versions_are_counted_in_their_series() {
+    fn versions_are_counted_per_group() {
         let newest_first = ["2.1.1", "2.1.0", "2.0.3", "1.9.0", "1.8.0", "1.7.0"];
         for (per, expected) in [
-            (Series::All, vec!["2.1.1", "2.1.0"]),
-            (Series::Major, vec!["2.1.1", "2.1.0", "1.9.0", "1.8.0"]),
-            (Series::Minor, newest_first.to_vec()),
+            (VersionGrouping::All, vec!["2.1.1", "2.1.0"]),
+            (VersionGrouping::Major, vec!["2.1.1", "2.1.0", "1.9.0", "1.8.0"]),
+            (VersionGrouping::Minor, newest_first.to_vec()),
         ] {
-            let mut quota = Latest { count: NonZeroUsize::new(2).unwrap(), per }.quota();
+            let mut quota = LatestVersions { count: NonZeroUsize::new(2).unwrap(), per }.quota();
             let mut taken = newest_first.to_vec();
-            taken.retain(|text| quota.take(&text.parse::<ModuleVersion>().unwrap()));
+            taken.retain(|text| quota.try_take(&text.parse::<ModuleVersion>().unwrap()));
             assert_eq!(taken, expected, "{per:?}");
         }
     }

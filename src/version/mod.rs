@@ -15,8 +15,8 @@ mod scan;
 
 pub use constraint::{Constraint, ConstraintOp, Prereleases};
 pub use constraints::VersionConstraints;
-pub use constraints_error::{ConstraintsError, TermProblem};
-pub use latest::{Latest, MajorMinor, Quota, Series};
-pub use module_constraints::{ModuleConstraints, ModuleConstraintsError, NamedPrerelease};
+pub use constraints_error::{ConstraintsError, TermErrorKind};
+pub use latest::{LatestVersions, MajorMinor, VersionGrouping, VersionQuota};
+pub use module_constraints::{ModuleConstraints, ModuleConstraintsError, PrereleaseSyntax};
 pub use module_version::{ModuleVersion, ModuleVersionError};
 pub use number::{Version, VersionError};

@@ -41,7 +41,7 @@ struct Term {
 
 /// How a constraint may select a prerelease, which differs between the tools.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum NamedPrerelease {
+pub enum PrereleaseSyntax {
     /// `[=]VERSION`: Terraform.
     Bare,
     /// `[=][v]VERSION`: OpenTofu.
@@ -59,8 +59,8 @@ pub struct ModuleConstraints {
 impl ModuleConstraints {
     /// Whether `version` satisfies every term. This decides whether an installed module is reused
     /// (facts 3.3).
-    pub fn admits(&self, version: &ModuleVersion) -> bool {
-        self.terms.iter().all(|term| term.holds(version))
+    pub fn allows(&self, version: &ModuleVersion) -> bool {
+        self.terms.iter().all(|term| term.matches(version))
     }
 
     pub fn is_empty(&self) -> bool {
@@ -73,11 +73,11 @@ impl ModuleConstraints {
         &self,
         available: impl IntoIterator<Item = &'v ModuleVersion>,
         prereleases: Prereleases,
-        named: NamedPrerelease,
+        syntax: PrereleaseSyntax,
     ) -> impl Iterator<Item = &'v ModuleVersion> {
         available.into_iter().filter(move |version| {
-            (prereleases == Prereleases::Included || self.may_choose(version, named))
-                && self.admits(version)
+            (prereleases == Prereleases::Included || self.is_selectable(version, syntax))
+                && self.allows(version)
         })
     }
 
@@ -85,46 +85,46 @@ impl ModuleConstraints {
     pub fn select<'v>(
         &self,
         available: impl IntoIterator<Item = &'v ModuleVersion>,
-        named: NamedPrerelease,
+        syntax: PrereleaseSyntax,
     ) -> Option<&'v ModuleVersion> {
-        let matching = self.matching(available, Prereleases::ExactOnly, named);
+        let matching = self.matching(available, Prereleases::ExactOnly, syntax);
         matching.reduce(|best, it| if it.total_cmp(best) == Ordering::Greater { it } else { best })
     }
 
     /// Whether `version` is a release, or the prerelease that the constraint selects.
-    pub fn may_choose(&self, version: &ModuleVersion, named: NamedPrerelease) -> bool {
-        !version.is_prerelease() || self.names(version, named)
+    pub fn is_selectable(&self, version: &ModuleVersion, syntax: PrereleaseSyntax) -> bool {
+        !version.is_prerelease() || self.is_exact_prerelease(version, syntax)
     }
 
     /// Whether the whole text is `[=]VERSION` with this prerelease and no space after the `=`.
-    fn names(&self, version: &ModuleVersion, named: NamedPrerelease) -> bool {
+    fn is_exact_prerelease(&self, version: &ModuleVersion, syntax: PrereleaseSyntax) -> bool {
         let text = self.text.trim();
         let text = text.strip_prefix('=').unwrap_or(text);
-        let text = match named {
-            NamedPrerelease::Bare => text,
-            NamedPrerelease::WithV => text.strip_prefix('v').unwrap_or(text),
+        let text = match syntax {
+            PrereleaseSyntax::Bare => text,
+            PrereleaseSyntax::WithV => text.strip_prefix('v').unwrap_or(text),
         };
         text.starts_with(|c: char| c.is_ascii_digit())
             && text == version.to_string()
-            && text
-                .parse()
-                .is_ok_and(|named: ModuleVersion| named.written() == 3 && named == *version)
+            && text.parse().is_ok_and(|parsed: ModuleVersion| {
+                parsed.segment_count() == 3 && parsed == *version
+            })
     }
 }
 
 impl Term {
-    fn holds(&self, version: &ModuleVersion) -> bool {
+    fn matches(&self, version: &ModuleVersion) -> bool {
         let order = version.cmp_precedence(&self.version);
-        let may_compare = self.is_comparable(version);
+        let is_comparable = self.is_comparable(version);
         match self.operator {
             Operator::Equal => order == Ordering::Equal,
             Operator::NotEqual => order != Ordering::Equal,
-            Operator::Greater => may_compare && order == Ordering::Greater,
-            Operator::GreaterOrEqual => may_compare && order != Ordering::Less,
-            Operator::Less => may_compare && order == Ordering::Less,
-            Operator::LessOrEqual => may_compare && order != Ordering::Greater,
+            Operator::Greater => is_comparable && order == Ordering::Greater,
+            Operator::GreaterOrEqual => is_comparable && order != Ordering::Less,
+            Operator::Less => is_comparable && order == Ordering::Less,
+            Operator::LessOrEqual => is_comparable && order != Ordering::Greater,
             Operator::Pessimistic => {
-                may_compare && order != Ordering::Less && self.is_within_pessimistic(version)
+                is_comparable && order != Ordering::Less && self.is_within_pessimistic(version)
             }
         }
     }
@@ -139,7 +139,7 @@ impl Term {
     /// a prerelease, no release matches.
     fn is_within_pessimistic(&self, version: &ModuleVersion) -> bool {
         let (bound, numbers) = (self.version.numbers(), version.numbers());
-        let fixed = self.version.written() - 1;
+        let fixed = self.version.segment_count() - 1;
         let last = bound.len() - 1;
         (self.version.is_prerelease() == version.is_prerelease() || !self.version.is_prerelease())
             && bound.len() <= numbers.len()
@@ -152,16 +152,16 @@ impl FromStr for ModuleConstraints {
     type Err = ModuleConstraintsError;
 
     fn from_str(text: &str) -> Result<Self, ModuleConstraintsError> {
-        let refused = |term: &str| ModuleConstraintsError {
+        let error = |term: &str| ModuleConstraintsError {
             text: text.to_owned(),
             term: term.trim().to_owned(),
         };
-        if let Some(further) = text.split(',').nth(MAX_TERMS) {
-            return Err(refused(further));
+        if let Some(excess) = text.split(',').nth(MAX_TERMS) {
+            return Err(error(excess));
         }
         let terms = text
             .split(',')
-            .map(|term| parse_term(term).ok_or_else(|| refused(term)))
+            .map(|term| parse_term(term).ok_or_else(|| error(term)))
             .collect::<Result<_, _>>()?;
         Ok(Self { text: text.to_owned(), terms })
     }
@@ -171,7 +171,7 @@ fn parse_term(text: &str) -> Option<Term> {
     let text = text.trim();
     let (operator, number) = OPERATORS
         .iter()
-        .find_map(|(sign, operator)| Some((*operator, text.strip_prefix(sign)?)))
+        .find_map(|(symbol, operator)| Some((*operator, text.strip_prefix(symbol)?)))
         .unwrap_or((Operator::Equal, text));
     let version = number.trim_start().parse().ok()?;
     Some(Term { operator, version })
@@ -205,18 +205,18 @@ impl Classify for ModuleConstraintsError {
 mod tests {
     use super::*;
 
-    fn selected(constraints: &str, available: &[&str], named: NamedPrerelease) -> Option<String> {
+    fn select(constraints: &str, available: &[&str], syntax: PrereleaseSyntax) -> Option<String> {
         let available: Vec<ModuleVersion> =
             available.iter().map(|it| it.parse().unwrap()).collect();
         let constraints: ModuleConstraints = constraints.parse().unwrap();
-        constraints.select(&available, named).map(ToString::to_string)
+        constraints.select(&available, syntax).map(ToString::to_string)
     }
 
     #[test]
     fn one_number_after_the_pessimistic_operator_has_no_upper_bound() {
         let available = ["1.0.0", "1.5.0", "2.0.0", "3.1.0"];
-        assert_eq!(selected("~> 1", &available, NamedPrerelease::Bare).as_deref(), Some("3.1.0"));
-        assert_eq!(selected("~> 1.0", &available, NamedPrerelease::Bare).as_deref(), Some("1.5.0"));
+        assert_eq!(select("~> 1", &available, PrereleaseSyntax::Bare).as_deref(), Some("3.1.0"));
+        assert_eq!(select("~> 1.0", &available, PrereleaseSyntax::Bare).as_deref(), Some("1.5.0"));
     }
 
     #[test]
@@ -230,20 +230,20 @@ mod tests {
             ("1.2.0-beta1, >= 1.0", false, false),
             (">= 1.2.0-beta1", false, false),
         ] {
-            for (named, expected) in
-                [(NamedPrerelease::Bare, for_terraform), (NamedPrerelease::WithV, for_tofu)]
+            for (syntax, expected) in
+                [(PrereleaseSyntax::Bare, for_terraform), (PrereleaseSyntax::WithV, for_tofu)]
             {
                 assert_eq!(
-                    selected(text, &available, named).is_some(),
+                    select(text, &available, syntax).is_some(),
                     expected,
-                    "{text} {named:?}"
+                    "{text} {syntax:?}"
                 );
             }
         }
     }
 
     #[test]
-    fn texts_of_other_languages_are_refused() {
+    fn syntax_of_other_tools_is_refused() {
         for text in [
             "",
             "*",

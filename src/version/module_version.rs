@@ -12,9 +12,9 @@ use std::str::FromStr;
 use crate::failure::{Classification, Classify, ExitCode};
 
 /// The minimum count of numbers in the normal form.
-const FEWEST_NUMBERS: usize = 3;
+const MIN_SEGMENTS: usize = 3;
 /// The maximum count of numbers. The tools have no limit.
-const MOST_NUMBERS: usize = 64;
+const MAX_SEGMENTS: usize = 64;
 
 /// A module version. `Display` prints the normal form, which is used in requests to registries.
 ///
@@ -25,7 +25,7 @@ pub struct ModuleVersion {
     /// At least three.
     numbers: Vec<u64>,
     /// How many of the numbers were written.
-    written: usize,
+    segment_count: usize,
     pre: String,
     meta: String,
 }
@@ -46,14 +46,14 @@ impl ModuleVersion {
     }
 
     /// How many of the numbers were written.
-    pub(super) fn written(&self) -> usize {
-        self.written
+    pub(super) fn segment_count(&self) -> usize {
+        self.segment_count
     }
 
     /// The version as parsed from its normal form, as in the names and lists of a mirror.
     #[must_use]
-    pub fn normal(&self) -> Self {
-        Self { written: self.numbers.len(), ..self.clone() }
+    pub fn normalized(&self) -> Self {
+        Self { segment_count: self.numbers.len(), ..self.clone() }
     }
 
     /// Compares by precedence, which ignores build metadata. As in the tools, versions with
@@ -63,36 +63,38 @@ impl ModuleVersion {
         if self.numbers == other.numbers {
             return compare_prereleases(&self.pre, &other.pre);
         }
-        let longest = self.numbers.len().max(other.numbers.len());
+        let max_len = self.numbers.len().max(other.numbers.len());
         let number = |version: &Self, index| version.numbers.get(index).copied().unwrap_or(0);
-        (0..longest)
+        (0..max_len)
             .map(|index| number(self, index).cmp(&number(other, index)))
             .find(|order| *order != Ordering::Equal)
             .unwrap_or(Ordering::Equal)
     }
 
     /// Whether the two have different names in a mirror, but are the same for the tools.
-    pub fn is_twin_of(&self, other: &Self) -> bool {
-        self.normal() != other.normal() && self.cmp_precedence(other).is_eq()
+    pub fn is_alias_of(&self, other: &Self) -> bool {
+        self.normalized() != other.normalized() && self.cmp_precedence(other).is_eq()
     }
 
     /// The order of lists, which is that of precedence. The tools' own comparison cannot sort, because three
     /// prereleases or versions with different counts of numbers can form a circle.
     pub fn total_cmp(&self, other: &Self) -> Ordering {
         let releases_are_higher = other.is_prerelease().cmp(&self.is_prerelease());
-        let numbers = significant(&self.numbers).cmp(significant(&other.numbers));
-        numbers.then(releases_are_higher).then_with(|| parts(&self.pre).cmp(parts(&other.pre)))
+        let numbers = trim_trailing_zeros(&self.numbers).cmp(trim_trailing_zeros(&other.numbers));
+        numbers
+            .then(releases_are_higher)
+            .then_with(|| prerelease_sort_keys(&self.pre).cmp(prerelease_sort_keys(&other.pre)))
     }
 }
 
 /// Without trailing zeros.
-fn significant(numbers: &[u64]) -> &[u64] {
+fn trim_trailing_zeros(numbers: &[u64]) -> &[u64] {
     let last = numbers.iter().rposition(|number| *number != 0);
     &numbers[..last.map_or(0, |last| last + 1)]
 }
 
 /// The parts of a prerelease. Numbers are lower than words.
-fn parts(pre: &str) -> impl Iterator<Item = impl Ord + '_> {
+fn prerelease_sort_keys(pre: &str) -> impl Iterator<Item = impl Ord + '_> {
     pre.split('.').map(|part| {
         let number = part.parse::<i64>();
         (number.is_err(), number.ok(), part)
@@ -103,14 +105,14 @@ impl FromStr for ModuleVersion {
     type Err = ModuleVersionError;
 
     fn from_str(text: &str) -> Result<Self, ModuleVersionError> {
-        scan(text).ok_or_else(|| ModuleVersionError(text.to_owned()))
+        parse_version(text).ok_or_else(|| ModuleVersionError(text.to_owned()))
     }
 }
 
-fn scan(text: &str) -> Option<ModuleVersion> {
+fn parse_version(text: &str) -> Option<ModuleVersion> {
     let text = text.strip_prefix('v').unwrap_or(text);
     let (rest, meta) = match text.split_once('+') {
-        Some((rest, meta)) if is_parts(meta) => (rest, meta),
+        Some((rest, meta)) if is_valid_identifiers(meta) => (rest, meta),
         Some(_) => return None,
         None => (text, ""),
     };
@@ -120,14 +122,14 @@ fn scan(text: &str) -> Option<ModuleVersion> {
         .split('.')
         .map(|digits| digits.parse::<i64>().ok()?.try_into().ok())
         .collect::<Option<_>>()?;
-    let written = numbers.len();
-    if written > MOST_NUMBERS || !is_prerelease(pre) {
+    let segment_count = numbers.len();
+    if segment_count > MAX_SEGMENTS || !is_valid_prerelease(pre) {
         return None;
     }
-    numbers.resize(written.max(FEWEST_NUMBERS), 0);
+    numbers.resize(segment_count.max(MIN_SEGMENTS), 0);
     Some(ModuleVersion {
         numbers,
-        written,
+        segment_count,
         pre: pre.strip_prefix('-').unwrap_or(pre).to_owned(),
         meta: meta.to_owned(),
     })
@@ -135,19 +137,19 @@ fn scan(text: &str) -> Option<ModuleVersion> {
 
 /// Any prerelease may follow a hyphen. Without a hyphen it must not begin with a digit. An empty
 /// text is valid.
-fn is_prerelease(text: &str) -> bool {
+fn is_valid_prerelease(text: &str) -> bool {
     match text.strip_prefix('-') {
-        Some(pre) => is_parts(pre) || pre.is_empty(),
-        None => text.is_empty() || is_parts(text),
+        Some(pre) => is_valid_identifiers(pre) || pre.is_empty(),
+        None => text.is_empty() || is_valid_identifiers(text),
     }
 }
 
-fn is_parts(text: &str) -> bool {
-    let is_part = |part: &str| {
+fn is_valid_identifiers(text: &str) -> bool {
+    let is_valid_identifier = |part: &str| {
         !part.is_empty()
             && part.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'~'))
     };
-    text.split('.').all(is_part)
+    text.split('.').all(is_valid_identifier)
 }
 
 /// The order of prereleases. An empty text is a release, which is highest.
@@ -158,11 +160,11 @@ fn compare_prereleases(one: &str, other: &str) -> Ordering {
         (false, true) => return Ordering::Less,
         (false, false) => {}
     }
-    let (ones, others): (Vec<&str>, Vec<&str>) =
+    let (left_parts, right_parts): (Vec<&str>, Vec<&str>) =
         (one.split('.').collect(), other.split('.').collect());
     let part = |parts: &[&str], index: usize| parts.get(index).copied().unwrap_or("").to_owned();
-    (0..ones.len().max(others.len()))
-        .map(|index| compare_parts(&part(&ones, index), &part(&others, index)))
+    (0..left_parts.len().max(right_parts.len()))
+        .map(|index| compare_parts(&part(&left_parts, index), &part(&right_parts, index)))
         .find(|order| *order != Ordering::Equal)
         .unwrap_or(Ordering::Equal)
 }
@@ -210,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn the_normal_form_is_what_registries_are_asked_by() {
+    fn display_prints_the_normal_form() {
         for (text, normal) in [
             ("v1.0.0", "1.0.0"),
             ("1.1", "1.1.0"),
@@ -225,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn what_could_leave_a_url_or_is_no_version_is_refused() {
+    fn invalid_and_path_like_versions_are_refused() {
         for text in [
             "",
             "v",
@@ -272,13 +274,13 @@ mod tests {
     }
 
     #[test]
-    fn versions_that_form_a_circle_can_be_sorted() {
-        let mut circle = Vec::new();
+    fn versions_with_cyclic_precedence_can_be_sorted() {
+        let mut versions = Vec::new();
         for minor in 0..50 {
             let texts = ["-a", "-a.1", "-a.b", "", ".0", ".0-b"];
-            circle.extend(texts.map(|text| version(&format!("1.{}.0{text}", minor % 7))));
+            versions.extend(texts.map(|text| version(&format!("1.{}.0{text}", minor % 7))));
         }
-        circle.sort_by(ModuleVersion::total_cmp);
-        assert!(circle.is_sorted_by(|a, b| a.total_cmp(b) != Ordering::Greater));
+        versions.sort_by(ModuleVersion::total_cmp);
+        assert!(versions.is_sorted_by(|a, b| a.total_cmp(b) != Ordering::Greater));
     }
 }

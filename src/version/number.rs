@@ -7,7 +7,7 @@ use std::str::FromStr;
 use semver::{BuildMetadata, Prerelease};
 
 use super::precedence::compare_prereleases;
-use super::scan::{self, ScanProblem};
+use super::scan::{self, ScanError};
 use crate::failure::{Classification, Classify, ExitCode};
 
 /// A provider version: a semantic version that is parsed and ordered as in the tools.
@@ -114,10 +114,10 @@ pub(super) fn write_suffix(f: &mut fmt::Formatter<'_>, pre: &str, meta: &str) ->
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{text}` is not a version: it {}", problem.phrase())]
+#[error("`{text}` is not a version: it {}", problem.description())]
 pub struct VersionError {
     text: String,
-    problem: ScanProblem,
+    problem: ScanError,
 }
 
 impl VersionError {
@@ -129,18 +129,18 @@ impl VersionError {
 impl Classify for VersionError {
     fn classify(&self) -> Classification {
         match self.problem {
-            ScanProblem::Prefix => {
+            ScanError::VPrefix => {
                 ExitCode::Usage.hint(format!("remove the `v`: `{}`", &self.text[1..]))
             }
-            ScanProblem::NotANumber if self.text.starts_with(['=', '~', '>', '<', '!']) => {
+            ScanError::NotANumber if self.text.starts_with(['=', '~', '>', '<', '!']) => {
                 ExitCode::Usage.hint("use an exact version without an operator")
             }
-            ScanProblem::Empty
-            | ScanProblem::NotANumber
-            | ScanProblem::TooLarge
-            | ScanProblem::TooManyNumbers
-            | ScanProblem::Suffix
-            | ScanProblem::Identifier => ExitCode::Usage.into(),
+            ScanError::Empty
+            | ScanError::NotANumber
+            | ScanError::TooLarge
+            | ScanError::TooManyNumbers
+            | ScanError::InvalidSuffix
+            | ScanError::InvalidIdentifier => ExitCode::Usage.into(),
         }
     }
 }
@@ -170,9 +170,9 @@ mod tests {
 
     #[test]
     fn order_agrees_with_equality_where_precedence_does_not() {
-        let (plain, built) = (version("1.0.0"), version("1.0.0+a"));
-        assert_eq!(plain.cmp_precedence(&built), Ordering::Equal);
-        assert!(plain < built && plain != built);
+        let (plain, with_metadata) = (version("1.0.0"), version("1.0.0+a"));
+        assert_eq!(plain.cmp_precedence(&with_metadata), Ordering::Equal);
+        assert!(plain < with_metadata && plain != with_metadata);
     }
 
     #[test]
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn message_and_advice_tell_the_mistake() {
+    fn message_and_hint_describe_the_mistake() {
         let error = "v1.2".parse::<Version>().unwrap_err();
         assert_eq!(error.to_string(), "`v1.2` is not a version: it begins with a `v`");
         assert_eq!(error.hints(), ["remove the `v`: `1.2`"]);

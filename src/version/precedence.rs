@@ -12,14 +12,14 @@ pub(super) fn compare_prereleases(one: &str, other: &str) -> Ordering {
         (true, true) => Ordering::Equal,
         (true, false) => Ordering::Greater,
         (false, true) => Ordering::Less,
-        (false, false) => steps(one).cmp(steps(other)),
+        (false, false) => sort_keys(one).cmp(sort_keys(other)),
     }
 }
 
 /// One step of the comparison. Whether more parts follow is compared before the part itself.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Step<'t> {
-    goes_on: bool,
+struct SortKey<'t> {
+    has_more: bool,
     part: Part<'t>,
 }
 
@@ -27,14 +27,14 @@ struct Step<'t> {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Part<'t> {
     Number(usize, &'t str),
-    Word(&'t str),
+    Alphanumeric(&'t str),
 }
 
-fn steps(text: &str) -> impl Iterator<Item = Step<'_>> {
+fn sort_keys(text: &str) -> impl Iterator<Item = SortKey<'_>> {
     let mut parts = text.split('.').peekable();
     std::iter::from_fn(move || {
         let part = parts.next()?;
-        Some(Step { goes_on: parts.peek().is_some(), part: classify(part) })
+        Some(SortKey { has_more: parts.peek().is_some(), part: classify(part) })
     })
 }
 
@@ -42,7 +42,7 @@ fn classify(part: &str) -> Part<'_> {
     if !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit()) {
         Part::Number(part.len(), part)
     } else {
-        Part::Word(part)
+        Part::Alphanumeric(part)
     }
 }
 

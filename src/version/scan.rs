@@ -8,7 +8,7 @@
 use semver::{BuildMetadata, Prerelease};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Scanned {
+pub(super) struct VersionParts {
     /// One to three numbers.
     pub(super) numbers: Vec<u64>,
     /// The prerelease, or empty.
@@ -17,7 +17,7 @@ pub(super) struct Scanned {
     pub(super) meta: BuildMetadata,
 }
 
-impl Scanned {
+impl VersionParts {
     /// The number at `index`, if it was written.
     pub(super) fn number(&self, index: usize) -> Option<u64> {
         self.numbers.get(index).copied()
@@ -25,31 +25,31 @@ impl Scanned {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum ScanProblem {
+pub(super) enum ScanError {
     Empty,
-    Prefix,
+    VPrefix,
     NotANumber,
     TooLarge,
     TooManyNumbers,
     /// Invalid characters in the prerelease or build metadata, or an empty prerelease before a `+`.
-    Suffix,
+    InvalidSuffix,
     /// An empty identifier, as in `-a..b`, or a leading zero in a prerelease, as in `-01`.
-    Identifier,
+    InvalidIdentifier,
 }
 
-impl ScanProblem {
+impl ScanError {
     /// The predicate for messages, which follows "`TEXT`" or "it".
-    pub(super) fn phrase(self) -> &'static str {
+    pub(super) fn description(self) -> &'static str {
         match self {
             Self::Empty => "is empty",
-            Self::Prefix => "begins with a `v`",
+            Self::VPrefix => "begins with a `v`",
             Self::NotANumber => "has a part that is not a number",
             Self::TooLarge => "has a number that does not fit into 64 bits",
             Self::TooManyNumbers => "has more than three numbers",
-            Self::Suffix => {
+            Self::InvalidSuffix => {
                 "has a prerelease or build part with characters other than letters, digits, `.` and `-`"
             }
-            Self::Identifier => {
+            Self::InvalidIdentifier => {
                 "has an empty identifier after `-` or `+`, or a prerelease number with a leading zero"
             }
         }
@@ -57,53 +57,53 @@ impl ScanProblem {
 }
 
 /// Reads a version number. `text` must not contain anything else.
-pub(super) fn scan(text: &str) -> Result<Scanned, ScanProblem> {
+pub(super) fn scan(text: &str) -> Result<VersionParts, ScanError> {
     if text.is_empty() {
-        return Err(ScanProblem::Empty);
+        return Err(ScanError::Empty);
     }
     let digits_end = text.find(|c: char| !(c.is_ascii_digit() || c == '.')).unwrap_or(text.len());
     let (numbers, suffix) = text.split_at(digits_end);
     let prefixed = text.strip_prefix(['v', 'V']);
     if prefixed.is_some_and(|number| number.starts_with(|c: char| c.is_ascii_digit())) {
-        return Err(ScanProblem::Prefix);
+        return Err(ScanError::VPrefix);
     }
     let numbers = scan_numbers(numbers, suffix.is_empty())?;
     let (pre, meta) = scan_suffix(suffix)?;
-    Ok(Scanned { numbers, pre, meta })
+    Ok(VersionParts { numbers, pre, meta })
 }
 
-/// Reads the numbers. If `is_whole` is set, nothing follows them and a trailing dot is accepted.
-fn scan_numbers(text: &str, is_whole: bool) -> Result<Vec<u64>, ScanProblem> {
-    let text = if is_whole { text.strip_suffix('.').unwrap_or(text) } else { text };
+/// Reads the numbers. If `is_at_end` is set, nothing follows them and a trailing dot is accepted.
+fn scan_numbers(text: &str, is_at_end: bool) -> Result<Vec<u64>, ScanError> {
+    let text = if is_at_end { text.strip_suffix('.').unwrap_or(text) } else { text };
     let numbers: Vec<u64> = text.split('.').map(scan_number).collect::<Result<_, _>>()?;
     if numbers.len() > 3 {
-        return Err(ScanProblem::TooManyNumbers);
+        return Err(ScanError::TooManyNumbers);
     }
     Ok(numbers)
 }
 
-fn scan_number(digits: &str) -> Result<u64, ScanProblem> {
+fn scan_number(digits: &str) -> Result<u64, ScanError> {
     if digits.is_empty() {
-        return Err(ScanProblem::NotANumber);
+        return Err(ScanError::NotANumber);
     }
-    digits.parse().map_err(|_| ScanProblem::TooLarge)
+    digits.parse().map_err(|_| ScanError::TooLarge)
 }
 
 /// Reads `[-PRE][+META]`.
-fn scan_suffix(text: &str) -> Result<(Prerelease, BuildMetadata), ScanProblem> {
+fn scan_suffix(text: &str) -> Result<(Prerelease, BuildMetadata), ScanError> {
     if !text.is_empty() && !text.starts_with(['-', '+']) {
-        return Err(ScanProblem::NotANumber);
+        return Err(ScanError::NotANumber);
     }
     let (before, meta) = text.split_once('+').unwrap_or((text, ""));
     let has_meta = text.contains('+');
     let pre = before.strip_prefix('-').unwrap_or("");
     if before == "-" && has_meta {
-        return Err(ScanProblem::Suffix);
+        return Err(ScanError::InvalidSuffix);
     }
     if !pre.chars().chain(meta.chars()).all(is_suffix_char) {
-        return Err(ScanProblem::Suffix);
+        return Err(ScanError::InvalidSuffix);
     }
-    let invalid = |_| ScanProblem::Identifier;
+    let invalid = |_| ScanError::InvalidIdentifier;
     Ok((pre.parse().map_err(invalid)?, meta.parse().map_err(invalid)?))
 }
 
@@ -116,13 +116,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_mistake_is_told_apart() {
-        use ScanProblem::{
-            Empty, Identifier, NotANumber, Prefix, Suffix, TooLarge, TooManyNumbers,
+    fn each_mistake_has_its_own_error() {
+        use ScanError::{
+            Empty, InvalidIdentifier, InvalidSuffix, NotANumber, TooLarge, TooManyNumbers, VPrefix,
         };
         let cases = [
             ("", Empty),
-            ("v1.0", Prefix),
+            ("v1.0", VPrefix),
             ("v", NotANumber),
             ("é1", NotANumber),
             ("1.x", NotANumber),
@@ -132,12 +132,12 @@ mod tests {
             (".", NotANumber),
             ("1.0.0.0", TooManyNumbers),
             ("18446744073709551616", TooLarge),
-            ("1.0.0-+a", Suffix),
-            ("1.0.0-b_1", Suffix),
-            ("1.0.0+a+b", Suffix),
-            ("1.0.0-01", Identifier),
-            ("1.0.0-a..b", Identifier),
-            ("1.0.0+.", Identifier),
+            ("1.0.0-+a", InvalidSuffix),
+            ("1.0.0-b_1", InvalidSuffix),
+            ("1.0.0+a+b", InvalidSuffix),
+            ("1.0.0-01", InvalidIdentifier),
+            ("1.0.0-a..b", InvalidIdentifier),
+            ("1.0.0+.", InvalidIdentifier),
         ];
         for (text, problem) in cases {
             assert_eq!(scan(text), Err(problem), "{text:?}");

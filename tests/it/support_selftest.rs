@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::support::registry::paths;
 use crate::support::server::Transport;
 use crate::support::{
-    Dialect, Fault, ProviderSpec, Reply, Signing, TestContext, TestRegistry, TestServer, Urls,
+    Dialect, Fault, ProviderSpec, Reply, Signing, TestContext, TestRegistry, TestServer, UrlStyle,
     When, archive, tree, vectors,
 };
 use pgp::composed::{Deserializable, DetachedSignature, SignedPublicKey};
@@ -53,9 +53,9 @@ fn with_file() -> (TestServer, Vec<u8>) {
 }
 
 #[tokio::test]
-async fn registry_answers_by_the_protocol() {
+async fn registry_follows_the_protocol() {
     let registry =
-        TestRegistry::of([ProviderSpec::new(NET).version("1.0.0").version("1.1.0-Beta1+b1")]);
+        TestRegistry::new([ProviderSpec::new(NET).version("1.0.0").version("1.1.0-Beta1+b1")]);
     assert_eq!(get_json(&registry, paths::DISCOVERY).await["providers.v1"], "/v1/providers/");
 
     let versions = get_json(&registry, &paths::versions(NET)).await;
@@ -79,11 +79,12 @@ async fn signatures_are_what_their_names_say() {
     for (signing, good) in [
         (Signing::Publisher, true),
         (Signing::OtherDocument, false),
-        (Signing::Stranger, false),
+        (Signing::UntrustedKey, false),
         (Signing::Armored, false),
         (Signing::Garbage, false),
     ] {
-        let registry = TestRegistry::of([ProviderSpec::new(NET).signing(signing).version("1.0.0")]);
+        let registry =
+            TestRegistry::new([ProviderSpec::new(NET).signing(signing).version("1.0.0")]);
         let metadata = get_json(&registry, &paths::download(NET, "1.0.0", LINUX)).await;
         let armor = metadata["signing_keys"]["gpg_public_keys"][0]["ascii_armor"].as_str().unwrap();
         let (key, _headers) = SignedPublicKey::from_string(armor).unwrap();
@@ -115,7 +116,7 @@ async fn odd_releases_are_odd_in_one_respect_only() {
                 .signing(Signing::NoKeys),
         )
         .dialect(Dialect::OpenTofu)
-        .urls(Urls::Absolute)
+        .urls(UrlStyle::Absolute)
         .start();
     let versions = get_json(&registry, &paths::versions(NET)).await;
     assert_eq!(versions["warnings"][0], "moved");
@@ -145,7 +146,7 @@ async fn token_guards_the_api_but_not_the_files() {
     let registry = TestRegistry::builder()
         .provider(ProviderSpec::new(NET).version("1.0.0"))
         .bearer_token("secret")
-        .downloads_elsewhere()
+        .separate_download_host()
         .start();
     assert_eq!(get(&registry, &paths::versions(NET)).await.status(), StatusCode::UNAUTHORIZED);
     let request = client(&registry)
@@ -197,7 +198,7 @@ async fn broken_bodies_are_noticed_by_the_client() {
     for after in [0, 100, 1000] {
         let (server, body) = with_file();
         server.fault_when("/file", When::Nth(1), Fault::Reset { after });
-        server.fault_when("/file", When::Nth(2), Fault::Cut { after: after.min(999) });
+        server.fault_when("/file", When::Nth(2), Fault::Truncate { after: after.min(999) });
         let reset = client(&server).get(server.url("/file")).send().await;
         if let Ok(response) = reset {
             assert_eq!(response.content_length(), Some(1000));
@@ -223,7 +224,7 @@ async fn stalled_bodies_go_on_when_released() {
         got.extend_from_slice(&stalled.chunk().await.unwrap().unwrap());
     }
     assert!(tokio::time::timeout(Duration::from_millis(50), stalled.chunk()).await.is_err());
-    server.release();
+    server.resume_stalled();
     while let Some(more) = stalled.chunk().await.unwrap() {
         got.extend_from_slice(&more);
     }
@@ -231,9 +232,9 @@ async fn stalled_bodies_go_on_when_released() {
 }
 
 #[test]
-fn dropping_the_server_ends_stalled_answers() {
+fn dropping_the_server_ends_stalled_responses() {
     let (server, _) = with_file();
-    server.fault("/file", Fault::Silence);
+    server.fault("/file", Fault::StallBeforeHead);
     let (client, url) = (client(&server), server.url("/file"));
     let asking = std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
@@ -246,7 +247,7 @@ fn dropping_the_server_ends_stalled_answers() {
 }
 
 #[tokio::test]
-async fn statuses_and_spoiled_bodies_come_as_planned() {
+async fn statuses_and_corrupt_bodies_are_sent_as_planned() {
     let (server, body) = with_file();
     server.fault_when("/file", When::Nth(1), Fault::retry_after(429, "0"));
     server.fault_when("/file", When::Nth(2), Fault::Longer { extra: 5 });
@@ -274,7 +275,7 @@ async fn statuses_and_spoiled_bodies_come_as_planned() {
 }
 
 #[tokio::test]
-async fn bombs_and_endless_answers_are_as_large_as_they_claim() {
+async fn bombs_and_endless_responses_are_as_large_as_they_claim() {
     let (server, _) = with_file();
     server.fault_when("/file", When::Nth(1), Fault::GzipBomb { inflated: 50_000_000 });
     server.fault_when("/file", When::From(2), Fault::endless_json());
@@ -313,7 +314,7 @@ async fn directories_are_served_and_nothing_above_them() {
     std::fs::create_dir(directory.path().join("served")).unwrap();
     std::fs::write(directory.path().join("secret.json"), "{}").unwrap();
     std::fs::write(directory.path().join("served/index.json"), "{}").unwrap();
-    let server = TestServer::of_directory(&directory.path().join("served"));
+    let server = TestServer::serve_directory(&directory.path().join("served"));
     assert_eq!(get(&server, "/index.json").await.headers()["content-type"], "application/json");
     for path in ["/", "/%2e%2e/secret.json", "/%2E%2E%2Fsecret.json", "/none"] {
         assert_eq!(get(&server, path).await.status(), StatusCode::NOT_FOUND, "{path}");
@@ -340,7 +341,7 @@ async fn every_route_of_the_vectors_can_be_served() {
     let document = get(&server, paths::DISCOVERY).await;
     assert_eq!(document.headers()["content-type"], "application/json");
     assert_eq!(document.bytes().await.unwrap().len(), 1 << 20);
-    assert_eq!(vectors::filled_in("https://HOST/m/", &server), server.url("/m/"));
+    assert_eq!(vectors::substitute_host("https://HOST/m/", &server), server.url("/m/"));
 }
 
 #[test]
@@ -367,7 +368,7 @@ fn programs_can_be_interrupted_and_killed() {
 
 #[test]
 fn the_real_terraform_installs_from_this_registry() {
-    let registry = TestRegistry::of([ProviderSpec::new(NET)
+    let registry = TestRegistry::new([ProviderSpec::new(NET)
         .platforms(["linux_amd64", "linux_arm64"])
         .version("1.2.3")]);
     let mut context = TestContext::new("true");

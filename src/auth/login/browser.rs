@@ -12,7 +12,7 @@ use crate::config::{Environment, environment};
 pub struct Browser(Command);
 
 /// Browsers that run in the terminal, which the login itself uses.
-const IN_TERMINAL: [&str; 7] =
+const TERMINAL_BROWSERS: [&str; 7] =
     ["w3m", "lynx", "links", "links2", "elinks", "browsh", "www-browser"];
 
 impl Browser {
@@ -24,8 +24,8 @@ impl Browser {
             return None;
         }
         let command = match environment.non_empty(environment::BROWSER) {
-            Some(chosen) => chosen_browser(chosen, url),
-            None => launcher(environment, url),
+            Some(command_line) => configured_browser(command_line, url),
+            None => system_launcher(environment, url),
         };
         command.map(Self)
     }
@@ -50,28 +50,28 @@ impl Browser {
 }
 
 #[expect(clippy::disallowed_methods, reason = "starts the browser of the user")]
-fn chosen_browser(command_line: &str, url: &Url) -> Option<Command> {
+fn configured_browser(command_line: &str, url: &Url) -> Option<Command> {
     // `%s` stands for the page, which is added last.
     let mut words = command_line.split_whitespace().filter(|it| *it != "%s");
     let program = Path::new(words.next()?);
     let mut command = Command::new(program);
     command.args(words).arg(url.as_str());
-    (!IN_TERMINAL.iter().any(|name| program.ends_with(name))).then_some(command)
+    (!TERMINAL_BROWSERS.iter().any(|name| program.ends_with(name))).then_some(command)
 }
 
 /// The first of the system's launchers that is installed.
-fn launcher(environment: &Environment, url: &Url) -> Option<Command> {
+fn system_launcher(environment: &Environment, url: &Url) -> Option<Command> {
     let mut launchers = open::commands(url.as_str()).into_iter();
     if cfg!(any(target_os = "macos", windows)) {
         return launchers.next();
     }
-    let has = |name| environment.non_empty(name).is_some();
-    if has(environment::SSH_CONNECTION)
-        || !(has(environment::DISPLAY) || has(environment::WAYLAND_DISPLAY))
+    let is_set = |name| environment.non_empty(name).is_some();
+    if is_set(environment::SSH_CONNECTION)
+        || !(is_set(environment::DISPLAY) || is_set(environment::WAYLAND_DISPLAY))
     {
         return None;
     }
-    launchers.find(|it| environment.program(&it.get_program().to_string_lossy()).is_some())
+    launchers.find(|it| environment.find_program(&it.get_program().to_string_lossy()).is_some())
 }
 
 /// Ctrl-C in the terminal should stop the login, not the browser.
@@ -107,21 +107,21 @@ mod tests {
     }
 
     #[test]
-    fn chosen_browser_keeps_its_arguments() {
+    fn configured_browser_keeps_its_arguments() {
         let command = command(&[("BROWSER", "firefox --private-window %s")], PAGE);
         assert_eq!(command, Some(format!("firefox --private-window {PAGE}")));
     }
 
     #[test]
     fn browsers_that_need_the_terminal_are_not_started() {
-        for chosen in ["w3m", "/usr/bin/lynx -accept_all_cookies", "www-browser"] {
-            assert_eq!(command(&[("BROWSER", chosen)], PAGE), None);
+        for command_line in ["w3m", "/usr/bin/lynx -accept_all_cookies", "www-browser"] {
+            assert_eq!(command(&[("BROWSER", command_line)], PAGE), None);
         }
     }
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn installed_launcher_is_started_only_where_somebody_would_see_it() {
+    fn launcher_is_started_only_with_a_local_display() {
         let directory = tempfile::tempdir().unwrap();
         let (path, display) = (("PATH", directory.path().to_str().unwrap()), ("DISPLAY", ":10"));
         assert_eq!(command(&[path, display], PAGE), None);

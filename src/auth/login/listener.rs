@@ -39,18 +39,18 @@ impl CallbackListener {
         let count = u32::from(*ports.end()) - u32::from(*ports.start()) + 1;
         // If there are no random bytes, start with the first port. The port number is not secret.
         let random = random_bytes().map_or(0, u32::from_ne_bytes);
-        let mut last = io::Error::from(ErrorKind::AddrInUse);
+        let mut last_error = io::Error::from(ErrorKind::AddrInUse);
         for step in 0..count {
             let offset = (random % count + step) % count;
             let Ok(port) = u16::try_from(u32::from(*ports.start()) + offset) else {
                 continue;
             };
-            match sockets(port).await {
+            match bind_loopback(port).await {
                 Ok(sockets) => return Ok(Self { port, sockets }),
-                Err(error) => last = error,
+                Err(error) => last_error = error,
             }
         }
-        Err(ListenError { ports, source: last })
+        Err(ListenError { ports, source: last_error })
     }
 
     pub fn port(&self) -> u16 {
@@ -65,7 +65,7 @@ impl CallbackListener {
 /// Browsers may use either IPv4 or IPv6 for `localhost`. If another program has the port on one of
 /// them, the port is unusable, because that program could receive the code. A machine without IPv6
 /// is fine.
-async fn sockets(port: u16) -> io::Result<Vec<TcpListener>> {
+async fn bind_loopback(port: u16) -> io::Result<Vec<TcpListener>> {
     let mut sockets = vec![TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?];
     match TcpListener::bind((Ipv6Addr::LOCALHOST, port)).await {
         Ok(socket) => sockets.push(socket),
@@ -81,13 +81,13 @@ mod tests {
 
     /// Three consecutive ports, of which only the first is busy, with the socket that keeps it
     /// busy.
-    async fn first_of_three_busy() -> (u16, std::net::TcpListener) {
+    async fn occupy_first_of_three_ports() -> (u16, std::net::TcpListener) {
         loop {
             let busy = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
             let port = busy.local_addr().unwrap().port();
             if port < u16::MAX - 2
-                && sockets(port + 1).await.is_ok()
-                && sockets(port + 2).await.is_ok()
+                && bind_loopback(port + 1).await.is_ok()
+                && bind_loopback(port + 2).await.is_ok()
             {
                 return (port, busy);
             }
@@ -96,7 +96,7 @@ mod tests {
 
     #[tokio::test]
     async fn every_port_of_the_inclusive_range_is_tried() {
-        let (port, _busy) = first_of_three_busy().await;
+        let (port, _busy) = occupy_first_of_three_ports().await;
         let listener = CallbackListener::bind(port..=port + 1).await.unwrap();
         assert_eq!(listener.port(), port + 1);
         let error = CallbackListener::bind(port..=port + 1).await.unwrap_err();
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn port_that_another_program_has_on_the_other_family_is_busy() {
+    async fn port_in_use_on_ipv6_counts_as_busy() {
         let Ok(other) = std::net::TcpListener::bind("[::1]:0") else {
             return;
         };

@@ -20,7 +20,7 @@ mod page;
 mod random;
 
 pub use browser::Browser;
-pub use callback_server::{Arrival, CallbackServer};
+pub use callback_server::{CallbackServer, PendingCallback};
 pub use listener::{CallbackListener, ListenError};
-pub use page::Page;
+pub use page::ResultPage;
 pub use random::{RandomError, random_bytes};

@@ -1,13 +1,13 @@
 //! The page that the browser shows at the end of a login.
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Page {
+pub struct ResultPage {
     title: String,
     text: String,
     is_success: bool,
 }
 
-impl Page {
+impl ResultPage {
     pub fn success(text: impl Into<String>) -> Self {
         Self { title: "Logged in".to_owned(), text: text.into(), is_success: true }
     }
@@ -20,8 +20,8 @@ impl Page {
         self.is_success
     }
 
-    pub(super) fn html(&self) -> String {
-        let (title, text) = (escape(&self.title), escape(&self.text));
+    pub(super) fn to_html(&self) -> String {
+        let (title, text) = (escape_html(&self.title), escape_html(&self.text));
         let colour = if self.is_success { "#1a7f37" } else { "#cf222e" };
         format!(
             "<!doctype html>\n<html lang=\"en\">\n<head><meta charset=\"utf-8\"><title>{title} - provender</title>\n\
@@ -31,7 +31,7 @@ impl Page {
     }
 }
 
-fn escape(text: &str) -> String {
+fn escape_html(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
         match c {
@@ -51,8 +51,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_of_a_server_are_no_markup() {
-        let html = Page::failure("<script>\"x\"&'y'</script>").html();
+    fn text_from_a_server_is_escaped() {
+        let html = ResultPage::failure("<script>\"x\"&'y'</script>").to_html();
         assert!(
             html.contains("&lt;script&gt;&quot;x&quot;&amp;&#39;y&#39;&lt;/script&gt;"),
             "{html}"

@@ -3,23 +3,23 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::helper::LoginHelper;
-use super::logins::{Entry, LoginSource, OciLogin};
+use super::helper::DockerCredentialHelper;
+use super::logins::{CredentialEntry, EntrySource, OciCredential};
 use crate::config::{Environment, environment, home_dir};
 use crate::disk::{self, DiskError};
 use crate::document::DockerConfig;
 use crate::failure::with_causes;
 
 /// Far more than any real file has.
-const CAP: u64 = 1 << 20;
+const MAX_FILE_SIZE: u64 = 1 << 20;
 
 /// The entries of the files in the usual places. Like `tofu`, ignores all of them if one is broken.
-pub(super) fn usual_entries(environment: &Environment) -> Vec<Entry> {
-    let files = usual_files(environment);
+pub(super) fn read_default_entries(environment: &Environment) -> Vec<CredentialEntry> {
+    let files = default_files(environment);
     let is_missing = |error: &DiskError| error.source.kind() == io::ErrorKind::NotFound;
-    let found = files.iter().map(|file| entries_of(file));
-    let found = found.filter(|found| !found.as_ref().is_err_and(is_missing));
-    let entries: Result<Vec<_>, _> = found.collect();
+    let results = files.iter().map(|file| read_entries(file));
+    let results = results.filter(|results| !results.as_ref().is_err_and(is_missing));
+    let entries: Result<Vec<_>, _> = results.collect();
     let entries = entries.unwrap_or_else(|error| {
         let reason = with_causes(&error);
         tracing::warn!("like `tofu`, not using the logins of Docker and Podman: {reason}");
@@ -29,43 +29,46 @@ pub(super) fn usual_entries(environment: &Environment) -> Vec<Entry> {
 }
 
 /// The entries of files that the user has listed, which must be valid.
-pub(super) fn listed_entries(files: &[PathBuf]) -> Result<Vec<Entry>, DiskError> {
-    let entries: Result<Vec<_>, _> = files.iter().map(|file| entries_of(file)).collect();
+pub(super) fn read_configured_entries(
+    files: &[PathBuf],
+) -> Result<Vec<CredentialEntry>, DiskError> {
+    let entries: Result<Vec<_>, _> = files.iter().map(|file| read_entries(file)).collect();
     Ok(entries?.concat())
 }
 
-fn usual_files(environment: &Environment) -> Vec<PathBuf> {
+fn default_files(environment: &Environment) -> Vec<PathBuf> {
     let directory = |name| environment.non_empty(name).map(PathBuf::from);
     let home = home_dir(environment);
-    let at_home = |name| home.as_ref().map(|home| home.join(name));
+    let in_home = |name| home.as_ref().map(|home| home.join(name));
     let first = if cfg!(any(windows, target_os = "macos")) {
-        at_home(".config")
+        in_home(".config")
     } else {
         directory(environment::XDG_RUNTIME_DIR).filter(|_| cfg!(target_os = "linux"))
     };
-    let second = directory(environment::XDG_CONFIG_HOME).or_else(|| at_home(".config"));
-    let of_podman = [first, second].into_iter().flatten();
-    let mut files: Vec<_> = of_podman.map(|it| it.join("containers").join("auth.json")).collect();
+    let second = directory(environment::XDG_CONFIG_HOME).or_else(|| in_home(".config"));
+    let podman_dirs = [first, second].into_iter().flatten();
+    let mut files: Vec<_> = podman_dirs.map(|it| it.join("containers").join("auth.json")).collect();
     files.dedup();
-    files.extend([at_home(".docker/config.json"), at_home(".dockercfg")].into_iter().flatten());
+    files.extend([in_home(".docker/config.json"), in_home(".dockercfg")].into_iter().flatten());
     files
 }
 
-fn entries_of(file: &Path) -> Result<Vec<Entry>, DiskError> {
-    let bytes = disk::read_capped(file, CAP)?;
+fn read_entries(file: &Path) -> Result<Vec<CredentialEntry>, DiskError> {
+    let bytes = disk::read_capped(file, MAX_FILE_SIZE)?;
     let config = DockerConfig::parse(&bytes)
-        .map_err(|error| DiskError::on("read", file)(io::Error::other(error)))?;
-    let helper = |name| LoginSource::Helper(LoginHelper { name, file: file.to_owned() });
-    let logins = config.logins.into_iter().map(|(prefix, (username, password))| Entry {
+        .map_err(|error| DiskError::wrap("read", file)(io::Error::other(error)))?;
+    let helper = |name| EntrySource::Helper(DockerCredentialHelper { name, file: file.to_owned() });
+    let logins = config.logins.into_iter().map(|(prefix, (username, password))| CredentialEntry {
         prefix: Some(prefix),
-        source: LoginSource::Login(OciLogin::Password { username, password }),
+        source: EntrySource::Static(OciCredential::Password { username, password }),
     });
     let helpers = config.helpers.into_iter();
     // A helper is for a whole registry.
     let helpers = helpers.filter(|(domain, _)| !domain.contains('/'));
-    let helpers =
-        helpers.map(|(domain, name)| Entry { prefix: Some(domain), source: helper(name) });
-    let default = config.default_helper.map(|name| Entry { prefix: None, source: helper(name) });
+    let helpers = helpers
+        .map(|(domain, name)| CredentialEntry { prefix: Some(domain), source: helper(name) });
+    let default =
+        config.default_helper.map(|name| CredentialEntry { prefix: None, source: helper(name) });
     Ok(logins.chain(helpers).chain(default).collect())
 }
 
@@ -75,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn files_of_podman_come_before_those_of_docker() {
+    fn podman_files_come_before_docker_files() {
         let docker = ["/h/.docker/config.json", "/h/.dockercfg"];
         let home = ("HOME", "/h");
         for (variables, podman) in [
@@ -91,7 +94,7 @@ mod tests {
             let pairs = variables.iter().map(|(name, value)| ((*name).into(), (*value).into()));
             let podman = podman.iter().map(|it| Path::new(it).join("containers/auth.json"));
             let expected: Vec<_> = podman.chain(docker.map(PathBuf::from)).collect();
-            assert_eq!(usual_files(&pairs.collect()), expected, "{variables:?}");
+            assert_eq!(default_files(&pairs.collect()), expected, "{variables:?}");
         }
     }
 }

@@ -11,9 +11,9 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 
-use super::logins::OciLogin;
-use crate::auth::helper::complaint_text;
-use crate::auth::program::{Answer, run};
+use super::logins::OciCredential;
+use crate::auth::helper::error_message;
+use crate::auth::program::{HelperOutput, run_helper};
 use crate::config::Environment;
 use crate::config::cli_config::is_helper_name;
 use crate::document::json::{self, JsonError};
@@ -21,43 +21,43 @@ use crate::failure::{Diagnostic, ExitCode};
 use crate::secret::Secret;
 
 /// All helpers say this if they have no login for a registry.
-const NO_LOGIN: &str = "credentials not found in native keychain";
+const NOT_FOUND_MESSAGE: &str = "credentials not found in native keychain";
 /// The user name if the secret is an identity token.
-const TOKEN: &str = "<token>";
+const IDENTITY_TOKEN_USERNAME: &str = "<token>";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct LoginHelper {
+pub(super) struct DockerCredentialHelper {
     pub(super) name: String,
     /// The file that names the helper.
     pub(super) file: PathBuf,
 }
 
-impl LoginHelper {
+impl DockerCredentialHelper {
     pub(super) async fn get(
         &self,
         registry: &str,
         environment: &Environment,
-    ) -> Result<Option<OciLogin>, Diagnostic> {
+    ) -> Result<Option<OciCredential>, Diagnostic> {
         let program = format!("docker-credential-{}", self.name);
-        let found = environment.program(&program).filter(|_| is_helper_name(&self.name));
-        let Some(path) = found else {
+        let path = environment.find_program(&program).filter(|_| is_helper_name(&self.name));
+        let Some(path) = path else {
             let file = self.file.display();
             let hint =
                 format!("install `{program}` in a directory of `PATH`, or remove it from `{file}`");
             return Err(ExitCode::Local.error(format!("`{program}` is not installed")).hint(hint));
         };
         tracing::info!("asking `{program}` for the login for `{registry}`");
-        let answer = run(&path, ["get"], Some(&format!("https://{registry}"))).await;
-        let answer = answer.map_err(|cause| {
+        let output = run_helper(&path, ["get"], Some(&format!("https://{registry}"))).await;
+        let output = output.map_err(|cause| {
             ExitCode::Local.error(format!("cannot run `{program}`")).caused_by(&cause)
         })?;
-        if answer.status.success() {
-            return login(&answer.output).map_err(|_| {
+        if output.status.success() {
+            return parse_credential(&output.stdout).map_err(|_| {
                 ExitCode::Local.error(format!("`{program}` did not answer with a login"))
             });
         }
-        let message = complaint(&answer);
-        if message == NO_LOGIN {
+        let message = helper_error_message(&output);
+        if message == NOT_FOUND_MESSAGE {
             return Ok(None);
         }
         Err(ExitCode::Local
@@ -75,19 +75,19 @@ struct HelperResponse {
     secret: String,
 }
 
-fn login(output: &[u8]) -> Result<Option<OciLogin>, JsonError> {
+fn parse_credential(output: &[u8]) -> Result<Option<OciCredential>, JsonError> {
     let HelperResponse { username, secret } = json::from_slice(output)?;
     let secret = Secret::new(secret);
-    if username == TOKEN {
-        return Ok(Some(OciLogin::Token { access: None, refresh: Some(secret) }));
+    if username == IDENTITY_TOKEN_USERNAME {
+        return Ok(Some(OciCredential::Token { access: None, refresh: Some(secret) }));
     }
     let is_empty = username.is_empty() && secret.expose().is_empty();
-    Ok((!is_empty).then_some(OciLogin::Password { username, password: secret }))
+    Ok((!is_empty).then_some(OciCredential::Password { username, password: secret }))
 }
 
 /// Helpers print errors to standard output, where a login would be as well.
-fn complaint(answer: &Answer) -> String {
-    let output = answer.output.trim_ascii();
-    let is_text = !output.is_empty() && !output.contains(&b'{');
-    complaint_text(if is_text { output } else { &answer.complaint }, None)
+fn helper_error_message(output: &HelperOutput) -> String {
+    let stdout = output.stdout.trim_ascii();
+    let is_text = !stdout.is_empty() && !stdout.contains(&b'{');
+    error_message(if is_text { stdout } else { &output.stderr }, None)
 }

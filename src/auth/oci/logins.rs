@@ -5,19 +5,19 @@ use std::fmt;
 
 use tokio::sync::OnceCell;
 
-use super::files::{listed_entries, usual_entries};
-use super::helper::LoginHelper;
-use crate::auth::usable;
+use super::files::{read_configured_entries, read_default_entries};
+use super::helper::DockerCredentialHelper;
+use crate::auth::sanitize_token;
 use crate::config::Environment;
-use crate::config::cli_config::{OciAccess, OciSettings, Place};
-use crate::disk::on_blocking_pool;
+use crate::config::cli_config::{OciAuthMethod, OciSettings, SettingLocation};
+use crate::disk::run_blocking;
 use crate::failure::Diagnostic;
-use crate::http::Memo;
+use crate::http::SingleFlightCache;
 use crate::secret::Secret;
 
 /// A login for an OCI registry. It goes only to this registry, not to other hosts that it names.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum OciLogin {
+pub enum OciCredential {
     Password {
         username: String,
         password: Secret,
@@ -31,33 +31,38 @@ pub enum OciLogin {
 
 /// Finds logins as `tofu` does: `oci_credentials` and `oci_default_credentials` blocks, then the
 /// files of Podman and Docker, with their helpers.
-pub struct OciLogins {
+pub struct OciCredentialStore {
     settings: OciSettings,
     environment: Environment,
-    entries: OnceCell<Result<Vec<Entry>, Diagnostic>>,
+    entries: OnceCell<Result<Vec<CredentialEntry>, Diagnostic>>,
     /// By the name of the helper and the registry.
-    answers: Memo<(String, String), Result<Option<OciLogin>, Diagnostic>>,
+    helper_cache: SingleFlightCache<(String, String), Result<Option<OciCredential>, Diagnostic>>,
 }
 
 /// A login, and the repositories that it is for.
 #[derive(Debug, Clone)]
-pub(super) struct Entry {
+pub(super) struct CredentialEntry {
     /// `DOMAIN` or `DOMAIN/PATH`. `None` for all registries.
     pub(super) prefix: Option<String>,
-    pub(super) source: LoginSource,
+    pub(super) source: EntrySource,
 }
 
 #[derive(Debug, Clone)]
-pub(super) enum LoginSource {
-    Login(OciLogin),
-    Helper(LoginHelper),
+pub(super) enum EntrySource {
+    Static(OciCredential),
+    Helper(DockerCredentialHelper),
 }
 
-impl OciLogins {
+impl OciCredentialStore {
     /// Reads no file yet.
     pub fn new(settings: OciSettings, environment: &Environment) -> Self {
         let environment = environment.clone();
-        Self { settings, environment, entries: OnceCell::new(), answers: Memo::default() }
+        Self {
+            settings,
+            environment,
+            entries: OnceCell::new(),
+            helper_cache: SingleFlightCache::default(),
+        }
     }
 
     /// The most specific login for a repository, such as `corp/mirror/hashicorp/aws` on
@@ -69,27 +74,27 @@ impl OciLogins {
         &self,
         registry: &str,
         repository: &str,
-    ) -> Result<Option<OciLogin>, Diagnostic> {
-        let entries = self.entries.get_or_init(|| self.read()).await.as_ref();
-        match most_specific(entries.map_err(Clone::clone)?, registry, repository) {
+    ) -> Result<Option<OciCredential>, Diagnostic> {
+        let entries = self.entries.get_or_init(|| self.load_entries()).await.as_ref();
+        match find_most_specific(entries.map_err(Clone::clone)?, registry, repository) {
             None => Ok(None),
-            Some(LoginSource::Login(login)) => Ok(Some(login.clone())),
-            Some(LoginSource::Helper(helper)) => {
+            Some(EntrySource::Static(login)) => Ok(Some(login.clone())),
+            Some(EntrySource::Helper(helper)) => {
                 let key = (helper.name.clone(), registry.to_owned());
-                let ask = || helper.get(registry, &self.environment);
-                self.answers.answer(key, ask).await.as_ref().clone()
+                let fetch = || helper.get(registry, &self.environment);
+                self.helper_cache.get_or_init(key, fetch).await.as_ref().clone()
             }
         }
     }
 
     /// All entries, the preferred ones first.
-    async fn read(&self) -> Result<Vec<Entry>, Diagnostic> {
-        let mut entries = entries_of(&self.settings);
-        let listed = self.settings.defaults.as_ref().and_then(|it| it.files.clone());
+    async fn load_entries(&self) -> Result<Vec<CredentialEntry>, Diagnostic> {
+        let mut entries = cli_config_entries(&self.settings);
+        let configured_files = self.settings.defaults.as_ref().and_then(|it| it.files.clone());
         let environment = self.environment.clone();
-        let stored = on_blocking_pool(move || match listed {
-            Some(files) => listed_entries(&files),
-            None => Ok(usual_entries(&environment)),
+        let stored = run_blocking(move || match configured_files {
+            Some(files) => read_configured_entries(&files),
+            None => Ok(read_default_entries(&environment)),
         });
         let hint = "correct the file, or `docker_style_config_files` in the CLI configuration";
         entries.extend(stored.await.map_err(|error| Diagnostic::from(error).hint(hint))?);
@@ -98,46 +103,56 @@ impl OciLogins {
 }
 
 /// Without the logins and the environment, which hold secrets.
-impl fmt::Debug for OciLogins {
+impl fmt::Debug for OciCredentialStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("OciLogins").finish_non_exhaustive()
     }
 }
 
 /// The entries of the CLI configuration.
-fn entries_of(settings: &OciSettings) -> Vec<Entry> {
-    let helper = |name: &str, place: &Place| {
-        LoginSource::Helper(LoginHelper { name: name.to_owned(), file: place.file.clone() })
+fn cli_config_entries(settings: &OciSettings) -> Vec<CredentialEntry> {
+    let helper = |name: &str, location: &SettingLocation| {
+        EntrySource::Helper(DockerCredentialHelper {
+            name: name.to_owned(),
+            file: location.file.clone(),
+        })
     };
     let blocks = settings.credentials.iter().map(|(label, block)| {
-        let source = match &block.access {
-            OciAccess::Password { username, password } => LoginSource::Login(OciLogin::Password {
-                username: username.clone(),
-                password: password.clone(),
-            }),
-            OciAccess::Tokens { access, refresh } => LoginSource::Login(OciLogin::Token {
-                access: usable(access),
-                refresh: usable(refresh),
-            }),
-            OciAccess::Helper(name) => helper(name, &block.place),
+        let source = match &block.auth {
+            OciAuthMethod::Password { username, password } => {
+                EntrySource::Static(OciCredential::Password {
+                    username: username.clone(),
+                    password: password.clone(),
+                })
+            }
+            OciAuthMethod::Tokens { access, refresh } => {
+                EntrySource::Static(OciCredential::Token {
+                    access: sanitize_token(access),
+                    refresh: sanitize_token(refresh),
+                })
+            }
+            OciAuthMethod::Helper(name) => helper(name, &block.location),
         };
-        Entry { prefix: Some(label.clone()), source }
+        CredentialEntry { prefix: Some(label.clone()), source }
     });
     let default = settings.defaults.iter().filter_map(|block| {
-        Some(Entry { prefix: None, source: helper(block.helper.as_ref()?, &block.place) })
+        Some(CredentialEntry {
+            prefix: None,
+            source: helper(block.helper.as_ref()?, &block.location),
+        })
     });
     blocks.chain(default).collect()
 }
 
 /// The login for the longest matching prefix, or the first of them.
-fn most_specific<'e>(
-    entries: &'e [Entry],
+fn find_most_specific<'e>(
+    entries: &'e [CredentialEntry],
     registry: &str,
     repository: &str,
-) -> Option<&'e LoginSource> {
+) -> Option<&'e EntrySource> {
     let matching = entries.iter().filter_map(|entry| {
         let prefix = entry.prefix.as_deref();
-        let matched = prefix.map_or(Some(0), |it| matched_parts(it, registry, repository))?;
+        let matched = prefix.map_or(Some(0), |it| matching_segments(it, registry, repository))?;
         Some((matched, &entry.source))
     });
     matching.min_by_key(|(matched, _)| Reverse(*matched)).map(|(_, source)| source)
@@ -145,9 +160,9 @@ fn most_specific<'e>(
 
 /// The number of parts in `prefix`, if the repository is below it. Names with a scheme, such as
 /// `https://index.docker.io/v1/`, never match.
-fn matched_parts(prefix: &str, registry: &str, repository: &str) -> Option<usize> {
-    let whole = format!("{registry}/{repository}/");
-    let is_below = whole.strip_prefix(prefix)?.starts_with('/');
+fn matching_segments(prefix: &str, registry: &str, repository: &str) -> Option<usize> {
+    let full_name = format!("{registry}/{repository}/");
+    let is_below = full_name.strip_prefix(prefix)?.starts_with('/');
     is_below.then(|| prefix.split('/').count())
 }
 
@@ -156,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_whole_parts_of_names_match() {
+    fn only_whole_path_segments_match() {
         for (prefix, matched) in [
             ("x.example:5000", Some(1)),
             ("x.example:5000/a", Some(2)),
@@ -171,9 +186,9 @@ mod tests {
             ("https://x.example:5000/a", None),
             ("", None),
         ] {
-            assert_eq!(matched_parts(prefix, "x.example:5000", "a/b"), matched, "{prefix}");
+            assert_eq!(matching_segments(prefix, "x.example:5000", "a/b"), matched, "{prefix}");
         }
-        assert_eq!(matched_parts("x.example/a", "x.example", "ab"), None);
+        assert_eq!(matching_segments("x.example/a", "x.example", "ab"), None);
     }
 }
 
@@ -206,20 +221,24 @@ mod searches {
         home
     }
 
-    fn logins(home: &Path) -> OciLogins {
+    fn credential_store(home: &Path) -> OciCredentialStore {
         let home = home.display().to_string();
         let path = format!("{home}/bin");
         let environment = [("HOME".to_owned(), home.clone()), ("PATH".to_owned(), path)];
         let environment = environment.into_iter().collect();
         let config = CliConfig::load(Tool::Terraform, &environment, None, Path::new(&home));
         assert_eq!(config.warnings, []);
-        OciLogins::new(config.oci, &environment)
+        OciCredentialStore::new(config.oci, &environment)
     }
 
     /// The user name of the login, or the error.
-    async fn user(logins: &OciLogins, registry: &str, repository: &str) -> String {
-        match logins.find(registry, repository).await {
-            Ok(Some(OciLogin::Password { username, .. })) => username,
+    async fn find_username(
+        credential_store: &OciCredentialStore,
+        registry: &str,
+        repository: &str,
+    ) -> String {
+        match credential_store.find(registry, repository).await {
+            Ok(Some(OciCredential::Password { username, .. })) => username,
             Ok(other) => format!("{other:?}"),
             Err(error) => format!(
                 "{error}: {:?}",
@@ -229,15 +248,15 @@ mod searches {
     }
 
     fn auths(users: &[(&str, &str)]) -> String {
-        let entry = |(name, user): &(&str, &str)| {
-            format!(r#""{name}": {{"auth": "{}"}}"#, STANDARD.encode(format!("{user}:p")))
+        let entry = |(name, find_username): &(&str, &str)| {
+            format!(r#""{name}": {{"auth": "{}"}}"#, STANDARD.encode(format!("{find_username}:p")))
         };
         let entries: Vec<_> = users.iter().map(entry).collect();
         format!(r#"{{"auths": {{{}}}}}"#, entries.join(", "))
     }
 
     #[tokio::test]
-    async fn the_most_specific_login_wins_then_the_earlier_source() {
+    async fn the_most_specific_credential_wins_then_the_earlier_source() {
         let block =
             "oci_credentials \"x.example\" {\n  username = \"block\"\n  password = \"p\"\n}\n";
         let podman = auths(&[("x.example", "podman"), ("x.example/a", "podman-a")]);
@@ -248,7 +267,7 @@ mod searches {
             ("https://z.example/v1/", "docker"),
         ]);
         let home = home(&[(".terraformrc", block), (PODMAN, &podman), (DOCKER, &docker)]);
-        let logins = logins(home.path());
+        let credential_store = credential_store(home.path());
         for (registry, repository, expected) in [
             ("x.example", "c", "block"),
             ("x.example", "a/c", "podman-a"),
@@ -256,9 +275,13 @@ mod searches {
             ("y.example", "a", "docker"),
             ("z.example", "v1", "None"),
         ] {
-            assert_eq!(user(&logins, registry, repository).await, expected, "{repository}");
+            assert_eq!(
+                find_username(&credential_store, registry, repository).await,
+                expected,
+                "{repository}"
+            );
         }
-        assert_eq!(format!("{logins:?}"), "OciLogins { .. }");
+        assert_eq!(format!("{credential_store:?}"), "OciLogins { .. }");
     }
 
     #[tokio::test]
@@ -272,13 +295,13 @@ mod searches {
             (list, ["a", "other"], "cannot read"),
         ] {
             let home = home(&[(".terraformrc", settings), (files[0], &good), (files[1], "{")]);
-            let found = user(&logins(home.path()), "x.example", "a").await;
-            assert!(found.starts_with(expected), "{files:?}: {found}");
+            let actual = find_username(&credential_store(home.path()), "x.example", "a").await;
+            assert!(actual.starts_with(expected), "{files:?}: {actual}");
         }
     }
 
     #[tokio::test]
-    async fn helpers_are_asked_once_for_each_registry() {
+    async fn helpers_run_once_for_each_registry() {
         let script = r#"#!/bin/sh
             read -r url
             echo "$1 $url" >> "${0%/*}/asked"
@@ -294,10 +317,10 @@ mod searches {
         "#;
         let config = r#"{"credsStore": "fake", "credHelpers": {"g.example": "gone", "h.example": "../bin/fake", "i.example/a": "gone"}}"#;
         let home = home(&[(DOCKER, config), ("bin/docker-credential-fake", script)]);
-        let logins = logins(home.path());
-        let token = OciLogin::Token { access: None, refresh: Some(Secret::new("t")) };
-        let found = logins.find("b.example", "a").await.unwrap();
-        assert_eq!(found, Some(token));
+        let credential_store = credential_store(home.path());
+        let token = OciCredential::Token { access: None, refresh: Some(Secret::new("t")) };
+        let actual = credential_store.find("b.example", "a").await.unwrap();
+        assert_eq!(actual, Some(token));
         let cases = [
             ("a.example:5000", "u"),
             ("c.example", "None"),
@@ -312,12 +335,12 @@ mod searches {
             ("i.example", "None"),
         ];
         for (registry, expected) in cases.iter().chain(&cases) {
-            let found = user(&logins, registry, "a").await;
-            assert!(found.starts_with(expected), "{registry}: {found}");
+            let actual = find_username(&credential_store, registry, "a").await;
+            assert!(actual.starts_with(expected), "{registry}: {actual}");
         }
-        let asked = std::fs::read_to_string(home.path().join("bin/asked")).unwrap();
-        let asked: Vec<_> = asked.lines().collect();
-        assert_eq!(asked.len(), 7, "{asked:?}");
-        assert_eq!(asked[1], "get https://a.example:5000");
+        let calls = std::fs::read_to_string(home.path().join("bin/asked")).unwrap();
+        let calls: Vec<_> = calls.lines().collect();
+        assert_eq!(calls.len(), 7, "{calls:?}");
+        assert_eq!(calls[1], "get https://a.example:5000");
     }
 }

@@ -3,4 +3,4 @@ mod files;
 mod helper;
 mod logins;
 
-pub use logins::{OciLogin, OciLogins};
+pub use logins::{OciCredential, OciCredentialStore};

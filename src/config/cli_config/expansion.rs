@@ -7,13 +7,13 @@ use crate::config::Environment;
 ///
 /// A `$` that begins no reference is kept.
 pub(super) fn expand(text: &str, environment: &Environment) -> String {
-    replaced(text, |name| environment.get(name).unwrap_or_default())
+    replace_references(text, |name| environment.get(name).unwrap_or_default())
 }
 
 /// Like [`expand`], but returns the name of the first unset variable as an error.
 pub(super) fn expand_strictly(text: &str, environment: &Environment) -> Result<String, String> {
     let mut unset = None;
-    let expanded = replaced(text, |name| {
+    let expanded = replace_references(text, |name| {
         environment.get(name).unwrap_or_else(|| {
             unset.get_or_insert_with(|| name.to_owned());
             ""
@@ -25,13 +25,13 @@ pub(super) fn expand_strictly(text: &str, environment: &Environment) -> Result<S
     }
 }
 
-fn replaced<'v>(text: &str, mut value_of: impl FnMut(&str) -> &'v str) -> String {
+fn replace_references<'v>(text: &str, mut lookup: impl FnMut(&str) -> &'v str) -> String {
     let mut expanded = String::with_capacity(text.len());
     let mut rest = text;
     while let Some((before, after)) = rest.split_once('$') {
         expanded.push_str(before);
-        let (value, remaining) =
-            reference(after).map_or(("$", after), |(name, remaining)| (value_of(name), remaining));
+        let (value, remaining) = parse_reference(after)
+            .map_or(("$", after), |(name, remaining)| (lookup(name), remaining));
         expanded.push_str(value);
         rest = remaining;
     }
@@ -40,13 +40,13 @@ fn replaced<'v>(text: &str, mut value_of: impl FnMut(&str) -> &'v str) -> String
 }
 
 /// The name of the variable after a `$`, and the text that follows it.
-fn reference(after: &str) -> Option<(&str, &str)> {
+fn parse_reference(after: &str) -> Option<(&str, &str)> {
     let end = after.find(|c: char| c != '_' && !c.is_ascii_alphanumeric()).unwrap_or(after.len());
-    let found = match after.strip_prefix('{') {
+    let parts = match after.strip_prefix('{') {
         Some(inside) => inside.split_once('}'),
         None => Some(after.split_at(end)),
     };
-    found.filter(|(name, _)| !name.is_empty())
+    parts.filter(|(name, _)| !name.is_empty())
 }
 
 #[cfg(test)]
@@ -54,11 +54,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn unset_variables_can_be_refused() {
+    fn strict_expansion_fails_on_unset_variables() {
         let environment: Environment = [("A".to_owned(), String::new())].into_iter().collect();
         assert_eq!(expand_strictly("x$A/y", &environment), Ok("x/y".to_owned()));
-        let refused = expand_strictly("${A}$NOPE$OTHER", &environment);
-        assert_eq!(refused, Err("NOPE".to_owned()));
+        let result = expand_strictly("${A}$NOPE$OTHER", &environment);
+        assert_eq!(result, Err("NOPE".to_owned()));
     }
 
     #[test]
@@ -67,7 +67,7 @@ mod tests {
             [("HOME".to_owned(), "/h".to_owned()), ("A_1".to_owned(), "a".to_owned())]
                 .into_iter()
                 .collect();
-        for (given, expected) in [
+        for (input, expected) in [
             ("$HOME/x", "/h/x"),
             ("${HOME}x$A_1", "/hxa"),
             ("$NOPE/x", "/x"),
@@ -76,7 +76,7 @@ mod tests {
             ("a$ b$", "a$ b$"),
             ("a${}b${c", "a${}b${c"),
         ] {
-            assert_eq!(expand(given, &environment), expected, "{given}");
+            assert_eq!(expand(input, &environment), expected, "{input}");
         }
     }
 }

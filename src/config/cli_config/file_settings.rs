@@ -7,10 +7,12 @@ use super::installation::ProviderInstallation;
 use super::installation_reader::{InstallationReader, Syntax};
 use super::oci_reader::{OciBlock, OciReader};
 use super::setting::{
-    CredentialsEntry, HelperSetting, HostServices, NotHonoured, Place, ServiceValue, TofuSetting,
+    CredentialsEntry, HelperSetting, HostServices, ServiceValue, SettingLocation, TofuSetting,
+    UnsupportedSetting,
 };
 use super::typed::{
-    LabelledBlock, TypeError, boolean, expected, labelled_blocks, objects, text, type_error,
+    LabelledBlock, TypeError, as_string, labelled_blocks, objects, read_bool, type_error,
+    type_mismatch_message,
 };
 use super::warning::{CliConfigProblem, CliConfigWarning};
 use crate::address::{Hostname, HostnameError, Tool};
@@ -28,11 +30,11 @@ pub(super) struct FileSettings {
     pub(super) helpers: BTreeMap<String, HelperSetting>,
     pub(super) provider_installations: Vec<ProviderInstallation>,
     pub(super) oci: Vec<OciBlock>,
-    pub(super) not_honoured: Vec<NotHonoured>,
+    pub(super) unsupported: Vec<UnsupportedSetting>,
     pub(super) warnings: Vec<CliConfigWarning>,
 }
 
-pub(super) fn interpret(
+pub(super) fn decode_settings(
     file: &Path,
     tool: Tool,
     environment: &Environment,
@@ -41,13 +43,13 @@ pub(super) fn interpret(
 ) -> Result<FileSettings, TypeError> {
     let mut reader = Reader { file, tool, environment, syntax, settings: FileSettings::default() };
     for item in &body.items {
-        reader.item(item)?;
+        reader.read_item(item)?;
     }
     Ok(reader.settings)
 }
 
 /// Settings of earlier versions and of one tool alone, which have no effect here.
-const SILENT_SETTINGS: [&str; 5] = [
+const IGNORED_SETTINGS: [&str; 5] = [
     "providers",
     "provisioners",
     "disable_checkpoint",
@@ -65,44 +67,45 @@ struct Reader<'f> {
 
 impl Reader<'_> {
     /// Reads a top-level item. Names are case-insensitive.
-    fn item(&mut self, item: &Item) -> Result<(), TypeError> {
-        let name = item.keys[0].text.to_ascii_lowercase();
+    fn read_item(&mut self, read_item: &Item) -> Result<(), TypeError> {
+        let name = read_item.keys[0].text.to_ascii_lowercase();
         match (name.as_str(), self.tool) {
-            ("host", _) => self.hosts(item),
-            ("credentials", _) => self.credentials(item),
-            ("credentials_helper", _) => self.helpers(item),
+            ("host", _) => self.read_hosts(read_item),
+            ("credentials", _) => self.read_credentials(read_item),
+            ("credentials_helper", _) => self.read_helpers(read_item),
             // Unlike all other names, these are case-sensitive in the tools.
-            ("provider_installation", _) if item.keys[0].text == name => {
-                self.installations(item);
+            ("provider_installation", _) if read_item.keys[0].text == name => {
+                self.read_installations(read_item);
                 Ok(())
             }
             // Users of `terraform` get packages from OCI registries through this program.
-            ("oci_credentials", _) if item.keys[0].text == name => {
-                self.oci(|reader| reader.credentials(item));
+            ("oci_credentials", _) if read_item.keys[0].text == name => {
+                self.read_oci(|reader| reader.read_credentials(read_item));
                 Ok(())
             }
-            ("oci_default_credentials", _) if item.keys[0].text == name => {
-                self.oci(|reader| reader.defaults(item));
+            ("oci_default_credentials", _) if read_item.keys[0].text == name => {
+                self.read_oci(|reader| reader.read_defaults(read_item));
                 Ok(())
             }
-            ("plugin_cache_dir", _) => self.cache_directory(item),
+            ("plugin_cache_dir", _) => self.read_plugin_cache_dir(read_item),
             ("plugin_cache_may_break_dependency_lock_file", _) => {
                 let name = "plugin_cache_may_break_dependency_lock_file";
-                self.settings.plugin_cache_may_break_dependency_lock_file |= boolean(name, item)?;
+                self.settings.plugin_cache_may_break_dependency_lock_file |=
+                    read_bool(name, read_item)?;
                 Ok(())
             }
             ("disable_checkpoint" | "disable_checkpoint_signature", Tool::Terraform) => {
-                boolean(&name, item).map(drop)
+                read_bool(&name, read_item).map(drop)
             }
             ("registry_protocols", Tool::Tofu) => {
-                self.settings.not_honoured.push(NotHonoured {
+                self.settings.unsupported.push(UnsupportedSetting {
                     setting: TofuSetting::RegistryProtocols,
-                    place: self.place(item.position()),
+                    location: self.location(read_item.position()),
                 });
                 Ok(())
             }
             (_, _) => {
-                self.tell_unknown(&name, item);
+                self.warn_unknown(&name, read_item);
                 Ok(())
             }
         }
@@ -110,8 +113,8 @@ impl Reader<'_> {
 
     /// Settings of the other tool and old settings are not mistakes, but any other unknown name may
     /// be one.
-    fn tell_unknown(&mut self, name: &str, item: &Item) {
-        if SILENT_SETTINGS.contains(&name) {
+    fn warn_unknown(&mut self, name: &str, item: &Item) {
+        if IGNORED_SETTINGS.contains(&name) {
             return;
         }
         self.settings.warnings.push(CliConfigWarning {
@@ -121,22 +124,22 @@ impl Reader<'_> {
         });
     }
 
-    fn installations(&mut self, item: &Item) {
+    fn read_installations(&mut self, item: &Item) {
         let mut reader = InstallationReader {
             file: self.file,
             tool: self.tool,
             environment: self.environment,
             syntax: self.syntax,
             warnings: Vec::new(),
-            not_honoured: Vec::new(),
+            unsupported: Vec::new(),
         };
-        let blocks = reader.blocks(item);
+        let blocks = reader.read_blocks(item);
         self.settings.warnings.extend(reader.warnings);
-        self.settings.not_honoured.extend(reader.not_honoured);
+        self.settings.unsupported.extend(reader.unsupported);
         self.settings.provider_installations.extend(blocks);
     }
 
-    fn oci(&mut self, read: impl FnOnce(&mut OciReader<'_>)) {
+    fn read_oci(&mut self, read: impl FnOnce(&mut OciReader<'_>)) {
         let mut reader = OciReader {
             file: self.file,
             syntax: self.syntax,
@@ -148,21 +151,21 @@ impl Reader<'_> {
         self.settings.oci.extend(reader.blocks);
     }
 
-    fn place(&self, position: Position) -> Place {
-        Place { file: self.file.to_owned(), position }
+    fn location(&self, position: Position) -> SettingLocation {
+        SettingLocation { file: self.file.to_owned(), position }
     }
 
-    fn cache_directory(&mut self, item: &Item) -> Result<(), TypeError> {
+    fn read_plugin_cache_dir(&mut self, item: &Item) -> Result<(), TypeError> {
         if item.keys.len() > 1 {
             return type_error(item.position(), "`plugin_cache_dir` must not be a block");
         }
         if item.value.kind == ValueKind::Null {
             return Ok(());
         }
-        let Some(path) = text(&item.value) else {
+        let Some(path) = as_string(&item.value) else {
             return type_error(
                 item.value.position,
-                expected("plugin_cache_dir", "a string", &item.value),
+                type_mismatch_message("plugin_cache_dir", "a string", &item.value),
             );
         };
         self.settings.plugin_cache_dir = None;
@@ -173,45 +176,45 @@ impl Reader<'_> {
     }
 
     /// Within a file, the last block of a host replaces earlier ones.
-    fn hosts(&mut self, item: &Item) -> Result<(), TypeError> {
+    fn read_hosts(&mut self, item: &Item) -> Result<(), TypeError> {
         for block in labelled_blocks("host", item)? {
-            let services = services(block.body)?;
-            if let Some(host) = self.hostname("host", &block) {
-                let place = self.place(block.position);
-                self.settings.hosts.insert(host, HostServices { services, place });
+            let services = read_services(block.body)?;
+            if let Some(host) = self.parse_hostname("host", &block) {
+                let location = self.location(block.position);
+                self.settings.hosts.insert(host, HostServices { services, location });
             }
         }
         Ok(())
     }
 
     /// Within a file, the blocks of a host are merged, and later members replace earlier ones.
-    fn credentials(&mut self, item: &Item) -> Result<(), TypeError> {
+    fn read_credentials(&mut self, item: &Item) -> Result<(), TypeError> {
         for block in labelled_blocks("credentials", item)? {
-            let token = token(block.body)?;
-            if let Some(host) = self.hostname("credentials", &block) {
-                let place = self.place(block.position);
+            let token = read_token(block.body)?;
+            if let Some(host) = self.parse_hostname("credentials", &block) {
+                let location = self.location(block.position);
                 let earlier = self.settings.credentials.remove(&host).and_then(|entry| entry.token);
                 let token = match token {
                     Member::Absent => earlier,
                     Member::Present(token) => token,
                 };
-                self.settings.credentials.insert(host, CredentialsEntry { token, place });
+                self.settings.credentials.insert(host, CredentialsEntry { token, location });
             }
         }
         Ok(())
     }
 
-    fn helpers(&mut self, item: &Item) -> Result<(), TypeError> {
+    fn read_helpers(&mut self, item: &Item) -> Result<(), TypeError> {
         for block in labelled_blocks("credentials_helper", item)? {
-            let args = arguments(block.body)?;
-            let place = self.place(block.position);
+            let args = read_helper_args(block.body)?;
+            let location = self.location(block.position);
             let name = block.label.to_owned();
-            self.settings.helpers.insert(name.clone(), HelperSetting { name, args, place });
+            self.settings.helpers.insert(name.clone(), HelperSetting { name, args, location });
         }
         Ok(())
     }
 
-    fn hostname(
+    fn parse_hostname(
         &mut self,
         block_name: &'static str,
         block: &LabelledBlock<'_>,
@@ -235,7 +238,7 @@ impl Reader<'_> {
     }
 }
 
-fn services(body: &Body) -> Result<BTreeMap<String, ServiceValue>, TypeError> {
+fn read_services(body: &Body) -> Result<BTreeMap<String, ServiceValue>, TypeError> {
     let mut services = BTreeMap::new();
     for item in body.items.iter().filter(|item| item.keys[0].text.eq_ignore_ascii_case("services"))
     {
@@ -243,7 +246,7 @@ fn services(body: &Body) -> Result<BTreeMap<String, ServiceValue>, TypeError> {
         for object in objects(&item.value, "`services`")? {
             for service in &object.items {
                 let value = match &service.value.kind {
-                    ValueKind::Text(text) => ServiceValue::Text(text.clone()),
+                    ValueKind::String(text) => ServiceValue::Url(text.clone()),
                     ValueKind::Null
                     | ValueKind::Bool(_)
                     | ValueKind::Number(_)
@@ -265,10 +268,10 @@ enum Member<T> {
 
 /// The `token` of a credentials block. Other members are ignored, except that an object among them
 /// is an error, because it crashes the tools (facts/login 4.3).
-fn token(body: &Body) -> Result<Member<Option<Secret>>, TypeError> {
+fn read_token(body: &Body) -> Result<Member<Option<Secret>>, TypeError> {
     let mut token = Member::Absent;
     for item in &body.items {
-        if item.keys.len() > 1 || holds_object(&item.value) {
+        if item.keys.len() > 1 || contains_object(&item.value) {
             return type_error(
                 item.value.position,
                 "a member of `credentials` must not be an object",
@@ -276,7 +279,7 @@ fn token(body: &Body) -> Result<Member<Option<Secret>>, TypeError> {
         }
         if item.keys[0].text == "token" {
             token = Member::Present(match &item.value.kind {
-                ValueKind::Text(text) => Some(Secret::new(text.clone())),
+                ValueKind::String(text) => Some(Secret::new(text.clone())),
                 ValueKind::Null
                 | ValueKind::Bool(_)
                 | ValueKind::Number(_)
@@ -288,28 +291,31 @@ fn token(body: &Body) -> Result<Member<Option<Secret>>, TypeError> {
     Ok(token)
 }
 
-fn holds_object(value: &Value) -> bool {
+fn contains_object(value: &Value) -> bool {
     match &value.kind {
         ValueKind::Object(_) => true,
-        ValueKind::List(values) => values.iter().any(holds_object),
-        ValueKind::Null | ValueKind::Bool(_) | ValueKind::Number(_) | ValueKind::Text(_) => false,
+        ValueKind::List(values) => values.iter().any(contains_object),
+        ValueKind::Null | ValueKind::Bool(_) | ValueKind::Number(_) | ValueKind::String(_) => false,
     }
 }
 
-fn arguments(body: &Body) -> Result<Vec<String>, TypeError> {
+fn read_helper_args(body: &Body) -> Result<Vec<String>, TypeError> {
     let mut arguments = Vec::new();
     for item in body.items.iter().filter(|item| item.keys[0].text.eq_ignore_ascii_case("args")) {
         let ValueKind::List(values) = &item.value.kind else {
             return type_error(
                 item.value.position,
-                expected("args", "a list of strings", &item.value),
+                type_mismatch_message("args", "a list of strings", &item.value),
             );
         };
         arguments = values
             .iter()
-            .map(|value| match text(value) {
+            .map(|value| match as_string(value) {
                 Some(text) => Ok(text.to_owned()),
-                None => type_error(value.position, expected("args", "a list of strings", value)),
+                None => type_error(
+                    value.position,
+                    type_mismatch_message("args", "a list of strings", value),
+                ),
             })
             .collect::<Result<_, _>>()?;
     }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use url::Url;
 
-use super::setting::Place;
+use super::setting::SettingLocation;
 use crate::address::{ProviderAddr, ProviderPattern, RepositoryTemplate};
 use crate::secret::RedactedUrl;
 
@@ -17,21 +17,21 @@ pub struct ProviderInstallation {
     pub methods: Vec<InstallationMethod>,
     /// Providers under development, each with the directory that contains its executable.
     pub dev_overrides: BTreeMap<ProviderAddr, PathBuf>,
-    pub place: Place,
+    pub location: SettingLocation,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InstallationMethod {
-    pub kind: MethodKind,
+    pub kind: InstallationMethodKind,
     /// The providers that the method serves, or all if this is empty.
     pub include: Vec<ProviderPattern>,
     /// The providers that the method does not serve. Takes precedence over `include`.
     pub exclude: Vec<ProviderPattern>,
-    pub place: Place,
+    pub location: SettingLocation,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum MethodKind {
+pub enum InstallationMethodKind {
     Direct,
     /// A directory as written. Relative paths start from the root module's directory.
     FilesystemMirror {
@@ -50,7 +50,7 @@ pub enum MethodKind {
 
 /// Why a method does or does not serve a provider.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Reason<'m> {
+pub enum MatchReason<'m> {
     NoPatterns,
     /// This `include` pattern matches, and no `exclude` pattern does.
     Included(&'m ProviderPattern),
@@ -64,25 +64,25 @@ pub enum Reason<'m> {
 
 impl InstallationMethod {
     /// Whether the method serves `addr`, and why.
-    pub fn reason(&self, addr: &ProviderAddr) -> Reason<'_> {
-        let fitting = |patterns: &'_ [ProviderPattern]| {
+    pub fn match_reason(&self, addr: &ProviderAddr) -> MatchReason<'_> {
+        let find_match = |patterns: &'_ [ProviderPattern]| {
             patterns.iter().position(|pattern| pattern.matches(addr))
         };
-        match (fitting(&self.exclude), fitting(&self.include)) {
-            (Some(at), _) => Reason::Excluded(&self.exclude[at]),
-            (None, Some(at)) => Reason::Included(&self.include[at]),
-            (None, None) if !self.include.is_empty() => Reason::NotIncluded,
-            (None, None) if self.exclude.is_empty() => Reason::NoPatterns,
-            (None, None) => Reason::NotExcluded,
+        match (find_match(&self.exclude), find_match(&self.include)) {
+            (Some(index), _) => MatchReason::Excluded(&self.exclude[index]),
+            (None, Some(index)) => MatchReason::Included(&self.include[index]),
+            (None, None) if !self.include.is_empty() => MatchReason::NotIncluded,
+            (None, None) if self.exclude.is_empty() => MatchReason::NoPatterns,
+            (None, None) => MatchReason::NotExcluded,
         }
     }
 
     pub fn serves(&self, addr: &ProviderAddr) -> bool {
-        self.reason(addr).is_served()
+        self.match_reason(addr).is_served()
     }
 }
 
-impl Reason<'_> {
+impl MatchReason<'_> {
     pub fn is_served(self) -> bool {
         match self {
             Self::NoPatterns | Self::Included(_) | Self::NotExcluded => true,
@@ -91,7 +91,7 @@ impl Reason<'_> {
     }
 }
 
-impl fmt::Display for Reason<'_> {
+impl fmt::Display for MatchReason<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NoPatterns => f.write_str("it serves every provider"),
@@ -103,7 +103,7 @@ impl fmt::Display for Reason<'_> {
     }
 }
 
-impl MethodKind {
+impl InstallationMethodKind {
     pub fn name(&self) -> &'static str {
         match self {
             Self::Direct => "direct",
@@ -114,7 +114,7 @@ impl MethodKind {
     }
 }
 
-impl fmt::Display for MethodKind {
+impl fmt::Display for InstallationMethodKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Direct => f.write_str("`direct`"),
@@ -122,7 +122,7 @@ impl fmt::Display for MethodKind {
                 write!(f, "`filesystem_mirror` of `{}`", path.display())
             }
             Self::NetworkMirror { url, .. } => {
-                write!(f, "`network_mirror` of `{}`", RedactedUrl::of(url))
+                write!(f, "`network_mirror` of `{}`", RedactedUrl::new(url))
             }
             Self::OciMirror { template } => write!(f, "`oci_mirror` of `{template}`"),
         }

@@ -10,18 +10,18 @@ use std::path::{Path, PathBuf};
 
 use url::Url;
 
-use super::arguments::{Arguments, Ignored};
+use super::arguments::{BlockArguments, IgnoredSetting};
 use super::expansion::expand_strictly;
-use super::installation::{InstallationMethod, MethodKind, ProviderInstallation};
+use super::installation::{InstallationMethod, InstallationMethodKind, ProviderInstallation};
 use super::installation_problem::InstallationProblem;
-use super::setting::{NotHonoured, Place, TofuSetting};
-use super::typed::{expected, text};
+use super::setting::{SettingLocation, TofuSetting, UnsupportedSetting};
+use super::typed::{as_string, type_mismatch_message};
 use super::warning::{CliConfigProblem, CliConfigWarning};
 use crate::address::{
     ProviderAddr, ProviderAddrError, ProviderPattern, ProviderSource, RepositoryTemplate, Tool,
 };
 use crate::config::Environment;
-use crate::config::clean_dir::clean_dir;
+use crate::config::clean_dir::normalize_path;
 use crate::document::hcl1::{Body, Item, Value};
 use crate::failure::Position;
 use crate::secret::RedactedUrl;
@@ -40,133 +40,138 @@ pub(super) struct InstallationReader<'f> {
     pub(super) environment: &'f Environment,
     pub(super) syntax: Syntax,
     pub(super) warnings: Vec<CliConfigWarning>,
-    pub(super) not_honoured: Vec<NotHonoured>,
+    pub(super) unsupported: Vec<UnsupportedSetting>,
 }
 
 impl InstallationReader<'_> {
     /// The blocks in an item: one, or one for each object in a JSON list.
-    pub(super) fn blocks(&mut self, item: &Item) -> Vec<ProviderInstallation> {
+    pub(super) fn read_blocks(&mut self, item: &Item) -> Vec<ProviderInstallation> {
         let name = "provider_installation";
         if self.syntax == Syntax::Native {
             if item.assigned {
-                self.warn(item.position(), InstallationProblem::NoBlock(name.into()));
+                self.warn(item.position(), InstallationProblem::NotABlock(name.into()));
                 return Vec::new();
             }
             if item.keys.len() > 1 {
-                self.warn(item.position(), InstallationProblem::Labelled(name.into()));
+                self.warn(item.position(), InstallationProblem::UnexpectedLabel(name.into()));
             }
         }
         let Some(bodies) = bodies(&item.value) else {
-            self.warn(item.position(), InstallationProblem::NoBlock(name.into()));
+            self.warn(item.position(), InstallationProblem::NotABlock(name.into()));
             return Vec::new();
         };
-        let read = |body| self.block(item.position(), body);
+        let read = |body| self.read_block(item.position(), body);
         bodies.into_iter().map(read).collect()
     }
 
-    fn block(&mut self, position: Position, body: &Body) -> ProviderInstallation {
+    fn read_block(&mut self, position: Position, body: &Body) -> ProviderInstallation {
         let mut block = ProviderInstallation {
             methods: Vec::new(),
             dev_overrides: BTreeMap::new(),
-            place: self.place(position),
+            location: self.location(position),
         };
         let is_object = |item: &Item| item.value.kind.as_object().is_some();
         let has_items = !body.items.is_empty();
         if self.syntax == Syntax::Json && has_items && body.items.iter().all(is_object) {
-            self.warn(position, InstallationProblem::MisreadJson);
+            self.warn(position, InstallationProblem::JsonMethodsNotLists);
             return block;
         }
         for item in &body.items {
-            self.item(item, &mut block);
+            self.read_item(item, &mut block);
         }
         block
     }
 
-    fn item(&mut self, item: &Item, block: &mut ProviderInstallation) {
-        let name = item.keys[0].text.as_str();
-        let is_assigned = self.syntax == Syntax::Native && item.assigned;
+    fn read_item(&mut self, read_item: &Item, block: &mut ProviderInstallation) {
+        let name = read_item.keys[0].text.as_str();
+        let is_assigned = self.syntax == Syntax::Native && read_item.assigned;
         let bodies = match self.syntax {
-            Syntax::Native => item.value.kind.as_object().map(|body| vec![body]),
-            Syntax::Json => bodies(&item.value),
+            Syntax::Native => read_item.value.kind.as_object().map(|body| vec![body]),
+            Syntax::Json => bodies(&read_item.value),
         };
         let Some(bodies) = bodies.filter(|_| !is_assigned) else {
-            self.warn(item.position(), InstallationProblem::NoBlock(name.into()));
+            self.warn(read_item.position(), InstallationProblem::NotABlock(name.into()));
             return;
         };
-        if item.keys.len() > 1 {
-            self.warn(item.position(), InstallationProblem::Labelled(name.into()));
+        if read_item.keys.len() > 1 {
+            self.warn(read_item.position(), InstallationProblem::UnexpectedLabel(name.into()));
         }
         for body in bodies {
             if name == "dev_overrides" {
-                self.dev_overrides(item.position(), body, block);
+                self.read_dev_overrides(read_item.position(), body, block);
                 continue;
             }
-            match self.method(name, item.position(), body) {
+            match self.read_method(name, read_item.position(), body) {
                 Ok(method) => {
-                    let is_oci = matches!(method.kind, MethodKind::OciMirror { .. });
+                    let is_oci = matches!(method.kind, InstallationMethodKind::OciMirror { .. });
                     if is_oci && self.tool == Tool::Terraform {
-                        self.warn(item.position(), InstallationProblem::OfTofu);
+                        self.warn(read_item.position(), InstallationProblem::TofuOnly);
                     }
                     block.methods.push(method);
                 }
-                Err(problem) => self.warn(item.position(), problem),
+                Err(problem) => self.warn(read_item.position(), problem),
             }
         }
     }
 
-    fn method(
+    fn read_method(
         &mut self,
         name: &str,
         position: Position,
         body: &Body,
     ) -> Result<InstallationMethod, InstallationProblem> {
-        let arguments = Arguments { block: name, body };
-        let (kind, own): (MethodKind, &[&str]) = match (name, self.tool) {
-            ("direct", _) => (MethodKind::Direct, &["download_retry_count"]),
+        let arguments = BlockArguments { block: name, body };
+        let (kind, known_arguments): (InstallationMethodKind, &[&str]) = match (name, self.tool) {
+            ("direct", _) => (InstallationMethodKind::Direct, &["download_retry_count"]),
             ("filesystem_mirror", _) => (
-                MethodKind::FilesystemMirror {
-                    path: arguments.text("path")?.ok_or(InstallationProblem::NoPath)?.into(),
+                InstallationMethodKind::FilesystemMirror {
+                    path: arguments
+                        .non_empty_string("path")?
+                        .ok_or(InstallationProblem::NoPath)?
+                        .into(),
                 },
                 &["path"],
             ),
             ("network_mirror", tool) => (
-                MethodKind::NetworkMirror {
-                    url: https_url(arguments.text("url")?.ok_or(InstallationProblem::NoUrl)?)?,
+                InstallationMethodKind::NetworkMirror {
+                    url: parse_https_url(
+                        arguments.non_empty_string("url")?.ok_or(InstallationProblem::NoUrl)?,
+                    )?,
                     trust_all_hashes: tool == Tool::Tofu
                         && arguments.boolean("trust_all_hashes")?.unwrap_or_default(),
                 },
                 &["url", "trust_all_hashes", "download_retry_count"],
             ),
             ("oci_mirror", _) => (
-                MethodKind::OciMirror { template: self.template(&arguments)? },
+                InstallationMethodKind::OciMirror { template: self.read_template(&arguments)? },
                 &["repository_template"],
             ),
             (unknown, _) => return Err(InstallationProblem::UnknownMethod(unknown.to_owned())),
         };
         let method = InstallationMethod {
             kind,
-            include: self.patterns(&arguments, "include")?,
-            exclude: self.patterns(&arguments, "exclude")?,
-            place: self.place(position),
+            include: self.read_patterns(&arguments, "include")?,
+            exclude: self.read_patterns(&arguments, "exclude")?,
+            location: self.location(position),
         };
-        self.tell_ignored(&arguments, own);
+        self.warn_ignored_arguments(&arguments, known_arguments);
         Ok(method)
     }
 
     /// Warns about arguments that the tool silently ignores, and about one that this program does
     /// not support. `trust_all_hashes` is exempt, because files for both tools contain it, such as
     /// those that `mirror` writes.
-    fn tell_ignored(&mut self, arguments: &Arguments<'_>, own: &[&str]) {
+    fn warn_ignored_arguments(&mut self, arguments: &BlockArguments<'_>, known_arguments: &[&str]) {
         for item in &arguments.body.items {
             let name = item.keys[0].text.to_ascii_lowercase();
-            let is_known = own.contains(&name.as_str());
-            let is_of_tofu = name == "download_retry_count";
-            if is_of_tofu && is_known && self.tool == Tool::Tofu {
-                let place = self.place(item.position());
+            let is_known = known_arguments.contains(&name.as_str());
+            let is_tofu_only = name == "download_retry_count";
+            if is_tofu_only && is_known && self.tool == Tool::Tofu {
+                let location = self.location(item.position());
                 let setting = TofuSetting::DownloadRetryCount;
-                self.not_honoured.push(NotHonoured { setting, place });
+                self.unsupported.push(UnsupportedSetting { setting, location });
             } else if !matches!(name.as_str(), "include" | "exclude")
-                && (!is_known || (is_of_tofu && self.tool == Tool::Terraform))
+                && (!is_known || (is_tofu_only && self.tool == Tool::Terraform))
             {
                 let problem = InstallationProblem::UnknownArgument {
                     method: arguments.block.to_owned(),
@@ -178,21 +183,23 @@ impl InstallationReader<'_> {
     }
 
     /// If the method serves only some providers, the template may leave out parts of their addresses.
-    fn template(
+    fn read_template(
         &self,
-        arguments: &Arguments<'_>,
+        arguments: &BlockArguments<'_>,
     ) -> Result<RepositoryTemplate, InstallationProblem> {
-        let text = arguments.text("repository_template")?.ok_or(InstallationProblem::NoTemplate)?;
-        let for_some = !self.patterns(arguments, "include")?.is_empty();
-        Ok(RepositoryTemplate::parse(text, for_some)?)
+        let text = arguments
+            .non_empty_string("repository_template")?
+            .ok_or(InstallationProblem::NoTemplate)?;
+        let has_include = !self.read_patterns(arguments, "include")?.is_empty();
+        Ok(RepositoryTemplate::parse(text, has_include)?)
     }
 
-    fn patterns(
+    fn read_patterns(
         &self,
-        arguments: &Arguments<'_>,
+        arguments: &BlockArguments<'_>,
         name: &str,
     ) -> Result<Vec<ProviderPattern>, InstallationProblem> {
-        let texts = arguments.texts(name)?.into_iter();
+        let texts = arguments.strings(name)?.into_iter();
         let parse = |text| ProviderPattern::parse(text, self.tool);
         let patterns = texts.map(parse).collect::<Result<_, _>>();
         patterns.map_err(|problem| InstallationProblem::Pattern {
@@ -201,42 +208,47 @@ impl InstallationReader<'_> {
         })
     }
 
-    fn dev_overrides(&mut self, position: Position, body: &Body, block: &mut ProviderInstallation) {
+    fn read_dev_overrides(
+        &mut self,
+        position: Position,
+        body: &Body,
+        block: &mut ProviderInstallation,
+    ) {
         if !block.methods.is_empty() {
             return self.warn(position, InstallationProblem::OverridesNotFirst);
         }
-        let not_text = |item: &&Item| item.keys.len() > 1 || text(&item.value).is_none();
-        if let Some(item) = body.items.iter().find(not_text) {
-            let reason = expected(&item.keys[0].text, "a string", &item.value);
-            let problem = Ignored { name: "dev_overrides".to_owned(), reason };
+        let is_not_string = |item: &&Item| item.keys.len() > 1 || as_string(&item.value).is_none();
+        if let Some(item) = body.items.iter().find(is_not_string) {
+            let reason = type_mismatch_message(&item.keys[0].text, "a string", &item.value);
+            let problem = IgnoredSetting { name: "dev_overrides".to_owned(), reason };
             return self.warn(item.position(), problem.into());
         }
         for item in &body.items {
-            let path = text(&item.value).unwrap_or_default();
-            match self.dev_override(&item.keys[0].text, path) {
+            let path = as_string(&item.value).unwrap_or_default();
+            match self.parse_dev_override(&item.keys[0].text, path) {
                 Ok((addr, path)) => _ = block.dev_overrides.insert(addr, path),
                 Err(problem) => self.warn(item.position(), problem),
             }
         }
     }
 
-    fn dev_override(
+    fn parse_dev_override(
         &self,
         address: &str,
         path: &str,
     ) -> Result<(ProviderAddr, PathBuf), InstallationProblem> {
         let source = ProviderSource::parse(address, self.tool);
-        let addr = match source.map_err(InstallationProblem::OverriddenAddress)? {
+        let addr = match source.map_err(InstallationProblem::InvalidOverrideAddress)? {
             ProviderSource::Installable(addr) => addr,
             ProviderSource::BuiltIn(address) => {
-                return Err(InstallationProblem::OverriddenAddress(ProviderAddrError::BuiltIn(
-                    address,
-                )));
+                return Err(InstallationProblem::InvalidOverrideAddress(
+                    ProviderAddrError::BuiltIn(address),
+                ));
             }
             ProviderSource::Legacy(address) => {
-                return Err(InstallationProblem::OverriddenAddress(ProviderAddrError::Legacy(
-                    address,
-                )));
+                return Err(InstallationProblem::InvalidOverrideAddress(
+                    ProviderAddrError::Legacy(address),
+                ));
             }
         };
         let expanded = expand_strictly(path, self.environment);
@@ -244,11 +256,11 @@ impl InstallationReader<'_> {
             path: path.to_owned(),
             variable,
         })?;
-        Ok((addr, clean_dir(Path::new(&expanded))))
+        Ok((addr, normalize_path(Path::new(&expanded))))
     }
 
-    fn place(&self, position: Position) -> Place {
-        Place { file: self.file.to_owned(), position }
+    fn location(&self, position: Position) -> SettingLocation {
+        SettingLocation { file: self.file.to_owned(), position }
     }
 
     fn warn(&mut self, position: Position, problem: InstallationProblem) {
@@ -268,12 +280,12 @@ fn bodies(value: &Value) -> Option<Vec<&Body>> {
     }
 }
 
-fn https_url(text: &str) -> Result<Url, InstallationProblem> {
+fn parse_https_url(text: &str) -> Result<Url, InstallationProblem> {
     let url = Url::parse(text).ok();
-    let fit = |url: &Url| url.scheme() == "https" && url.has_host() && text.contains("://");
+    let is_valid = |url: &Url| url.scheme() == "https" && url.has_host() && text.contains("://");
     match url {
-        Some(url) if fit(&url) => Ok(url),
-        Some(url) => Err(InstallationProblem::NotHttps { url: RedactedUrl::of(&url).to_string() }),
+        Some(url) if is_valid(&url) => Ok(url),
+        Some(url) => Err(InstallationProblem::NotHttps { url: RedactedUrl::new(&url).to_string() }),
         None => Err(InstallationProblem::NotHttps { url: text.chars().take(200).collect() }),
     }
 }
@@ -316,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn labels_are_told_and_ignored() {
+    fn labels_are_ignored_with_a_warning() {
         let text = "provider_installation \"x\" {\n  direct \"y\" {\n  }\n}\n";
         let config = load(Tool::Terraform, text);
         assert_eq!(methods(&config), ["`direct`"]);
@@ -324,20 +336,20 @@ mod tests {
     }
 
     #[test]
-    fn names_of_methods_are_literal_and_those_of_arguments_are_not() {
+    fn method_names_are_case_sensitive_but_argument_names_are_not() {
         let text = "provider_installation {\n  Direct {\n  }\n  filesystem_mirror {\n    PATH = \"/a\"\n  }\n}\n";
         let config = load(Tool::Terraform, text);
         assert_eq!(methods(&config), ["`filesystem_mirror` of `/a`"]);
-        let told = ["`Direct` is not an installation method; it is ignored"];
-        assert_eq!(warnings(&config), told);
+        let expected = ["`Direct` is not an installation method; it is ignored"];
+        assert_eq!(warnings(&config), expected);
         let config = load(Tool::Terraform, "Provider_Installation {\n}\n");
         assert_eq!(config.provider_installations, []);
-        let told = ["`Provider_Installation` is not a setting; it is ignored"];
-        assert_eq!(warnings(&config), told);
+        let expected = ["`Provider_Installation` is not a setting; it is ignored"];
+        assert_eq!(warnings(&config), expected);
     }
 
     #[test]
-    fn wrong_types_drop_the_method_alone() {
+    fn wrong_type_drops_only_its_method() {
         let text = "provider_installation {\n  filesystem_mirror {\n    path = \"/a\"\n    include = \"a/b\"\n  }\n  dev_overrides {\n    \"a/b\" = [\"x\"]\n  }\n  direct {\n  }\n}\n";
         let config = load(Tool::Terraform, text);
         assert_eq!(methods(&config), ["`direct`"]);
@@ -347,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_of_tofu_alone_is_told_under_terraform() {
+    fn tofu_only_settings_cause_warnings_under_terraform() {
         let text = "provider_installation {\n  oci_mirror {\n    repository_template = \"x/${hostname}/${namespace}/${type}\"\n  }\n  network_mirror {\n    url = \"https://m.example/\"\n    trust_all_hashes = true\n  }\n  direct {\n    download_retry_count = 1\n  }\n}\n";
         let config = load(Tool::Tofu, text);
         let expected = [
@@ -361,13 +373,16 @@ mod tests {
         assert_eq!(methods(&config), expected);
         assert_eq!(config.warnings.len(), 2, "{:?}", warnings(&config));
         let kind = &config.provider_installations[0].methods[1].kind;
-        assert!(matches!(kind, MethodKind::NetworkMirror { trust_all_hashes: false, .. }));
+        assert!(matches!(
+            kind,
+            InstallationMethodKind::NetworkMirror { trust_all_hashes: false, .. }
+        ));
     }
 
     #[test]
     fn urls_in_warnings_show_no_password() {
         let text = "provider_installation {\n  network_mirror {\n    url = \"http://u:hunter2@m.example/\"\n  }\n}\n";
-        let told = warnings(&load(Tool::Terraform, text)).join("\n");
-        assert!(told.contains("m.example") && !told.contains("hunter2"), "{told}");
+        let output = warnings(&load(Tool::Terraform, text)).join("\n");
+        assert!(output.contains("m.example") && !output.contains("hunter2"), "{output}");
     }
 }

@@ -5,12 +5,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::expansion::expand;
-use super::file_settings::{FileSettings, interpret};
+use super::file_settings::{FileSettings, decode_settings};
 use super::installation::ProviderInstallation;
 use super::installation_reader::Syntax;
-use super::location::{Search, System};
+use super::location::{CliConfigSearch, OsFamily};
 use super::oci_settings::OciSettings;
-use super::setting::{CredentialsEntry, HelperSetting, HostServices, NotHonoured};
+use super::setting::{CredentialsEntry, HelperSetting, HostServices, UnsupportedSetting};
 use super::tool_dirs::credentials_file;
 use super::warning::{CliConfigProblem, CliConfigWarning};
 use crate::address::{Hostname, Tool};
@@ -40,7 +40,7 @@ pub struct CliConfig {
     /// package.
     pub plugin_cache_may_break_dependency_lock_file: bool,
     /// Settings in the files that this version does not support.
-    pub not_honoured: Vec<NotHonoured>,
+    pub unsupported: Vec<UnsupportedSetting>,
     pub warnings: Vec<CliConfigWarning>,
     /// The files that were read, in that order.
     pub files: Vec<PathBuf>,
@@ -54,27 +54,27 @@ impl CliConfig {
     /// `home` is the user's home directory, used if the environment does not set one. Relative file
     /// names in the environment start from `cwd`, the directory before `--chdir`.
     pub fn load(tool: Tool, environment: &Environment, home: Option<&Path>, cwd: &Path) -> Self {
-        let search = Search { tool, system: System::current(), environment, home, cwd };
+        let search = CliConfigSearch { tool, os: OsFamily::current(), environment, home, cwd };
         let location = search.locate(Path::exists);
         let mut loader = Loader { tool, environment, config: Self::default() };
-        if let Some(main) = &location.main {
-            loader.file(main, location.named_by_user);
+        if let Some(main) = &location.main_file {
+            loader.load_file(main, location.is_explicit);
         }
         for file in loader.directory_files(location.directory.as_deref()) {
-            loader.file(&file, false);
+            loader.load_file(&file, false);
         }
         let config = loader.finish();
-        if !location.named_by_user {
+        if !location.is_explicit {
             return config;
         }
         let unread = credentials_file(tool, environment, home);
         let unread = unread.filter(|file| !config.files.contains(file));
         let mut other = Loader { tool, environment, config: Self::default() };
         if let Some(file) = unread {
-            other.file(&file, false);
+            other.load_file(&file, false);
         }
         let hosts = other.config.credentials.into_iter();
-        let hosts = hosts.map(|(host, entry)| (host, entry.place.file));
+        let hosts = hosts.map(|(host, entry)| (host, entry.location.file));
         Self { unread_credentials: hosts.collect(), ..config }
     }
 }
@@ -90,11 +90,11 @@ impl<'e> Loader<'e> {
         self.config.warnings.push(CliConfigWarning { file: file.to_owned(), position, problem });
     }
 
-    fn file(&mut self, path: &Path, named_by_user: bool) {
+    fn load_file(&mut self, path: &Path, is_explicit: bool) {
         let bytes = match disk::read_capped(path, hcl1::MAX_BYTES).map_err(|error| error.source) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                if named_by_user {
+                if is_explicit {
                     self.warn(path, None, CliConfigProblem::Missing);
                 }
                 return;
@@ -118,7 +118,7 @@ impl<'e> Loader<'e> {
         // The parser uses the same rule.
         let syntax =
             if bytes.trim_ascii_start().starts_with(b"{") { Syntax::Json } else { Syntax::Native };
-        match interpret(path, self.tool, self.environment, syntax, &body) {
+        match decode_settings(path, self.tool, self.environment, syntax, &body) {
             Ok(settings) => self.merge(path, settings),
             Err(error) => {
                 let problem = CliConfigProblem::Type { message: error.message };
@@ -131,7 +131,7 @@ impl<'e> Loader<'e> {
         let Some(directory) = directory else {
             return Vec::new();
         };
-        settings_files(directory).unwrap_or_else(|error| {
+        list_tfrc_files(directory).unwrap_or_else(|error| {
             let problem = CliConfigProblem::Unreadable { reason: error.to_string() };
             self.warn(directory, None, problem);
             Vec::new()
@@ -149,39 +149,39 @@ impl<'e> Loader<'e> {
         for block in settings.oci {
             config.warnings.extend(block.add_to(&mut config.oci));
         }
-        config.not_honoured.extend(settings.not_honoured);
+        config.unsupported.extend(settings.unsupported);
         config.warnings.extend(settings.warnings);
         config.plugin_cache_may_break_dependency_lock_file |=
             settings.plugin_cache_may_break_dependency_lock_file;
-        let Some((given, position)) = settings.plugin_cache_dir else {
+        let Some((raw_path, position)) = settings.plugin_cache_dir else {
             return;
         };
-        let path = expand(&given, self.environment);
-        if self.cache_variable().is_none() {
-            self.require_cache_directory(file, Some(position), &path);
+        let path = expand(&raw_path, self.environment);
+        if self.plugin_cache_dir_from_env().is_none() {
+            self.warn_if_cache_dir_missing(file, Some(position), &path);
         }
         if self.config.plugin_cache_dir.is_none() {
             self.config.plugin_cache_dir = Some(PathBuf::from(path));
         }
     }
 
-    fn cache_variable(&self) -> Option<&'e str> {
+    fn plugin_cache_dir_from_env(&self) -> Option<&'e str> {
         self.environment.non_empty(environment::TF_PLUGIN_CACHE_DIR)
     }
 
     /// Like the tools, warns if the plugin cache directory does not exist. They create it
     /// nevertheless.
-    fn require_cache_directory(&mut self, place: &Path, position: Option<Position>, path: &str) {
+    fn warn_if_cache_dir_missing(&mut self, file: &Path, position: Option<Position>, path: &str) {
         if !Path::new(path).exists() {
             let path = path.to_owned();
             let problem = CliConfigProblem::CacheDirectoryMissing { path };
-            self.warn(place, position, problem);
+            self.warn(file, position, problem);
         }
     }
 
     fn finish(mut self) -> CliConfig {
-        if let Some(directory) = self.cache_variable() {
-            self.require_cache_directory(
+        if let Some(directory) = self.plugin_cache_dir_from_env() {
+            self.warn_if_cache_dir_missing(
                 Path::new(environment::TF_PLUGIN_CACHE_DIR),
                 None,
                 directory,
@@ -192,15 +192,15 @@ impl<'e> Loader<'e> {
             .environment
             .non_empty(environment::TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE)
             .is_some_and(|value| value != "0");
-        let helper = self.config.helpers.values().nth(1).map(|helper| helper.place.clone());
-        if let Some(place) = helper {
-            self.warn(&place.file, Some(place.position), CliConfigProblem::SeveralHelpers);
+        let helper = self.config.helpers.values().nth(1).map(|helper| helper.location.clone());
+        if let Some(location) = helper {
+            self.warn(&location.file, Some(location.position), CliConfigProblem::SeveralHelpers);
         }
         let installation =
-            self.config.provider_installations.get(1).map(|block| block.place.clone());
-        if let Some(place) = installation {
+            self.config.provider_installations.get(1).map(|block| block.location.clone());
+        if let Some(location) = installation {
             let problem = CliConfigProblem::SeveralProviderInstallations;
-            self.warn(&place.file, Some(place.position), problem);
+            self.warn(&location.file, Some(location.position), problem);
         }
         self.config
     }
@@ -208,7 +208,7 @@ impl<'e> Loader<'e> {
 
 /// The `*.tfrc` and `*.tfrc.json` files of a directory in byte order, including hidden ones. Empty
 /// if the directory does not exist.
-pub(super) fn settings_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
+pub(super) fn list_tfrc_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
     let entries = match std::fs::read_dir(directory) {
         Ok(entries) => entries,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
@@ -245,29 +245,29 @@ mod tests {
             "credentials = \"hunter2\"",
         ] {
             let config = load(Tool::Terraform, text);
-            let told = config.warnings[0].to_string();
-            assert!(!told.contains("hunter2"), "{told}");
-            assert!(told.contains(".terraformrc:"), "{told}");
+            let message = config.warnings[0].to_string();
+            assert!(!message.contains("hunter2"), "{message}");
+            assert!(message.contains(".terraformrc:"), "{message}");
         }
     }
 
     #[test]
-    fn of_two_spellings_of_one_host_the_last_wins() {
+    fn last_spelling_of_a_host_wins() {
         let text = "host \"example.com\" {\n}\nhost \"EXAMPLE.com:443\" {\n}\n";
         let config = load(Tool::Tofu, text);
-        let places: Vec<usize> =
-            config.hosts.values().map(|host| host.place.position.line).collect();
-        assert_eq!(places, [3]);
+        let lines: Vec<usize> =
+            config.hosts.values().map(|host| host.location.position.line).collect();
+        assert_eq!(lines, [3]);
     }
 
     #[test]
-    fn settings_that_are_not_honoured_are_told() {
+    fn unsupported_settings_are_reported() {
         let text = "registry_protocols {\n}\noci_default_credentials {\n}\nfoo = 1\n";
         for (tool, expected) in
             [(Tool::Terraform, vec![]), (Tool::Tofu, vec![TofuSetting::RegistryProtocols])]
         {
             let config = load(tool, text);
-            let settings = config.not_honoured.iter().map(|it| it.setting);
+            let settings = config.unsupported.iter().map(|it| it.setting);
             assert_eq!(settings.collect::<Vec<_>>(), expected);
             assert_eq!(config.warnings.len(), 1, "`foo` alone is unknown");
         }

@@ -8,32 +8,32 @@ use crate::config::environment;
 
 /// The operating system whose conventions apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum System {
+pub(super) enum OsFamily {
     /// Linux, macOS and similar systems.
     Unix,
     Windows,
 }
 
-impl System {
+impl OsFamily {
     pub(super) fn current() -> Self {
         if cfg!(windows) { Self::Windows } else { Self::Unix }
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(super) struct Location {
+pub(super) struct CliConfigPaths {
     /// The main file, or `None` if the home directory is unknown.
-    pub(super) main: Option<PathBuf>,
+    pub(super) main_file: Option<PathBuf>,
     /// Whether the user chose the main file, in which case a missing file causes a warning.
-    pub(super) named_by_user: bool,
+    pub(super) is_explicit: bool,
     /// The directory whose `*.tfrc` and `*.tfrc.json` files are read as well.
     pub(super) directory: Option<PathBuf>,
 }
 
 /// The inputs of the search.
-pub(super) struct Search<'s> {
+pub(super) struct CliConfigSearch<'s> {
     pub(super) tool: Tool,
-    pub(super) system: System,
+    pub(super) os: OsFamily,
     pub(super) environment: &'s Environment,
     /// The home directory, used if the environment does not set one.
     pub(super) home: Option<&'s Path>,
@@ -41,26 +41,26 @@ pub(super) struct Search<'s> {
     pub(super) cwd: &'s Path,
 }
 
-impl Search<'_> {
+impl CliConfigSearch<'_> {
     /// Finds the files. `exists` checks whether a path exists.
-    pub(super) fn locate(&self, exists: impl Fn(&Path) -> bool) -> Location {
-        let named = self
+    pub(super) fn locate(&self, exists: impl Fn(&Path) -> bool) -> CliConfigPaths {
+        let explicit = self
             .environment
             .non_empty(environment::TF_CLI_CONFIG_FILE)
             .or_else(|| self.environment.non_empty(environment::TERRAFORM_CONFIG));
-        if let Some(file) = named {
+        if let Some(file) = explicit {
             // Only this file is read, not the configuration directory or the credentials file in
             // it.
-            return Location {
-                main: Some(self.cwd.join(file)),
-                named_by_user: true,
+            return CliConfigPaths {
+                main_file: Some(self.cwd.join(file)),
+                is_explicit: true,
                 directory: None,
             };
         }
-        match (self.system, self.tool) {
-            (System::Unix, Tool::Terraform) => self.unix_terraform(),
-            (System::Unix, Tool::Tofu) => self.unix_tofu(exists),
-            (System::Windows, tool) => self.windows(tool, exists),
+        match (self.os, self.tool) {
+            (OsFamily::Unix, Tool::Terraform) => self.unix_terraform(),
+            (OsFamily::Unix, Tool::Tofu) => self.unix_tofu(exists),
+            (OsFamily::Windows, tool) => self.windows(tool, exists),
         }
     }
 
@@ -69,59 +69,59 @@ impl Search<'_> {
         Some(home.to_owned())
     }
 
-    fn unix_terraform(&self) -> Location {
+    fn unix_terraform(&self) -> CliConfigPaths {
         let Some(home) = self.home() else {
-            return Location::default();
+            return CliConfigPaths::default();
         };
-        Location {
-            main: Some(home.join(".terraformrc")),
-            named_by_user: false,
+        CliConfigPaths {
+            main_file: Some(home.join(".terraformrc")),
+            is_explicit: false,
             directory: Some(home.join(".terraform.d")),
         }
     }
 
     /// A file in the home directory takes precedence over the XDG one, and an existing
     /// `~/.terraform.d` over the XDG directory.
-    fn unix_tofu(&self, exists: impl Fn(&Path) -> bool) -> Location {
+    fn unix_tofu(&self, exists: impl Fn(&Path) -> bool) -> CliConfigPaths {
         let Some(home) = self.home() else {
-            return Location::default();
+            return CliConfigPaths::default();
         };
         let xdg = self.environment.non_empty(environment::XDG_CONFIG_HOME);
         let xdg = xdg.map(|directory| Path::new(directory).join("opentofu"));
-        let own = home.join(".tofurc");
-        let shared = home.join(".terraformrc");
+        let tofu_file = home.join(".tofurc");
+        let terraform_file = home.join(".terraformrc");
         let main = match &xdg {
-            _ if exists(&own) => own,
-            _ if exists(&shared) => shared,
+            _ if exists(&tofu_file) => tofu_file,
+            _ if exists(&terraform_file) => terraform_file,
             Some(xdg) => xdg.join("tofurc"),
-            None => own,
+            None => tofu_file,
         };
-        let at_home = home.join(".terraform.d");
+        let home_config_dir = home.join(".terraform.d");
         let directory = match xdg {
-            Some(xdg) if !exists(&at_home) => xdg,
-            _ => at_home,
+            Some(xdg) if !exists(&home_config_dir) => xdg,
+            _ => home_config_dir,
         };
-        Location { main: Some(main), named_by_user: false, directory: Some(directory) }
+        CliConfigPaths { main_file: Some(main), is_explicit: false, directory: Some(directory) }
     }
 
     /// The tools ask the system for the roaming data directory, which is also in `APPDATA`.
-    fn windows(&self, tool: Tool, exists: impl Fn(&Path) -> bool) -> Location {
+    fn windows(&self, tool: Tool, exists: impl Fn(&Path) -> bool) -> CliConfigPaths {
         let data = match self.environment.non_empty(environment::APPDATA) {
             Some(data) => Some(PathBuf::from(data)),
             None => self.home.map(|home| home.join("AppData").join("Roaming")),
         };
         let Some(data) = data else {
-            return Location::default();
+            return CliConfigPaths::default();
         };
-        let shared = data.join("terraform.rc");
-        let own = data.join("tofu.rc");
+        let terraform_file = data.join("terraform.rc");
+        let tofu_file = data.join("tofu.rc");
         let main = match tool {
-            Tool::Terraform => shared,
-            Tool::Tofu if !exists(&own) && exists(&shared) => shared,
-            Tool::Tofu => own,
+            Tool::Terraform => terraform_file,
+            Tool::Tofu if !exists(&tofu_file) && exists(&terraform_file) => terraform_file,
+            Tool::Tofu => tofu_file,
         };
         let directory = data.join("terraform.d");
-        Location { main: Some(main), named_by_user: false, directory: Some(directory) }
+        CliConfigPaths { main_file: Some(main), is_explicit: false, directory: Some(directory) }
     }
 }
 
@@ -131,17 +131,17 @@ mod tests {
 
     fn locate(
         tool: Tool,
-        system: System,
+        os: OsFamily,
         variables: &[(&str, &str)],
         existing: &[&str],
-    ) -> Location {
+    ) -> CliConfigPaths {
         let environment: Environment = variables
             .iter()
             .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
             .collect();
-        let search = Search {
+        let search = CliConfigSearch {
             tool,
-            system,
+            os,
             environment: &environment,
             home: Some(Path::new("/passwd")),
             cwd: Path::new("/cwd"),
@@ -178,24 +178,24 @@ mod tests {
             (Tofu, vec![home, xdg], vec!["/h/.tofurc"], "/h/.tofurc", "/x/opentofu"),
             (Tofu, vec![home, xdg], vec!["/h/.terraformrc"], "/h/.terraformrc", "/x/opentofu"),
         ] {
-            let location = locate(tool, System::Unix, &variables, &existing);
+            let location = locate(tool, OsFamily::Unix, &variables, &existing);
             let case = format!("{tool:?} {variables:?} {existing:?}");
-            assert_eq!(location.main.as_deref(), Some(Path::new(main)), "{case}");
+            assert_eq!(location.main_file.as_deref(), Some(Path::new(main)), "{case}");
             assert_eq!(location.directory.as_deref(), Some(Path::new(directory)), "{case}");
-            assert!(!location.named_by_user, "{case}");
+            assert!(!location.is_explicit, "{case}");
         }
     }
 
     #[test]
-    fn a_named_file_replaces_everything() {
+    fn explicit_file_replaces_all_default_paths() {
         for (variables, main) in [
             (vec![("TF_CLI_CONFIG_FILE", "/x"), ("TERRAFORM_CONFIG", "/y")], "/x"),
             (vec![("TF_CLI_CONFIG_FILE", ""), ("TERRAFORM_CONFIG", "/y")], "/y"),
             (vec![("TF_CLI_CONFIG_FILE", "rel/x")], "/cwd/rel/x"),
         ] {
-            let location = locate(Tool::Terraform, System::Unix, &variables, &[]);
-            assert_eq!(location.main.as_deref(), Some(Path::new(main)));
-            assert_eq!((location.named_by_user, location.directory), (true, None));
+            let location = locate(Tool::Terraform, OsFamily::Unix, &variables, &[]);
+            assert_eq!(location.main_file.as_deref(), Some(Path::new(main)));
+            assert_eq!((location.is_explicit, location.directory), (true, None));
         }
     }
 
@@ -208,8 +208,8 @@ mod tests {
             (Tool::Tofu, vec!["/roaming/terraform.rc"], "terraform.rc"),
             (Tool::Tofu, vec!["/roaming/terraform.rc", "/roaming/tofu.rc"], "tofu.rc"),
         ] {
-            let location = locate(tool, System::Windows, &[("APPDATA", "/roaming")], &existing);
-            assert_eq!(location.main, Some(roaming.join(main)));
+            let location = locate(tool, OsFamily::Windows, &[("APPDATA", "/roaming")], &existing);
+            assert_eq!(location.main_file, Some(roaming.join(main)));
             assert_eq!(location.directory, Some(roaming.join("terraform.d")));
         }
     }

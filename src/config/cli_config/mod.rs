@@ -21,15 +21,19 @@ mod tool_dirs;
 mod typed;
 mod warning;
 
-pub use arguments::Ignored;
-pub use installation::{InstallationMethod, MethodKind, ProviderInstallation, Reason};
+pub use arguments::IgnoredSetting;
+pub use installation::{
+    InstallationMethod, InstallationMethodKind, MatchReason, ProviderInstallation,
+};
 pub use installation_problem::InstallationProblem;
 pub use load::CliConfig;
-pub use oci_settings::{OciAccess, OciCredentials, OciDefaults, OciSettings, is_helper_name};
+pub use oci_settings::{OciAuthMethod, OciCredentials, OciDefaults, OciSettings, is_helper_name};
 pub use setting::{
-    CredentialsEntry, HelperSetting, HostServices, NotHonoured, Place, ServiceValue, TofuSetting,
+    CredentialsEntry, HelperSetting, HostServices, ServiceValue, SettingLocation, TofuSetting,
+    UnsupportedSetting,
 };
 pub use tool_dirs::{
-    HelperPlace, credentials_file, helper_dirs, helper_place, tofu_settings, tofu_xdg_config_dir,
+    HelperInstallDir, credentials_file, helper_dirs, helper_install_dir, tofu_only_config_file,
+    tofu_xdg_config_dir,
 };
 pub use warning::{CliConfigProblem, CliConfigWarning};

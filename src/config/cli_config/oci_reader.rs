@@ -6,10 +6,12 @@ use std::path::Path;
 
 use url::Url;
 
-use super::arguments::{Arguments, Ignored};
+use super::arguments::{BlockArguments, IgnoredSetting};
 use super::installation_reader::Syntax;
-use super::oci_settings::{OciAccess, OciCredentials, OciDefaults, OciSettings, is_helper_name};
-use super::setting::Place;
+use super::oci_settings::{
+    OciAuthMethod, OciCredentials, OciDefaults, OciSettings, is_helper_name,
+};
+use super::setting::SettingLocation;
 use super::typed::{LabelledBlock, labelled_blocks, objects};
 use super::warning::CliConfigWarning;
 use crate::document::hcl1::Item;
@@ -35,14 +37,14 @@ impl OciBlock {
             Self::Credentials(label, block) => {
                 if settings.credentials.contains_key(&label) {
                     let reason = format!("an earlier block is also for `{label}`");
-                    return Some(warning(block.place, ignored(CREDENTIALS, reason)));
+                    return Some(warning(block.location, ignored(CREDENTIALS, reason)));
                 }
                 settings.credentials.insert(label, block);
             }
             Self::Defaults(block) => {
                 if settings.defaults.is_some() {
                     let reason = "only one block is allowed across all files";
-                    return Some(warning(block.place, ignored(DEFAULTS, reason)));
+                    return Some(warning(block.location, ignored(DEFAULTS, reason)));
                 }
                 settings.defaults = Some(block);
             }
@@ -61,29 +63,29 @@ pub(super) struct OciReader<'f> {
 
 impl OciReader<'_> {
     /// Reads one `oci_credentials` block, or in JSON several.
-    pub(super) fn credentials(&mut self, item: &Item) {
+    pub(super) fn read_credentials(&mut self, item: &Item) {
         if self.syntax == Syntax::Native && (item.assigned || item.keys.len() != 2) {
             let reason = "expected a block with one label, e.g. `registry.example.com`";
             return self.warn(item.position(), ignored(CREDENTIALS, reason));
         }
         match labelled_blocks(CREDENTIALS, item) {
-            Ok(blocks) => blocks.iter().for_each(|block| self.login(block)),
+            Ok(blocks) => blocks.iter().for_each(|block| self.read_credentials_block(block)),
             Err(error) => self.warn(error.position, ignored(CREDENTIALS, error.message)),
         }
     }
 
-    fn login(&mut self, block: &LabelledBlock<'_>) {
-        let arguments = Arguments { block: CREDENTIALS, body: block.body };
-        match access(block.label, &arguments) {
-            Ok(access) => {
-                let credentials = OciCredentials { access, place: self.place(block.position) };
+    fn read_credentials_block(&mut self, block: &LabelledBlock<'_>) {
+        let arguments = BlockArguments { block: CREDENTIALS, body: block.body };
+        match read_auth(block.label, &arguments) {
+            Ok(auth) => {
+                let credentials = OciCredentials { auth, location: self.location(block.position) };
                 self.blocks.push(OciBlock::Credentials(block.label.to_owned(), credentials));
             }
             Err(problem) => self.warn(block.position, problem),
         }
     }
 
-    pub(super) fn defaults(&mut self, item: &Item) {
+    pub(super) fn read_defaults(&mut self, item: &Item) {
         if self.syntax == Syntax::Native && (item.assigned || item.keys.len() != 1) {
             let reason = "expected a block without a label";
             return self.warn(item.position(), ignored(DEFAULTS, reason));
@@ -93,8 +95,8 @@ impl OciReader<'_> {
             Err(error) => return self.warn(error.position, ignored(DEFAULTS, error.message)),
         };
         for body in bodies {
-            let arguments = Arguments { block: DEFAULTS, body };
-            match self.search(item.position(), &arguments) {
+            let arguments = BlockArguments { block: DEFAULTS, body };
+            match self.read_defaults_block(item.position(), &arguments) {
                 Ok(defaults) => self.blocks.push(OciBlock::Defaults(defaults)),
                 Err(problem) => self.warn(item.position(), problem),
             }
@@ -102,66 +104,68 @@ impl OciReader<'_> {
     }
 
     /// Where to search for other logins.
-    fn search(
+    fn read_defaults_block(
         &mut self,
         position: Position,
-        arguments: &Arguments<'_>,
-    ) -> Result<OciDefaults, Ignored> {
-        let is_on = arguments.boolean("discover_ambient_credentials")?.unwrap_or(true);
+        arguments: &BlockArguments<'_>,
+    ) -> Result<OciDefaults, IgnoredSetting> {
+        let discovers_ambient = arguments.boolean("discover_ambient_credentials")?.unwrap_or(true);
         let directory = self.file.parent().unwrap_or(Path::new(""));
-        let files = arguments.texts(FILES)?.into_iter().map(|file| directory.join(file)).collect();
+        let files =
+            arguments.strings(FILES)?.into_iter().map(|file| directory.join(file)).collect();
         let is_listed = arguments.value(FILES).is_some();
-        let helper = arguments.any_text(HELPER)?.map(str::to_owned);
-        if is_listed && !is_on {
+        let helper = arguments.any_string(HELPER)?.map(str::to_owned);
+        if is_listed && !discovers_ambient {
             let reason = "`discover_ambient_credentials` is `false`";
             self.warn(position, ignored(FILES, reason));
         }
         if helper.as_deref().is_some_and(|name| !is_helper_name(name)) {
-            self.warn(position, ignored(HELPER, not_a_helper()));
+            self.warn(position, ignored(HELPER, invalid_helper_message()));
         }
         Ok(OciDefaults {
-            files: match (is_on, is_listed) {
+            files: match (discovers_ambient, is_listed) {
                 (false, _) => Some(Vec::new()),
                 (true, true) => Some(files),
                 (true, false) => None,
             },
             helper: helper.filter(|name| is_helper_name(name)),
-            place: self.place(position),
+            location: self.location(position),
         })
     }
 
-    fn place(&self, position: Position) -> Place {
-        Place { file: self.file.to_owned(), position }
+    fn location(&self, position: Position) -> SettingLocation {
+        SettingLocation { file: self.file.to_owned(), position }
     }
 
-    fn warn(&mut self, position: Position, problem: Ignored) {
-        self.warnings.push(warning(self.place(position), problem));
+    fn warn(&mut self, position: Position, problem: IgnoredSetting) {
+        self.warnings.push(warning(self.location(position), problem));
     }
 }
 
-fn access(label: &str, arguments: &Arguments<'_>) -> Result<OciAccess, Ignored> {
-    if !is_address(label) {
+fn read_auth(label: &str, arguments: &BlockArguments<'_>) -> Result<OciAuthMethod, IgnoredSetting> {
+    if !is_valid_label(label) {
         let reason = "the label must be a registry or repository, e.g. `registry.example.com/team`";
         return Err(ignored(CREDENTIALS, reason));
     }
-    let password = (arguments.text("username")?, arguments.any_text("password")?);
-    let tokens = (arguments.text("access_token")?, arguments.any_text("refresh_token")?);
-    match (password, tokens, arguments.any_text(HELPER)?) {
-        ((Some(username), Some(password)), (None, None), None) => Ok(OciAccess::Password {
+    let password = (arguments.non_empty_string("username")?, arguments.any_string("password")?);
+    let tokens =
+        (arguments.non_empty_string("access_token")?, arguments.any_string("refresh_token")?);
+    match (password, tokens, arguments.any_string(HELPER)?) {
+        ((Some(username), Some(password)), (None, None), None) => Ok(OciAuthMethod::Password {
             username: username.to_owned(),
             password: Secret::new(password),
         }),
         ((None, None), (Some(access), Some(refresh)), None) => {
-            Ok(OciAccess::Tokens { access: Secret::new(access), refresh: Secret::new(refresh) })
+            Ok(OciAuthMethod::Tokens { access: Secret::new(access), refresh: Secret::new(refresh) })
         }
         ((None, None), (None, None), Some(name)) if !is_helper_name(name) => {
-            Err(ignored(CREDENTIALS, not_a_helper()))
+            Err(ignored(CREDENTIALS, invalid_helper_message()))
         }
         ((None, None), (None, None), Some(_)) if label.contains('/') => {
             let reason = format!("`{HELPER}` works only for a whole registry, without a path");
             Err(ignored(CREDENTIALS, reason))
         }
-        ((None, None), (None, None), Some(name)) => Ok(OciAccess::Helper(name.to_owned())),
+        ((None, None), (None, None), Some(name)) => Ok(OciAuthMethod::Helper(name.to_owned())),
         _ => Err(ignored(
             CREDENTIALS,
             format!(
@@ -172,7 +176,7 @@ fn access(label: &str, arguments: &Arguments<'_>) -> Result<OciAccess, Ignored> 
 }
 
 /// Whether the label is `DOMAIN` or `DOMAIN/PATH`. Names that no repository can have may pass.
-fn is_address(label: &str) -> bool {
+fn is_valid_label(label: &str) -> bool {
     let (domain, path) = label.split_once('/').unwrap_or((label, "any"));
     let is_domain = !domain.contains(['@', '?', '#', '\\'])
         && !domain.ends_with(':')
@@ -185,16 +189,20 @@ fn is_address(label: &str) -> bool {
     is_domain && path.split('/').all(is_name_part)
 }
 
-fn not_a_helper() -> String {
+fn invalid_helper_message() -> String {
     format!("`{HELPER}` must be the NAME of a program `docker-credential-NAME`")
 }
 
-fn ignored(name: &str, reason: impl Into<String>) -> Ignored {
-    Ignored { name: name.to_owned(), reason: reason.into() }
+fn ignored(name: &str, reason: impl Into<String>) -> IgnoredSetting {
+    IgnoredSetting { name: name.to_owned(), reason: reason.into() }
 }
 
-fn warning(place: Place, problem: Ignored) -> CliConfigWarning {
-    CliConfigWarning { file: place.file, position: Some(place.position), problem: problem.into() }
+fn warning(location: SettingLocation, problem: IgnoredSetting) -> CliConfigWarning {
+    CliConfigWarning {
+        file: location.file,
+        position: Some(location.position),
+        problem: problem.into(),
+    }
 }
 
 #[cfg(test)]
@@ -210,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn one_way_to_log_in_belongs_in_each_block() {
+    fn each_block_needs_exactly_one_auth_method() {
         let user = "username = \"u\"\n";
         let password = "password = \"hunter2\"\n";
         let access = "access_token = \"hunter2\"\n";
@@ -271,15 +279,15 @@ mod tests {
         };
         let config =
             load(&format!("{}{}{DEFAULTS} {{\n}}\n{DEFAULTS} {{\n}}\n", login("a"), login("b")));
-        let access = &config.oci.credentials["x"].access;
-        assert!(matches!(access, OciAccess::Password { username, .. } if username == "a"));
-        assert_eq!(config.oci.defaults.unwrap().place.position.line, 9);
+        let access = &config.oci.credentials["x"].auth;
+        assert!(matches!(access, OciAuthMethod::Password { username, .. } if username == "a"));
+        assert_eq!(config.oci.defaults.unwrap().location.position.line, 9);
         let lines = config.warnings.iter().map(|it| it.position.unwrap().line);
         assert_eq!(lines.collect::<Vec<_>>(), [5, 11]);
     }
 
     #[test]
-    fn search_for_other_logins_can_be_changed() {
+    fn ambient_credentials_discovery_is_configurable() {
         let (off, list) = ("discover_ambient_credentials = false", "docker_style_config_files");
         for (arguments, files, helper, warnings) in [
             (String::new(), None, None, 0),
@@ -292,7 +300,7 @@ mod tests {
         ] {
             let config = load(&format!("{DEFAULTS} {{\n{arguments}\n}}\n"));
             let defaults = config.oci.defaults.unwrap();
-            let directory = defaults.place.file.parent().unwrap();
+            let directory = defaults.location.file.parent().unwrap();
             let files = files.map(|files| files.iter().map(|it| directory.join(it)).collect());
             assert_eq!(defaults.files, files, "{arguments}");
             assert_eq!(defaults.helper.as_deref(), helper, "{arguments}");

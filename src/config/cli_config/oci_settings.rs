@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use super::setting::Place;
+use super::setting::SettingLocation;
 use crate::secret::Secret;
 
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -16,12 +16,12 @@ pub struct OciSettings {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OciCredentials {
-    pub access: OciAccess,
-    pub place: Place,
+    pub auth: OciAuthMethod,
+    pub location: SettingLocation,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum OciAccess {
+pub enum OciAuthMethod {
     Password {
         username: String,
         password: Secret,
@@ -40,7 +40,7 @@ pub struct OciDefaults {
     pub files: Option<Vec<PathBuf>>,
     /// The name of the helper for all other registries.
     pub helper: Option<String>,
-    pub place: Place,
+    pub location: SettingLocation,
 }
 
 /// Whether `docker-credential-NAME` can be a program in `PATH`.

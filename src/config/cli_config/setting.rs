@@ -10,12 +10,12 @@ use crate::secret::Secret;
 
 /// The location of a setting.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Place {
+pub struct SettingLocation {
     pub file: PathBuf,
     pub position: Position,
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for SettingLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:{}", self.file.display(), self.position.line)
     }
@@ -27,13 +27,13 @@ impl fmt::Display for Place {
 pub struct HostServices {
     /// Values by service id as written, e.g. `providers.v1`. Empty if the block has no services.
     pub services: BTreeMap<String, ServiceValue>,
-    pub place: Place,
+    pub location: SettingLocation,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ServiceValue {
     /// A URL, which may be relative to the host's discovery URL.
-    Text(String),
+    Url(String),
     /// Anything else, e.g. the object of `login.v1`.
     Other(Value),
 }
@@ -43,7 +43,7 @@ pub enum ServiceValue {
 pub struct CredentialsEntry {
     /// The token as written, or `None` if the block has no token or it is not a string.
     pub token: Option<Secret>,
-    pub place: Place,
+    pub location: SettingLocation,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -52,14 +52,14 @@ pub struct HelperSetting {
     pub name: String,
     /// Arguments before the verb.
     pub args: Vec<String>,
-    pub place: Place,
+    pub location: SettingLocation,
 }
 
 /// A setting that this version does not support, so that commands affected by it can report it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NotHonoured {
+pub struct UnsupportedSetting {
     pub setting: TofuSetting,
-    pub place: Place,
+    pub location: SettingLocation,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -70,12 +70,12 @@ pub enum TofuSetting {
     DownloadRetryCount,
 }
 
-impl fmt::Display for NotHonoured {
+impl fmt::Display for UnsupportedSetting {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = match self.setting {
             TofuSetting::RegistryProtocols => "registry_protocols",
             TofuSetting::DownloadRetryCount => "download_retry_count",
         };
-        write!(f, "`{name}` ({})", self.place)
+        write!(f, "`{name}` ({})", self.location)
     }
 }

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use super::load::settings_files;
-use super::location::{Search, System};
+use super::load::list_tfrc_files;
+use super::location::{CliConfigSearch, OsFamily};
 use crate::address::{Platform, Tool};
 use crate::config::Environment;
 use crate::config::environment;
@@ -12,27 +12,37 @@ use crate::config::environment;
 const CREDENTIALS_FILE: &str = "credentials.tfrc.json";
 
 /// The configuration file that `tofu` reads and `terraform` does not, if it exists.
-pub fn tofu_settings(environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
-    let file_of = |tool| {
-        let search =
-            Search { tool, system: System::current(), environment, home, cwd: Path::new("") };
-        search.locate(Path::exists).main
+pub fn tofu_only_config_file(environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
+    let config_file = |tool| {
+        let search = CliConfigSearch {
+            tool,
+            os: OsFamily::current(),
+            environment,
+            home,
+            cwd: Path::new(""),
+        };
+        search.locate(Path::exists).main_file
     };
-    let file = file_of(Tool::Tofu)?;
-    (file_of(Tool::Terraform).as_ref() != Some(&file) && file.is_file()).then_some(file)
+    let file = config_file(Tool::Tofu)?;
+    (config_file(Tool::Terraform).as_ref() != Some(&file) && file.is_file()).then_some(file)
 }
 
 /// The tool's configuration directory. Variables that select another configuration file are
 /// ignored, because `login` writes to this directory anyway.
 fn config_dir(tool: Tool, environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
-    let names_file = |name: &str| {
+    let selects_config_file = |name: &str| {
         matches!(name, environment::TF_CLI_CONFIG_FILE | environment::TERRAFORM_CONFIG)
     };
-    let others = environment.iter().filter(|(name, _)| !names_file(name));
+    let others = environment.iter().filter(|(name, _)| !selects_config_file(name));
     let others: Environment =
         others.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-    let search =
-        Search { tool, system: System::current(), environment: &others, home, cwd: Path::new("") };
+    let search = CliConfigSearch {
+        tool,
+        os: OsFamily::current(),
+        environment: &others,
+        home,
+        cwd: Path::new(""),
+    };
     search.locate(Path::exists).directory
 }
 
@@ -49,39 +59,41 @@ pub fn credentials_file(
 /// The configuration directory of `tofu` below `XDG_CONFIG_HOME`, if `tofu` reads it. If
 /// `~/.terraform.d` exists, it reads that one instead.
 pub fn tofu_xdg_config_dir(environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
-    let own = config_dir(Tool::Tofu, environment, home);
-    own.filter(|own| config_dir(Tool::Terraform, environment, home).as_ref() != Some(own))
+    let tofu_dir = config_dir(Tool::Tofu, environment, home);
+    tofu_dir.filter(|tofu_dir| {
+        config_dir(Tool::Terraform, environment, home).as_ref() != Some(tofu_dir)
+    })
 }
 
 /// The directory for a new credentials helper.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct HelperPlace {
+pub struct HelperInstallDir {
     /// May not exist yet.
     pub dir: PathBuf,
     /// The directory that `tofu` stops reading when `dir` is created.
-    pub hides: Option<PathBuf>,
+    pub shadowed_dir: Option<PathBuf>,
 }
 
 /// The first directory in which `tool` looks for helpers. If creating it would hide another
 /// configuration directory, the first one that would not.
-pub fn helper_place(
+pub fn helper_install_dir(
     tool: Tool,
     environment: &Environment,
     home: Option<&Path>,
-) -> Option<HelperPlace> {
+) -> Option<HelperInstallDir> {
     let dirs = helper_dirs(tool, environment, home);
-    let has_settings = |dir: &PathBuf| settings_files(dir).is_ok_and(|files| !files.is_empty());
-    let hides = tofu_xdg_config_dir(environment, home)
+    let has_settings = |dir: &PathBuf| list_tfrc_files(dir).is_ok_and(|files| !files.is_empty());
+    let shadowed_dir = tofu_xdg_config_dir(environment, home)
         // Many people have this variable set and never run `tofu`.
         .filter(|dir| tool == Tool::Tofu || has_settings(dir));
-    let terraforms = config_dir(Tool::Terraform, environment, home)?;
-    let harmless = dirs.iter().find(|dir| !dir.starts_with(&terraforms));
-    if let (Some(dir), true) = (harmless, hides.is_some()) {
+    let terraform_dir = config_dir(Tool::Terraform, environment, home)?;
+    let non_shadowing = dirs.iter().find(|dir| !dir.starts_with(&terraform_dir));
+    if let (Some(dir), true) = (non_shadowing, shadowed_dir.is_some()) {
         let dir = dir.clone();
-        return Some(HelperPlace { dir, hides: None });
+        return Some(HelperInstallDir { dir, shadowed_dir: None });
     }
     let dir = dirs.into_iter().next()?;
-    Some(HelperPlace { dir, hides })
+    Some(HelperInstallDir { dir, shadowed_dir })
 }
 
 /// The directories in which `tool` looks for credentials helpers, in its order.
@@ -98,11 +110,11 @@ pub fn helper_dirs(tool: Tool, environment: &Environment, home: Option<&Path>) -
         bases.extend(data.map(|data| Path::new(data).join("opentofu")));
     }
     let platform = Platform::current().to_string();
-    let below = |base: PathBuf| {
+    let plugin_dirs = |base: PathBuf| {
         let plugins = base.join("plugins");
         [plugins.clone(), plugins.join(&platform)]
     };
-    bases.into_iter().flat_map(below).collect()
+    bases.into_iter().flat_map(plugin_dirs).collect()
 }
 
 #[cfg(unix)]
@@ -116,24 +128,24 @@ mod tests {
     }
 
     #[test]
-    fn named_configuration_file_moves_no_credentials() {
+    fn explicit_config_file_does_not_move_the_credentials_file() {
         let environment = environment(&[("HOME", "/h"), ("TF_CLI_CONFIG_FILE", "/x")]);
         let file = credentials_file(Tool::Terraform, &environment, None);
         assert_eq!(file.unwrap(), Path::new("/h/.terraform.d/credentials.tfrc.json"));
     }
 
     #[test]
-    fn helpers_lie_where_each_tool_looks() {
+    fn helper_directories_match_each_tool() {
         let environment =
             environment(&[("HOME", "/h"), ("XDG_CONFIG_HOME", "/c"), ("XDG_DATA_HOME", "/d")]);
         let platform = Platform::current();
-        let below = |base: &str| {
+        let plugin_dirs = |base: &str| {
             let plugins = format!("{base}/plugins");
             [plugins.clone(), format!("{plugins}/{platform}")].map(PathBuf::from)
         };
         let terraform = helper_dirs(Tool::Terraform, &environment, None);
-        assert_eq!(terraform, below("/h/.terraform.d"));
+        assert_eq!(terraform, plugin_dirs("/h/.terraform.d"));
         let tofu = helper_dirs(Tool::Tofu, &environment, None);
-        assert_eq!(tofu, [below("/h/.terraform.d"), below("/d/opentofu")].concat());
+        assert_eq!(tofu, [plugin_dirs("/h/.terraform.d"), plugin_dirs("/d/opentofu")].concat());
     }
 }

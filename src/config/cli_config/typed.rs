@@ -35,17 +35,17 @@ pub(super) fn labelled_blocks<'b>(
         [_] => {
             for body in objects(&item.value, &format!("`{name}`"))? {
                 for inner in &body.items {
-                    collect(name, &inner.keys, inner, &mut blocks)?;
+                    collect_blocks(name, &inner.keys, inner, &mut blocks)?;
                 }
             }
         }
-        [_, labels @ ..] => collect(name, labels, item, &mut blocks)?,
+        [_, labels @ ..] => collect_blocks(name, labels, item, &mut blocks)?,
         [] => {}
     }
     Ok(blocks)
 }
 
-fn collect<'b>(
+fn collect_blocks<'b>(
     name: &str,
     labels: &'b [Key],
     item: &'b Item,
@@ -75,24 +75,24 @@ pub(super) fn objects<'b>(value: &'b Value, what: &str) -> Result<Vec<&'b Body>,
 }
 
 /// A string. Numbers are converted to text (facts/login 6.4).
-pub(super) fn text(value: &Value) -> Option<&str> {
+pub(super) fn as_string(value: &Value) -> Option<&str> {
     match &value.kind {
-        ValueKind::Text(text) | ValueKind::Number(text) => Some(text),
+        ValueKind::String(text) | ValueKind::Number(text) => Some(text),
         ValueKind::Null | ValueKind::Bool(_) | ValueKind::List(_) | ValueKind::Object(_) => None,
     }
 }
 
 /// Only the literals `true` and `false` are booleans.
-pub(super) fn boolean(name: &str, item: &Item) -> Result<bool, TypeError> {
+pub(super) fn read_bool(name: &str, item: &Item) -> Result<bool, TypeError> {
     if let ValueKind::Bool(value) = item.value.kind
         && item.keys.len() == 1
     {
         return Ok(value);
     }
-    let message = expected(name, "`true` or `false`", &item.value);
+    let message = type_mismatch_message(name, "`true` or `false`", &item.value);
     type_error(item.value.position, message)
 }
 
-pub(super) fn expected(name: &str, what: &str, value: &Value) -> String {
+pub(super) fn type_mismatch_message(name: &str, what: &str, value: &Value) -> String {
     format!("`{name}` must be {what}, not {}", value.kind.name())
 }

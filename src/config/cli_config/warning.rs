@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::arguments::Ignored;
+use super::arguments::IgnoredSetting;
 use super::installation_problem::InstallationProblem;
 use crate::failure::Position;
 
@@ -56,7 +56,7 @@ pub enum CliConfigProblem {
     Installation(#[from] InstallationProblem),
     /// A mistake in a block about OCI registries.
     #[error(transparent)]
-    Oci(#[from] Ignored),
+    Oci(#[from] IgnoredSetting),
     /// A top-level name that no tool has. The tools ignore it without a warning.
     #[error("`{name}` is not a setting; it is ignored")]
     UnknownSetting { name: String },

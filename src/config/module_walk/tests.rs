@@ -18,9 +18,9 @@ fn start(dir: &std::path::Path, tool: Tool) -> Result<ModuleWalk, ScanError> {
     let root = RootModule::new(
         dir,
         &crate::config::Environment::default(),
-        crate::config::ToolChoice::named(tool),
+        crate::config::ToolChoice::explicit(tool),
     );
-    ModuleWalk::start(&root, &Inputs::of_root())
+    ModuleWalk::start(&root, &ModuleInputs::for_root())
 }
 
 /// Walks a tree. Modules that are not local are taken from `modules/KEY`, if that directory exists.
@@ -28,9 +28,9 @@ fn walk(files: &[(&str, &str)], tool: Tool) -> ModuleWalk {
     let dir = tempfile::tempdir().unwrap();
     write(dir.path(), files);
     let mut walk = start(dir.path(), tool).unwrap();
-    walk.run(|open| {
-        let found = format!("modules/{}", open.key);
-        dir.path().join(&found).is_dir().then_some((None, found, None))
+    walk.run(|unresolved| {
+        let module_dir = format!("modules/{}", unresolved.key);
+        dir.path().join(&module_dir).is_dir().then_some((None, module_dir, None))
     });
     walk
 }
@@ -68,7 +68,7 @@ fn local_and_fetched_modules_make_one_tree() {
 }
 
 #[test]
-fn refuses_modules_that_call_each_other_in_a_circle() {
+fn rejects_module_cycles() {
     for files in [
         vec![("main.tf", call("a", "./"))],
         vec![("main.tf", call("a", "./a")), ("a/main.tf", call("b", "../a"))],
@@ -87,7 +87,7 @@ fn refuses_modules_that_call_each_other_in_a_circle() {
             files.iter().map(|(name, text)| (*name, text.as_str())).collect();
         let walk = walk(&files, Tool::Terraform);
         let problem = &walk.failures[0].problem;
-        assert!(matches!(problem, ModuleProblem::Cycle(_)), "{problem}");
+        assert!(matches!(problem, ModuleCallErrorKind::Cycle(_)), "{problem}");
     }
 }
 
@@ -112,27 +112,27 @@ fn tests_may_call_examples_that_call_the_root_module() {
     let root = call("example", "./examples/basic");
     let tree = walk(&[("main.tf", &*root), files[2], files[3]], Tool::Terraform);
     let problem = &tree.failures[0].problem;
-    assert!(matches!(problem, ModuleProblem::Cycle(_)), "{problem}");
+    assert!(matches!(problem, ModuleCallErrorKind::Cycle(_)), "{problem}");
 }
 
 #[test]
-fn refuses_circles_that_change_their_source() {
+fn rejects_cycles_that_change_their_source() {
     let deeper = "variable \"n\" {\n  default = \"\"\n}\nmodule \"m\" {\n  source = \"acme/m/any//x${var.n}\"\n  n = \"${var.n}x\"\n}\n";
     let dir = tempfile::tempdir().unwrap();
     write(dir.path(), &[("main.tf", deeper)]);
     let mut walk = start(dir.path(), Tool::Tofu).unwrap();
-    let mut turn = 0;
+    let mut round = 0;
     walk.run(|_| {
-        turn += 1;
-        write(dir.path(), &[(&format!("m{turn}/main.tf"), deeper)]);
-        Some((None, format!("m{turn}"), None))
+        round += 1;
+        write(dir.path(), &[(&format!("m{round}/main.tf"), deeper)]);
+        Some((None, format!("m{round}"), None))
     });
     assert!(walk.failures[0].problem.to_string().ends_with("modules deep"));
     assert_eq!(walk.modules.len(), MAX_DEPTH + 1);
 }
 
 #[test]
-fn one_call_that_fails_stops_no_other() {
+fn failing_call_does_not_stop_the_others() {
     let root = call("a", "./nope")
         + &call("b", "no module")
         + &call("c", "./c")
@@ -140,13 +140,13 @@ fn one_call_that_fails_stops_no_other() {
         + "variable \"v\" {}\nmodule \"e\" {\n  source = var.v\n}\n";
     let walk = walk(&[("main.tf", &root), ("c/main.tf", ""), ("d/main.tf", "x {")], Tool::Tofu);
     assert_eq!(keys(&walk), ["", "c"]);
-    let mut told: Vec<String> = walk
+    let mut failures: Vec<String> = walk
         .failures
         .iter()
-        .map(|failure| format!("{} {}", failure.key, failure.place.line))
+        .map(|failure| format!("{} {}", failure.key, failure.location.line))
         .collect();
-    told.sort();
-    assert_eq!(told, ["a 1", "b 4", "d 10", "e 14"]);
+    failures.sort();
+    assert_eq!(failures, ["a 1", "b 4", "d 10", "e 14"]);
 }
 
 #[test]
@@ -165,7 +165,7 @@ fn a_directory_that_is_called_often_is_read_once() {
         let source = format!("../m{next}");
         call("a", &source) + &call("b", &source)
     };
-    let of_depth = |depth: usize| {
+    let walk_with_depth = |depth: usize| {
         let mut files = vec![("main.tf".to_owned(), call("a", "./m1"))];
         files.extend((1..depth).map(|level| (format!("m{level}/main.tf"), doubled(level + 1))));
         let last = (0..1000).map(|number| format!("provider \"p{number}\" {{}}\n"));
@@ -173,21 +173,21 @@ fn a_directory_that_is_called_often_is_read_once() {
         let files: Vec<_> = files.iter().map(|(name, text)| (&**name, &**text)).collect();
         walk(&files, Tool::Terraform)
     };
-    let tree = of_depth(12);
+    let tree = walk_with_depth(12);
     assert!(tree.failures.is_empty());
     assert_eq!(tree.requirements().len(), 1000);
     let last = tree.modules.values().filter(|it| it.dir == "m12");
-    let last: Vec<_> = last.map(|it| Arc::as_ptr(&it.scan.declared)).collect();
+    let last: Vec<_> = last.map(|it| Arc::as_ptr(&it.scan.declarations)).collect();
     assert!(last.len() == 1 << 11 && last.iter().all(|it| *it == last[0]));
     // Each level doubles the number of modules, which ends up above the limit.
-    let tree = of_depth(30);
+    let tree = walk_with_depth(30);
     assert!(tree.modules.len() <= MAX_MODULES);
     let problem = &tree.failures[0].problem;
     assert!(problem.to_string().starts_with("there are more than"), "{problem}");
 }
 
 #[test]
-fn what_modules_give_each_other_has_a_bound() {
+fn values_passed_between_modules_are_limited() {
     let twice = |level| format!("  l{} = [local.l{level}, local.l{level}]\n", level + 1);
     let locals: String = (0..40).map(twice).collect();
     let module = |call: &str| {
@@ -201,23 +201,23 @@ fn what_modules_give_each_other_has_a_bound() {
     let files = [("main.tf", &*root), ("a/main.tf", &a), ("a/b/main.tf", &b)];
     let walk = walk(&files, Tool::Tofu);
     assert_eq!(keys(&walk), ["", "m", "m.m"]);
-    assert!(walk.failures[0].problem.is_of_value());
+    assert!(walk.failures[0].problem.is_evaluation_error());
 }
 
 #[cfg(unix)]
 #[test]
-fn a_package_has_no_files_elsewhere_read() {
+fn package_cannot_read_files_outside_itself() {
     use std::os::unix::fs::symlink;
 
     let dir = tempfile::tempdir().unwrap();
-    let far = call("far", "acme/far/any");
-    write(dir.path(), &[("root/main.tf", &far), ("own/main.tf", ""), ("root/p/in/x.tf", "")]);
+    let remote = call("far", "acme/far/any");
+    write(dir.path(), &[("root/main.tf", &remote), ("own/main.tf", ""), ("root/p/in/x.tf", "")]);
     let package = dir.path().join("root/p");
     let read = |configuration: &str| {
         write(&package, &[("main.tf", configuration)]);
         let mut walk = start(&dir.path().join("root"), Tool::Terraform).unwrap();
         walk.advance();
-        walk.place("far", Some("p".into()), "p", None);
+        walk.resolve_call("far", Some("p".into()), "p", None);
         walk.advance();
         walk
     };
@@ -228,18 +228,18 @@ fn a_package_has_no_files_elsewhere_read() {
     for source in ["./away", "../../own", "./.git/x"] {
         let problem = read(&call("m", source)).failures.remove(0).problem;
         assert!(
-            matches!(problem, ModuleProblem::OutsidePackage { .. })
+            matches!(problem, ModuleCallErrorKind::OutsidePackage { .. })
                 || problem.to_string().contains("a directory `.git`"),
             "{problem}"
         );
     }
     symlink("../../own/main.tf", package.join("away.tf")).unwrap();
     let problem = read("").failures.remove(0).problem;
-    assert!(matches!(problem, ModuleProblem::Scan(_)), "{problem}");
+    assert!(matches!(problem, ModuleCallErrorKind::Scan(_)), "{problem}");
 }
 
 #[test]
-fn sources_that_differ_only_in_masked_parts_are_not_a_circle() {
+fn sources_that_differ_only_in_masked_parts_are_not_a_cycle() {
     let [a, b] = ["a", "b"].map(|name| call(name, &format!("https://h/x.zip?name=secret-{name}")));
     let files = [("main.tf", &*a), ("modules/a/main.tf", &b), ("modules/a.b/main.tf", &a)];
     let walk = walk(&files, Tool::Terraform);
@@ -251,7 +251,7 @@ fn sources_that_differ_only_in_masked_parts_are_not_a_circle() {
 #[test]
 fn nothing_is_read_after_the_limit_of_calls() {
     let calls = |count: usize| (0..count).map(|number| call(&format!("m{number}"), "./many"));
-    let root = calls(AT_ONCE).collect::<String>() + &call("z", "./broken");
+    let root = calls(BATCH_SIZE).collect::<String>() + &call("z", "./broken");
     let many: String = calls(MAX_MODULES).collect();
     let files = [("main.tf", &*root), ("many/main.tf", &many), ("broken/main.tf", "{")];
     let failure = walk(&files, Tool::Terraform).failures.pop().unwrap();

@@ -2,7 +2,8 @@
 
 use super::*;
 
-const ASSUMED: ToolChoice = ToolChoice { tool: Tool::Terraform, by: ChosenBy::Default };
+const DEFAULT_CHOICE: ToolChoice =
+    ToolChoice { tool: Tool::Terraform, chosen_by: ChosenBy::Default };
 
 struct Tree {
     top: tempfile::TempDir,
@@ -10,7 +11,7 @@ struct Tree {
 
 impl Tree {
     /// Files by path. Configuration is given as the list of local modules that it calls.
-    fn of(files: &[(&str, &[&str])]) -> Self {
+    fn new(files: &[(&str, &[&str])]) -> Self {
         let tree = Self { top: tempfile::tempdir().unwrap() };
         for (path, calls) in files {
             tree.write(path, calls);
@@ -33,15 +34,15 @@ impl Tree {
     }
 
     fn names(&self) -> Vec<String> {
-        let found = find_root_modules(&self.search(ASSUMED, ".terraform")).unwrap();
-        assert!(found.skipped.is_empty(), "{:?}", found.skipped);
-        found.roots.into_iter().map(|root| root.name).collect()
+        let discovered = find_root_modules(&self.search(DEFAULT_CHOICE, ".terraform")).unwrap();
+        assert!(discovered.skipped.is_empty(), "{:?}", discovered.skipped);
+        discovered.roots.into_iter().map(|root| root.name).collect()
     }
 }
 
 #[test]
-fn configuration_that_nobody_calls_is_a_root_module() {
-    let tree = Tree::of(&[
+fn uncalled_configuration_is_a_root_module() {
+    let tree = Tree::new(&[
         ("a-b/main.tf", &[]),
         ("a/b/main.tf", &["../../modules/net"]),
         ("a/main.tf.json", &[]),
@@ -56,7 +57,7 @@ fn configuration_that_nobody_calls_is_a_root_module() {
 
 #[test]
 fn lock_file_makes_a_root_module_in_any_case() {
-    let tree = Tree::of(&[
+    let tree = Tree::new(&[
         ("a/main.tf", &["../b"]),
         ("b/main.tf", &[]),
         ("c/.terraform.lock.hcl", &[]),
@@ -72,13 +73,13 @@ fn lock_file_makes_a_root_module_in_any_case() {
 
 #[cfg(unix)]
 #[test]
-fn a_call_that_leads_elsewhere_hides_no_root_module() {
-    let tree = Tree::of(&[("ok/main.tf", &["./link/../b"]), ("ok/b/main.tf", &[])]);
+fn call_through_a_symlink_or_variable_hides_no_root_module() {
+    let tree = Tree::new(&[("ok/main.tf", &["./link/../b"]), ("ok/b/main.tf", &[])]);
     tree.write("evil/sub/readme", &[]);
     tree.write("evil/b/main.tf", &[]);
     std::os::unix::fs::symlink("../evil/sub", tree.top.path().join("ok/link")).unwrap();
     assert_eq!(tree.names(), ["evil/b", "ok"]);
-    let tree = Tree::of(&[("a/main.tf", &["./${var.x}"]), ("a/b/main.tf", &[])]);
+    let tree = Tree::new(&[("a/main.tf", &["./${var.x}"]), ("a/b/main.tf", &[])]);
     tree.write("a/x.tf", &[]);
     let default = "variable \"x\" {\n  const = true\n  default = \"b\"\n}\n";
     fs::write(tree.top.path().join("a/x.tf"), default).unwrap();
@@ -87,16 +88,16 @@ fn a_call_that_leads_elsewhere_hides_no_root_module() {
 
 #[test]
 fn directory_named_like_the_data_directory_hides_no_configuration() {
-    let tree = Tree::of(&[("a/main.tf", &[]), ("a/data/main.tf", &[]), ("b/data/main.tf", &[])]);
+    let tree = Tree::new(&[("a/main.tf", &[]), ("a/data/main.tf", &[]), ("b/data/main.tf", &[])]);
     tree.write("a/data/modules/x/main.tf", &[]);
-    let found = find_root_modules(&tree.search(ASSUMED, "data")).unwrap();
-    let names: Vec<_> = found.roots.into_iter().map(|root| root.name).collect();
+    let discovered = find_root_modules(&tree.search(DEFAULT_CHOICE, "data")).unwrap();
+    let names: Vec<_> = discovered.roots.into_iter().map(|root| root.name).collect();
     assert_eq!(names, ["a", "a/data", "a/data/modules/x", "b/data"]);
 }
 
 #[test]
 fn a_root_module_stays_one_if_only_directories_below_call_it() {
-    let tree = Tree::of(&[("main.tf", &["./modules/net"]), ("modules/net/main.tf", &[])]);
+    let tree = Tree::new(&[("main.tf", &["./modules/net"]), ("modules/net/main.tf", &[])]);
     assert_eq!(tree.names(), ["."]);
     tree.write("examples/basic/main.tf", &["../.."]);
     tree.write("modules/net/examples/basic/main.tf", &["../.."]);
@@ -111,7 +112,7 @@ fn a_backend_makes_a_root_module_in_any_case() {
         ("cloud {}", true),
         ("", false),
     ] {
-        let tree = Tree::of(&[("a/main.tf", &["../b"]), ("b/main.tf", &[])]);
+        let tree = Tree::new(&[("a/main.tf", &["../b"]), ("b/main.tf", &[])]);
         let text = format!("terraform {{\n  {settings}\n}}\n");
         fs::write(tree.top.path().join("b/main.tf"), text).unwrap();
         assert_eq!(tree.names().contains(&"b".to_owned()), is_root, "{settings}");
@@ -120,7 +121,7 @@ fn a_backend_makes_a_root_module_in_any_case() {
 
 #[test]
 fn excluded_directories_count_only_where_others_call_them() {
-    let tree = Tree::of(&[
+    let tree = Tree::new(&[
         ("main.tf", &["./modules/net"]),
         ("modules/net/main.tf", &[]),
         ("modules/other/main.tf", &[]),
@@ -128,9 +129,9 @@ fn excluded_directories_count_only_where_others_call_them() {
     ]);
     let names = |patterns: &[&str]| {
         let excluded = patterns.iter().map(|text| DirPattern::parse(text).unwrap()).collect();
-        let search = RootModuleSearch { excluded, ..tree.search(ASSUMED, ".terraform") };
-        let found = find_root_modules(&search).unwrap();
-        found.roots.into_iter().map(|root| root.name).collect::<Vec<_>>()
+        let search = RootModuleSearch { excluded, ..tree.search(DEFAULT_CHOICE, ".terraform") };
+        let discovered = find_root_modules(&search).unwrap();
+        discovered.roots.into_iter().map(|root| root.name).collect::<Vec<_>>()
     };
     assert_eq!(names(&[]), [".", "examples/basic", "modules/other"]);
     assert_eq!(names(&["examples"]), [".", "modules/other"]);
@@ -139,48 +140,48 @@ fn excluded_directories_count_only_where_others_call_them() {
 
 #[test]
 fn a_module_that_calls_itself_is_still_a_root_module() {
-    assert_eq!(Tree::of(&[("a/main.tf", &["./"])]).names(), ["a"]);
+    assert_eq!(Tree::new(&[("a/main.tf", &["./"])]).names(), ["a"]);
 }
 
 #[test]
 fn modules_of_broken_configuration_are_not_taken_for_root_modules() {
-    let tree = Tree::of(&[("a/main.tf", &["../net"]), ("net/main.tf", &[])]);
+    let tree = Tree::new(&[("a/main.tf", &["../net"]), ("net/main.tf", &[])]);
     fs::write(tree.top.path().join("a/broken.tf"), "x {").unwrap();
     assert_eq!(tree.names(), ["a"]);
 }
 
 #[test]
 fn hidden_and_data_directories_are_skipped() {
-    let tree = Tree::of(&[
+    let tree = Tree::new(&[
         ("a/main.tf", &[]),
         ("a/.terraform/modules/far/main.tf", &[]),
         (".git/main.tf", &[]),
         ("a/data/tf/modules/far/main.tf", &[]),
         ("data/main.tf", &[]),
     ]);
-    let found = find_root_modules(&tree.search(ASSUMED, "./data/tf")).unwrap();
-    let names: Vec<_> = found.roots.iter().map(|root| root.name.as_str()).collect();
+    let discovered = find_root_modules(&tree.search(DEFAULT_CHOICE, "./data/tf")).unwrap();
+    let names: Vec<_> = discovered.roots.iter().map(|root| root.name.as_str()).collect();
     assert_eq!(names, ["a", "data"]);
 }
 
 #[cfg(unix)]
 #[test]
 fn links_to_directories_are_not_followed() {
-    let tree = Tree::of(&[("a/main.tf", &["./link/net"]), ("modules/net/main.tf", &[])]);
+    let tree = Tree::new(&[("a/main.tf", &["./link/net"]), ("modules/net/main.tf", &[])]);
     let link = |to: &str, at: &str| {
         std::os::unix::fs::symlink(to, tree.top.path().join(at)).unwrap();
     };
     link("../modules", "a/link");
     link("..", "a/circle");
-    let outside = Tree::of(&[("below/main.tf", &[])]);
+    let outside = Tree::new(&[("below/main.tf", &[])]);
     link(outside.top.path().to_str().unwrap(), "outside");
     assert_eq!(tree.names(), ["a"]);
 }
 
 #[cfg(unix)]
 #[test]
-fn what_only_a_link_leads_to_is_told_unless_something_calls_it() {
-    let tree = Tree::of(&[
+fn directory_behind_a_symlink_is_reported_unless_it_is_called() {
+    let tree = Tree::new(&[
         ("a/main.tf", &["./net"]),
         (".hidden/net/main.tf", &[]),
         (".envs/prod/main.tf", &[]),
@@ -191,20 +192,21 @@ fn what_only_a_link_leads_to_is_told_unless_something_calls_it() {
     };
     link("../.hidden/net", "a/net");
     assert_eq!(tree.names(), ["a"]);
-    let linked = || find_root_modules(&tree.search(ASSUMED, ".terraform")).unwrap().skipped.len();
+    let linked =
+        || find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap().skipped.len();
     assert_eq!(linked(), 0);
     // The caller does not check the lock file of a root module.
     tree.write(".hidden/net/.terraform.lock.hcl", &[]);
     assert_eq!(linked(), 1);
     fs::remove_file(tree.top.path().join(".hidden/net/.terraform.lock.hcl")).unwrap();
     link(".envs", "envs");
-    let found = find_root_modules(&tree.search(ASSUMED, ".terraform")).unwrap();
-    assert_eq!(found.roots.len(), 1);
-    let [SkippedDirectory::Linked { link, .. }] = &found.skipped[..] else {
-        panic!("{:?}", found.skipped);
+    let discovered = find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap();
+    assert_eq!(discovered.roots.len(), 1);
+    let [SkippedDirectory::Linked { link, .. }] = &discovered.skipped[..] else {
+        panic!("{:?}", discovered.skipped);
     };
     assert_eq!(link, "envs");
-    assert!(found.complete().is_ok());
+    assert!(discovered.require_complete().is_ok());
 }
 
 fn write_test(tree: &Tree, dir: &str, source: &str) {
@@ -215,18 +217,18 @@ fn write_test(tree: &Tree, dir: &str, source: &str) {
 }
 
 #[test]
-fn of_directories_that_call_each_other_one_is_a_root_module() {
-    let tree = Tree::of(&[("a/main.tf", &["../b"]), ("b/main.tf", &["../a"])]);
+fn one_directory_of_a_cycle_becomes_a_root_module() {
+    let tree = Tree::new(&[("a/main.tf", &["../b"]), ("b/main.tf", &["../a"])]);
     assert_eq!(tree.names(), ["a"]);
-    let tree = Tree::of(&[("a/main.tf", &[]), ("b/main.tf", &[]), ("c/main.tf", &[])]);
+    let tree = Tree::new(&[("a/main.tf", &[]), ("b/main.tf", &[]), ("c/main.tf", &[])]);
     write_test(&tree, "a", "../b");
     write_test(&tree, "b", "../a");
     assert_eq!(tree.names(), ["a", "c"]);
 }
 
 #[test]
-fn what_only_tests_of_modules_call_is_left_out_unless_it_brings_in_other_code() {
-    let tree = Tree::of(&[
+fn test_helper_modules_are_skipped_unless_they_call_remote_modules() {
+    let tree = Tree::new(&[
         ("a/main.tf", &["../net"]),
         ("net/main.tf", &[]),
         ("net/tests/setup/main.tf", &[]),
@@ -240,51 +242,52 @@ fn what_only_tests_of_modules_call_is_left_out_unless_it_brings_in_other_code() 
 }
 
 #[test]
-fn those_that_say_nothing_go_with_the_others() {
-    let tree = Tree::of(&[("a/main.tf", &[]), ("b/main.tofu", &[])]);
+fn root_modules_without_tool_hints_use_the_common_tool() {
+    let tree = Tree::new(&[("a/main.tf", &[]), ("b/main.tofu", &[])]);
     let tools = |tool| {
-        let found = find_root_modules(&tree.search(tool, ".terraform")).unwrap();
-        let tools = found.roots.into_iter().map(|root| (root.name, root.tool.tool));
+        let discovered = find_root_modules(&tree.search(tool, ".terraform")).unwrap();
+        let tools = discovered.roots.into_iter().map(|root| (root.name, root.tool.tool));
         tools.collect::<Vec<_>>()
     };
     let [a, b, c] = ["a", "b", "c"].map(str::to_owned);
     let tofu = [(a.clone(), Tool::Tofu), (b.clone(), Tool::Tofu)];
-    assert_eq!(tools(ASSUMED), tofu);
-    assert_eq!(tools(ToolChoice::named(Tool::Tofu)), tofu);
+    assert_eq!(tools(DEFAULT_CHOICE), tofu);
+    assert_eq!(tools(ToolChoice::explicit(Tool::Tofu)), tofu);
     let terraform = [(a.clone(), Tool::Terraform)];
-    assert_eq!(tools(ToolChoice::named(Tool::Terraform)), terraform);
+    assert_eq!(tools(ToolChoice::explicit(Tool::Terraform)), terraform);
     // Now the others do not agree.
     let lock = "# This file is maintained automatically by \"terraform init\".\n";
     fs::create_dir(tree.top.path().join("c")).unwrap();
     fs::write(tree.top.path().join("c").join(LOCK_FILE_NAME), lock).unwrap();
     let each = [(a, Tool::Terraform), (b, Tool::Tofu), (c, Tool::Terraform)];
-    assert_eq!(tools(ASSUMED), each);
+    assert_eq!(tools(DEFAULT_CHOICE), each);
 }
 
 #[test]
 fn refuses_a_tree_too_deep() {
-    let tree = Tree::of(&[(&format!("{}main.tf", "d/".repeat(MAX_DEPTH)), &[])]);
+    let tree = Tree::new(&[(&format!("{}main.tf", "d/".repeat(MAX_DEPTH)), &[])]);
     assert_eq!(tree.names().len(), 1);
     tree.write(&format!("{}main.tf", "d/".repeat(MAX_DEPTH + 1)), &[]);
-    let error = find_root_modules(&tree.search(ASSUMED, ".terraform")).unwrap_err();
+    let error = find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap_err();
     assert!(error.to_string().contains("levels deep"), "{error}");
 }
 
 #[test]
 fn refuses_a_tree_too_wide() {
-    let tree = Tree::of(&[("a/main.tf", &[]), ("b/c/main.tf", &[])]);
-    let search = tree.search(ASSUMED, ".terraform");
-    assert_eq!(find_among(&search, 4).unwrap().roots.len(), 2);
-    let error = find_among(&search, 3).unwrap_err();
+    let tree = Tree::new(&[("a/main.tf", &[]), ("b/c/main.tf", &[])]);
+    let search = tree.search(DEFAULT_CHOICE, ".terraform");
+    assert_eq!(find_with_limit(&search, 4).unwrap().roots.len(), 2);
+    let error = find_with_limit(&search, 3).unwrap_err();
     assert!(error.to_string().contains("more than 3 directories"), "{error}");
 }
 
 #[test]
-fn directory_that_cannot_be_read_is_told_unless_it_is_the_top() {
-    let tree = Tree::of(&[("a/main.tf", &[])]);
-    let search = tree.search(ASSUMED, ".terraform");
+fn unreadable_directory_is_skipped_unless_it_is_the_search_root() {
+    let tree = Tree::new(&[("a/main.tf", &[])]);
+    let search = tree.search(DEFAULT_CHOICE, ".terraform");
     let mut walk = Walk::new(&search, MAX_DIRECTORIES);
-    let gone = Place { relative: "gone".into(), real: tree.top.path().join("gone"), link: None };
+    let gone =
+        QueuedDir { relative: "gone".into(), real: tree.top.path().join("gone"), link: None };
     walk.visit(gone).unwrap();
     assert!(matches!(walk.skipped[0], SkippedDirectory::Unreadable(_)));
     let top = tree.top.path().join("gone");
@@ -294,7 +297,7 @@ fn directory_that_cannot_be_read_is_told_unless_it_is_the_top() {
 
 #[test]
 fn tree_without_root_modules_is_an_error() {
-    let tree = Tree::of(&[("a/readme.md", &[])]);
-    let error = find_root_modules(&tree.search(ASSUMED, ".terraform")).unwrap_err();
-    assert!(matches!(error, RootModulesError::None { .. }), "{error}");
+    let tree = Tree::new(&[("a/readme.md", &[])]);
+    let error = find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap_err();
+    assert!(matches!(error, RootModulesError::NotFound { .. }), "{error}");
 }

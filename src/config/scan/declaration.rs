@@ -1,7 +1,7 @@
 //! Single declarations: extracts from blocks what this program needs.
 
-use super::problem::{FoundProblems, Problem};
-use super::required_providers::check_name;
+use super::problem::{ConfigProblem, ConfigProblems};
+use super::required_providers::validate_local_name;
 use super::syntax::{Attribute, Block};
 use crate::address::Tool;
 use crate::document::hcl::Constant;
@@ -13,7 +13,7 @@ pub(super) struct ProviderBlock {
     /// The alias, if it is a constant.
     pub(super) alias: Option<String>,
     pub(super) version: Option<Attribute>,
-    pub(super) at: Location,
+    pub(super) location: Location,
 }
 
 impl ProviderBlock {
@@ -21,9 +21,9 @@ impl ProviderBlock {
         let alias = block.content.attribute("alias");
         Self {
             name: block.labels[0].clone(),
-            alias: alias.and_then(|alias| alias.value.as_text()),
+            alias: alias.and_then(|alias| alias.value.to_text()),
             version: block.content.attribute("version").cloned(),
-            at: block.at.clone(),
+            location: block.location.clone(),
         }
     }
 }
@@ -34,45 +34,45 @@ pub(super) struct Resource {
     pub(super) ty: String,
     /// The local provider name in the `provider` argument.
     pub(super) provider: Option<String>,
-    pub(super) at: Location,
+    pub(super) location: Location,
 }
 
 #[derive(Debug, Clone)]
 pub(super) struct Import {
     pub(super) provider: Option<String>,
-    pub(super) target: Option<Target>,
-    pub(super) at: Location,
+    pub(super) target: Option<ImportTarget>,
+    pub(super) location: Location,
 }
 
 /// The managed resource that is imported.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Target {
-    pub(super) place: TargetPlace,
+pub(super) struct ImportTarget {
+    pub(super) module: TargetModule,
     pub(super) ty: String,
     pub(super) name: String,
 }
 
 /// The module that contains the target.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum TargetPlace {
-    ThisModule,
-    ChildModule,
+pub(super) enum TargetModule {
+    Current,
+    Child,
 }
 
 /// Turns blocks into declarations and collects their problems.
-pub(super) struct Declarer<'p> {
+pub(super) struct DeclarationDecoder<'p> {
     pub(super) tool: Tool,
-    pub(super) problems: &'p mut FoundProblems,
+    pub(super) problems: &'p mut ConfigProblems,
 }
 
-impl Declarer<'_> {
-    pub(super) fn problem(&mut self, at: &Location, text: impl Into<String>) {
-        self.problems.push(Problem::new(at, text));
+impl DeclarationDecoder<'_> {
+    pub(super) fn report(&mut self, location: &Location, text: impl Into<String>) {
+        self.problems.push(ConfigProblem::new(location, text));
     }
 
     pub(super) fn provider_block(&mut self, block: &Block) -> Option<ProviderBlock> {
-        if let Err(text) = check_name(&block.labels[0], self.tool) {
-            self.problem(&block.at, text);
+        if let Err(text) = validate_local_name(&block.labels[0], self.tool) {
+            self.report(&block.location, text);
             return None;
         }
         Some(ProviderBlock::new(block))
@@ -80,33 +80,36 @@ impl Declarer<'_> {
 
     pub(super) fn resource(&mut self, block: &Block) -> Resource {
         let provider = self.provider_argument(block);
-        Resource { ty: block.labels[0].clone(), provider, at: block.at.clone() }
+        Resource { ty: block.labels[0].clone(), provider, location: block.location.clone() }
     }
 
     pub(super) fn import(&mut self, block: &Block) -> Import {
         let provider = self.provider_argument(block);
         let to = block.content.attribute("to");
-        let target = to.and_then(|to| target(&to.value));
+        let target = to.and_then(|to| parse_import_target(&to.value));
         // The tools may find a provider in it.
         if let (Some(to), None) = (to, &target) {
-            self.problem(&to.at, "`to` must be the address of a resource, e.g. `aws_vpc.main`");
+            self.report(
+                &to.location,
+                "`to` must be the address of a resource, e.g. `aws_vpc.main`",
+            );
         }
-        Import { provider, target, at: block.at.clone() }
+        Import { provider, target, location: block.location.clone() }
     }
 
     /// The local name in a `provider` argument: `aws`, `aws.west`, or either as a string. Only the
     /// first name counts, so even `var.x` refers to a provider `var`.
     fn provider_argument(&mut self, block: &Block) -> Option<String> {
         let attribute = block.content.attribute("provider")?;
-        let name = attribute.value.names().and_then(|it| it.into_iter().next());
+        let name = attribute.value.reference_names().and_then(|it| it.into_iter().next());
         let checked = match name {
-            Some(name) => check_name(&name, self.tool).map(|()| name),
+            Some(name) => validate_local_name(&name, self.tool).map(|()| name),
             None => Err("`provider` must be a provider name, optionally with an alias".to_owned()),
         };
         match checked {
             Ok(name) => Some(name),
             Err(text) => {
-                self.problem(&attribute.at, text);
+                self.report(&attribute.location, text);
                 None
             }
         }
@@ -114,18 +117,18 @@ impl Declarer<'_> {
 }
 
 /// The target of an import: `TYPE.NAME`, possibly inside modules and after its kind.
-fn target(value: &Constant) -> Option<Target> {
+fn parse_import_target(value: &Constant) -> Option<ImportTarget> {
     let parsed =
-        if let Constant::Text(text) = value { &Constant::from_reference(text) } else { value };
+        if let Constant::String(text) = value { &Constant::from_reference(text) } else { value };
     let Constant::Reference(names) = parsed else {
         return None;
     };
-    let mut place = TargetPlace::ThisModule;
+    let mut module = TargetModule::Current;
     let mut rest = names.as_slice();
-    while let [module, _, inner @ ..] = rest
-        && module == "module"
+    while let [keyword, _, inner @ ..] = rest
+        && keyword == "module"
     {
-        place = TargetPlace::ChildModule;
+        module = TargetModule::Child;
         rest = inner;
     }
     let (ty, name) = match rest {
@@ -133,5 +136,5 @@ fn target(value: &Constant) -> Option<Target> {
         [kind, ty, name] if matches!(&**kind, "resource" | "data" | "ephemeral") => (ty, name),
         _ => return None,
     };
-    Some(Target { place, ty: ty.clone(), name: name.clone() })
+    Some(ImportTarget { module, ty: ty.clone(), name: name.clone() })
 }

@@ -16,7 +16,7 @@ pub(super) enum Syntax {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct FileName {
+pub(super) struct ConfigFile {
     /// The path below the module directory, separated by `/`. Invalid Unicode is replaced.
     pub(super) name: String,
     /// The path below the module directory.
@@ -24,11 +24,11 @@ pub(super) struct FileName {
     pub(super) syntax: Syntax,
 }
 
-impl FileName {
+impl ConfigFile {
     /// Whether only OpenTofu reads it.
-    pub(super) fn is_of_tofu(&self) -> bool {
+    pub(super) fn is_tofu_only(&self) -> bool {
         let suffixes = [".tofu", ".tofu.json", ".tofutest.hcl", ".tofutest.json"];
-        with_suffix(&self.name, &suffixes).is_some()
+        strip_any_suffix(&self.name, &suffixes).is_some()
     }
 }
 
@@ -36,11 +36,11 @@ impl FileName {
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct FileSet {
     /// The main configuration.
-    pub(super) primary: Vec<FileName>,
+    pub(super) primary: Vec<ConfigFile>,
     /// Files that override the main configuration.
-    pub(super) overrides: Vec<FileName>,
+    pub(super) overrides: Vec<ConfigFile>,
     /// Test files, which are only read for root modules.
-    pub(super) tests: Vec<FileName>,
+    pub(super) tests: Vec<ConfigFile>,
 }
 
 impl FileSet {
@@ -49,20 +49,20 @@ impl FileSet {
     /// A missing `tests` directory is not an error.
     pub(super) fn list(directory: &Path, tool: Tool, kind: ModuleKind) -> io::Result<Self> {
         let names = regular_files(directory)?;
-        let configuration = |wanted: &dyn Fn(&str) -> bool| {
-            let files = names.iter().filter(|(name, _)| wanted(name));
+        let configuration = |predicate: &dyn Fn(&str) -> bool| {
+            let files = names.iter().filter(|(name, _)| predicate(name));
             without_shadowed(files.cloned().collect())
         };
         let suffixes = configuration_suffixes(tool);
         let is_override = |name: &str| is_override(name, suffixes);
-        let belongs = |name: &str| with_suffix(name, suffixes).is_some();
+        let is_config_file = |name: &str| strip_any_suffix(name, suffixes).is_some();
         let tests = match kind {
             ModuleKind::Root => test_files(directory, &names, tool)?,
-            ModuleKind::Called => Vec::new(),
+            ModuleKind::Child => Vec::new(),
         };
         Ok(Self {
-            primary: configuration(&|name| belongs(name) && !is_override(name)),
-            overrides: configuration(&|name| belongs(name) && is_override(name)),
+            primary: configuration(&|name| is_config_file(name) && !is_override(name)),
+            overrides: configuration(&|name| is_config_file(name) && is_override(name)),
             tests,
         })
     }
@@ -88,17 +88,17 @@ fn test_suffixes(tool: Tool) -> &'static [&'static str] {
 }
 
 /// The name without the first matching suffix. Case matters.
-pub(super) fn with_suffix<'n>(name: &'n str, suffixes: &[&str]) -> Option<&'n str> {
+pub(super) fn strip_any_suffix<'n>(name: &'n str, suffixes: &[&str]) -> Option<&'n str> {
     suffixes.iter().find_map(|suffix| name.strip_suffix(suffix))
 }
 
 /// A name with invalid Unicode replaced, and the path that it stands for. The tools read files with
 /// any name.
-type Named = (String, PathBuf);
+type NamedPath = (String, PathBuf);
 
 /// Files and links whose names are not ignored, sorted by name. A broken link counts, because it may
 /// lead somewhere when the tools run.
-fn regular_files(directory: &Path) -> io::Result<Vec<Named>> {
+fn regular_files(directory: &Path) -> io::Result<Vec<NamedPath>> {
     let mut names = Vec::new();
     for entry in std::fs::read_dir(directory)? {
         let entry = entry?;
@@ -118,15 +118,15 @@ fn is_ignored(name: &str) -> bool {
 }
 
 fn is_override(name: &str, suffixes: &[&str]) -> bool {
-    with_suffix(name, suffixes)
+    strip_any_suffix(name, suffixes)
         .is_some_and(|base| base == "override" || base.ends_with("_override"))
 }
 
 /// Test files in the directory itself and in `tests`, but not deeper.
-fn test_files(directory: &Path, names: &[Named], tool: Tool) -> io::Result<Vec<FileName>> {
+fn test_files(directory: &Path, names: &[NamedPath], tool: Tool) -> io::Result<Vec<ConfigFile>> {
     const TESTS: &str = "tests";
     let tests = directory.join(TESTS);
-    let below = match disk::real_path(&tests).and_then(|tests| regular_files(&tests)) {
+    let in_tests_dir = match disk::real_path(&tests).and_then(|tests| regular_files(&tests)) {
         Ok(names) => names,
         Err(error) if tests.is_symlink() && !tests.is_file() => {
             return Err(io::Error::other(format!("cannot follow the link `{TESTS}`: {error}")));
@@ -138,15 +138,16 @@ fn test_files(directory: &Path, names: &[Named], tool: Tool) -> io::Result<Vec<F
         }
         Err(error) => return Err(error),
     };
-    let below = below.iter();
-    let below = below.map(|(name, path)| (format!("{TESTS}/{name}"), Path::new(TESTS).join(path)));
-    let is_test = |(name, _): &Named| with_suffix(name, test_suffixes(tool)).is_some();
-    Ok(without_shadowed(names.iter().cloned().chain(below).filter(is_test).collect()))
+    let in_tests_dir = in_tests_dir.iter();
+    let in_tests_dir =
+        in_tests_dir.map(|(name, path)| (format!("{TESTS}/{name}"), Path::new(TESTS).join(path)));
+    let is_test = |(name, _): &NamedPath| strip_any_suffix(name, test_suffixes(tool)).is_some();
+    Ok(without_shadowed(names.iter().cloned().chain(in_tests_dir).filter(is_test).collect()))
 }
 
 /// Drops each file that has an OpenTofu counterpart: `a.tf` if there is an `a.tofu`, but not if
 /// there is only an `a.tofu.json`.
-fn without_shadowed(names: Vec<Named>) -> Vec<FileName> {
+fn without_shadowed(names: Vec<NamedPath>) -> Vec<ConfigFile> {
     const PAIRS: [(&str, &str); 4] = [
         (".tf", ".tofu"),
         (".tf.json", ".tofu.json"),
@@ -154,25 +155,25 @@ fn without_shadowed(names: Vec<Named>) -> Vec<FileName> {
         (".tftest.json", ".tofutest.json"),
     ];
     // Names with invalid Unicode differ only in their bytes.
-    let bytes = |(_, path): &Named| path.as_os_str().as_encoded_bytes().to_owned();
+    let bytes = |(_, path): &NamedPath| path.as_os_str().as_encoded_bytes().to_owned();
     let present: BTreeSet<Vec<u8>> = names.iter().map(bytes).collect();
-    let is_shadowed = |file: &Named| {
-        PAIRS.iter().any(|(shared, own)| {
+    let is_shadowed = |file: &NamedPath| {
+        PAIRS.iter().any(|(terraform_suffix, tofu_suffix)| {
             let name = bytes(file);
-            let base = name.strip_suffix(shared.as_bytes());
-            base.is_some_and(|base| present.contains(&[base, own.as_bytes()].concat()))
+            let base = name.strip_suffix(terraform_suffix.as_bytes());
+            base.is_some_and(|base| present.contains(&[base, tofu_suffix.as_bytes()].concat()))
         })
     };
     names
         .into_iter()
         .filter(|name| !is_shadowed(name))
         .map(|(name, path)| {
-            let syntax = if with_suffix(&name, &[".json"]).is_some() {
+            let syntax = if strip_any_suffix(&name, &[".json"]).is_some() {
                 Syntax::Json
             } else {
                 Syntax::Native
             };
-            FileName { name, path, syntax }
+            ConfigFile { name, path, syntax }
         })
         .collect()
 }
@@ -181,7 +182,7 @@ fn without_shadowed(names: Vec<Named>) -> Vec<FileName> {
 mod tests {
     use super::*;
 
-    fn names(files: &[FileName]) -> Vec<&str> {
+    fn names(files: &[ConfigFile]) -> Vec<&str> {
         files.iter().map(|file| file.name.as_str()).collect()
     }
 
@@ -206,12 +207,12 @@ mod tests {
         for name in sorted {
             std::fs::write(directory.path().join(name), "").unwrap();
         }
-        let files = FileSet::list(directory.path(), Tool::Tofu, ModuleKind::Called).unwrap();
+        let files = FileSet::list(directory.path(), Tool::Tofu, ModuleKind::Child).unwrap();
         assert!(files.primary.iter().map(|file| file.path.as_os_str()).eq(sorted));
     }
 
     #[test]
-    fn configuration_files_are_told_by_their_names() {
+    fn configuration_files_are_recognized_by_name() {
         let directory = directory_with(&[
             "b.tf",
             "a.tf.json",
@@ -245,7 +246,7 @@ mod tests {
             "c_override.tf",
             "c_override.tofu",
         ]);
-        let set = FileSet::list(directory.path(), Tool::Tofu, ModuleKind::Called).unwrap();
+        let set = FileSet::list(directory.path(), Tool::Tofu, ModuleKind::Child).unwrap();
         assert_eq!(names(&set.primary), ["a.tofu", "b.tf.json", "b.tofu"]);
         assert_eq!(names(&set.overrides), ["c_override.tofu"]);
     }
@@ -265,7 +266,7 @@ mod tests {
             names(&list(Tool::Tofu, ModuleKind::Root)),
             ["c.tofutest.hcl", "tests/a.tftest.json"]
         );
-        assert_eq!(names(&list(Tool::Tofu, ModuleKind::Called)), Vec::<&str>::new());
+        assert_eq!(names(&list(Tool::Tofu, ModuleKind::Child)), Vec::<&str>::new());
     }
 
     #[cfg(unix)]
@@ -277,6 +278,6 @@ mod tests {
         std::os::unix::fs::symlink("/dev/zero", directory.path().join("zero.tf")).unwrap();
         let set = FileSet::list(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap();
         let read = SourceFile::read(directory.path(), &set.primary[0], None);
-        assert!(read.is_err_and(|problem| problem.text.contains("pipe or device")));
+        assert!(read.is_err_and(|problem| problem.message.contains("pipe or device")));
     }
 }

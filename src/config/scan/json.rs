@@ -9,11 +9,11 @@ use std::sync::Arc;
 
 use serde_json::value::RawValue;
 
-use super::problem::{FoundProblems, Problem, escaped};
+use super::problem::{ConfigProblem, ConfigProblems, escape_for_message};
 use super::schema::{BlockSchema, BodySchema};
 use super::source_file::SourceFile;
 use super::syntax::{Attribute, Block, Content};
-use crate::config::values::{ExpressionText, JsonStrings};
+use crate::config::values::{ExpressionText, JsonStringMode};
 use crate::document::hcl::{Constant, Expression, MAX_VALUE_DEPTH};
 use crate::document::json_members;
 use crate::failure::{Location, Position};
@@ -22,40 +22,41 @@ const COMMENT: &str = "//";
 
 /// The limit for objects and values. Each needs up to a hundred times the memory of its text. Generated files
 /// have thousands.
-const MOST_PARTS: usize = 200_000;
+const MAX_NODES: usize = 200_000;
 
 /// Each block below a label has a copy of it.
-const LONGEST_LABEL: usize = 1000;
+const MAX_LABEL_LEN: usize = 1000;
 
 /// Reads a file. Problems are added to `problems`, and the valid rest is returned.
 pub(super) fn read(
     file: &SourceFile,
     schema: &'static BodySchema,
-    problems: &mut FoundProblems,
+    problems: &mut ConfigProblems,
 ) -> Content {
     let root = match serde_json::from_str::<&RawValue>(file.text()) {
-        Ok(root) => Json { file, raw: root.get() },
+        Ok(root) => RawJson { file, raw: root.get() },
         Err(error) => {
-            let at = file.location_at(Position { line: error.line(), column: error.column() });
-            problems.push(Problem::new(&at, format!("syntax error: {error}")));
+            let location =
+                file.location_at(Position { line: error.line(), column: error.column() });
+            problems.push(ConfigProblem::new(&location, format!("syntax error: {error}")));
             return Content::default();
         }
     };
-    let mut reader = Reader { problems, parts: 0 };
+    let mut reader = Reader { problems, node_count: 0 };
     let bodies = reader.objects(root, "the file");
-    reader.content(&bodies, schema, JsonStrings::Literal)
+    reader.content(&bodies, schema, JsonStringMode::Literal)
 }
 
 /// A value that has not been parsed yet. It is a slice of the file's text, so its location is
 /// known.
 #[derive(Clone, Copy)]
-struct Json<'f> {
+struct RawJson<'f> {
     file: &'f SourceFile,
     raw: &'f str,
 }
 
-impl<'f> Json<'f> {
-    fn at(self) -> Location {
+impl<'f> RawJson<'f> {
+    fn location(self) -> Location {
         let offset = self.raw.as_ptr().addr() - self.file.text().as_ptr().addr();
         self.file.location(offset)
     }
@@ -67,50 +68,51 @@ impl<'f> Json<'f> {
     /// The members, including duplicate keys, or `None` if this is not an object.
     fn members(self) -> Option<Vec<(String, Self)>> {
         let pairs = json_members(self.raw.as_bytes()).ok()?;
-        let with_file = |(key, raw): (String, &'f RawValue)| (key, Json { raw: raw.get(), ..self });
+        let with_file =
+            |(key, raw): (String, &'f RawValue)| (key, RawJson { raw: raw.get(), ..self });
         Some(pairs.into_iter().map(with_file).collect())
     }
 
     /// The items, or `None` if this is not a list.
     fn items(self) -> Option<Vec<Self>> {
         let items: Vec<&'f RawValue> = serde_json::from_str(self.raw).ok()?;
-        Some(items.into_iter().map(|raw| Json { raw: raw.get(), ..self }).collect())
+        Some(items.into_iter().map(|raw| RawJson { raw: raw.get(), ..self }).collect())
     }
 }
 
 struct Reader<'r> {
-    problems: &'r mut FoundProblems,
+    problems: &'r mut ConfigProblems,
     /// How many objects and values have been read.
-    parts: usize,
+    node_count: usize,
 }
 
 impl Reader<'_> {
-    fn problem(&mut self, at: &Location, text: String) {
-        self.problems.push(Problem::new(at, text));
+    fn report(&mut self, location: &Location, text: String) {
+        self.problems.push(ConfigProblem::new(location, text));
     }
 
     /// Counts parts of `json`, and reports it if there are too many.
-    fn has_room(&mut self, json: Json<'_>, parts: usize) -> bool {
-        self.parts += parts;
-        let has_room = self.parts <= MOST_PARTS;
-        if !has_room {
-            let text = format!("the file has more than {MOST_PARTS} objects and values");
-            self.problem(&json.at(), text);
+    fn count_nodes(&mut self, json: RawJson<'_>, node_count: usize) -> bool {
+        self.node_count += node_count;
+        let is_within_limit = self.node_count <= MAX_NODES;
+        if !is_within_limit {
+            let text = format!("the file has more than {MAX_NODES} objects and values");
+            self.report(&json.location(), text);
         }
-        has_room
+        is_within_limit
     }
 
     /// The members of an object, or of each object in a list.
     fn objects<'f>(
         &mut self,
-        json: Json<'f>,
+        json: RawJson<'f>,
         what: &str,
-    ) -> Vec<(Json<'f>, Vec<(String, Json<'f>)>)> {
+    ) -> Vec<(RawJson<'f>, Vec<(String, RawJson<'f>)>)> {
         if json.is_null() {
             return Vec::new();
         }
         let candidates = json.items().unwrap_or_else(|| vec![json]);
-        if !self.has_room(json, candidates.len()) {
+        if !self.count_nodes(json, candidates.len()) {
             return Vec::new();
         }
         let mut objects = Vec::new();
@@ -118,9 +120,9 @@ impl Reader<'_> {
             if let Some(members) = candidate.members().or(candidate.is_null().then(Vec::new)) {
                 objects.push((candidate, members));
             } else {
-                let what = escaped(what);
+                let what = escape_for_message(what);
                 let text = format!("`{what}` must be an object or a list of objects");
-                self.problem(&candidate.at(), text);
+                self.report(&candidate.location(), text);
             }
         }
         objects
@@ -129,9 +131,9 @@ impl Reader<'_> {
     /// The content of several bodies that are merged into one.
     fn content(
         &mut self,
-        bodies: &[(Json<'_>, Vec<(String, Json<'_>)>)],
+        bodies: &[(RawJson<'_>, Vec<(String, RawJson<'_>)>)],
         schema: &'static BodySchema,
-        strings: JsonStrings,
+        strings: JsonStringMode,
     ) -> Content {
         let mut content = Content::default();
         let mut seen = HashSet::new();
@@ -139,19 +141,22 @@ impl Reader<'_> {
         for (name, json) in members.filter(|(name, _)| name != COMMENT) {
             if let Some(block) = schema.block(name) {
                 self.blocks(*json, block, &mut Vec::new(), &mut content.blocks);
-            } else if schema.wants(name) {
+            } else if schema.includes(name) {
                 if !seen.insert(name.as_str()) {
-                    self.problem(&json.at(), format!("`{}` appears twice", escaped(name)));
+                    self.report(
+                        &json.location(),
+                        format!("`{}` appears twice", escape_for_message(name)),
+                    );
                 }
-                let value = if schema.needs(name) {
+                let value = if schema.is_eager(name) {
                     self.value(*json, strings, 0)
                 } else {
                     Constant::Dynamic
                 };
                 let text = ExpressionText::Json(Arc::from(json.raw), strings);
-                content.attributes.push(Attribute::new(name.clone(), value, text, json.at()));
+                content.attributes.push(Attribute::new(name.clone(), value, text, json.location()));
             } else {
-                schema.pass_over(name, || json.at());
+                schema.log_skipped(name, || json.location());
             }
         }
         content
@@ -161,7 +166,7 @@ impl Reader<'_> {
     /// the schema.
     fn blocks(
         &mut self,
-        json: Json<'_>,
+        json: RawJson<'_>,
         schema: &'static BlockSchema,
         labels: &mut Vec<String>,
         blocks: &mut Vec<Block>,
@@ -171,9 +176,9 @@ impl Reader<'_> {
         {
             if labels.len() < schema.labels {
                 for (label, inner) in members {
-                    if label.len() > LONGEST_LABEL {
-                        let text = format!("a name has more than {LONGEST_LABEL} bytes");
-                        self.problem(&inner.at(), text);
+                    if label.len() > MAX_LABEL_LEN {
+                        let text = format!("a name has more than {MAX_LABEL_LEN} bytes");
+                        self.report(&inner.location(), text);
                         continue;
                     }
                     labels.push(label);
@@ -182,18 +187,18 @@ impl Reader<'_> {
                 }
                 continue;
             }
-            let at = object.at();
+            let location = object.location();
             let content = self.content(&[(object, members)], &schema.body, schema.json);
-            blocks.push(Block { kind: schema.kind, labels: labels.clone(), content, at });
+            blocks.push(Block { kind: schema.kind, labels: labels.clone(), content, location });
         }
     }
 
-    fn value(&mut self, json: Json<'_>, strings: JsonStrings, depth: usize) -> Constant {
+    fn value(&mut self, json: RawJson<'_>, strings: JsonStringMode, depth: usize) -> Constant {
         if depth > MAX_VALUE_DEPTH {
             return Constant::Dynamic;
         }
         if let Some(members) = json.members() {
-            if !self.has_room(json, members.len()) {
+            if !self.count_nodes(json, members.len()) {
                 return Constant::Dynamic;
             }
             let members = members.into_iter().filter(|(key, _)| key != COMMENT);
@@ -201,7 +206,7 @@ impl Reader<'_> {
             return Constant::Object(members.collect());
         }
         if let Some(items) = json.items() {
-            if !self.has_room(json, items.len()) {
+            if !self.count_nodes(json, items.len()) {
                 return Constant::Dynamic;
             }
             let items = items.into_iter().map(|inner| self.value(inner, strings, depth + 1));
@@ -211,13 +216,13 @@ impl Reader<'_> {
     }
 }
 
-fn scalar(raw: &str, strings: JsonStrings) -> Constant {
+fn scalar(raw: &str, strings: JsonStringMode) -> Constant {
     match (raw, serde_json::from_str::<String>(raw), strings) {
         ("null", _, _) => Constant::Null,
         ("true", _, _) => Constant::Bool(true),
         ("false", _, _) => Constant::Bool(false),
-        (_, Ok(text), JsonStrings::Literal) => Constant::Text(text),
-        (_, Ok(text), JsonStrings::Templates) => Constant::from_template(&text),
+        (_, Ok(text), JsonStringMode::Literal) => Constant::String(text),
+        (_, Ok(text), JsonStringMode::Templates) => Constant::from_template(&text),
         // An unpaired surrogate, which is valid JSON but not valid text.
         (_, Err(_), _) if raw.starts_with('"') => Constant::Dynamic,
         // Anything else must be a number, because the file is valid JSON.

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::file_set::{FileName, FileSet};
+use super::file_set::{ConfigFile, FileSet};
 use super::problem::ScanError;
 use super::scanner::{ModuleKind, ParsedModule};
 use super::source_file::SourceFile;
@@ -18,13 +18,13 @@ pub struct LocalCalls {
     /// The sources of local modules that its tests call.
     pub tests: BTreeSet<String>,
     /// The places that call modules which are not local, or whose source is unknown.
-    pub elsewhere: CallsElsewhere,
+    pub non_local: NonLocalCalls,
     /// Whether the configuration has a `backend` or `cloud` block, so that it is a root module.
     pub has_backend: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct CallsElsewhere {
+pub struct NonLocalCalls {
     pub in_configuration: bool,
     pub in_tests: bool,
 }
@@ -34,44 +34,45 @@ impl LocalCalls {
     ///
     /// In invalid configuration, calls are searched for in the text, including comments. That is
     /// enough to see which directories may be called, but is never used to install anything.
-    pub fn of(directory: &Path, tool: Tool) -> Result<Option<Self>, ScanError> {
+    pub fn read(directory: &Path, tool: Tool) -> Result<Option<Self>, ScanError> {
         match ParsedModule::read(directory, None, tool, ModuleKind::Root) {
             Ok(module) => {
                 let has_backend = module.has_backend();
-                let calls = || Self { has_backend, ..Self::of_sources(module.written_sources()) };
+                let calls = || Self { has_backend, ..Self::from_sources(module.literal_sources()) };
                 Ok(module.has_files().then(calls))
             }
-            Err(ScanError::Invalid { .. }) => Self::in_the_text_of(directory, tool),
+            Err(ScanError::Invalid { .. }) => Self::search_text(directory, tool),
             Err(error) => Err(error),
         }
     }
 
     /// A source that has to be evaluated can lead elsewhere when its module is installed, so it makes
     /// no directory a called one.
-    fn of_sources(written: impl Iterator<Item = (Option<String>, bool)>) -> Self {
+    fn from_sources(literal_sources: impl Iterator<Item = (Option<String>, bool)>) -> Self {
         let mut all = Self::default();
-        for (source, is_in_test) in written {
-            let (sources, elsewhere) = if is_in_test {
-                (&mut all.tests, &mut all.elsewhere.in_tests)
+        for (source, is_in_test) in literal_sources {
+            let (sources, non_local) = if is_in_test {
+                (&mut all.tests, &mut all.non_local.in_tests)
             } else {
-                (&mut all.configuration, &mut all.elsewhere.in_configuration)
+                (&mut all.configuration, &mut all.non_local.in_configuration)
             };
-            match source.filter(|source| ModuleSource::is_local(source) && is_its_own_path(source))
+            match source
+                .filter(|source| ModuleSource::is_local(source) && is_normalized_path(source))
             {
                 Some(source) => {
                     sources.insert(source);
                 }
-                None => *elsewhere = true,
+                None => *non_local = true,
             }
         }
         all
     }
 
-    fn in_the_text_of(directory: &Path, tool: Tool) -> Result<Option<Self>, ScanError> {
+    fn search_text(directory: &Path, tool: Tool) -> Result<Option<Self>, ScanError> {
         let listed = FileSet::list(directory, tool, ModuleKind::Root);
         let files = listed
             .map_err(|source| ScanError::Directory { directory: directory.to_owned(), source })?;
-        let sources = |files: &mut dyn Iterator<Item = &FileName>| {
+        let sources = |files: &mut dyn Iterator<Item = &ConfigFile>| {
             // Unreadable files are reported when the module is installed.
             let readable = files.filter_map(|file| SourceFile::read(directory, file, None).ok());
             readable.flat_map(|file| local_sources(file.text())).collect()
@@ -79,7 +80,7 @@ impl LocalCalls {
         let calls = Self {
             configuration: sources(&mut files.primary.iter().chain(&files.overrides)),
             tests: sources(&mut files.tests.iter()),
-            elsewhere: CallsElsewhere { in_configuration: true, in_tests: !files.tests.is_empty() },
+            non_local: NonLocalCalls { in_configuration: true, in_tests: !files.tests.is_empty() },
             has_backend: false,
         };
         Ok((!files.is_empty()).then_some(calls))
@@ -87,7 +88,7 @@ impl LocalCalls {
 }
 
 /// Whether the tools take a source for the path that it spells. They replace backslashes and normalise it.
-fn is_its_own_path(source: &str) -> bool {
+fn is_normalized_path(source: &str) -> bool {
     !source.contains('\\') && unicode_normalization::is_nfc(source)
 }
 
@@ -98,7 +99,7 @@ fn local_sources(text: &str) -> Vec<String> {
         let rest = rest.strip_prefix('"').unwrap_or(rest).trim_start();
         let value = rest.strip_prefix(['=', ':'])?.trim_start();
         let (source, _) = value.strip_prefix('"')?.split_once('"')?;
-        (ModuleSource::is_local(source) && is_its_own_path(source)).then(|| source.to_owned())
+        (ModuleSource::is_local(source) && is_normalized_path(source)).then(|| source.to_owned())
     });
     sources.collect()
 }
@@ -112,14 +113,14 @@ mod tests {
         for (name, text) in files {
             std::fs::write(directory.path().join(name), text).unwrap();
         }
-        let calls = LocalCalls::of(directory.path(), Tool::Terraform).unwrap();
+        let calls = LocalCalls::read(directory.path(), Tool::Terraform).unwrap();
         calls.map(|calls| calls.configuration.into_iter().chain(calls.tests).collect())
     }
 
     const CALL: &str = "module \"m\" {\n  source = \"./m\"\n}\n";
 
     #[test]
-    fn source_that_leads_to_another_name_makes_no_directory_a_called_one() {
+    fn source_that_the_tools_normalize_is_not_a_local_call() {
         for source in ["./a\\\\b", "./e\u{301}"] {
             assert_eq!(calls(&[("a.tf", &CALL.replace("./m", source))]), Some(Vec::new()));
         }
@@ -129,20 +130,20 @@ mod tests {
     fn calls_of_configuration_and_tests_are_found() {
         assert_eq!(calls(&[("readme", "")]), None);
         assert_eq!(calls(&[("a.tf", "")]), Some(Vec::new()));
-        let far = "module \"far\" {\n  source = \"acme/far/any\"\n}\n";
+        let remote = "module \"far\" {\n  source = \"acme/far/any\"\n}\n";
         let test = "run \"r\" {\n  module {\n    source = \"./setup\"\n  }\n}\n";
         assert_eq!(
-            calls(&[("a.tf", CALL), ("b.tf", far), ("t.tftest.hcl", test)]).unwrap(),
+            calls(&[("a.tf", CALL), ("b.tf", remote), ("t.tftest.hcl", test)]).unwrap(),
             ["./m", "./setup"]
         );
     }
 
     #[test]
-    fn calls_of_wrong_configuration_are_found_in_its_text() {
+    fn calls_in_invalid_configuration_are_found_by_text_search() {
         let json = "{\"module\": {\"n\": {\"source\": \"../n\"}}}";
-        let wrong = "module \"o\" {\n  source=\"../../o\"\n  version = \"1.0\"\n}\nx {";
-        let found = calls(&[("a.tf", CALL), ("b.tf.json", json), ("c.tf", wrong)]);
-        assert_eq!(found.unwrap(), ["../../o", "../n", "./m"]);
+        let invalid = "module \"o\" {\n  source=\"../../o\"\n  version = \"1.0\"\n}\nx {";
+        let sources = calls(&[("a.tf", CALL), ("b.tf.json", json), ("c.tf", invalid)]);
+        assert_eq!(sources.unwrap(), ["../../o", "../n", "./m"]);
         assert_eq!(calls(&[("t.tftest.hcl", "run {")]), None);
     }
 }

@@ -34,10 +34,10 @@ mod syntax;
 mod test_file;
 mod tool_signs;
 
-pub use local_calls::{CallsElsewhere, LocalCalls};
-pub use module::StatePlace;
+pub use local_calls::{LocalCalls, NonLocalCalls};
+pub use module::StateLocation;
 pub use module_call::{CallSource, ModuleCall};
-pub(in crate::config) use problem::VALIDATE;
-pub use problem::{Problem, ScanError};
+pub(in crate::config) use problem::VALIDATE_HINT;
+pub use problem::{ConfigProblem, ScanError};
 pub use scanner::{Declarations, ModuleKind, ModuleScan, ParsedModule, scan_module};
-pub use tool_signs::signs_of_tools;
+pub use tool_signs::find_tool_hints;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::declaration::{Declarer, Import, ProviderBlock, Resource};
-use super::module_call::Call;
-use super::problem::escaped;
-use super::required_providers::{self, Requirement};
+use super::declaration::{DeclarationDecoder, Import, ProviderBlock, Resource};
+use super::module_call::ModuleBlock;
+use super::problem::escape_for_message;
+use super::required_providers::{self, RequiredProvider};
 use super::syntax::{Block, Content};
 use crate::address::Tool;
 use crate::config::values::{ExpressionText, Variable};
@@ -21,66 +21,68 @@ pub(super) type ResourceKey = (&'static str, String, String);
 #[derive(Debug, Default)]
 pub(super) struct Module {
     /// The location of the `required_providers` block in the primary files.
-    required_providers_at: Option<Location>,
-    pub(super) required_providers: BTreeMap<String, Requirement>,
+    required_providers_location: Option<Location>,
+    pub(super) required_providers: BTreeMap<String, RequiredProvider>,
     /// By name and alias.
     pub(super) providers: BTreeMap<(String, Option<String>), ProviderBlock>,
     pub(super) resources: BTreeMap<ResourceKey, Resource>,
     pub(super) imports: Vec<Import>,
-    pub(super) calls: BTreeMap<String, Call>,
+    pub(super) calls: BTreeMap<String, ModuleBlock>,
     pub(super) variables: BTreeMap<String, Variable>,
     pub(super) locals: BTreeMap<String, ExpressionText>,
     /// Where the state is, if a `backend` or `cloud` block says so.
-    pub(super) state: Option<StatePlace>,
+    pub(super) state: Option<StateLocation>,
 }
 
 impl Module {
-    pub(super) fn add(&mut self, content: &Content, declarer: &mut Declarer<'_>) {
-        self.state = state_place(content).or(self.state.take());
+    pub(super) fn add_file(&mut self, content: &Content, decoder: &mut DeclarationDecoder<'_>) {
+        self.state = state_location(content).or(self.state.take());
         for block in content.blocks("required_providers") {
-            declarer.problem(&block.at, "`required_providers` must be in a `terraform` block");
+            decoder.report(&block.location, "`required_providers` must be in a `terraform` block");
         }
         for block in content.blocks("terraform") {
             for required in block.content.blocks("required_providers") {
-                self.add_required_providers(required, declarer);
+                self.add_required_providers(required, decoder);
             }
         }
         for block in content.blocks("provider") {
-            let Some(provider) = declarer.provider_block(block) else {
+            let Some(provider) = decoder.provider_block(block) else {
                 continue;
             };
             let key = (provider.name.clone(), provider.alias.clone());
             self.providers.insert(key, provider);
         }
         for block in resource_blocks(content) {
-            self.add_resource(block, declarer);
+            self.add_resource(block, decoder);
         }
         for block in content.blocks("check").flat_map(|check| check.content.blocks("data")) {
-            self.add_resource(block, declarer);
+            self.add_resource(block, decoder);
         }
-        self.imports.extend(content.blocks("import").map(|block| declarer.import(block)));
-        self.add_names(content);
-        for call in content.blocks("module").map(Call::new) {
-            let (name, at) = (escaped(&call.name), call.at.clone());
-            if let Some(Call { at: first, .. }) = self.calls.insert(call.name.clone(), call) {
+        self.imports.extend(content.blocks("import").map(|block| decoder.import(block)));
+        self.add_variables_and_locals(content);
+        for call in content.blocks("module").map(ModuleBlock::new) {
+            let (name, location) = (escape_for_message(&call.name), call.location.clone());
+            if let Some(ModuleBlock { location: first, .. }) =
+                self.calls.insert(call.name.clone(), call)
+            {
                 let text = format!(
                     "`module.{name}` is declared twice; the first declaration is at {first}"
                 );
-                declarer.problem(&at, text);
+                decoder.report(&location, text);
             }
         }
     }
 
     /// Adds the variables and locals that static evaluation needs. Override files replace earlier
     /// ones.
-    fn add_names(&mut self, content: &Content) {
+    fn add_variables_and_locals(&mut self, content: &Content) {
         for block in content.blocks("variable") {
             let earlier_type = self.variables.get(&block.labels[0]).map(|it| it.ty.clone());
             let variable = self.variables.entry(block.labels[0].clone()).or_default();
-            declare(variable, &block.content);
+            merge_variable_block(variable, &block.content);
             if earlier_type.is_some_and(|ty| ty != variable.ty) {
                 // The tools use parts of both types.
-                variable.doubt = Some("a variable whose type is overridden");
+                variable.unsupported_reason = Some("a variable whose type is overridden");
             }
         }
         for local in content.blocks("locals").flat_map(|it| &it.content.attributes) {
@@ -89,48 +91,52 @@ impl Module {
     }
 
     /// A module can have only one such block. A second one in any primary file is an error.
-    fn add_required_providers(&mut self, block: &Block, declarer: &mut Declarer<'_>) {
-        if let Some(first) = &self.required_providers_at {
+    fn add_required_providers(&mut self, block: &Block, decoder: &mut DeclarationDecoder<'_>) {
+        if let Some(first) = &self.required_providers_location {
             let text = format!(
                 "a module can have only one `required_providers` block; the first one is at {first}"
             );
-            declarer.problem(&block.at, text);
+            decoder.report(&block.location, text);
             return;
         }
-        self.required_providers_at = Some(block.at.clone());
-        self.required_providers = required_providers::read(block, declarer.tool, declarer.problems);
+        self.required_providers_location = Some(block.location.clone());
+        self.required_providers = required_providers::read(block, decoder.tool, decoder.problems);
     }
 
-    fn add_resource(&mut self, block: &Block, declarer: &mut Declarer<'_>) {
-        self.resources.insert(resource_key(block), declarer.resource(block));
+    fn add_resource(&mut self, block: &Block, decoder: &mut DeclarationDecoder<'_>) {
+        self.resources.insert(resource_key(block), decoder.resource(block));
     }
 
-    pub(super) fn override_with(&mut self, content: &Content, declarer: &mut Declarer<'_>) {
-        self.state = state_place(content).or(self.state.take());
+    pub(super) fn override_with(
+        &mut self,
+        content: &Content,
+        decoder: &mut DeclarationDecoder<'_>,
+    ) {
+        self.state = state_location(content).or(self.state.take());
         for block in content.blocks("terraform") {
             for required in block.content.blocks("required_providers") {
-                let entries = required_providers::read(required, declarer.tool, declarer.problems);
+                let entries = required_providers::read(required, decoder.tool, decoder.problems);
                 self.required_providers.extend(entries);
             }
         }
         for block in content.blocks("provider") {
-            if let Some(provider) = declarer.provider_block(block) {
+            if let Some(provider) = decoder.provider_block(block) {
                 self.override_provider(provider);
             }
         }
         // `terraform` ignores these in override files.
-        let counts = |block: &&Block| declarer.tool == Tool::Tofu || block.kind != "ephemeral";
-        let blocks: Vec<&Block> = resource_blocks(content).filter(counts).collect();
+        let applies = |block: &&Block| decoder.tool == Tool::Tofu || block.kind != "ephemeral";
+        let blocks: Vec<&Block> = resource_blocks(content).filter(applies).collect();
         for block in blocks {
-            self.override_resource(block, declarer);
+            self.override_resource(block, decoder);
         }
-        self.add_names(content);
-        for call in content.blocks("module").map(Call::new) {
+        self.add_variables_and_locals(content);
+        for call in content.blocks("module").map(ModuleBlock::new) {
             if let Some(base) = self.calls.get_mut(&call.name) {
                 base.override_with(call);
             } else {
-                let name = escaped(&format!("module.{}", call.name));
-                declarer.problem(&call.at, format!("`{name}` does not override anything"));
+                let name = escape_for_message(&format!("module.{}", call.name));
+                decoder.report(&call.location, format!("`{name}` does not override anything"));
             }
         }
     }
@@ -146,8 +152,8 @@ impl Module {
         }
     }
 
-    fn override_resource(&mut self, block: &Block, declarer: &mut Declarer<'_>) {
-        let later = declarer.resource(block);
+    fn override_resource(&mut self, block: &Block, decoder: &mut DeclarationDecoder<'_>) {
+        let later = decoder.resource(block);
         let key = resource_key(block);
         if let Some(base) = self.resources.get_mut(&key) {
             base.provider = later.provider.or(base.provider.take());
@@ -156,7 +162,7 @@ impl Module {
 }
 
 /// Adds the arguments of a `variable` block, which may be in an override file.
-fn declare(variable: &mut Variable, block: &Content) {
+fn merge_variable_block(variable: &mut Variable, block: &Content) {
     let text = |name: &str| block.attribute(name).map(|it| it.text.clone());
     let is_true = |name: &str| {
         let value = block.attribute(name).map(|it| it.value.as_bool());
@@ -167,47 +173,48 @@ fn declare(variable: &mut Variable, block: &Content) {
     variable.ty = ty.or(variable.ty.take());
     variable.default = text("default").or(variable.default.take());
     variable.is_const = is_true("const").or(variable.is_const);
-    variable.refuses_null = is_true("nullable").map_or(variable.refuses_null, |it| !it);
+    variable.is_non_nullable = is_true("nullable").map_or(variable.is_non_nullable, |it| !it);
     if block.attribute("nullable").is_some_and(|it| it.value.as_bool().is_none()) {
-        variable.doubt = Some("a variable whose `nullable` is neither `true` nor `false`");
+        variable.unsupported_reason =
+            Some("a variable whose `nullable` is neither `true` nor `false`");
     }
-    let is_guarded = is_true("sensitive") == Some(true) || is_true("ephemeral") == Some(true);
-    variable.is_guarded |= is_guarded;
+    let is_sensitive = is_true("sensitive") == Some(true) || is_true("ephemeral") == Some(true);
+    variable.is_sensitive |= is_sensitive;
 }
 /// The location of a root module's state.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum StatePlace {
+pub enum StateLocation {
     /// On this disk, in files that a `backend "local"` block may specify.
     Local { path: Option<String>, workspace_dir: Option<String> },
     /// On this disk, at a path that the tools have to compute.
     Unknown,
     /// In another backend or service.
-    Elsewhere,
+    Remote,
 }
 
-impl Default for StatePlace {
+impl Default for StateLocation {
     fn default() -> Self {
         Self::Local { path: None, workspace_dir: None }
     }
 }
 
-fn state_place(content: &Content) -> Option<StatePlace> {
+fn state_location(content: &Content) -> Option<StateLocation> {
     let mut all = content.blocks("terraform").flat_map(|block| &block.content.blocks);
-    let keeper = all.find(|block| matches!(block.kind, "backend" | "cloud"))?;
-    if keeper.labels != ["local"] {
-        return Some(StatePlace::Elsewhere);
+    let backend = all.find(|block| matches!(block.kind, "backend" | "cloud"))?;
+    if backend.labels != ["local"] {
+        return Some(StateLocation::Remote);
     }
     // `tofu` reads strings in JSON as templates, and numbers have many spellings.
-    let plain = |name| match keeper.content.attribute(name).map(|it| &it.value) {
+    let literal = |name| match backend.content.attribute(name).map(|it| &it.value) {
         None | Some(Constant::Null) => Some(None),
-        Some(Constant::Text(text)) if !text.contains("${") && !text.contains("%{") => {
+        Some(Constant::String(text)) if !text.contains("${") && !text.contains("%{") => {
             Some(Some(text.clone()))
         }
         Some(_) => None,
     };
-    Some(match (plain("path"), plain("workspace_dir")) {
-        (Some(path), Some(workspace_dir)) => StatePlace::Local { path, workspace_dir },
-        (None, _) | (_, None) => StatePlace::Unknown,
+    Some(match (literal("path"), literal("workspace_dir")) {
+        (Some(path), Some(workspace_dir)) => StateLocation::Local { path, workspace_dir },
+        (None, _) | (_, None) => StateLocation::Unknown,
     })
 }
 

@@ -3,10 +3,13 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use super::problem::{CONSTRAINT_NOT_TEXT, FoundProblems, Problem, escaped, not_a_constraint};
+use super::problem::{
+    CONSTRAINT_NOT_STRING, ConfigProblem, ConfigProblems, escape_for_message,
+    invalid_constraint_message,
+};
 use super::syntax::{Attribute, Block};
 use crate::address::{ModuleSource, is_identifier};
-use crate::config::values::{ExpressionText, Given, Scope, Value, ValueProblem};
+use crate::config::values::{EvalError, EvalScope, ExpressionText, InputValue, Value};
 use crate::failure::{Location, Snippet};
 use crate::version::ModuleConstraints;
 
@@ -15,7 +18,7 @@ pub enum CallSource {
     /// The evaluated source address, not normalised.
     Literal(String),
     /// The source or version is not known before anything runs.
-    Unknown(ValueProblem),
+    Unknown(EvalError),
 }
 
 /// A module call, with override files applied.
@@ -27,13 +30,13 @@ pub struct ModuleCall {
     /// The version constraint, with valid syntax.
     pub version: Option<String>,
     /// The values passed to the module's variables, as far as they are known.
-    pub(in crate::config) arguments: BTreeMap<String, Given>,
+    pub(in crate::config) arguments: BTreeMap<String, InputValue>,
     pub file: PathBuf,
     pub line: usize,
     /// That line, unless the file must not be quoted.
     pub snippet: Option<Snippet>,
     /// Whether the source is in a linked file outside the repository.
-    pub(in crate::config) is_outside: bool,
+    pub(in crate::config) is_external: bool,
     /// The test file's path below the module directory, if the module is called by a `run` block.
     pub test_file: Option<String>,
 }
@@ -67,7 +70,7 @@ const META_ARGUMENTS: [&str; 6] =
 
 /// A call as written in its file, before override files are applied.
 #[derive(Debug, Clone)]
-pub(super) struct Call {
+pub(super) struct ModuleBlock {
     pub(super) name: String,
     pub(super) source: Option<Attribute>,
     pub(super) version: Option<Attribute>,
@@ -75,11 +78,11 @@ pub(super) struct Call {
     is_version_replaced: bool,
     /// The values for the module's variables. Later ones replace earlier ones.
     pub(super) arguments: Vec<(String, ExpressionText)>,
-    pub(super) at: Location,
+    pub(super) location: Location,
     pub(super) test_file: Option<String>,
 }
 
-impl Call {
+impl ModuleBlock {
     pub(super) fn new(block: &Block) -> Self {
         let is_argument = |it: &&Attribute| !META_ARGUMENTS.contains(&it.name.as_str());
         let arguments = block.content.attributes.iter().filter(is_argument);
@@ -91,14 +94,14 @@ impl Call {
             version: block.content.attribute("version").cloned(),
             is_version_replaced: false,
             // If both have a name, `init` takes the plain argument. Only `plan` fails.
-            arguments: escaped.chain(arguments).map(Attribute::named).collect(),
-            at: block.at.clone(),
+            arguments: escaped.chain(arguments).map(Attribute::to_name_and_text).collect(),
+            location: block.location.clone(),
             test_file: None,
         }
     }
 
     /// Reads the `module` block inside a `run` block.
-    pub(super) fn of_test(run: &Block, module: &Block, test_file: &str) -> Self {
+    pub(super) fn from_run_block(run: &Block, module: &Block, test_file: &str) -> Self {
         let variables = run.content.blocks("variables");
         let variables = variables.flat_map(|it| &it.content.attributes);
         Self {
@@ -106,8 +109,8 @@ impl Call {
             source: module.content.attribute("source").cloned(),
             version: module.content.attribute("version").cloned(),
             is_version_replaced: false,
-            arguments: variables.map(Attribute::named).collect(),
-            at: module.at.clone(),
+            arguments: variables.map(Attribute::to_name_and_text).collect(),
+            location: module.location.clone(),
             test_file: Some(test_file.to_owned()),
         }
     }
@@ -120,21 +123,21 @@ impl Call {
     }
 
     /// Checks the call except for its arguments. Returns `None` if it has a problem.
-    pub(super) fn finish(
+    pub(super) fn evaluate(
         &self,
-        scope: &Scope<'_>,
-        problems: &mut FoundProblems,
+        scope: &EvalScope<'_>,
+        problems: &mut ConfigProblems,
     ) -> Option<ModuleCall> {
-        match self.checked(scope) {
+        match self.evaluate_source_and_version(scope) {
             Ok((source, version)) => Some(ModuleCall {
                 name: self.name.clone(),
                 source,
                 version,
                 arguments: BTreeMap::new(),
-                file: self.at.file.to_path_buf(),
-                line: self.at.line,
-                snippet: self.at.snippet.clone(),
-                is_outside: self.source.as_ref().is_some_and(|it| it.at.is_outside),
+                file: self.location.file.to_path_buf(),
+                line: self.location.line,
+                snippet: self.location.snippet.clone(),
+                is_external: self.source.as_ref().is_some_and(|it| it.location.is_external),
                 test_file: self.test_file.clone(),
             }),
             Err(problem) => {
@@ -144,27 +147,34 @@ impl Call {
         }
     }
 
-    pub(super) fn values(&self, scope: &Scope<'_>) -> BTreeMap<String, Given> {
+    pub(super) fn evaluate_arguments(&self, scope: &EvalScope<'_>) -> BTreeMap<String, InputValue> {
         let value = |(name, text): &(String, ExpressionText)| {
             let value = scope.charge(name.len()).and_then(|()| scope.evaluate(text));
-            (name.clone(), Given::Value(value))
+            (name.clone(), InputValue::Evaluated(value))
         };
         self.arguments.iter().map(value).collect()
     }
 
-    fn checked(&self, scope: &Scope<'_>) -> Result<(CallSource, Option<String>), Box<Problem>> {
-        let name = escaped(&self.name);
-        let problem = |at: &Location, text: String| Box::new(Problem::new(at, text));
+    fn evaluate_source_and_version(
+        &self,
+        scope: &EvalScope<'_>,
+    ) -> Result<(CallSource, Option<String>), Box<ConfigProblem>> {
+        let name = escape_for_message(&self.name);
+        let problem =
+            |location: &Location, text: String| Box::new(ConfigProblem::new(location, text));
         if !is_identifier(&self.name) {
             return Err(problem(
-                &self.at,
+                &self.location,
                 format!(
                     "`{name}` is not a valid name; use letters, digits, `_` and `-`, and begin with a letter or `_`"
                 ),
             ));
         }
         let Some(source) = &self.source else {
-            return Err(problem(&self.at, format!("the module call `{name}` has no `source`")));
+            return Err(problem(
+                &self.location,
+                format!("the module call `{name}` has no `source`"),
+            ));
         };
         let version = self.version.as_ref();
         let values = scope.evaluate_source(&source.text).and_then(|address| {
@@ -174,13 +184,13 @@ impl Call {
             scope.charge(self.name.len() + sizes.sum::<usize>())?;
             Ok((address, version))
         });
-        let (address, wanted) = match values {
+        let (address, constraint) = match values {
             Ok(values) => values,
             Err(problem) => return Ok((CallSource::Unknown(problem), None)),
         };
-        let Value::Text(address) = address else {
+        let Value::String(address) = address else {
             let text = format!("the `source` of the module call `{name}` must be a string");
-            return Err(problem(&source.at, text));
+            return Err(problem(&source.location, text));
         };
         if self.test_file.is_some()
             && !ModuleSource::is_local(&address)
@@ -189,37 +199,37 @@ impl Call {
             let text = format!(
                 "the module of the `run` block `{name}` must have a local or registry source"
             );
-            return Err(problem(&source.at, text));
+            return Err(problem(&source.location, text));
         }
         // Null has the same effect as no argument.
-        let wanted = wanted.filter(|wanted| *wanted != Value::Null);
-        let wanted = match (version, wanted) {
+        let constraint = constraint.filter(|constraint| *constraint != Value::Null);
+        let constraint = match (version, constraint) {
             (Some(version), Some(_)) if !ModuleSource::is_registry(&address) => {
                 let text = format!(
                     "the module call `{name}` has a `version`, but its source is not a registry address"
                 );
-                return Err(problem(&version.at, text));
+                return Err(problem(&version.location, text));
             }
-            (Some(version), Some(wanted)) => {
-                let text = wanted.as_text().ok_or_else(|| CONSTRAINT_NOT_TEXT.to_owned());
-                let text = text.and_then(|text| checked_constraint(text.to_string()));
-                Some(text.map_err(|text| problem(&version.at, text))?)
+            (Some(version), Some(constraint)) => {
+                let text = constraint.to_text().ok_or_else(|| CONSTRAINT_NOT_STRING.to_owned());
+                let text = text.and_then(|text| validate_constraint(text.to_string()));
+                Some(text.map_err(|text| problem(&version.location, text))?)
             }
             // Terraform keeps the earlier constraint, and OpenTofu drops it.
             (Some(version), None) if self.is_version_replaced => {
                 let text = format!("an override must not set the `version` of `{name}` to null");
-                return Err(problem(&version.at, text));
+                return Err(problem(&version.location, text));
             }
             (_, _) => None,
         };
-        Ok((CallSource::Literal(address.to_string()), wanted))
+        Ok((CallSource::Literal(address.to_string()), constraint))
     }
 }
 
-fn checked_constraint(text: String) -> Result<String, String> {
+fn validate_constraint(text: String) -> Result<String, String> {
     match text.parse::<ModuleConstraints>() {
         Ok(_) => Ok(text),
-        Err(_) => Err(not_a_constraint(&text)),
+        Err(_) => Err(invalid_constraint_message(&text)),
     }
 }
 
@@ -228,7 +238,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_of_tests_name_file_and_run() {
+    fn test_call_keys_contain_the_file_and_run_name() {
         for (file, key) in [
             (None, "r"),
             (Some("t.tftest.hcl"), "test.t.r"),
@@ -242,7 +252,7 @@ mod tests {
                 file: PathBuf::new(),
                 line: 1,
                 snippet: None,
-                is_outside: false,
+                is_external: false,
                 test_file: file.map(str::to_owned),
             };
             assert_eq!(call.key(), key);

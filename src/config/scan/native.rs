@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::problem::{FoundProblems, Problem};
+use super::problem::{ConfigProblem, ConfigProblems};
 use super::schema::{BlockSchema, BodySchema};
 use super::source_file::SourceFile;
 use super::syntax::{Attribute, Block, Content};
@@ -13,7 +13,7 @@ use crate::document::hcl::{self, Body, Constant, SyntaxError};
 pub(super) fn read(
     file: &SourceFile,
     schema: &'static BodySchema,
-    problems: &mut FoundProblems,
+    problems: &mut ConfigProblems,
 ) -> Content {
     let mut reader = Reader { file, problems };
     match hcl::scan(file.text()) {
@@ -27,27 +27,27 @@ pub(super) fn read(
 
 struct Reader<'r> {
     file: &'r SourceFile,
-    problems: &'r mut FoundProblems,
+    problems: &'r mut ConfigProblems,
 }
 
 impl Reader<'_> {
-    fn problem(&mut self, at: usize, text: String) {
-        self.problems.push(Problem::new(&self.file.location(at), text));
+    fn report(&mut self, offset: usize, text: String) {
+        self.problems.push(ConfigProblem::new(&self.file.location(offset), text));
     }
 
     /// Reports an error in the part of the file that begins at `start`.
     fn syntax_error(&mut self, error: &SyntaxError, start: usize) {
-        self.problem(start + error.at, format!("syntax error: {}", error.problem));
+        self.report(start + error.offset, format!("syntax error: {}", error.message));
     }
 
     fn content(&mut self, body: &Body<'_>, schema: &'static BodySchema) -> Content {
-        let wanted = body.attributes.iter().filter(|it| schema.wants(it.name));
-        let attributes = wanted.map(|it| self.attribute(it, schema)).collect();
+        let included = body.attributes.iter().filter(|it| schema.includes(it.name));
+        let attributes = included.map(|it| self.attribute(it, schema)).collect();
         let mut blocks = Vec::new();
         for block in &body.blocks {
             match schema.block(block.kind) {
                 Some(schema) => blocks.extend(self.block(block, schema)),
-                None => schema.pass_over(block.kind, || self.file.location(block.at)),
+                None => schema.log_skipped(block.kind, || self.file.location(block.offset)),
             }
         }
         Content { attributes, blocks }
@@ -56,14 +56,14 @@ impl Reader<'_> {
     /// An argument. It is only parsed here if its value is always needed.
     fn attribute(&mut self, attribute: &hcl::Attribute<'_>, schema: &BodySchema) -> Attribute {
         let mut value = Constant::Dynamic;
-        if schema.needs(attribute.name) {
+        if schema.is_eager(attribute.name) {
             match hcl::parse_expression(attribute.expression) {
                 Ok(expression) => value = Constant::evaluate(&expression),
-                Err(error) => self.syntax_error(&error, attribute.expression_at),
+                Err(error) => self.syntax_error(&error, attribute.expression_offset),
             }
         }
         let text = ExpressionText::Native(Arc::from(attribute.expression));
-        Attribute::new(attribute.name.to_owned(), value, text, self.file.location(attribute.at))
+        Attribute::new(attribute.name.to_owned(), value, text, self.file.location(attribute.offset))
     }
 
     fn block(&mut self, block: &hcl::Block<'_>, schema: &'static BlockSchema) -> Option<Block> {
@@ -72,7 +72,7 @@ impl Reader<'_> {
             let (kind, expected) = (schema.kind, schema.labels);
             let text =
                 format!("wrong number of labels for `{kind}`: expected {expected}, got {got}");
-            self.problem(block.at, text);
+            self.report(block.offset, text);
             return None;
         }
         let labels = block.labels.iter();
@@ -80,7 +80,7 @@ impl Reader<'_> {
             kind: schema.kind,
             labels: labels.map(|label| label.clone().into_owned()).collect(),
             content: self.content(&block.body, &schema.body),
-            at: self.file.location(block.at),
+            location: self.file.location(block.offset),
         })
     }
 }

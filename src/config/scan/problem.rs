@@ -7,33 +7,37 @@ use std::path::{Path, PathBuf};
 use crate::failure::{Classification, Classify, ExitCode, Location, Problems};
 
 #[derive(Debug)]
-pub struct Problem {
-    pub at: Location,
-    pub text: String,
+pub struct ConfigProblem {
+    pub location: Location,
+    pub message: String,
     hint: Option<&'static str>,
 }
 
-impl Problem {
-    pub(super) fn new(at: &Location, text: impl Into<String>) -> Self {
-        if at.is_outside {
+impl ConfigProblem {
+    pub(super) fn new(location: &Location, message: impl Into<String>) -> Self {
+        if location.is_external {
             // The text may quote the file (promise 5).
-            return Self { at: at.clone(), text: NOT_QUOTED.to_owned(), hint: Some(VALIDATE) };
+            return Self {
+                location: location.clone(),
+                message: EXTERNAL_FILE_MESSAGE.to_owned(),
+                hint: Some(VALIDATE_HINT),
+            };
         }
-        Self { at: at.clone(), text: text.into(), hint: None }
+        Self { location: location.clone(), message: message.into(), hint: None }
     }
 }
 
 /// How many problems of a module are reported. A stranger's file can have any number, and each names
 /// the file.
-const MOST: usize = 100;
+const MAX_PROBLEMS: usize = 100;
 
 /// The problems found so far.
 #[derive(Debug, Default)]
-pub(super) struct FoundProblems(Vec<Problem>);
+pub(super) struct ConfigProblems(Vec<ConfigProblem>);
 
-impl FoundProblems {
-    pub(super) fn push(&mut self, problem: Problem) {
-        if self.0.len() < MOST {
+impl ConfigProblems {
+    pub(super) fn push(&mut self, problem: ConfigProblem) {
+        if self.0.len() < MAX_PROBLEMS {
             self.0.push(problem);
         }
     }
@@ -43,12 +47,12 @@ impl FoundProblems {
     }
 
     /// Fails if there are any.
-    pub(super) fn refuse(self, directory: &Path) -> Result<(), ScanError> {
+    pub(super) fn into_result(self, directory: &Path) -> Result<(), ScanError> {
         let mut problems = self.0;
         if problems.is_empty() {
             return Ok(());
         }
-        problems.sort_by(|a, b| a.at.cmp(&b.at));
+        problems.sort_by(|a, b| a.location.cmp(&b.location));
         Err(ScanError::Invalid {
             source: listed(&problems),
             directory: directory.to_owned(),
@@ -57,22 +61,22 @@ impl FoundProblems {
     }
 }
 
-fn listed(problems: &[Problem]) -> Problems {
-    problems.iter().map(|it| (it.to_string(), it.at.snippet.clone())).collect()
+fn listed(problems: &[ConfigProblem]) -> Problems {
+    problems.iter().map(|it| (it.to_string(), it.location.snippet.clone())).collect()
 }
 
-impl fmt::Display for Problem {
+impl fmt::Display for ConfigProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.at, self.text)
+        write!(f, "{}: {}", self.location, self.message)
     }
 }
 
-pub(super) const CONSTRAINT_NOT_TEXT: &str = "a version constraint must be a constant string";
+pub(super) const CONSTRAINT_NOT_STRING: &str = "a version constraint must be a constant string";
 
-const NOT_QUOTED: &str = "invalid configuration in a linked file outside the repository";
+const EXTERNAL_FILE_MESSAGE: &str = "invalid configuration in a linked file outside the repository";
 
 /// For problems in files that messages must not quote.
-pub(in crate::config) const VALIDATE: &str = "files outside the repository are not quoted; for details, run `terraform validate` or `tofu validate`";
+pub(in crate::config) const VALIDATE_HINT: &str = "files outside the repository are not quoted; for details, run `terraform validate` or `tofu validate`";
 
 #[derive(Debug, thiserror::Error)]
 pub enum ScanError {
@@ -82,26 +86,26 @@ pub enum ScanError {
     Invalid {
         directory: PathBuf,
         /// All problems, ordered by file and location.
-        problems: Vec<Problem>,
+        problems: Vec<ConfigProblem>,
         source: Problems,
     },
 }
 
 impl ScanError {
     /// Changes the paths that the message shows.
-    pub(in crate::config) fn rename_paths(&mut self, shown: impl Fn(&Path) -> PathBuf) {
+    pub(in crate::config) fn map_paths(&mut self, display_path: impl Fn(&Path) -> PathBuf) {
         let (Self::Directory { directory, .. } | Self::Invalid { directory, .. }) = self;
-        *directory = shown(directory);
+        *directory = display_path(directory);
         if let Self::Invalid { problems, source, .. } = self {
             for problem in problems.iter_mut() {
-                problem.at.file = shown(&problem.at.file).into();
+                problem.location.file = display_path(&problem.location.file).into();
             }
             *source = listed(problems);
         }
     }
 
     /// All problems, or none if the directory itself cannot be read.
-    pub fn problems(&self) -> &[Problem] {
+    pub fn problems(&self) -> &[ConfigProblem] {
         match self {
             Self::Directory { .. } => &[],
             Self::Invalid { problems, .. } => problems,
@@ -122,16 +126,16 @@ impl Classify for ScanError {
     }
 }
 
-pub(super) fn not_a_constraint(text: &str) -> String {
-    format!("`{}` is not a version constraint", escaped(text))
+pub(super) fn invalid_constraint_message(text: &str) -> String {
+    format!("`{}` is not a version constraint", escape_for_message(text))
 }
 
 /// The start of a text from a configuration for messages, with control characters escaped.
-pub(super) fn escaped(text: &str) -> String {
+pub(super) fn escape_for_message(text: &str) -> String {
     /// Modules can repeat a problem thousands of times.
-    const LONGEST: usize = 200;
+    const MAX_LEN: usize = 200;
     text.chars()
-        .take(LONGEST)
+        .take(MAX_LEN)
         .flat_map(|c| if c.is_control() { c.escape_default().collect() } else { vec![c] })
         .collect()
 }

@@ -8,26 +8,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::declaration::Declarer;
-use super::file_set::{FileName, FileSet, Syntax};
-use super::module::{Module, StatePlace};
-use super::module_call::{Call, ModuleCall};
-use super::problem::{FoundProblems, Problem, ScanError};
-use super::requirements::Collector;
+use super::declaration::DeclarationDecoder;
+use super::file_set::{ConfigFile, FileSet, Syntax};
+use super::module::{Module, StateLocation};
+use super::module_call::{ModuleBlock, ModuleCall};
+use super::problem::{ConfigProblem, ConfigProblems, ScanError};
+use super::requirements::RequirementCollector;
 use super::schema::{self, BodySchema};
 use super::source_file::SourceFile;
 use super::syntax::Content;
 use super::test_file::TestFile;
 use super::{json, native};
 use crate::address::{ProviderAddr, Tool};
-use crate::config::values::{ExpressionText, Inputs, Scope, Variable};
-use crate::disk::Boundary;
-use crate::document::on_deep_stack;
+use crate::config::values::{EvalScope, ExpressionText, ModuleInputs, Variable};
+use crate::disk::ReadRoot;
+use crate::document::with_large_stack;
 use crate::failure::Location;
 use crate::version::VersionConstraints;
 
 /// The maximum size of the files of one module. Links can make one file count thousands of times.
-const MOST_BYTES: usize = 64 << 20;
+const MAX_MODULE_BYTES: usize = 64 << 20;
 
 /// The position of a module in its tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,7 +35,7 @@ pub enum ModuleKind {
     /// The root module, whose test files are read as well.
     Root,
     /// A module that another one calls.
-    Called,
+    Child,
 }
 
 /// The contents of one module directory.
@@ -43,7 +43,7 @@ pub enum ModuleKind {
 pub struct ModuleScan {
     /// The declarations, which do not depend on input values and are shared by all calls of the
     /// module.
-    pub declared: Arc<Declarations>,
+    pub declarations: Arc<Declarations>,
     /// The module calls in name order, followed by those in test files.
     pub module_calls: Vec<ModuleCall>,
 }
@@ -54,11 +54,11 @@ pub struct Declarations {
     /// The providers to install, each with its combined constraints from this module.
     pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Where each of them is required first.
-    pub places: BTreeMap<ProviderAddr, Location>,
+    pub locations: BTreeMap<ProviderAddr, Location>,
     /// The required providers that are built into the tool, by full address.
     pub built_in: BTreeSet<String>,
     /// Where the state is, if a `backend` or `cloud` block says so.
-    pub state: Option<StatePlace>,
+    pub state: Option<StateLocation>,
     /// The configuration files without test files. Empty for a root module without configuration.
     pub files: Vec<PathBuf>,
 }
@@ -70,7 +70,7 @@ pub fn scan_module(
     tool: Tool,
     kind: ModuleKind,
 ) -> Result<ModuleScan, ScanError> {
-    ParsedModule::read(directory, None, tool, kind)?.scan(&Inputs::of_root())
+    ParsedModule::read(directory, None, tool, kind)?.scan(&ModuleInputs::for_root())
 }
 
 /// The files of a module, parsed and checked.
@@ -78,10 +78,10 @@ pub fn scan_module(
 pub struct ParsedModule {
     directory: PathBuf,
     tool: Tool,
-    declared: Arc<Declarations>,
+    declarations: Arc<Declarations>,
     variables: BTreeMap<String, Variable>,
     locals: BTreeMap<String, ExpressionText>,
-    calls: Vec<Call>,
+    calls: Vec<ModuleBlock>,
 }
 
 impl ParsedModule {
@@ -91,98 +91,102 @@ impl ParsedModule {
 
     /// The sources of its calls as written, and whether a test has the call. `None` for a source that
     /// is not plain text.
-    pub(super) fn written_sources(&self) -> impl Iterator<Item = (Option<String>, bool)> {
+    pub(super) fn literal_sources(&self) -> impl Iterator<Item = (Option<String>, bool)> {
         self.calls.iter().map(|call| {
-            let source = call.source.as_ref().and_then(|source| source.value.as_text());
+            let source = call.source.as_ref().and_then(|source| source.value.to_text());
             (source, call.test_file.is_some())
         })
     }
 
     /// Whether it has a `backend` or `cloud` block, which only count in root modules.
     pub(super) fn has_backend(&self) -> bool {
-        self.declared.state.is_some()
+        self.declarations.state.is_some()
     }
 
     /// Whether it has configuration files, besides tests.
     pub(super) fn has_files(&self) -> bool {
-        !self.declared.files.is_empty()
+        !self.declarations.files.is_empty()
     }
 
-    /// Reads the module in `directory`. `within` is its package or repository.
+    /// Reads the module in `directory`. `boundary` is its package or repository.
     pub fn read(
         directory: &Path,
-        within: Option<&Boundary>,
+        boundary: Option<&ReadRoot>,
         tool: Tool,
         kind: ModuleKind,
     ) -> Result<Self, ScanError> {
         let unreadable = |source| ScanError::Directory { directory: directory.to_owned(), source };
         let files = FileSet::list(directory, tool, kind).map_err(unreadable)?;
         let scanner =
-            Scanner { directory, within, tool, bytes: 0, problems: FoundProblems::default() };
-        on_deep_stack(|| scanner.parse(&files)).map_err(unreadable)?
+            Scanner { directory, boundary, tool, bytes: 0, problems: ConfigProblems::default() };
+        with_large_stack(|| scanner.parse(&files)).map_err(unreadable)?
     }
 
     /// Evaluates the module with these inputs.
-    pub fn scan(&self, inputs: &Inputs) -> Result<ModuleScan, ScanError> {
-        let mut problems = FoundProblems::default();
-        let scan = on_deep_stack(|| self.calls_with(inputs, &mut problems));
+    pub fn scan(&self, inputs: &ModuleInputs) -> Result<ModuleScan, ScanError> {
+        let mut problems = ConfigProblems::default();
+        let scan = with_large_stack(|| self.evaluate_calls(inputs, &mut problems));
         let module_calls = scan
             .map_err(|source| ScanError::Directory { directory: self.directory.clone(), source })?;
-        problems.refuse(&self.directory)?;
-        Ok(ModuleScan { declared: Arc::clone(&self.declared), module_calls })
+        problems.into_result(&self.directory)?;
+        Ok(ModuleScan { declarations: Arc::clone(&self.declarations), module_calls })
     }
 
-    fn calls_with(&self, inputs: &Inputs, problems: &mut FoundProblems) -> Vec<ModuleCall> {
-        let scope = Scope::new(self.tool, inputs, &self.variables, &self.locals);
+    fn evaluate_calls(
+        &self,
+        inputs: &ModuleInputs,
+        problems: &mut ConfigProblems,
+    ) -> Vec<ModuleCall> {
+        let scope = EvalScope::new(self.tool, inputs, &self.variables, &self.locals);
         let calls = self.calls.iter();
-        let checked: Vec<_> =
-            calls.filter_map(|call| Some((call, call.finish(&scope, problems)?))).collect();
+        let evaluated: Vec<_> =
+            calls.filter_map(|call| Some((call, call.evaluate(&scope, problems)?))).collect();
         // Arguments come last because they may be large and the sources must be known first.
-        let with_arguments = |(call, finished): (&Call, ModuleCall)| ModuleCall {
-            arguments: call.values(&scope),
-            ..finished
+        let with_arguments = |(call, module_call): (&ModuleBlock, ModuleCall)| ModuleCall {
+            arguments: call.evaluate_arguments(&scope),
+            ..module_call
         };
-        checked.into_iter().map(with_arguments).collect()
+        evaluated.into_iter().map(with_arguments).collect()
     }
 }
 
 struct Scanner<'d> {
     directory: &'d Path,
-    within: Option<&'d Boundary>,
+    boundary: Option<&'d ReadRoot>,
     tool: Tool,
     bytes: usize,
-    problems: FoundProblems,
+    problems: ConfigProblems,
 }
 
 impl Scanner<'_> {
     fn parse(mut self, files: &FileSet) -> Result<ParsedModule, ScanError> {
-        let module = self.module(files);
-        let tests = self.tests(&files.tests);
-        let mut collector = Collector {
+        let module = self.read_module(files);
+        let tests = self.read_tests(&files.tests);
+        let mut collector = RequirementCollector {
             tool: self.tool,
             module: &module,
             problems: &mut self.problems,
             requirements: BTreeMap::new(),
-            places: BTreeMap::new(),
+            locations: BTreeMap::new(),
             built_in: BTreeSet::new(),
         };
         collector.collect();
         for provider in tests.iter().flat_map(|test| &test.providers) {
-            collector.add_block(provider);
+            collector.add_provider_block(provider);
         }
         let (requirements, built_in) = (collector.requirements, collector.built_in);
-        let places = collector.places;
-        let read = files.primary.iter().chain(&files.overrides);
+        let locations = collector.locations;
+        let config_files = files.primary.iter().chain(&files.overrides);
         let in_tests = tests.into_iter().flat_map(|test| test.calls);
         let parsed = ParsedModule {
             directory: self.directory.to_owned(),
             tool: self.tool,
-            declared: Arc::new(Declarations {
+            declarations: Arc::new(Declarations {
                 requirements,
-                places,
+                locations,
                 built_in,
                 state: module.state,
-                files: read.map(|file| self.directory.join(&file.path)).collect(),
+                files: config_files.map(|file| self.directory.join(&file.path)).collect(),
             }),
             variables: module.variables,
             locals: module.locals,
@@ -190,40 +194,40 @@ impl Scanner<'_> {
         };
         if !self.problems.is_empty() {
             // All problems are reported at once.
-            parsed.calls_with(&Inputs::of_root(), &mut self.problems);
+            parsed.evaluate_calls(&ModuleInputs::for_root(), &mut self.problems);
         }
-        self.problems.refuse(self.directory)?;
+        self.problems.into_result(self.directory)?;
         Ok(parsed)
     }
 
-    fn module(&mut self, files: &FileSet) -> Module {
+    fn read_module(&mut self, files: &FileSet) -> Module {
         let mut module = Module::default();
         for file in &files.primary {
-            let content = self.read(file, &schema::CONFIGURATION);
-            let mut declarer = Declarer { tool: self.tool, problems: &mut self.problems };
-            module.add(&content, &mut declarer);
+            let content = self.read_file(file, &schema::CONFIGURATION);
+            let mut decoder = DeclarationDecoder { tool: self.tool, problems: &mut self.problems };
+            module.add_file(&content, &mut decoder);
         }
         for file in &files.overrides {
-            let content = self.read(file, &schema::CONFIGURATION);
-            let mut declarer = Declarer { tool: self.tool, problems: &mut self.problems };
-            module.override_with(&content, &mut declarer);
+            let content = self.read_file(file, &schema::CONFIGURATION);
+            let mut decoder = DeclarationDecoder { tool: self.tool, problems: &mut self.problems };
+            module.override_with(&content, &mut decoder);
         }
         module
     }
 
-    fn tests(&mut self, files: &[FileName]) -> Vec<TestFile> {
+    fn read_tests(&mut self, files: &[ConfigFile]) -> Vec<TestFile> {
         files
             .iter()
-            .map(|file| TestFile::new(&file.name, &self.read(file, &schema::TEST), self.tool))
+            .map(|file| TestFile::new(&file.name, &self.read_file(file, &schema::TEST), self.tool))
             .collect()
     }
 
-    fn read(&mut self, file: &FileName, schema: &'static BodySchema) -> Content {
+    fn read_file(&mut self, file: &ConfigFile, schema: &'static BodySchema) -> Content {
         // One problem is enough for all further files.
-        if self.bytes > MOST_BYTES {
+        if self.bytes > MAX_MODULE_BYTES {
             return Content::default();
         }
-        let source = match SourceFile::read(self.directory, file, self.within) {
+        let source = match SourceFile::read(self.directory, file, self.boundary) {
             Ok(source) => source,
             Err(problem) => {
                 self.problems.push(*problem);
@@ -231,9 +235,10 @@ impl Scanner<'_> {
             }
         };
         self.bytes += source.text().len();
-        if self.bytes > MOST_BYTES {
-            let text = format!("the files of the module have more than {} MiB", MOST_BYTES >> 20);
-            self.problems.push(Problem::new(&source.location(0), text));
+        if self.bytes > MAX_MODULE_BYTES {
+            let text =
+                format!("the files of the module have more than {} MiB", MAX_MODULE_BYTES >> 20);
+            self.problems.push(ConfigProblem::new(&source.location(0), text));
             return Content::default();
         }
         match file.syntax {
@@ -268,15 +273,15 @@ mod tests {
     }
 
     #[test]
-    fn every_problem_is_told_with_its_place() {
+    fn every_problem_is_reported_with_its_location() {
         let native =
             "terraform {\n  required_providers {\n    A = {}\n    b = \"latest\"\n  }\n}\n";
         let json = "{\"required_providers\": {},\n \"module\": {\"m\": {}, \"n\": 5}}";
-        let told = problems(&[("a.tf", native), ("b.tf.json", json), ("c.tf", "x {")]);
-        let places: Vec<&str> =
-            told.iter().map(|problem| problem.split(": ").next().unwrap()).collect();
+        let messages = problems(&[("a.tf", native), ("b.tf.json", json), ("c.tf", "x {")]);
+        let positions: Vec<&str> =
+            messages.iter().map(|problem| problem.split(": ").next().unwrap()).collect();
         assert_eq!(
-            places,
+            positions,
             [
                 "a.tf:3:5",
                 "a.tf:4:5",
@@ -285,7 +290,7 @@ mod tests {
                 "b.tf.json:2:27",
                 "c.tf:1:3"
             ],
-            "{told:#?}"
+            "{messages:#?}"
         );
     }
 
@@ -296,7 +301,7 @@ mod tests {
         let both = [long, short].concat();
         for (primary, later) in [(&*both, ""), (long, short), (short, long)] {
             let files = [("a.tf", &*block(primary)), ("override.tf", &*block(later))];
-            assert_eq!(scan(&files, Tool::Tofu).unwrap().declared.requirements.len(), 2);
+            assert_eq!(scan(&files, Tool::Tofu).unwrap().declarations.requirements.len(), 2);
         }
     }
 
@@ -312,9 +317,9 @@ mod tests {
     fn null_in_a_list_is_an_empty_block() {
         for (body, blocks) in [("[null]", 1), ("null", 0), ("[]", 0)] {
             let text = r#"{"provider": {"evil": BODY}, "terraform": {"cloud": BODY}}"#;
-            let found = scan(&[("a.tf.json", &text.replace("BODY", body))], Tool::Tofu).unwrap();
-            assert_eq!(found.declared.requirements.len(), blocks, "{body}");
-            assert_eq!(found.declared.state.iter().count(), blocks, "{body}");
+            let result = scan(&[("a.tf.json", &text.replace("BODY", body))], Tool::Tofu).unwrap();
+            assert_eq!(result.declarations.requirements.len(), blocks, "{body}");
+            assert_eq!(result.declarations.state.iter().count(), blocks, "{body}");
         }
     }
 
@@ -330,21 +335,21 @@ mod tests {
             ("later.evil_x.a", Tool::Terraform, None),
         ] {
             let text = serde_json::json!({"import": {"to": to}}).to_string();
-            let found = scan(&[("a.tf.json", &text)], tool).ok();
-            assert_eq!(found.map(|it| it.declared.requirements.len()), expected, "{to}");
+            let result = scan(&[("a.tf.json", &text)], tool).ok();
+            assert_eq!(result.map(|it| it.declarations.requirements.len()), expected, "{to}");
         }
     }
 
     #[cfg(unix)]
     #[test]
-    fn links_do_not_make_a_module_of_any_size() {
+    fn symlinks_count_towards_the_module_size_limit() {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(directory.path().join("a.txt"), "#\n".repeat(1_000_000)).unwrap();
         for number in 0..40 {
             let link = directory.path().join(format!("{number}.tf"));
             std::os::unix::fs::symlink("a.txt", link).unwrap();
         }
-        let scan = scan_module(directory.path(), Tool::Terraform, ModuleKind::Called);
+        let scan = scan_module(directory.path(), Tool::Terraform, ModuleKind::Child);
         let Err(ScanError::Invalid { problems, .. }) = scan else { panic!("not refused") };
         assert_eq!(problems.len(), 1);
         assert!(problems[0].to_string().contains("more than 64 MiB"), "{}", problems[0]);
@@ -353,7 +358,7 @@ mod tests {
     #[test]
     fn a_directory_without_configuration_is_an_empty_module() {
         let directory = tempfile::tempdir().unwrap();
-        for kind in [ModuleKind::Root, ModuleKind::Called] {
+        for kind in [ModuleKind::Root, ModuleKind::Child] {
             let scan = scan_module(directory.path(), Tool::Terraform, kind);
             assert_eq!(scan.unwrap(), ModuleScan::default());
         }
@@ -364,9 +369,10 @@ mod tests {
         let test = "provider \"a\" {\n  version = \"~> 1.4\"\n}\nmock_provider \"b\" {}\n";
         let required = |tool| {
             let scan = scan(&[("t.tftest.hcl", test)], tool).unwrap();
-            let required = scan.declared.requirements.iter();
-            let shown = |(addr, constraints): (&ProviderAddr, _)| format!("{addr} {constraints}");
-            required.map(shown).collect::<Vec<_>>()
+            let required = scan.declarations.requirements.iter();
+            let describe =
+                |(addr, constraints): (&ProviderAddr, _)| format!("{addr} {constraints}");
+            required.map(describe).collect::<Vec<_>>()
         };
         assert_eq!(required(Tool::Terraform), Vec::<String>::new());
         let expected = "registry.opentofu.org/hashicorp/a ~> 1.4";
@@ -374,11 +380,11 @@ mod tests {
     }
 
     #[test]
-    fn providers_may_be_called_by_any_word() {
+    fn provider_names_may_be_keywords() {
         let aliases = "terraform {\n  required_providers {\n    oci = {\n      source = \"oracle/oci\"\n      configuration_aliases = [oci, oci.home]\n    }\n  }\n}\n";
         let resources = "resource \"a\" \"x\" {\n  provider = null.west\n}\nresource \"a\" \"y\" {\n  provider = oci\n}\nresource \"a\" \"z\" {\n  provider = null\n}\n";
         let scan = scan(&[("a.tf", aliases), ("b.tf", resources)], Tool::Terraform).unwrap();
-        let required = scan.declared.requirements.keys();
+        let required = scan.declarations.requirements.keys();
         let required: Vec<String> = required.map(ToString::to_string).collect();
         assert_eq!(
             required,
@@ -387,14 +393,14 @@ mod tests {
     }
 
     #[test]
-    fn what_is_unknown_or_not_needed_is_passed_over() {
+    fn unknown_and_unneeded_blocks_are_skipped() {
         let text = "symbols \"a\" {\n  b = 1\n}\nlocals {\n  a = 1 + * 2\n  b = { x = 1, x = \"./b\" }\n}\nresource \"a_b\" \"c\" {\n  d = not HCL at all\n}\nmodule \"m\" {\n  source = local.b.x\n}\n";
         let scan = scan(&[("a.tf", text)], Tool::Tofu).unwrap();
-        assert_eq!(scan.declared.requirements.len(), 1);
+        assert_eq!(scan.declarations.requirements.len(), 1);
         let source = CallSource::Literal("./b".to_owned());
         assert_eq!(scan.module_calls[0].source, source);
-        let told = problems(&[("a.tf", "module \"m\" {\n  source = \"./a\" +\n}\n")]);
-        assert!(told[0].starts_with("a.tf:2:19: syntax error"), "{told:?}");
+        let messages = problems(&[("a.tf", "module \"m\" {\n  source = \"./a\" +\n}\n")]);
+        assert!(messages[0].starts_with("a.tf:2:19: syntax error"), "{messages:?}");
     }
 
     #[test]
@@ -432,7 +438,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_tools_may_read_in_another_way_is_no_source() {
+    fn ambiguous_expressions_leave_the_source_unknown() {
         let call = "module \"m\" {\n  source = \"./${var.v}\"\n}\n";
         let variable = |more: &str| format!("variable \"v\" {{\n  default = 1\n  {more}\n}}\n");
         let json = r#"{"module": {"m": {"source": "./${1}"}}}"#.to_owned();
@@ -454,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn what_decides_no_package_is_left_to_the_tools() {
+    fn errors_that_affect_no_package_are_left_to_the_tools() {
         for text in [
             "terraform {\n  required_version = \"1.0-beta\"\n  experiments = [a]\n}",
             "terraform {\n  required_providers {\n    a = { configuration_aliases = [b.x] }\n  }\n}",
@@ -494,8 +500,8 @@ mod tests {
         for (open, close) in
             [("[", "]"), ("(", ")"), ("\"${", "}\""), ("\"%{ for a in ", "}%{ endfor }\"")]
         {
-            let told = problems(&[("a.tf", &nested(open, close))]);
-            assert!(told[0].contains("syntax error"), "{told:?}");
+            let messages = problems(&[("a.tf", &nested(open, close))]);
+            assert!(messages[0].contains("syntax error"), "{messages:?}");
         }
         let deep = format!(
             "{{\"module\": {{\"m\": {{\"source\": {}{}}}}}}}",
@@ -515,13 +521,13 @@ mod tests {
         let file = std::fs::File::create(directory.path().join("a.tf")).unwrap();
         file.set_len(MAX_HCL_BYTES + 1).unwrap();
         let error = scan_module(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap_err();
-        assert!(error.problems()[0].text.starts_with("cannot read the file: "));
+        assert!(error.problems()[0].message.starts_with("cannot read the file: "));
     }
 
     #[test]
     fn control_characters_of_names_are_escaped_in_messages() {
-        let told = problems(&[("a.tf.json", "{\"module\": {\"x\\u001b[2J\\n\": {}}}")]);
-        assert!(!told[0].contains(['\u{1b}', '\n']), "{told:?}");
+        let messages = problems(&[("a.tf.json", "{\"module\": {\"x\\u001b[2J\\n\": {}}}")]);
+        assert!(!messages[0].contains(['\u{1b}', '\n']), "{messages:?}");
     }
 
     #[test]
@@ -529,6 +535,6 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(directory.path().join("a.tf"), b"a = \"\xff\"").unwrap();
         let error = scan_module(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap_err();
-        assert_eq!(error.problems()[0].text, "the file is not UTF-8 text");
+        assert_eq!(error.problems()[0].message, "the file is not UTF-8 text");
     }
 }

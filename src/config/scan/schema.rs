@@ -1,6 +1,6 @@
 //! The blocks and arguments of the language that this program needs, with their labels.
 
-use crate::config::values::JsonStrings;
+use crate::config::values::JsonStringMode;
 use crate::failure::Location;
 
 /// The parts of a body to read. Everything else is skipped, because this program does not need it
@@ -8,18 +8,18 @@ use crate::failure::Location;
 #[derive(Debug)]
 pub(super) struct BodySchema {
     /// Arguments whose values are always needed.
-    needed: Names,
+    eager: Names,
     /// Arguments that are only parsed if an expression refers to them.
     deferred: Names,
     pub(super) blocks: &'static [BlockSchema],
     /// Block types that are known but not needed. If this is set, all others are logged.
-    others: Option<&'static [&'static str]>,
+    known_unused: Option<&'static [&'static str]>,
 }
 
 #[derive(Debug)]
 enum Names {
     All,
-    These(&'static [&'static str]),
+    Only(&'static [&'static str]),
 }
 
 /// A block type.
@@ -29,25 +29,25 @@ pub(super) struct BlockSchema {
     pub(super) labels: usize,
     pub(super) body: BodySchema,
     /// How its strings are read in the JSON syntax.
-    pub(super) json: JsonStrings,
+    pub(super) json: JsonStringMode,
 }
 
 impl Names {
-    fn contain(&self, name: &str) -> bool {
+    fn contains(&self, name: &str) -> bool {
         match self {
             Self::All => true,
-            Self::These(names) => names.contains(&name),
+            Self::Only(names) => names.contains(&name),
         }
     }
 }
 
 impl BodySchema {
-    pub(super) fn wants(&self, attribute: &str) -> bool {
-        self.needs(attribute) || self.deferred.contain(attribute)
+    pub(super) fn includes(&self, attribute: &str) -> bool {
+        self.is_eager(attribute) || self.deferred.contains(attribute)
     }
 
-    pub(super) fn needs(&self, attribute: &str) -> bool {
-        self.needed.contain(attribute)
+    pub(super) fn is_eager(&self, attribute: &str) -> bool {
+        self.eager.contains(attribute)
     }
 
     pub(super) fn block(&self, kind: &str) -> Option<&'static BlockSchema> {
@@ -56,29 +56,29 @@ impl BodySchema {
 
     /// Logs that a block is skipped, if its type is unknown. The type is not quoted, because a link
     /// can lead to any file (promise 5).
-    pub(super) fn pass_over(&self, kind: &str, at: impl FnOnce() -> Location) {
-        if self.others.is_some_and(|others| !others.contains(&kind)) {
-            tracing::info!("{}: skipped a block of an unknown type", at());
+    pub(super) fn log_skipped(&self, kind: &str, location: impl FnOnce() -> Location) {
+        if self.known_unused.is_some_and(|known_unused| !known_unused.contains(&kind)) {
+            tracing::info!("{}: skipped a block of an unknown type", location());
         }
     }
 }
 
 const fn body(names: &'static [&'static str], blocks: &'static [BlockSchema]) -> BodySchema {
-    BodySchema { needed: Names::These(names), deferred: Names::These(&[]), blocks, others: None }
+    BodySchema { eager: Names::Only(names), deferred: Names::Only(&[]), blocks, known_unused: None }
 }
 
 /// A body whose other arguments are parsed later.
-const fn deferred(needed: &'static [&'static str], deferred: Names) -> BodySchema {
-    BodySchema { deferred, ..body(needed, &[]) }
+const fn deferred(eager: &'static [&'static str], deferred: Names) -> BodySchema {
+    BodySchema { deferred, ..body(eager, &[]) }
 }
 
 const fn block(kind: &'static str, labels: usize, body: BodySchema) -> BlockSchema {
-    BlockSchema { kind, labels, body, json: JsonStrings::Literal }
+    BlockSchema { kind, labels, body, json: JsonStringMode::Literal }
 }
 
 /// A block whose arguments are evaluated.
 const fn evaluated(kind: &'static str, labels: usize, body: BodySchema) -> BlockSchema {
-    BlockSchema { json: JsonStrings::Templates, ..block(kind, labels, body) }
+    BlockSchema { json: JsonStringMode::Templates, ..block(kind, labels, body) }
 }
 
 const fn ignored(kind: &'static str, labels: usize) -> BlockSchema {
@@ -86,7 +86,7 @@ const fn ignored(kind: &'static str, labels: usize) -> BlockSchema {
 }
 
 const REQUIRED_PROVIDERS: BlockSchema =
-    block("required_providers", 0, BodySchema { needed: Names::All, ..body(&[], &[]) });
+    block("required_providers", 0, BodySchema { eager: Names::All, ..body(&[], &[]) });
 
 const DATA: BlockSchema = block("data", 2, body(&["provider"], &[]));
 
@@ -97,8 +97,10 @@ const VARIABLE_ARGUMENTS: [&str; 4] = ["const", "nullable", "sensitive", "epheme
 /// A block for arguments of a module call whose names have another meaning outside of it.
 const ESCAPED: BlockSchema = evaluated("_", 0, deferred(&[], Names::All));
 
-pub(super) static CONFIGURATION: BodySchema =
-    BodySchema { others: Some(&["output", "moved", "removed", "language"]), ..body(&[], BLOCKS) };
+pub(super) static CONFIGURATION: BodySchema = BodySchema {
+    known_unused: Some(&["output", "moved", "removed", "language"]),
+    ..body(&[], BLOCKS)
+};
 
 const BLOCKS: &[BlockSchema] = &[
     block(
@@ -125,14 +127,14 @@ const BLOCKS: &[BlockSchema] = &[
     ),
     block("check", 1, body(&[], &[DATA])),
     block("import", 0, body(&["provider", "to"], &[])),
-    block("variable", 1, deferred(&VARIABLE_ARGUMENTS, Names::These(&["type", "default"]))),
+    block("variable", 1, deferred(&VARIABLE_ARGUMENTS, Names::Only(&["type", "default"]))),
     evaluated("locals", 0, deferred(&[], Names::All)),
     // Belongs in a `terraform` block.
     ignored("required_providers", 0),
 ];
 
 /// Blocks and arguments that only one of the tools reads.
-pub(super) static TOOL_SIGNS: BodySchema = body(
+pub(super) static TOOL_HINTS: BodySchema = body(
     &[],
     &[
         block(
@@ -140,7 +142,7 @@ pub(super) static TOOL_SIGNS: BodySchema = body(
             0,
             body(&[], &[ignored("encryption", 0), block("cloud", 0, body(&["hostname"], &[]))]),
         ),
-        block("provider", 1, deferred(&[], Names::These(&["for_each"]))),
+        block("provider", 1, deferred(&[], Names::Only(&["for_each"]))),
         ignored("language", 0),
     ],
 );

@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use super::file_set::{FileName, Syntax};
-use super::problem::Problem;
-use crate::disk::{self, Boundary, LinkedFile};
+use super::file_set::{ConfigFile, Syntax};
+use super::problem::ConfigProblem;
+use crate::disk::{self, LinkedFile, ReadRoot};
 use crate::document::{MAX_HCL_BYTES, hcl};
 use crate::failure::{Location, Position, SourceText, with_causes};
 
@@ -15,8 +15,8 @@ const MAX_JSON_BYTES: u64 = 16 << 20;
 pub(super) struct SourceFile {
     path: Arc<Path>,
     text: SourceText,
-    /// See [`Location::is_outside`].
-    is_outside: bool,
+    /// See [`Location::is_external`].
+    is_external: bool,
     /// Whether errors may show its lines.
     is_quotable: bool,
 }
@@ -25,38 +25,40 @@ impl SourceFile {
     /// Reads a file of the module in `directory`. Removes a byte order mark.
     pub(super) fn read(
         directory: &Path,
-        file: &FileName,
-        within: Option<&Boundary>,
-    ) -> Result<Self, Box<Problem>> {
+        file: &ConfigFile,
+        boundary: Option<&ReadRoot>,
+    ) -> Result<Self, Box<ConfigProblem>> {
         let path = directory.join(&file.path);
-        let shown: Arc<Path> = if directory == Path::new(".") {
+        let display_path: Arc<Path> = if directory == Path::new(".") {
             Arc::from(file.path.as_path())
         } else {
             Arc::from(path.as_path())
         };
-        let at = Location { column: Some(1), ..Location::new(&shown, 1) };
-        let cap = match file.syntax {
+        let location = Location { column: Some(1), ..Location::new(&display_path, 1) };
+        let max_bytes = match file.syntax {
             Syntax::Native => MAX_HCL_BYTES,
             Syntax::Json => MAX_JSON_BYTES,
         };
-        let read = match within {
-            Some(within) => within.read_linked(&path, cap),
-            None => disk::read_capped(&path, cap)
+        let read = match boundary {
+            Some(boundary) => boundary.read_following_links(&path, max_bytes),
+            None => disk::read_capped(&path, max_bytes)
                 .map(|bytes| LinkedFile { bytes, outside: None })
                 .map_err(|error| error.source.into()),
         };
         let LinkedFile { bytes, outside } = read.map_err(|error| {
-            Problem::new(&at, format!("cannot read the file: {}", with_causes(&error)))
+            ConfigProblem::new(&location, format!("cannot read the file: {}", with_causes(&error)))
         })?;
         let text = match file.syntax {
             Syntax::Native => hcl::decode(bytes),
             Syntax::Json => String::from_utf8(bytes).ok(),
         };
-        let text = text.ok_or_else(|| Problem::new(&at, "the file is not UTF-8 text"))?;
+        let text =
+            text.ok_or_else(|| ConfigProblem::new(&location, "the file is not UTF-8 text"))?;
         let text = SourceText::new(text.strip_prefix('\u{feff}').unwrap_or(&text));
-        let is_outside = outside.is_some();
-        let is_quotable = !is_outside && within.is_some_and(|within| within.may_quote(&path));
-        Ok(Self { path: shown, text, is_outside, is_quotable })
+        let is_external = outside.is_some();
+        let is_quotable =
+            !is_external && boundary.is_some_and(|boundary| boundary.may_quote(&path));
+        Ok(Self { path: display_path, text, is_external, is_quotable })
     }
 
     pub(super) fn text(&self) -> &str {
@@ -76,7 +78,7 @@ impl SourceFile {
             file: self.path.clone(),
             line,
             column: Some(column),
-            is_outside: self.is_outside,
+            is_external: self.is_external,
             snippet,
         }
     }

@@ -27,7 +27,7 @@ pub(super) struct Block {
     pub(super) kind: &'static str,
     pub(super) labels: Vec<String>,
     pub(super) content: Content,
-    pub(super) at: Location,
+    pub(super) location: Location,
 }
 
 #[derive(Debug, Clone)]
@@ -36,7 +36,7 @@ pub(super) struct Attribute {
     pub(super) value: Constant,
     /// The whole expression, which sources may depend on.
     pub(super) text: ExpressionText,
-    pub(super) at: Location,
+    pub(super) location: Location,
 }
 
 impl Attribute {
@@ -44,13 +44,22 @@ impl Attribute {
     ///
     /// Of a file outside the repository, only constants can be evaluated, so
     /// that none of its values enters a computed source (promise 5).
-    pub(super) fn new(name: String, value: Constant, text: ExpressionText, at: Location) -> Self {
-        let is_constant = value == Constant::Null || value.as_text().is_some();
-        let text = if at.is_outside && !is_constant { text.outside(&at.file) } else { text };
-        Self { name, value, text, at }
+    pub(super) fn new(
+        name: String,
+        value: Constant,
+        text: ExpressionText,
+        location: Location,
+    ) -> Self {
+        let is_constant = value == Constant::Null || value.to_text().is_some();
+        let text = if location.is_external && !is_constant {
+            text.into_external(&location.file)
+        } else {
+            text
+        };
+        Self { name, value, text, location }
     }
 
-    pub(super) fn named(&self) -> (String, ExpressionText) {
+    pub(super) fn to_name_and_text(&self) -> (String, ExpressionText) {
         (self.name.clone(), self.text.clone())
     }
 }

@@ -1,7 +1,7 @@
 //! Test files of a root module (facts/modules 5.1, 5.2).
 
 use super::declaration::ProviderBlock;
-use super::module_call::Call;
+use super::module_call::ModuleBlock;
 use super::syntax::{Block, Content};
 use crate::address::Tool;
 
@@ -9,7 +9,7 @@ use crate::address::Tool;
 #[derive(Debug, Default)]
 pub(super) struct TestFile {
     /// The modules of its `run` blocks.
-    pub(super) calls: Vec<Call>,
+    pub(super) calls: Vec<ModuleBlock>,
     /// Empty for Terraform, which does not read providers from tests.
     pub(super) providers: Vec<ProviderBlock>,
 }
@@ -17,13 +17,16 @@ pub(super) struct TestFile {
 impl TestFile {
     /// Reads the content of the file `name`.
     pub(super) fn new(name: &str, content: &Content, tool: Tool) -> Self {
-        let of_run = |run: &'_ Block| -> Vec<Call> {
-            run.content.blocks("module").map(|module| Call::of_test(run, module, name)).collect()
+        let calls_in_run = |run: &'_ Block| -> Vec<ModuleBlock> {
+            run.content
+                .blocks("module")
+                .map(|module| ModuleBlock::from_run_block(run, module, name))
+                .collect()
         };
         let providers = match tool {
             Tool::Terraform => Vec::new(),
             Tool::Tofu => content.blocks("provider").map(ProviderBlock::new).collect(),
         };
-        Self { calls: content.blocks("run").flat_map(of_run).collect(), providers }
+        Self { calls: content.blocks("run").flat_map(calls_in_run).collect(), providers }
     }
 }

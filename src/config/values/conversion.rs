@@ -2,75 +2,81 @@
 
 use std::sync::Arc;
 
-use super::budget::Budget;
-use super::problem::ValueProblem;
-use super::types::{Attribute, Type};
-use super::value::{LARGEST_VALUE, Mapping, Members, Sequence, Value};
+use super::budget::CostLimit;
+use super::problem::EvalError;
+use super::types::{AttributeType, Type};
+use super::value::{MAX_VALUE_BYTES, MappingKind, ObjectMap, SequenceKind, Value};
 use crate::document::hcl::{Number, may_be_number};
 
-pub(crate) fn mismatch(value: &Value, expected: &str) -> ValueProblem {
-    ValueProblem::invalid(format!("{} is not {expected}", value.kind()))
+pub(crate) fn type_mismatch(value: &Value, expected: &str) -> EvalError {
+    EvalError::invalid(format!("{} is not {expected}", value.type_name()))
 }
 
 impl Value {
     /// Converts the value to type `to`. Null stays null.
-    pub(crate) fn convert(&self, to: &Type) -> Result<Self, ValueProblem> {
-        self.convert_within(to, &Budget::default())
+    pub(crate) fn convert(&self, to: &Type) -> Result<Self, EvalError> {
+        self.convert_with_limit(to, &CostLimit::default())
     }
 
     /// Like [`Self::convert`], for a declared type, whose optional attributes make a value grow.
-    pub(crate) fn convert_within(&self, to: &Type, budget: &Budget) -> Result<Self, ValueProblem> {
-        self.converted(to, Elements::OfOneType, budget)?.of_bounded_size()
+    pub(crate) fn convert_with_limit(
+        &self,
+        to: &Type,
+        limit: &CostLimit,
+    ) -> Result<Self, EvalError> {
+        self.convert_recursively(to, ElementConversion::Unify, limit)?.check_size()
     }
 
     /// Fails if the value is too large for any source. Its parts may be shared, but the next step could
     /// copy them.
-    fn of_bounded_size(self) -> Result<Self, ValueProblem> {
-        if self.size().bytes > LARGEST_VALUE {
-            return Err(ValueProblem::TooLarge);
+    fn check_size(self) -> Result<Self, EvalError> {
+        if self.size().bytes > MAX_VALUE_BYTES {
+            return Err(EvalError::TooLarge);
         }
         Ok(self)
     }
 
-    fn converted(
+    fn convert_recursively(
         &self,
         to: &Type,
-        elements: Elements,
-        budget: &Budget,
-    ) -> Result<Self, ValueProblem> {
-        let mismatch = || mismatch(self, to.description());
+        elements: ElementConversion,
+        limit: &CostLimit,
+    ) -> Result<Self, EvalError> {
+        let mismatch = || type_mismatch(self, to.description());
         match (to, self) {
             (Type::Any, _) => Ok(self.clone()),
-            (_, Self::Null) => Ok(Self::NullOf(to.kept())),
-            (_, Self::NullOf(of)) if of == to => Ok(self.clone()),
-            (_, Self::NullOf(_)) => Err(ValueProblem::ToolOnly("null with another type")),
-            (Type::Unknown, _) => Err(ValueProblem::ToolOnly("the type of an empty value")),
-            (Type::Text, _) => self.as_text().map(Self::Text).ok_or_else(mismatch),
-            (Type::Number, _) => self.as_number().map(Self::Number),
-            (Type::Bool, _) => self.as_bool().map(Self::Bool).ok_or_else(mismatch),
-            (Type::List(of), Self::Items(_, items)) => {
-                Ok(Self::list(elements.convert(items.iter(), of, budget)?).holding(of))
+            (_, Self::Null) => Ok(Self::TypedNull(to.primitive_or_unknown())),
+            (_, Self::TypedNull(element_type)) if element_type == to => Ok(self.clone()),
+            (_, Self::TypedNull(_)) => Err(EvalError::Unsupported("null with another type")),
+            (Type::Unknown, _) => Err(EvalError::Unsupported("the type of an empty value")),
+            (Type::String, _) => self.to_text().map(Self::String).ok_or_else(mismatch),
+            (Type::Number, _) => self.to_number().map(Self::Number),
+            (Type::Bool, _) => self.to_bool().map(Self::Bool).ok_or_else(mismatch),
+            (Type::List(element_type), Self::Sequence(_, items)) => {
+                Ok(Self::list(elements.convert(items.iter(), element_type, limit)?)
+                    .with_element_type(element_type))
             }
-            (Type::Set(of), Self::Items(_, items)) => {
-                let items = elements.convert(items.iter(), of, budget)?;
-                Ok(Self::set(items)?.holding(of))
+            (Type::Set(element_type), Self::Sequence(_, items)) => {
+                let items = elements.convert(items.iter(), element_type, limit)?;
+                Ok(Self::set(items)?.with_element_type(element_type))
             }
-            (Type::Map(of), Self::Members(_, members)) => {
-                let values = elements.convert(members.values(), of, budget)?;
+            (Type::Map(element_type), Self::Mapping(_, members)) => {
+                let values = elements.convert(members.values(), element_type, limit)?;
                 let members = members.keys().cloned().zip(values);
-                Ok(Self::mapping(Mapping::Map, members).holding(of))
+                Ok(Self::mapping(MappingKind::Map, members).with_element_type(element_type))
             }
-            (Type::Tuple(types), Self::Items(Sequence::Tuple, items))
+            (Type::Tuple(types), Self::Sequence(SequenceKind::Tuple, items))
                 if types.len() == items.len() =>
             {
-                let items =
-                    items.iter().zip(types).map(|(item, of)| item.converted(of, elements, budget));
+                let items = items.iter().zip(types).map(|(item, element_type)| {
+                    item.convert_recursively(element_type, elements, limit)
+                });
                 Ok(Self::tuple(items.collect::<Result<Vec<_>, _>>()?))
             }
-            (Type::Object(attributes), Self::Members(_, members)) => {
-                let attributes = attributes
-                    .iter()
-                    .map(|(name, attribute)| attribute.member(name, members, elements, budget));
+            (Type::Object(attributes), Self::Mapping(_, members)) => {
+                let attributes = attributes.iter().map(|(name, attribute)| {
+                    attribute.convert_member(name, members, elements, limit)
+                });
                 Ok(Self::object(attributes.collect::<Result<Vec<_>, _>>()?))
             }
             _ => Err(mismatch()),
@@ -78,117 +84,119 @@ impl Value {
     }
 
     /// The text of a string, number or bool.
-    pub(crate) fn as_text(&self) -> Option<Arc<str>> {
+    pub(crate) fn to_text(&self) -> Option<Arc<str>> {
         match self {
-            Self::Text(text) => Some(Arc::clone(text)),
+            Self::String(text) => Some(Arc::clone(text)),
             Self::Number(number) => Some(number.to_string().into()),
             Self::Bool(value) => Some(value.to_string().into()),
-            Self::Null | Self::NullOf(_) | Self::Items(..) | Self::Members(..) => None,
+            Self::Null | Self::TypedNull(_) | Self::Sequence(..) | Self::Mapping(..) => None,
         }
     }
 
-    pub(crate) fn as_number(&self) -> Result<Number, ValueProblem> {
+    pub(crate) fn to_number(&self) -> Result<Number, EvalError> {
         let number = match self {
-            Self::Text(text) => match Number::parse(text) {
-                None if may_be_number(text) => return Err(ValueProblem::ToolOnly("this number")),
+            Self::String(text) => match Number::parse(text) {
+                None if may_be_number(text) => return Err(EvalError::Unsupported("this number")),
                 number => number,
             },
             Self::Number(number) => Some(*number),
-            Self::Null | Self::NullOf(_) | Self::Bool(_) | Self::Items(..) | Self::Members(..) => {
-                None
-            }
+            Self::Null
+            | Self::TypedNull(_)
+            | Self::Bool(_)
+            | Self::Sequence(..)
+            | Self::Mapping(..) => None,
         };
-        number.ok_or_else(|| mismatch(self, "a number"))
+        number.ok_or_else(|| type_mismatch(self, "a number"))
     }
 
-    pub(crate) fn as_bool(&self) -> Option<bool> {
+    pub(crate) fn to_bool(&self) -> Option<bool> {
         match self {
             Self::Bool(value) => Some(*value),
-            Self::Text(text) => match &**text {
+            Self::String(text) => match &**text {
                 "true" | "1" => Some(true),
                 "false" | "0" => Some(false),
                 _ => None,
             },
             Self::Null
-            | Self::NullOf(_)
+            | Self::TypedNull(_)
             | Self::Number(_)
-            | Self::Items(..)
-            | Self::Members(..) => None,
+            | Self::Sequence(..)
+            | Self::Mapping(..) => None,
         }
     }
 
     /// The result of `==`, which also compares types. The types of empty lists are unknown.
-    pub(crate) fn equals(&self, other: &Self) -> Result<bool, ValueProblem> {
+    pub(crate) fn equals(&self, other: &Self) -> Result<bool, EvalError> {
         if self.is_null() || other.is_null() {
             return Ok(self.is_null() && other.is_null());
         }
-        let (of, of_other) = (Type::of(self), Type::of(other));
-        if of.has(Type::is_unknown) || of_other.has(Type::is_unknown) {
-            return Err(ValueProblem::ToolOnly("a comparison of empty values"));
+        let (own_type, other_type) = (Type::for_value(self), Type::for_value(other));
+        if own_type.part_contains(Type::is_unknown) || other_type.part_contains(Type::is_unknown) {
+            return Err(EvalError::Unsupported("a comparison of empty values"));
         }
-        Ok(self == other && of == of_other)
+        Ok(self == other && own_type == other_type)
     }
 }
 
 /// How to convert the elements of a list, set or map.
 #[derive(Clone, Copy)]
-enum Elements {
+enum ElementConversion {
     /// Convert them to their common type, as far as the target type leaves it open.
-    OfOneType,
+    Unify,
     /// They already have a common type. Without this, each level would repeat the conversion for
     /// all levels below it.
-    AsTheyAre,
+    Keep,
 }
 
-impl Elements {
+impl ElementConversion {
     fn convert<'v>(
         self,
         values: impl Iterator<Item = &'v Value>,
-        of: &Type,
-        budget: &Budget,
-    ) -> Result<Vec<Value>, ValueProblem> {
-        let values = values.map(|value| value.converted(of, self, budget));
+        element_type: &Type,
+        limit: &CostLimit,
+    ) -> Result<Vec<Value>, EvalError> {
+        let values = values.map(|value| value.convert_recursively(element_type, self, limit));
         let values = values.collect::<Result<Vec<_>, _>>()?;
         let bytes = values.iter().fold(0, |sum: usize, it| sum.saturating_add(it.size().bytes));
-        if bytes > LARGEST_VALUE {
-            return Err(ValueProblem::TooLarge);
+        if bytes > MAX_VALUE_BYTES {
+            return Err(EvalError::TooLarge);
         }
         // The search for `any` takes as long as the type is, however few values there are.
-        budget.charge(of.parts())?;
-        if matches!(self, Self::AsTheyAre) || !of.has(Type::is_any) {
+        limit.charge(element_type.node_count())?;
+        if matches!(self, Self::Keep) || !element_type.part_contains(Type::is_any) {
             return Ok(values);
         }
-        let types: Vec<Type> = values.iter().map(Type::of).collect();
-        let common = Type::common(&types)?;
-        Self::AsTheyAre.convert(values.iter(), &common, budget)
+        let types: Vec<Type> = values.iter().map(Type::for_value).collect();
+        let common = Type::unify(&types)?;
+        Self::Keep.convert(values.iter(), &common, limit)
     }
 }
 
-impl Attribute {
+impl AttributeType {
     /// The value of this attribute in an object made from `members`.
-    fn member(
+    fn convert_member(
         &self,
         name: &Arc<str>,
-        members: &Members,
-        elements: Elements,
-        budget: &Budget,
-    ) -> Result<(Arc<str>, Value), ValueProblem> {
+        members: &ObjectMap,
+        elements: ElementConversion,
+        limit: &CostLimit,
+    ) -> Result<(Arc<str>, Value), EvalError> {
         let value = match (members.get(name), &self.default) {
             (Some(value), _) if !value.is_null() => value,
             // Null keeps its own type as far as the attribute leaves that open.
-            (Some(null), None | Some(Value::Null | Value::NullOf(_))) => {
-                if self.of.has(Type::is_any) { null } else { &Value::Null }
+            (Some(null), None | Some(Value::Null | Value::TypedNull(_))) => {
+                if self.ty.part_contains(Type::is_any) { null } else { &Value::Null }
             }
             (_, Some(default)) => {
-                budget.charge(name.len() + default.size().bytes)?;
+                limit.charge(name.len() + default.size().bytes)?;
                 return Ok((Arc::clone(name), default.clone()));
             }
             (None, None) => {
                 let message = format!("the attribute `{}` is missing", name.escape_debug());
-                return Err(ValueProblem::Invalid(message));
+                return Err(EvalError::Invalid(message));
             }
         };
-        Ok((Arc::clone(name), value.converted(&self.of, elements, budget)?))
+        Ok((Arc::clone(name), value.convert_recursively(&self.ty, elements, limit)?))
     }
 }
 
@@ -198,7 +206,7 @@ impl Type {
             Self::Any | Self::Unknown => "a value",
             Self::Bool => "a bool",
             Self::Number => "a number",
-            Self::Text => "a string",
+            Self::String => "a string",
             Self::List(_) => "a list",
             Self::Set(_) => "a set",
             Self::Map(_) => "a map",

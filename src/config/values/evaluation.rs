@@ -2,100 +2,101 @@
 //!
 //! The expressions may be untrusted. Known attacks, and the answer to each:
 //! - *Values that double at each step*, in locals, `for` or `replace`: the size of each value is
-//!   limited, and all values of a module share a [`Budget`], which also counts steps.
+//!   limited, and all values of a module share a [`CostLimit`], which also counts steps.
 //! - *Chains and nesting that exhaust the stack*: values beyond a certain depth are treated as
 //!   unknown.
-//! - *Expressions that reveal files of this machine*: see [`Files`].
+//! - *Expressions that reveal files of this machine*: see [`FileAccess`].
 
 use std::sync::Arc;
 
-use super::budget::{Budget, STEP};
-use super::context::Context;
-use super::conversion::mismatch;
-use super::files::Files;
+use super::budget::{CostLimit, STEP_COST};
+use super::context::ContextUse;
+use super::conversion::type_mismatch;
+use super::files::FileAccess;
 use super::functions;
-use super::problem::ValueProblem;
+use super::problem::EvalError;
 use super::types::Type;
-use super::value::{LARGEST_VALUE, Members, Sequence, Value};
+use super::value::{MAX_VALUE_BYTES, ObjectMap, SequenceKind, Value};
 use crate::document::hcl::Number;
 use crate::document::hcl::{
-    BinaryOperator, Call, Conditional, Expression, For, Splat, TemplatePart, UnaryOperator,
-    parse_template,
+    BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Splat, TemplatePart,
+    UnaryOperator, parse_template,
 };
 
 /// The maximum depth of expressions and chains of locals.
-const DEEPEST: usize = 200;
+const MAX_DEPTH: usize = 200;
 /// The maximum nesting of lists and objects.
-const DEEPEST_VALUE: usize = 100;
+const MAX_VALUE_DEPTH: usize = 100;
 
-pub(crate) type Outcome = Result<Value, ValueProblem>;
+pub(crate) type EvalResult = Result<Value, EvalError>;
 
 /// Resolves references such as `var.region`.
-pub(crate) trait References {
+pub(crate) trait ReferenceResolver {
     /// The value of `root.name` at this depth of the evaluation.
-    fn value(&self, root: &str, name: &str, depth: usize) -> Outcome;
+    fn resolve(&self, root: &str, name: &str, depth: usize) -> EvalResult;
 }
 
 /// For expressions that may only contain constants and functions.
 pub(crate) struct NoReferences;
 
-impl References for NoReferences {
-    fn value(&self, root: &str, name: &str, _: usize) -> Outcome {
+impl ReferenceResolver for NoReferences {
+    fn resolve(&self, root: &str, name: &str, _: usize) -> EvalResult {
         let name = format!("{root}.{name}");
-        Err(ValueProblem::NotStatic { name })
+        Err(EvalError::NotStatic { name })
     }
 }
 
 /// Names bound by an expression: those of a `for`, the `*` of a splat, and the variables of a
 /// template file.
 #[derive(Clone, Copy)]
-struct Names<'n> {
-    own: &'n Members,
-    outer: Option<&'n Names<'n>>,
+struct Bindings<'n> {
+    local: &'n ObjectMap,
+    outer: Option<&'n Bindings<'n>>,
 }
 
-impl Names<'_> {
+impl Bindings<'_> {
     fn get(&self, name: &str) -> Option<&Value> {
         let outer = || self.outer?.get(name);
-        self.own.get(name).or_else(outer)
+        self.local.get(name).or_else(outer)
     }
 }
 
 /// The context in which expressions are evaluated.
 #[derive(Clone, Copy)]
-pub(crate) struct Evaluation<'e> {
-    references: &'e dyn References,
-    files: &'e Files,
-    budget: &'e Budget,
+pub(crate) struct Evaluator<'e> {
+    references: &'e dyn ReferenceResolver,
+    files: &'e FileAccess,
+    limit: &'e CostLimit,
     /// Whether errors select another value, so that this program has to fail exactly where the tool does.
     catches_errors: bool,
-    context: Context,
+    context: ContextUse,
 }
 
 /// The functions that may fail for other arguments than in the tools.
-const UNPREDICTABLE: [&str; 2] = ["templatefile", "yamldecode"];
+const FUNCTIONS_WITH_INEXACT_ERRORS: [&str; 2] = ["templatefile", "yamldecode"];
 
-impl<'e> Evaluation<'e> {
+impl<'e> Evaluator<'e> {
     pub(crate) fn new(
-        references: &'e dyn References,
-        files: &'e Files,
-        budget: &'e Budget,
+        references: &'e dyn ReferenceResolver,
+        files: &'e FileAccess,
+        limit: &'e CostLimit,
     ) -> Self {
-        Self { references, files, budget, catches_errors: false, context: Context::Needed }
+        Self { references, files, limit, catches_errors: false, context: ContextUse::Required }
     }
 
-    pub(crate) fn evaluate(&self, expression: &Expression, depth: usize) -> Outcome {
-        let names = Names { own: &Members::new(), outer: None };
-        Self { context: Context::of(expression), ..*self }.value(expression, &names, depth)
+    pub(crate) fn evaluate(&self, expression: &Expression, depth: usize) -> EvalResult {
+        let bindings = Bindings { local: &ObjectMap::new(), outer: None };
+        Self { context: ContextUse::for_expression(expression), ..*self }
+            .eval(expression, &bindings, depth)
     }
 
-    fn value(&self, expression: &Expression, names: &Names<'_>, depth: usize) -> Outcome {
-        if depth > DEEPEST {
-            return Err(ValueProblem::TooLarge);
+    fn eval(&self, expression: &Expression, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
+        if depth > MAX_DEPTH {
+            return Err(EvalError::TooLarge);
         }
-        self.budget.charge(STEP)?;
+        self.limit.charge(STEP_COST)?;
         if let Expression::Name(text) | Expression::Attribute(_, text) = expression {
-            self.budget.charge(text.len())?;
+            self.limit.charge(text.len())?;
         }
         let depth = depth + 1;
         match expression {
@@ -103,53 +104,57 @@ impl<'e> Evaluation<'e> {
             Expression::Bool(value) => Ok(Value::Bool(*value)),
             Expression::Number(text) => {
                 let number = Number::parse(text).map(Value::from);
-                number.ok_or(ValueProblem::ToolOnly("a number of this length"))
+                number.ok_or(EvalError::Unsupported("a number of this length"))
             }
-            Expression::Template(parts) => self.template(parts, names, depth),
+            Expression::Template(parts) => self.eval_template(parts, bindings, depth),
             Expression::List(items) => {
-                let items = items.iter().map(|item| self.value(item, names, depth));
-                self.made(Value::tuple(items.collect::<Result<Vec<_>, _>>()?))
+                let items = items.iter().map(|item| self.eval(item, bindings, depth));
+                self.check_new_value(Value::tuple(items.collect::<Result<Vec<_>, _>>()?))
             }
             Expression::Object(members) => {
                 let is_plain = |key: &Expression| matches!(key, Expression::Template(_));
                 if self.catches_errors && !members.iter().all(|(key, _)| is_plain(key)) {
-                    return Err(ValueProblem::ToolOnly("a computed key inside `try` or `can`"));
+                    return Err(EvalError::Unsupported("a computed key inside `try` or `can`"));
                 }
                 let member = |(key, value): &(Expression, Expression)| {
-                    Ok((self.key(key, names, depth)?, self.value(value, names, depth)?))
+                    Ok((self.eval_key(key, bindings, depth)?, self.eval(value, bindings, depth)?))
                 };
                 let members = members.iter().map(member);
-                self.made(Value::object(members.collect::<Result<Vec<_>, ValueProblem>>()?))
+                self.check_new_value(Value::object(members.collect::<Result<Vec<_>, EvalError>>()?))
             }
-            Expression::For(it) => self.made(self.for_each(it, names, depth)?),
-            Expression::Name(name) => names.get(name).cloned().ok_or_else(|| not_static(name)),
-            Expression::Attribute(of, name) => self.attribute(of, name, names, depth),
-            Expression::Index(of, key) => {
-                let of = self.value(of, names, depth)?;
-                let key = self.value(key, names, depth)?;
-                self.budget.charge(key.size().bytes)?;
-                part(&of, &key)
+            Expression::For(it) => self.check_new_value(self.eval_for(it, bindings, depth)?),
+            Expression::Name(name) => bindings.get(name).cloned().ok_or_else(|| not_static(name)),
+            Expression::Attribute(operand, name) => {
+                self.eval_attribute(operand, name, bindings, depth)
             }
-            Expression::Splat(splat) => self.made(self.splat(splat, names, depth)?),
-            Expression::Call(call) => self.made(self.call(call, names, depth)?),
-            Expression::Conditional(it) => self.conditional(it, names, depth),
+            Expression::Index(operand, key) => {
+                let operand = self.eval(operand, bindings, depth)?;
+                let key = self.eval(key, bindings, depth)?;
+                self.limit.charge(key.size().bytes)?;
+                index_value(&operand, &key)
+            }
+            Expression::Splat(splat) => {
+                self.check_new_value(self.eval_splat(splat, bindings, depth)?)
+            }
+            Expression::Call(call) => self.check_new_value(self.eval_call(call, bindings, depth)?),
+            Expression::Conditional(it) => self.eval_conditional(it, bindings, depth),
             Expression::Unary(operator, operand) => {
-                let operand = self.value(operand, names, depth)?;
+                let operand = self.eval(operand, bindings, depth)?;
                 match operator {
-                    UnaryOperator::Not => Ok(Value::Bool(!bool(&operand)?)),
+                    UnaryOperator::Not => Ok(Value::Bool(!expect_bool(&operand)?)),
                     UnaryOperator::Negate => {
-                        let number = operand.as_number()?.negated().map(Value::from);
-                        number.ok_or(ValueProblem::ToolOnly("negative zero"))
+                        let number = operand.to_number()?.checked_neg().map(Value::from);
+                        number.ok_or(EvalError::Unsupported("negative zero"))
                     }
                 }
             }
             Expression::Binary(operator, operands) => {
-                let result = self.binary(*operator, operands, names, depth);
+                let result = self.eval_binary(*operator, operands, bindings, depth);
                 match (operator, result) {
                     // Newer versions of the tools ignore errors in an operand that does not affect
                     // the result.
-                    (BinaryOperator::Or | BinaryOperator::And, Err(ValueProblem::Invalid(_))) => {
-                        Err(ValueProblem::ToolOnly("a logical operator with an invalid operand"))
+                    (BinaryOperator::Or | BinaryOperator::And, Err(EvalError::Invalid(_))) => {
+                        Err(EvalError::Unsupported("a logical operator with an invalid operand"))
                     }
                     (_, result) => result,
                 }
@@ -157,80 +162,87 @@ impl<'e> Evaluation<'e> {
         }
     }
 
-    fn binary(
+    fn eval_binary(
         &self,
         operator: BinaryOperator,
         (left, right): &(Expression, Expression),
-        names: &Names<'_>,
+        bindings: &Bindings<'_>,
         depth: usize,
-    ) -> Outcome {
-        let left = self.value(left, names, depth)?;
-        let right = self.value(right, names, depth)?;
-        self.budget.charge(left.size().bytes)?;
-        self.budget.charge(right.size().bytes)?;
-        combined(operator, &left, &right)
+    ) -> EvalResult {
+        let left = self.eval(left, bindings, depth)?;
+        let right = self.eval(right, bindings, depth)?;
+        self.limit.charge(left.size().bytes)?;
+        self.limit.charge(right.size().bytes)?;
+        apply_binary(operator, &left, &right)
     }
 
     /// The name of a member. It is read to the end, even if another member replaces this one.
-    fn key(
+    fn eval_key(
         &self,
         key: &Expression,
-        names: &Names<'_>,
+        bindings: &Bindings<'_>,
         depth: usize,
-    ) -> Result<Arc<str>, ValueProblem> {
-        let key = text(&self.value(key, names, depth)?)?;
-        self.budget.charge(key.len())?;
+    ) -> Result<Arc<str>, EvalError> {
+        let key = expect_string(&self.eval(key, bindings, depth)?)?;
+        self.limit.charge(key.len())?;
         Ok(key)
     }
 
     /// Charges for a newly built value, and refuses one that is too large for any source.
-    fn made(&self, value: Value) -> Outcome {
+    fn check_new_value(&self, value: Value) -> EvalResult {
         let size = value.size();
-        self.budget.charge(size.bytes)?;
-        if size.bytes > LARGEST_VALUE || size.depth > DEEPEST_VALUE {
-            return Err(ValueProblem::TooLarge);
+        self.limit.charge(size.bytes)?;
+        if size.bytes > MAX_VALUE_BYTES || size.depth > MAX_VALUE_DEPTH {
+            return Err(EvalError::TooLarge);
         }
-        value.certain()
+        value.check_normalization()
     }
 
     /// A template. If it consists of a single interpolation, the result has the type of its value.
-    fn template(&self, parts: &[TemplatePart], names: &Names<'_>, depth: usize) -> Outcome {
-        if let [TemplatePart::Interpolation(only)] = parts {
-            return self.value(only, names, depth);
-        }
-        let mut text = String::new();
-        self.write(parts, names, depth, &mut text)?;
-        Value::from(text).certain()
-    }
-
-    fn write(
+    fn eval_template(
         &self,
         parts: &[TemplatePart],
-        names: &Names<'_>,
+        bindings: &Bindings<'_>,
         depth: usize,
-        to: &mut String,
-    ) -> Result<(), ValueProblem> {
-        if depth > DEEPEST {
-            return Err(ValueProblem::TooLarge);
+    ) -> EvalResult {
+        if let [TemplatePart::Interpolation(only)] = parts {
+            return self.eval(only, bindings, depth);
+        }
+        let mut text = String::new();
+        self.write_template(parts, bindings, depth, &mut text)?;
+        Value::from(text).check_normalization()
+    }
+
+    fn write_template(
+        &self,
+        parts: &[TemplatePart],
+        bindings: &Bindings<'_>,
+        depth: usize,
+        out: &mut String,
+    ) -> Result<(), EvalError> {
+        if depth > MAX_DEPTH {
+            return Err(EvalError::TooLarge);
         }
         let depth = depth + 1;
         for part in parts {
             match part {
-                TemplatePart::Literal(literal) => self.append(literal, to)?,
+                TemplatePart::Literal(literal) => self.append(literal, out)?,
                 TemplatePart::Interpolation(expression) => {
-                    self.append(&text(&self.value(expression, names, depth)?)?, to)?;
+                    self.append(&expect_string(&self.eval(expression, bindings, depth)?)?, out)?;
                 }
                 TemplatePart::If { condition, then, otherwise } => {
-                    let is_met = bool(&self.value(condition, names, depth)?)?;
+                    let is_met = expect_bool(&self.eval(condition, bindings, depth)?)?;
                     let chosen = if is_met { then } else { otherwise };
-                    self.write(chosen, names, depth, to)?;
+                    self.write_template(chosen, bindings, depth, out)?;
                 }
-                TemplatePart::For { key, value, items, body } => {
-                    for pair in self.pairs(items, names, depth)? {
-                        self.budget.charge(STEP + value.len())?;
-                        let names =
-                            Names { own: &bound(key.as_deref(), value, pair), outer: Some(names) };
-                        self.write(body, &names, depth, to)?;
+                TemplatePart::For { key, value, collection: items, body } => {
+                    for pair in self.eval_pairs(items, bindings, depth)? {
+                        self.limit.charge(STEP_COST + value.len())?;
+                        let bindings = Bindings {
+                            local: &bind_loop_variables(key.as_deref(), value, pair),
+                            outer: Some(bindings),
+                        };
+                        self.write_template(body, &bindings, depth, out)?;
                     }
                 }
             }
@@ -240,65 +252,71 @@ impl<'e> Evaluation<'e> {
 
     /// The keys and items of a list or mapping. They are copied, which takes time even if the loop ends
     /// at the first one.
-    fn pairs(
+    fn eval_pairs(
         &self,
         items: &Expression,
-        names: &Names<'_>,
+        bindings: &Bindings<'_>,
         depth: usize,
-    ) -> Result<Vec<(Value, Value)>, ValueProblem> {
-        let pairs = pairs(&self.value(items, names, depth)?)?;
-        self.budget.charge(pairs.len() * size_of::<Value>())?;
+    ) -> Result<Vec<(Value, Value)>, EvalError> {
+        let pairs = key_value_pairs(&self.eval(items, bindings, depth)?)?;
+        self.limit.charge(pairs.len() * size_of::<Value>())?;
         Ok(pairs)
     }
 
-    fn append(&self, text: &str, to: &mut String) -> Result<(), ValueProblem> {
-        self.budget.charge(text.len() + 1)?;
-        if to.len() + text.len() > LARGEST_VALUE {
-            return Err(ValueProblem::TooLarge);
+    fn append(&self, text: &str, out: &mut String) -> Result<(), EvalError> {
+        self.limit.charge(text.len() + 1)?;
+        if out.len() + text.len() > MAX_VALUE_BYTES {
+            return Err(EvalError::TooLarge);
         }
-        to.push_str(text);
+        out.push_str(text);
         Ok(())
     }
 
-    fn attribute(&self, of: &Expression, name: &str, names: &Names<'_>, depth: usize) -> Outcome {
-        if let Expression::Name(root) = of
-            && names.get(root).is_none()
+    fn eval_attribute(
+        &self,
+        operand: &Expression,
+        name: &str,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
+        if let Expression::Name(root) = operand
+            && bindings.get(root).is_none()
         {
-            self.context.require()?;
-            return self.references.value(root, name, depth);
+            self.context.check_allowed()?;
+            return self.references.resolve(root, name, depth);
         }
-        let of = self.value(of, names, depth)?;
+        let operand = self.eval(operand, bindings, depth)?;
         // `of.0` is a deprecated form of `of[0]`.
         let is_number = name.bytes().all(|byte| byte.is_ascii_digit());
-        if of.as_mapping().is_some() || is_number {
-            return part(&of, &Value::from(name));
+        if operand.as_mapping().is_some() || is_number {
+            return index_value(&operand, &Value::from(name));
         }
-        Err(no_such_part(name))
+        Err(no_such_element(name))
     }
 
-    fn for_each(&self, it: &For, names: &Names<'_>, depth: usize) -> Outcome {
+    fn eval_for(&self, it: &ForExpression, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
         let mut values = Vec::new();
-        let pairs = self.pairs(&it.items, names, depth)?;
+        let pairs = self.eval_pairs(&it.collection, bindings, depth)?;
         if pairs.is_empty() && it.condition.is_some() {
             // The tools check the condition nevertheless.
-            return Err(ValueProblem::ToolOnly("the condition of an empty `for`"));
+            return Err(EvalError::Unsupported("the condition of an empty `for`"));
         }
         for pair in pairs {
-            self.budget.charge(STEP + it.value_name.len())?;
-            let names = Names {
-                own: &bound(it.key_name.as_deref(), &it.value_name, pair),
-                outer: Some(names),
+            self.limit.charge(STEP_COST + it.value_name.len())?;
+            let bindings = Bindings {
+                local: &bind_loop_variables(it.key_name.as_deref(), &it.value_name, pair),
+                outer: Some(bindings),
             };
             if let Some(condition) = &it.condition
-                && !bool(&self.value(condition, &names, depth)?)?
+                && !expect_bool(&self.eval(condition, &bindings, depth)?)?
             {
                 continue;
             }
             let key = match &it.key {
-                Some(key) => self.key(key, &names, depth)?,
+                Some(key) => self.eval_key(key, &bindings, depth)?,
                 None => Arc::default(),
             };
-            values.push((key, self.value(&it.value, &names, depth)?));
+            values.push((key, self.eval(&it.value, &bindings, depth)?));
         }
         if it.key.is_none() {
             return Ok(Value::tuple(values.into_iter().map(|(_, value)| value)));
@@ -313,85 +331,97 @@ impl<'e> Evaluation<'e> {
         }
         let single = |(key, mut values): (Arc<str>, Vec<Value>)| match values.pop() {
             Some(value) if values.is_empty() => Ok((key, value)),
-            _ => Err(ValueProblem::invalid("two values of a `for` have the same key")),
+            _ => Err(EvalError::invalid("two values of a `for` have the same key")),
         };
         let members = groups.into_iter().map(single);
         Ok(Value::object(members.collect::<Result<Vec<_>, _>>()?))
     }
 
     /// A single value is treated as a list with one item, and null as an empty list.
-    fn splat(&self, splat: &Splat, names: &Names<'_>, depth: usize) -> Outcome {
-        let of = self.value(&splat.of, names, depth)?;
-        let single = std::slice::from_ref(&of);
-        let single = if of.is_null() { &[] } else { single };
-        let (kind, items) = of.as_sequence().unwrap_or((Sequence::Tuple, single));
-        let is_whole = matches!(splat.each, Expression::Name(_));
-        let is_typed = items.is_empty() && kind != Sequence::Tuple && !is_whole;
-        if is_typed || of == Value::NullOf(Type::Unknown) {
+    fn eval_splat(&self, eval_splat: &Splat, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
+        let operand = self.eval(&eval_splat.source, bindings, depth)?;
+        let single = std::slice::from_ref(&operand);
+        let single = if operand.is_null() { &[] } else { single };
+        let (kind, items) = operand.as_sequence().unwrap_or((SequenceKind::Tuple, single));
+        let is_whole = matches!(eval_splat.each, Expression::Name(_));
+        let is_typed = items.is_empty() && kind != SequenceKind::Tuple && !is_whole;
+        if is_typed || operand == Value::TypedNull(Type::Unknown) {
             // The tools look up the attributes in the element type of the list.
-            return Err(ValueProblem::ToolOnly("the elements of an empty list"));
+            return Err(EvalError::Unsupported("the elements of an empty list"));
         }
         let each = |item: &Value| {
-            let names =
-                Names { own: &Members::from([(Arc::from("*"), item.clone())]), outer: Some(names) };
-            self.value(&splat.each, &names, depth)
+            let bindings = Bindings {
+                local: &ObjectMap::from([(Arc::from("*"), item.clone())]),
+                outer: Some(bindings),
+            };
+            self.eval(&eval_splat.each, &bindings, depth)
         };
         let items = items.iter().map(each).collect::<Result<Vec<_>, _>>()?;
-        Ok(Value::sequence(kind.in_order(), items))
+        Ok(Value::sequence(kind.to_ordered(), items))
     }
 
     /// Evaluates both results, because they are converted to a common type.
-    fn conditional(&self, it: &Conditional, names: &Names<'_>, depth: usize) -> Outcome {
-        let is_met = bool(&self.value(&it.condition, names, depth)?)?;
+    fn eval_conditional(
+        &self,
+        it: &Conditional,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
+        let is_met = expect_bool(&self.eval(&it.condition, bindings, depth)?)?;
         let (chosen, other) =
             if is_met { (&it.then, &it.otherwise) } else { (&it.otherwise, &it.then) };
-        let chosen = self.value(chosen, names, depth)?;
+        let chosen = self.eval(chosen, bindings, depth)?;
         // An error in the other result takes its type away, which changes all values except text.
         let strict =
-            Self { catches_errors: true, context: self.context.where_errors_pass(), ..*self };
-        let evaluation = if matches!(chosen, Value::Text(_)) { self } else { &strict };
-        let other = match evaluation.value(other, names, depth) {
-            Err(problem) if problem.is_invalid() && has_no_type(other) => return Ok(chosen),
+            Self { catches_errors: true, context: self.context.with_errors_ignored(), ..*self };
+        let evaluation = if matches!(chosen, Value::String(_)) { self } else { &strict };
+        let other = match evaluation.eval(other, bindings, depth) {
+            Err(problem) if problem.is_invalid() && has_unknown_type(other) => return Ok(chosen),
             Err(problem) if problem.is_invalid() => {
-                return Err(ValueProblem::ToolOnly("a conditional with an invalid result"));
+                return Err(EvalError::Unsupported("a conditional with an invalid result"));
             }
             other => other?,
         };
         let size = chosen.size().bytes.saturating_add(other.size().bytes);
-        self.budget.charge(size)?;
-        let common = match (Type::of(&chosen), Type::of(&other)) {
+        self.limit.charge(size)?;
+        let common = match (Type::for_value(&chosen), Type::for_value(&other)) {
             (_, Type::Any) => return Ok(chosen),
-            (Type::Any, of) => of,
-            (of, other) => Type::common(&[of, other])?,
+            (Type::Any, chosen_type) => chosen_type,
+            (chosen_type, other) => Type::unify(&[chosen_type, other])?,
         };
         chosen.convert(&common)
     }
 
-    fn call(&self, call: &Call, names: &Names<'_>, depth: usize) -> Outcome {
-        self.context.require()?;
-        let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
-        if self.catches_errors && UNPREDICTABLE.contains(&name) {
-            return Err(ValueProblem::ToolOnly(
+    fn eval_call(
+        &self,
+        eval_call: &FunctionCall,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
+        self.context.check_allowed()?;
+        let name = eval_call.name.strip_prefix("core::").unwrap_or(&eval_call.name);
+        if self.catches_errors && FUNCTIONS_WITH_INEXACT_ERRORS.contains(&name) {
+            return Err(EvalError::Unsupported(
                 "`templatefile` or `yamldecode` inside `try`, `can` or a result that is not chosen",
             ));
         }
         if self.catches_errors && name.starts_with("file") && self.files.is_in_package() {
             // The tools keep the modes in an archive, which can make a file unreadable.
-            return Err(ValueProblem::ToolOnly(
+            return Err(EvalError::Unsupported(
                 "a file of a package inside `try`, `can` or a result that is not chosen",
             ));
         }
         // These two evaluate their arguments themselves, because errors in them are allowed.
         match name {
-            "try" | "can" if call.expands_last => {
-                return Err(ValueProblem::ToolOnly("`try` or `can` with an expanded list"));
+            "try" | "can" if eval_call.expands_last => {
+                return Err(EvalError::Unsupported("`try` or `can` with an expanded list"));
             }
-            "try" => return self.first_valid(&call.arguments, names, depth),
-            "can" if call.arguments.len() != 1 => {
-                return Err(ValueProblem::invalid("`can` takes one argument"));
+            "try" => return self.eval_try(&eval_call.arguments, bindings, depth),
+            "can" if eval_call.arguments.len() != 1 => {
+                return Err(EvalError::invalid("`can` takes one argument"));
             }
             "can" => {
-                let value = self.first_valid(&call.arguments, names, depth);
+                let value = self.eval_try(&eval_call.arguments, bindings, depth);
                 return match value {
                     Err(problem) if !problem.is_invalid() => Err(problem),
                     value => Ok(value.is_ok().into()),
@@ -399,40 +429,45 @@ impl<'e> Evaluation<'e> {
             }
             _ => {}
         }
-        let arguments = call.arguments.iter();
-        let arguments = arguments.map(|it| self.value(it, names, depth));
+        let arguments = eval_call.arguments.iter();
+        let arguments = arguments.map(|it| self.eval(it, bindings, depth));
         let mut arguments = arguments.collect::<Result<Vec<_>, _>>()?;
-        if call.expands_last {
-            let Some(Value::Items(_, last)) = arguments.pop() else {
+        if eval_call.expands_last {
+            let Some(Value::Sequence(_, last)) = arguments.pop() else {
                 let message = "only a list can be expanded to arguments";
-                return Err(ValueProblem::invalid(message));
+                return Err(EvalError::invalid(message));
             };
-            self.budget.charge(last.len() * size_of::<Value>())?;
+            self.limit.charge(last.len() * size_of::<Value>())?;
             arguments.extend_from_slice(&last);
         }
         if let ("templatefile", [path, variables]) = (name, &arguments[..]) {
-            let path = text(path)?;
-            self.budget.charge_path(&path)?;
+            let path = expect_string(path)?;
+            self.limit.charge_path(&path)?;
             let content = String::from_utf8(self.files.read(&path)?);
             let content =
-                content.map_err(|_| ValueProblem::invalid("the template is not UTF-8 text"))?;
-            return self.rendered(&content, variables, depth);
+                content.map_err(|_| EvalError::invalid("the template is not UTF-8 text"))?;
+            return self.render_template(&content, variables, depth);
         }
-        let value = functions::call(name, &arguments, self.budget, self.files)?;
+        let value = functions::call(name, &arguments, self.limit, self.files)?;
         if self.catches_errors && name != "length" && arguments.iter().any(is_empty_and_typed) {
             // The tools may refuse the type of its elements, which is not known here.
             let what = "a function of an empty list inside `try` or `can`";
-            return Err(ValueProblem::ToolOnly(what));
+            return Err(EvalError::Unsupported(what));
         }
         Ok(value)
     }
 
     /// The first argument that the tool does not refuse.
-    fn first_valid(&self, arguments: &[Expression], names: &Names<'_>, depth: usize) -> Outcome {
-        let mut last = ValueProblem::invalid("`try` has no arguments");
-        let guarded = Self { catches_errors: true, ..*self };
+    fn eval_try(
+        &self,
+        arguments: &[Expression],
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
+        let mut last = EvalError::invalid("`try` has no arguments");
+        let catching = Self { catches_errors: true, ..*self };
         for argument in arguments {
-            match guarded.value(argument, names, depth) {
+            match catching.eval(argument, bindings, depth) {
                 Err(problem) if problem.is_invalid() => last = problem,
                 value => return value,
             }
@@ -441,129 +476,139 @@ impl<'e> Evaluation<'e> {
     }
 
     /// Renders a template from a file or string, which can only use its own variables.
-    fn rendered(&self, template: &str, variables: &Value, depth: usize) -> Outcome {
-        let Value::Members(_, members) = variables else {
-            return Err(ValueProblem::invalid("the variables must be an object"));
+    fn render_template(&self, template: &str, variables: &Value, depth: usize) -> EvalResult {
+        let Value::Mapping(_, members) = variables else {
+            return Err(EvalError::invalid("the variables must be an object"));
         };
         // Parsing takes much longer than reading.
-        self.budget.charge(template.len().saturating_mul(8))?;
+        self.limit.charge(template.len().saturating_mul(8))?;
         let template =
-            parse_template(template).map_err(|_| ValueProblem::ToolOnly("an invalid template"))?;
-        let names = Names { own: members, outer: None };
+            parse_template(template).map_err(|_| EvalError::Unsupported("an invalid template"))?;
+        let bindings = Bindings { local: members, outer: None };
         let inner = Self { references: &NoReferences, ..*self };
-        inner.value(&template, &names, depth)
+        inner.eval(&template, &bindings, depth)
     }
 }
 
 /// Whether the type of an invalid expression is unknown to the tools. For `[upper()]`, for example,
 /// they know it.
-fn has_no_type(expression: &Expression) -> bool {
+fn has_unknown_type(expression: &Expression) -> bool {
     // The valid parts of a collection keep their types.
-    let has_no_parts = |of: &Expression| {
-        matches!(of, Expression::Name(_)) || *of == Expression::List(Vec::new()) || has_no_type(of)
+    let has_no_parts = |operand: &Expression| {
+        matches!(operand, Expression::Name(_))
+            || *operand == Expression::List(Vec::new())
+            || has_unknown_type(operand)
     };
-    if let Expression::Index(of, key) = expression {
-        return matches!(**key, Expression::Number(_)) && has_no_parts(of);
+    if let Expression::Index(operand, key) = expression {
+        return matches!(**key, Expression::Number(_)) && has_no_parts(operand);
     }
-    matches!(expression, Expression::Attribute(of, _) if has_no_parts(of))
+    matches!(expression, Expression::Attribute(operand, _) if has_no_parts(operand))
         || matches!(expression, Expression::Call(_))
 }
 
 /// The names bound by a `for`, with their values.
-fn bound(key_name: Option<&str>, value_name: &str, (key, value): (Value, Value)) -> Members {
+fn bind_loop_variables(
+    key_name: Option<&str>,
+    value_name: &str,
+    (key, value): (Value, Value),
+) -> ObjectMap {
     let key = key_name.map(|name| (Arc::from(name), key));
     key.into_iter().chain([(Arc::from(value_name), value)]).collect()
 }
 
 /// The keys and values that a `for` iterates over. The keys of a list are its indexes, those of a
 /// set its items.
-fn pairs(value: &Value) -> Result<Vec<(Value, Value)>, ValueProblem> {
+fn key_value_pairs(value: &Value) -> Result<Vec<(Value, Value)>, EvalError> {
     match value {
-        Value::Items(Sequence::Set, items) => {
+        Value::Sequence(SequenceKind::Set, items) => {
             let pair = |item: &Value| (item.clone(), item.clone());
             Ok(items.iter().map(pair).collect())
         }
-        Value::Items(_, items) => {
+        Value::Sequence(_, items) => {
             let items = items.iter().enumerate();
-            Ok(items.map(|(at, item)| (Value::number(at), item.clone())).collect())
+            Ok(items.map(|(index, item)| (Value::number(index), item.clone())).collect())
         }
-        Value::Members(_, members) => {
+        Value::Mapping(_, members) => {
             let pair =
-                |(key, value): (&Arc<str>, &Value)| (Value::Text(key.clone()), value.clone());
+                |(key, value): (&Arc<str>, &Value)| (Value::String(key.clone()), value.clone());
             Ok(members.iter().map(pair).collect())
         }
-        Value::Null | Value::NullOf(_) | Value::Bool(_) | Value::Number(_) | Value::Text(_) => {
-            let message = format!("{} has no items", value.kind());
-            Err(ValueProblem::Invalid(message))
+        Value::Null
+        | Value::TypedNull(_)
+        | Value::Bool(_)
+        | Value::Number(_)
+        | Value::String(_) => {
+            let message = format!("{} has no items", value.type_name());
+            Err(EvalError::Invalid(message))
         }
     }
 }
 
-fn part(of: &Value, key: &Value) -> Outcome {
-    let found = match of {
-        Value::Items(Sequence::List | Sequence::Tuple, items) => {
-            let at = key.as_number()?.as_integer();
-            let at = at.and_then(|at| usize::try_from(at).ok());
-            at.and_then(|at| items.get(at))
+fn index_value(operand: &Value, key: &Value) -> EvalResult {
+    let element = match operand {
+        Value::Sequence(SequenceKind::List | SequenceKind::Tuple, items) => {
+            let index = key.to_number()?.as_integer();
+            let index = index.and_then(|index| usize::try_from(index).ok());
+            index.and_then(|index| items.get(index))
         }
-        Value::Members(_, members) => members.get(&text(key)?),
-        Value::Items(Sequence::Set, _)
+        Value::Mapping(_, members) => members.get(&expect_string(key)?),
+        Value::Sequence(SequenceKind::Set, _)
         | Value::Null
-        | Value::NullOf(_)
+        | Value::TypedNull(_)
         | Value::Bool(_)
         | Value::Number(_)
-        | Value::Text(_) => None,
+        | Value::String(_) => None,
     };
-    let name = key.as_text().unwrap_or_default();
-    found.cloned().ok_or_else(|| no_such_part(&name))
+    let name = key.to_text().unwrap_or_default();
+    element.cloned().ok_or_else(|| no_such_element(&name))
 }
 
 /// The problem if the result of a calculation is not exact.
-pub(super) const ROUNDED: ValueProblem = ValueProblem::ToolOnly("a rounded result");
+pub(super) const INEXACT_RESULT: EvalError = EvalError::Unsupported("a rounded result");
 
-fn combined(operator: BinaryOperator, left: &Value, right: &Value) -> Outcome {
-    let compare = || Ok(left.as_number()?.cmp(&right.as_number()?));
+fn apply_binary(operator: BinaryOperator, left: &Value, right: &Value) -> EvalResult {
+    let compare = || Ok(left.to_number()?.cmp(&right.to_number()?));
     let compute = |compute: fn(Number, Number) -> Option<Number>| {
-        let result = compute(left.as_number()?, right.as_number()?);
-        result.map(Value::from).ok_or(ROUNDED)
+        let result = compute(left.to_number()?, right.to_number()?);
+        result.map(Value::from).ok_or(INEXACT_RESULT)
     };
     let result = match operator {
-        BinaryOperator::Or => bool(left)? | bool(right)?,
-        BinaryOperator::And => bool(left)? & bool(right)?,
+        BinaryOperator::Or => expect_bool(left)? | expect_bool(right)?,
+        BinaryOperator::And => expect_bool(left)? & expect_bool(right)?,
         BinaryOperator::Equal => left.equals(right)?,
         BinaryOperator::NotEqual => !left.equals(right)?,
         BinaryOperator::Less => compare()?.is_lt(),
         BinaryOperator::LessOrEqual => compare()?.is_le(),
         BinaryOperator::Greater => compare()?.is_gt(),
         BinaryOperator::GreaterOrEqual => compare()?.is_ge(),
-        BinaryOperator::Add => return compute(Number::add),
-        BinaryOperator::Subtract => return compute(Number::subtract),
-        BinaryOperator::Multiply => return compute(Number::multiply),
-        BinaryOperator::Divide => return compute(Number::divide),
-        BinaryOperator::Remainder => return compute(Number::remainder),
+        BinaryOperator::Add => return compute(Number::checked_add),
+        BinaryOperator::Subtract => return compute(Number::checked_sub),
+        BinaryOperator::Multiply => return compute(Number::checked_mul),
+        BinaryOperator::Divide => return compute(Number::checked_div),
+        BinaryOperator::Remainder => return compute(Number::checked_rem),
     };
     Ok(result.into())
 }
 
-fn text(value: &Value) -> Result<Arc<str>, ValueProblem> {
-    value.as_text().ok_or_else(|| mismatch(value, "a string"))
+fn expect_string(value: &Value) -> Result<Arc<str>, EvalError> {
+    value.to_text().ok_or_else(|| type_mismatch(value, "a string"))
 }
 
-fn bool(value: &Value) -> Result<bool, ValueProblem> {
-    value.as_bool().ok_or_else(|| mismatch(value, "a bool"))
+fn expect_bool(value: &Value) -> Result<bool, EvalError> {
+    value.to_bool().ok_or_else(|| type_mismatch(value, "a bool"))
 }
 
-fn no_such_part(name: &str) -> ValueProblem {
+fn no_such_element(name: &str) -> EvalError {
     let message = format!("the attribute or element `{}` does not exist", name.escape_debug());
-    ValueProblem::Invalid(message)
+    EvalError::Invalid(message)
 }
 
 /// Whether a value is a list or set without items.
 fn is_empty_and_typed(value: &Value) -> bool {
-    value.as_sequence().is_some_and(|(kind, items)| kind != Sequence::Tuple && items.is_empty())
+    value.as_sequence().is_some_and(|(kind, items)| kind != SequenceKind::Tuple && items.is_empty())
 }
 
-fn not_static(name: &str) -> ValueProblem {
+fn not_static(name: &str) -> EvalError {
     let name = name.to_owned();
-    ValueProblem::NotStatic { name }
+    EvalError::NotStatic { name }
 }

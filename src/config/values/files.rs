@@ -3,7 +3,7 @@
 //!
 //! The contents of these files can become part of a source and thereby reach a server. Known
 //! attacks, and the answer to each:
-//! - *A path or link to a file of this machine*: nothing outside of the [`Boundary`] is read, and
+//! - *A path or link to a file of this machine*: nothing outside of the [`ReadRoot`] is read, and
 //!   expressions cannot find out whether such a file exists.
 //! - *A file in the checkout that an outsider could not read*, e.g. `.git/config`, where CI stores
 //!   a token, or a state with passwords: refused.
@@ -13,88 +13,93 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use super::problem::ValueProblem;
+use super::problem::EvalError;
 use crate::address::clean_path;
-use crate::disk::Boundary;
+use crate::disk::ReadRoot;
 use crate::document::MAX_HCL_BYTES;
 
-const SECRETS: &str = "it may contain secrets";
+const MAY_CONTAIN_SECRETS: &str = "it may contain secrets";
 /// Part of the names of all state files.
-const STATE: &str = ".tfstate";
+const STATE_SUFFIX: &str = ".tfstate";
 
 /// The files that an expression may read.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(in crate::config) struct Files {
+pub(in crate::config) struct FileAccess {
     /// The directory of the root module, from which relative paths start.
     pub(in crate::config) base: PathBuf,
     /// The boundary for reading. Without it, no files are read.
-    pub(in crate::config) within: Option<Boundary>,
+    pub(in crate::config) boundary: Option<ReadRoot>,
 }
 
-impl Files {
+impl FileAccess {
     pub(crate) fn is_in_package(&self) -> bool {
-        self.within.as_ref().is_some_and(Boundary::is_in_package)
+        self.boundary.as_ref().is_some_and(ReadRoot::is_in_package)
     }
 
     /// `path` as an absolute path, without resolving links.
-    pub(crate) fn absolute(&self, path: &str) -> Result<String, ValueProblem> {
+    pub(crate) fn absolute(&self, path: &str) -> Result<String, EvalError> {
         if !self.base.is_absolute() {
-            return Err(ValueProblem::ToolOnly("the current directory"));
+            return Err(EvalError::Unsupported("the current directory"));
         }
-        Ok(clean_path(&crate::disk::with_slashes(&self.base.join(path))))
+        Ok(clean_path(&crate::disk::to_slash_string(&self.base.join(path))))
     }
 
     /// The file at `path` with links resolved, or `None` if it does not exist.
-    pub(crate) fn find(&self, path: &str) -> Result<Option<PathBuf>, ValueProblem> {
-        let refused =
-            |reason: &str| ValueProblem::File { path: path.to_owned(), reason: reason.to_owned() };
-        let outside = || refused("it is outside the repository or package of its module");
-        let within = self.within.as_ref().ok_or_else(outside)?;
+    pub(crate) fn find(&self, path: &str) -> Result<Option<PathBuf>, EvalError> {
+        let denied = |reason: &str| EvalError::FileDenied {
+            path: path.to_owned(),
+            reason: reason.to_owned(),
+        };
+        let outside = || denied("it is outside the repository or package of its module");
+        let boundary = self.boundary.as_ref().ok_or_else(outside)?;
         // The tools expand `~` to the home directory.
-        if path.starts_with('~') || !within.names(&self.base, path) {
+        if path.starts_with('~') || !boundary.contains_lexically(&self.base, path) {
             return Err(outside());
         }
         let file = self.base.join(clean_path(path));
         let Some(nearest) = nearest_existing(&file)? else {
             return Ok(None);
         };
-        let target = within.resolve(nearest).map_err(|_| outside())?;
+        let target = boundary.resolve(nearest).map_err(|_| outside())?;
         // A missing file counts, too: it may be there when the tools run.
-        let whole = target.join(file.strip_prefix(nearest).unwrap_or(&file));
-        let below = within.below(&whole).to_string_lossy().to_lowercase();
-        if within.is_closed(&whole) || below.contains(STATE) {
-            return Err(refused(SECRETS));
+        let full_path = target.join(file.strip_prefix(nearest).unwrap_or(&file));
+        let relative = boundary.relative_path(&full_path).to_string_lossy().to_lowercase();
+        if boundary.is_denied(&full_path) || relative.contains(STATE_SUFFIX) {
+            return Err(denied(MAY_CONTAIN_SECRETS));
         }
-        if within.is_lost_in_copy(nearest) {
-            return Err(refused("the tools leave hidden files out of copies of a package"));
+        if boundary.has_hidden_component(nearest) {
+            return Err(denied("the tools leave hidden files out of copies of a package"));
         }
         Ok((nearest == file && target.is_file()).then_some(target))
     }
 
     /// Whether the file exists. Anything else in its place is an error in the tools.
-    pub(crate) fn exists(&self, path: &str) -> Result<bool, ValueProblem> {
+    pub(crate) fn exists(&self, path: &str) -> Result<bool, EvalError> {
         if self.find(path)?.is_some() {
             return Ok(true);
         }
         match self.base.join(clean_path(path)).metadata() {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
-            Err(_) => Err(ValueProblem::ToolOnly("whether this file exists")),
-            Ok(_) => Err(ValueProblem::Invalid(format!("`{}` is not a file", path.escape_debug()))),
+            Err(_) => Err(EvalError::Unsupported("whether this file exists")),
+            Ok(_) => Err(EvalError::Invalid(format!("`{}` is not a file", path.escape_debug()))),
         }
     }
 
-    pub(crate) fn read(&self, path: &str) -> Result<Vec<u8>, ValueProblem> {
+    pub(crate) fn read(&self, path: &str) -> Result<Vec<u8>, EvalError> {
         let Some(file) = self.find(path)? else {
             let message = format!("the file `{}` does not exist", path.escape_debug());
-            return Err(ValueProblem::Invalid(message));
+            return Err(EvalError::Invalid(message));
         };
-        let unreadable = |error: crate::disk::DiskError| ValueProblem::File {
+        let unreadable = |error: crate::disk::DiskError| EvalError::FileDenied {
             path: path.to_owned(),
             reason: error.source.to_string(),
         };
         let bytes = crate::disk::read_capped(&file, MAX_HCL_BYTES).map_err(unreadable)?;
-        if is_state(&bytes) {
-            return Err(ValueProblem::File { path: path.to_owned(), reason: SECRETS.to_owned() });
+        if is_state_file(&bytes) {
+            return Err(EvalError::FileDenied {
+                path: path.to_owned(),
+                reason: MAY_CONTAIN_SECRETS.to_owned(),
+            });
         }
         Ok(bytes)
     }
@@ -102,12 +107,12 @@ impl Files {
 
 /// The path itself, or else the last of its directories that exists. The tools use shorter, relative paths,
 /// so other errors than a missing file say nothing about what they find.
-fn nearest_existing(path: &Path) -> Result<Option<&Path>, ValueProblem> {
-    for step in path.ancestors() {
-        match step.symlink_metadata().map_err(|error| error.kind()) {
-            Ok(_) => return Ok(Some(step)),
+fn nearest_existing(path: &Path) -> Result<Option<&Path>, EvalError> {
+    for ancestor in path.ancestors() {
+        match ancestor.symlink_metadata().map_err(|error| error.kind()) {
+            Ok(_) => return Ok(Some(ancestor)),
             Err(ErrorKind::NotFound | ErrorKind::NotADirectory) => {}
-            Err(_) => return Err(ValueProblem::ToolOnly("whether this file exists")),
+            Err(_) => return Err(EvalError::Unsupported("whether this file exists")),
         }
     }
     Ok(None)
@@ -115,7 +120,7 @@ fn nearest_existing(path: &Path) -> Result<Option<&Path>, ValueProblem> {
 
 /// Whether a file is a state under another name, such as a `backend "local"` can choose, or what
 /// `terraform show -json` prints of a state or plan.
-pub(in crate::config) fn is_state(bytes: &[u8]) -> bool {
+pub(in crate::config) fn is_state_file(bytes: &[u8]) -> bool {
     if !bytes.trim_ascii_start().starts_with(b"{") {
         return false;
     }
@@ -133,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_is_read_that_a_copy_of_the_package_lacks() {
+    fn hidden_files_of_a_package_are_not_read() {
         let dir = tempfile::tempdir().unwrap();
         let package = dir.path().join(".cache/package");
         fs::create_dir_all(package.join(".dir")).unwrap();
@@ -143,9 +148,9 @@ mod tests {
         for (link, text) in [("to", ".file"), (".link", "plain"), ("through", ".dir/../plain")] {
             symlink(text, package.join(link)).unwrap();
         }
-        let files = Files { within: Some(Boundary::of_package(&package)), base: package };
+        let files = FileAccess { boundary: Some(ReadRoot::for_package(&package)), base: package };
         for path in [".file", ".dir/a", "to", ".link", "through"] {
-            assert!(matches!(files.exists(path), Err(ValueProblem::File { .. })), "{path}");
+            assert!(matches!(files.exists(path), Err(EvalError::FileDenied { .. })), "{path}");
         }
         assert_eq!((files.exists("plain"), files.exists(".none")), (Ok(true), Ok(false)));
     }
@@ -174,8 +179,8 @@ mod tests {
         symlink("../..", root.join("up")).unwrap();
         symlink("../.git", root.join("git")).unwrap();
         symlink("a", root.join("near")).unwrap();
-        let within = Some(Boundary::of(&dir.path().join("repository")));
-        let files = Files { within, base: root };
+        let boundary = Some(ReadRoot::new(&dir.path().join("repository")));
+        let files = FileAccess { boundary, base: root };
         for path in ["a", "./sub/../a", "near", "../beside"] {
             assert_eq!(files.read(path), Ok(b"x".to_vec()), "{path}");
         }
@@ -199,12 +204,12 @@ mod tests {
             ".terraform/terraform.tfstate",
         ] {
             let problem = files.find(path);
-            let is_refused = matches!(problem, Err(ValueProblem::File { .. }));
+            let is_refused = matches!(problem, Err(EvalError::FileDenied { .. }));
             // On some file systems, `.GIT` is a different name.
             let is_absent = path.contains("GIT") && problem == Ok(None);
             assert!(is_refused || is_absent, "{path}: {problem:?}");
         }
-        assert!(matches!(files.read("state.json"), Err(ValueProblem::File { .. })));
+        assert!(matches!(files.read("state.json"), Err(EvalError::FileDenied { .. })));
         for path in ["missing", "sub", "a/b"] {
             assert_eq!(files.find(path), Ok(None), "{path}");
         }
@@ -213,7 +218,7 @@ mod tests {
             assert!(files.exists(path).is_err(), "{path}");
         }
         let too_long = files.read(&"sub/".repeat(1024));
-        assert!(matches!(too_long, Err(ValueProblem::ToolOnly(_))), "{too_long:?}");
-        assert!(Files::default().find("a").is_err());
+        assert!(matches!(too_long, Err(EvalError::Unsupported(_))), "{too_long:?}");
+        assert!(FileAccess::default().find("a").is_err());
     }
 }

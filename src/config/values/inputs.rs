@@ -2,62 +2,62 @@
 
 use std::collections::BTreeMap;
 
-use super::evaluation::Outcome;
-use super::files::Files;
-use super::problem::{ValueProblem, Withheld};
+use super::evaluation::EvalResult;
+use super::files::FileAccess;
+use super::problem::{EvalError, ValueRestriction};
 
 /// A value for a variable.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(in crate::config) enum Given {
+pub(in crate::config) enum InputValue {
     /// Evaluated where it was written.
-    Value(Outcome),
+    Evaluated(EvalResult),
     /// A text from the command line or environment. The type of the variable decides how it is
     /// parsed.
-    Text(String),
+    Unparsed(String),
 }
 
 /// Everything that a module's expressions can use besides its own declarations.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Inputs {
+pub struct ModuleInputs {
     /// By name of the variable.
-    pub(in crate::config) variables: BTreeMap<String, Given>,
+    pub(in crate::config) variables: BTreeMap<String, InputValue>,
     /// The reason why all other variables are unknown instead of having their defaults.
-    pub(in crate::config) unread: Option<Withheld>,
+    pub(in crate::config) unknown_reason: Option<ValueRestriction>,
     /// The module's directory as in the tool: the value of `path.module`.
     pub(in crate::config) module_path: String,
     /// The name of the workspace, or why it may not be used.
-    pub(in crate::config) workspace: Result<String, Withheld>,
-    pub(in crate::config) files: Files,
+    pub(in crate::config) workspace: Result<String, ValueRestriction>,
+    pub(in crate::config) files: FileAccess,
 }
 
 /// The directory of the root module, relative to itself.
 const ROOT: &str = ".";
 
-impl Inputs {
+impl ModuleInputs {
     /// The inputs of a root module without variable values, in the default workspace.
-    pub fn of_root() -> Self {
+    pub fn for_root() -> Self {
         Self {
             variables: BTreeMap::new(),
-            unread: None,
+            unknown_reason: None,
             module_path: ROOT.to_owned(),
             workspace: Ok("default".to_owned()),
-            files: Files::default(),
+            files: FileAccess::default(),
         }
     }
 
     /// Removes all values, because a later source may replace them but cannot be used.
-    pub(in crate::config) fn forget(&mut self, reason: Withheld) {
+    pub(in crate::config) fn mark_all_unknown(&mut self, reason: ValueRestriction) {
         self.variables.clear();
-        self.unread = Some(reason);
+        self.unknown_reason = Some(reason);
     }
 
-    pub(super) fn is_of_root(&self) -> bool {
+    pub(super) fn is_root(&self) -> bool {
         self.module_path == ROOT
     }
 }
 
-impl Given {
-    pub(in crate::config) fn withheld(reason: Withheld) -> Self {
-        Self::Value(Err(ValueProblem::Withheld(reason)))
+impl InputValue {
+    pub(in crate::config) fn restricted(reason: ValueRestriction) -> Self {
+        Self::Evaluated(Err(EvalError::Restricted(reason)))
     }
 }

@@ -16,13 +16,13 @@ mod types;
 mod value;
 mod variable;
 
-pub(in crate::config) use files::{Files, is_state};
-pub(in crate::config) use given::values_of_file;
-pub(in crate::config) use inputs::Given;
-pub use inputs::Inputs;
-pub use problem::{ValueProblem, Withheld};
-pub(in crate::config) use scope::Scope;
-pub(in crate::config) use text::{ExpressionText, JsonStrings};
+pub(in crate::config) use files::{FileAccess, is_state_file};
+pub(in crate::config) use given::parse_tfvars;
+pub(in crate::config) use inputs::InputValue;
+pub use inputs::ModuleInputs;
+pub use problem::{EvalError, ValueRestriction};
+pub(in crate::config) use scope::EvalScope;
+pub(in crate::config) use text::{ExpressionText, JsonStringMode};
 pub(in crate::config) use value::Value;
 pub(in crate::config) use variable::Variable;
 

@@ -6,17 +6,17 @@ use std::path::PathBuf;
 use crate::address::Tool;
 
 /// In characters, with the words around it.
-const LONGEST_QUOTE: usize = 500;
+const MAX_QUOTED_CHARS: usize = 500;
 
 /// Why a value is unknown.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum ValueProblem {
+pub enum EvalError {
     /// The tool refuses the expression too, except inside `try` or `can`.
     #[error("{0}")]
     Invalid(String),
     /// The tool refuses the definition of a name, even inside `try`.
     #[error("`{}` is invalid: {message}", name.escape_debug())]
-    Definition {
+    InvalidDefinition {
         /// A variable or local value.
         name: String,
         message: String,
@@ -25,13 +25,13 @@ pub enum ValueProblem {
     NoValue {
         variable: String,
         /// Whether the variable belongs to the root module.
-        is_of_root: bool,
+        is_root: bool,
     },
     /// The tool only allows constants in sources.
     #[error("the variable `{}` is not a constant", variable.escape_debug())]
     NotConstant { variable: String },
     #[error("`{}` is sensitive or ephemeral, so a source cannot use it", name.escape_debug())]
-    Guarded {
+    Sensitive {
         /// The variable or function.
         name: String,
     },
@@ -43,18 +43,18 @@ pub enum ValueProblem {
     },
     /// A function that is unknown or whose result changes.
     #[error("`provender` does not support the function `{}`", name.escape_debug())]
-    Function { name: String },
+    UnsupportedFunction { name: String },
     /// The tools have their own way to compute it, which may change with their version.
     #[error("cannot compute {0} exactly as the tool does")]
-    ToolOnly(&'static str),
+    Unsupported(&'static str),
     #[error("it uses the file `{}`, which `provender` does not read: {reason}", path.escape_debug())]
-    File {
+    FileDenied {
         /// The path in the expression.
         path: String,
         reason: String,
     },
     #[error("`{}` depends on itself", name.escape_debug())]
-    Circle {
+    Cycle {
         /// A local value.
         name: String,
     },
@@ -62,12 +62,12 @@ pub enum ValueProblem {
     TooLarge,
     /// There is a value, but it may not be used.
     #[error("it depends on {0}")]
-    Withheld(Withheld),
+    Restricted(ValueRestriction),
 }
 
 /// Why a variable's value may not be used in module sources.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Withheld {
+pub enum ValueRestriction {
     /// The value comes from the environment, but the repository chose the tool and thereby what is
     /// evaluated.
     Environment {
@@ -75,16 +75,16 @@ pub enum Withheld {
         variable: String,
     },
     /// The value is in a linked file outside the repository (promise 5).
-    Outside { file: PathBuf },
+    ExternalFile { file: PathBuf },
     /// The value may come from a variables file that is not read.
-    File { file: PathBuf, reason: String },
+    UnreadableFile { file: PathBuf, reason: String },
     /// The value may come from an environment variable with arguments, which cannot be split into words.
-    Arguments { variable: &'static str },
+    UnparsableArguments { variable: &'static str },
     /// The file that selects the workspace is not read.
-    Workspace { file: PathBuf },
+    UnreadableWorkspace { file: PathBuf },
 }
 
-impl fmt::Display for Withheld {
+impl fmt::Display for ValueRestriction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Environment { variable } => {
@@ -94,20 +94,20 @@ impl fmt::Display for Withheld {
                     variable.escape_debug()
                 )
             }
-            Self::Outside { file } => {
+            Self::ExternalFile { file } => {
                 write!(
                     f,
                     "a value in `{}`, which is linked from outside the repository",
                     file.display()
                 )
             }
-            Self::File { file, reason } => {
+            Self::UnreadableFile { file, reason } => {
                 write!(f, "values in `{}`, which is ignored: {reason}", file.display())
             }
-            Self::Arguments { variable } => {
+            Self::UnparsableArguments { variable } => {
                 write!(f, "values in `{variable}`, which has an open quote or a shell operator")
             }
-            Self::Workspace { file } => {
+            Self::UnreadableWorkspace { file } => {
                 write!(
                     f,
                     "the workspace, but `{}` is not a regular file with a name",
@@ -118,13 +118,13 @@ impl fmt::Display for Withheld {
     }
 }
 
-impl ValueProblem {
+impl EvalError {
     pub(crate) fn invalid(message: impl Into<String>) -> Self {
         Self::Invalid(message.into())
     }
 
     /// Adds the name of the function that reports the problem.
-    pub(crate) fn within(self, function: &str) -> Self {
+    pub(crate) fn in_function(self, function: &str) -> Self {
         if let Self::Invalid(message) = self {
             return Self::Invalid(format!("`{function}`: {message}"));
         }
@@ -132,32 +132,33 @@ impl ValueProblem {
     }
 
     /// Marks this as a problem in the definition of `name`.
-    pub(crate) fn of(self, name: &str) -> Self {
+    pub(crate) fn in_definition(self, name: &str) -> Self {
         if let Self::Invalid(message) = self {
             let name = name.to_owned();
-            return Self::Definition { name, message };
+            return Self::InvalidDefinition { name, message };
         }
         self
     }
 
     /// The same problem with short texts. Every reference to a value that has a problem copies it, and the
     /// texts quote the configuration.
-    pub(crate) fn shortened(mut self) -> Self {
+    pub(crate) fn truncate(mut self) -> Self {
         let texts = match &mut self {
             Self::Invalid(text)
             | Self::NoValue { variable: text, .. }
             | Self::NotConstant { variable: text }
-            | Self::Guarded { name: text }
+            | Self::Sensitive { name: text }
             | Self::NotStatic { name: text }
-            | Self::Function { name: text }
-            | Self::Circle { name: text } => vec![text],
-            Self::Definition { name, message: text } | Self::File { path: name, reason: text } => {
+            | Self::UnsupportedFunction { name: text }
+            | Self::Cycle { name: text } => vec![text],
+            Self::InvalidDefinition { name, message: text }
+            | Self::FileDenied { path: name, reason: text } => {
                 vec![name, text]
             }
-            Self::ToolOnly(_) | Self::TooLarge | Self::Withheld(_) => Vec::new(),
+            Self::Unsupported(_) | Self::TooLarge | Self::Restricted(_) => Vec::new(),
         };
         for text in texts {
-            if let Some((end, _)) = text.char_indices().nth(LONGEST_QUOTE) {
+            if let Some((end, _)) = text.char_indices().nth(MAX_QUOTED_CHARS) {
                 text.replace_range(end.., "…");
             }
         }
@@ -173,7 +174,7 @@ impl ValueProblem {
         let hint = match self {
             Self::NoValue {
                 variable,
-                is_of_root: true,
+                is_root: true,
             } => format!(
                 "set it with `--var {0}=VALUE`, with `--var-file FILE` or in `terraform.tfvars`",
                 variable.escape_debug()
@@ -188,28 +189,28 @@ impl ValueProblem {
                 }
                 Tool::Tofu => "remove `const = false` from its declaration".to_owned(),
             },
-            Self::Withheld(Withheld::Environment { .. }) => {
+            Self::Restricted(ValueRestriction::Environment { .. }) => {
                 format!("allow it with `--tool {tool}` or `PROVENDER_TOOL={tool}`")
             }
-            Self::Withheld(Withheld::Outside { .. }) => {
+            Self::Restricted(ValueRestriction::ExternalFile { .. }) => {
                 "use a literal source, set a variable with `--var`, or copy the file into the repository; in a copy without `.git`, run `git init` in its top directory".to_owned()
             }
-            Self::Withheld(Withheld::File { .. }) => "correct the file".to_owned(),
-            Self::Withheld(Withheld::Arguments { .. }) => {
+            Self::Restricted(ValueRestriction::UnreadableFile { .. }) => "correct the file".to_owned(),
+            Self::Restricted(ValueRestriction::UnparsableArguments { .. }) => {
                 "put arguments with characters such as `;` and `(` in single quotes".to_owned()
             }
-            Self::Withheld(Withheld::Workspace { .. }) => {
+            Self::Restricted(ValueRestriction::UnreadableWorkspace { .. }) => {
                 "delete that file, or select the workspace with `TF_WORKSPACE`".to_owned()
             }
-            Self::Invalid(_) | Self::Definition { .. } => {
+            Self::Invalid(_) | Self::InvalidDefinition { .. } => {
                 "correct the expression or the file that sets the value".to_owned()
             }
-            Self::Guarded { .. }
+            Self::Sensitive { .. }
             | Self::NotStatic { .. }
-            | Self::Function { .. }
-            | Self::ToolOnly(_)
-            | Self::File { .. }
-            | Self::Circle { .. }
+            | Self::UnsupportedFunction { .. }
+            | Self::Unsupported(_)
+            | Self::FileDenied { .. }
+            | Self::Cycle { .. }
             | Self::TooLarge => {
                 "use a literal source, or only variables, locals and functions with known values"
                     .to_owned()

@@ -7,30 +7,30 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-use super::budget::Budget;
-use super::evaluation::{Evaluation, Outcome, References};
-use super::inputs::{Given, Inputs};
-use super::problem::ValueProblem;
+use super::budget::CostLimit;
+use super::evaluation::{EvalResult, Evaluator, ReferenceResolver};
+use super::inputs::{InputValue, ModuleInputs};
+use super::problem::EvalError;
 use super::text::ExpressionText;
 use super::value::Value;
 use super::variable::Variable;
 use crate::address::Tool;
 
 /// The names in a module and their values.
-pub(in crate::config) struct Scope<'s> {
+pub(in crate::config) struct EvalScope<'s> {
     tool: Tool,
-    inputs: &'s Inputs,
+    inputs: &'s ModuleInputs,
     variables: &'s BTreeMap<String, Variable>,
     locals: &'s BTreeMap<String, ExpressionText>,
     /// Values by name. While a value is being evaluated, it is stored as a circular reference.
-    known: RefCell<BTreeMap<String, Outcome>>,
-    budget: Budget,
+    cache: RefCell<BTreeMap<String, EvalResult>>,
+    limit: CostLimit,
 }
 
-impl<'s> Scope<'s> {
+impl<'s> EvalScope<'s> {
     pub(in crate::config) fn new(
         tool: Tool,
-        inputs: &'s Inputs,
+        inputs: &'s ModuleInputs,
         variables: &'s BTreeMap<String, Variable>,
         locals: &'s BTreeMap<String, ExpressionText>,
     ) -> Self {
@@ -39,37 +39,37 @@ impl<'s> Scope<'s> {
             inputs,
             variables,
             locals,
-            known: RefCell::default(),
-            budget: Budget::default(),
+            cache: RefCell::default(),
+            limit: CostLimit::default(),
         }
     }
 
-    pub(in crate::config) fn evaluate(&self, text: &ExpressionText) -> Outcome {
+    pub(in crate::config) fn evaluate(&self, text: &ExpressionText) -> EvalResult {
         self.evaluate_at(text, 0)
     }
 
     /// Evaluates the source of a call. Terraform before 1.15 takes one in a JSON file as it is written. These
     /// versions refuse a module in which a variable has `const`.
-    pub(in crate::config) fn evaluate_source(&self, text: &ExpressionText) -> Outcome {
+    pub(in crate::config) fn evaluate_source(&self, text: &ExpressionText) -> EvalResult {
         let is_for_new_versions = || self.variables.values().any(|it| it.is_const.is_some());
         if self.tool == Tool::Terraform && text.is_json_template() && !is_for_new_versions() {
-            return Err(ValueProblem::ToolOnly("a template in a JSON file"));
+            return Err(EvalError::Unsupported("a template in a JSON file"));
         }
-        self.evaluate(text)?.certain()
+        self.evaluate(text)?.check_normalization()
     }
 
-    fn evaluate_at(&self, text: &ExpressionText, depth: usize) -> Outcome {
-        let expression = text.parse(&self.budget)?;
-        let evaluation = Evaluation::new(self, &self.inputs.files, &self.budget);
-        evaluation.evaluate(&expression, depth).map_err(ValueProblem::shortened)
+    fn evaluate_at(&self, text: &ExpressionText, depth: usize) -> EvalResult {
+        let expression = text.parse(&self.limit)?;
+        let evaluator = Evaluator::new(self, &self.inputs.files, &self.limit);
+        evaluator.evaluate(&expression, depth).map_err(EvalError::truncate)
     }
 
     /// Charges for copies that outlive the evaluation.
-    pub(in crate::config) fn charge(&self, bytes: usize) -> Result<(), ValueProblem> {
-        self.budget.charge(bytes)
+    pub(in crate::config) fn charge(&self, bytes: usize) -> Result<(), EvalError> {
+        self.limit.charge(bytes)
     }
 
-    fn variable(&self, name: &str) -> Outcome {
+    fn evaluate_variable(&self, name: &str) -> EvalResult {
         let variable = self.variables.get(name).ok_or_else(|| undeclared("var", name))?;
         let is_constant = match self.tool {
             Tool::Terraform => variable.is_const == Some(true),
@@ -77,29 +77,29 @@ impl<'s> Scope<'s> {
         };
         let name = name.to_owned();
         if !is_constant {
-            return Err(ValueProblem::NotConstant { variable: name });
+            return Err(EvalError::NotConstant { variable: name });
         }
-        if variable.is_guarded {
-            return Err(ValueProblem::Guarded { name });
+        if variable.is_sensitive {
+            return Err(EvalError::Sensitive { name });
         }
-        let value = match (self.inputs.variables.get(&name), &self.inputs.unread) {
-            (Some(Given::Value(value)), _) => value.clone()?,
-            (Some(Given::Text(text)), _) => variable.parse(text, &self.budget)?,
-            (None, Some(reason)) => return Err(ValueProblem::Withheld(reason.clone())),
+        let value = match (self.inputs.variables.get(&name), &self.inputs.unknown_reason) {
+            (Some(InputValue::Evaluated(value)), _) => value.clone()?,
+            (Some(InputValue::Unparsed(text)), _) => variable.parse(text, &self.limit)?,
+            (None, Some(reason)) => return Err(EvalError::Restricted(reason.clone())),
             (None, None) => {
-                let default = variable.default_value(&self.budget)?;
-                default.ok_or_else(|| ValueProblem::NoValue {
-                    is_of_root: self.inputs.is_of_root(),
+                let default = variable.default_value(&self.limit)?;
+                default.ok_or_else(|| EvalError::NoValue {
+                    is_root: self.inputs.is_root(),
                     variable: name,
                 })?
             }
         };
-        variable.admit(&value, &self.budget)
+        variable.finalize_value(&value, &self.limit)
     }
 }
 
-impl References for Scope<'_> {
-    fn value(&self, root: &str, name: &str, depth: usize) -> Outcome {
+impl ReferenceResolver for EvalScope<'_> {
+    fn resolve(&self, root: &str, name: &str, depth: usize) -> EvalResult {
         let inputs = self.inputs;
         match (root, name) {
             ("var" | "local", _) => {}
@@ -109,36 +109,36 @@ impl References for Scope<'_> {
                 return inputs.files.absolute(".").map(Value::from);
             }
             ("terraform" | "tofu", "workspace") if self.tool == Tool::Tofu => {
-                return inputs.workspace.clone().map(Value::from).map_err(ValueProblem::Withheld);
+                return inputs.workspace.clone().map(Value::from).map_err(EvalError::Restricted);
             }
             _ => return Err(undeclared(root, name)),
         }
-        let full = format!("{root}.{name}");
-        if let Some(known) = self.known.borrow().get(&full) {
-            return known.clone();
+        let full_name = format!("{root}.{name}");
+        if let Some(cached) = self.cache.borrow().get(&full_name) {
+            return cached.clone();
         }
-        let circle = ValueProblem::Circle { name: full.clone() };
-        self.known.borrow_mut().insert(full.clone(), Err(circle));
+        let cycle = EvalError::Cycle { name: full_name.clone() };
+        self.cache.borrow_mut().insert(full_name.clone(), Err(cycle));
         let value = match (root, self.locals.get(name)) {
-            ("var", _) => self.variable(name),
+            ("var", _) => self.evaluate_variable(name),
             (_, Some(text)) => self.evaluate_at(text, depth),
             (_, None) => Err(undeclared(root, name)),
         };
-        let value = value.map_err(|problem| problem.of(&full).shortened());
-        self.known.borrow_mut().insert(full, value.clone());
+        let value = value.map_err(|problem| problem.in_definition(&full_name).truncate());
+        self.cache.borrow_mut().insert(full_name, value.clone());
         value
     }
 }
 
-fn undeclared(root: &str, name: &str) -> ValueProblem {
+fn undeclared(root: &str, name: &str) -> EvalError {
     let name = format!("{root}.{name}");
-    ValueProblem::NotStatic { name }
+    EvalError::NotStatic { name }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::document::on_deep_stack;
+    use crate::document::with_large_stack;
 
     fn text(text: &str) -> ExpressionText {
         ExpressionText::Native(text.into())
@@ -146,11 +146,11 @@ mod tests {
 
     /// The value of `expression` with these locals and the variables `free`, `plain`, `fixed` and
     /// `secret`.
-    fn evaluate(tool: Tool, locals: &[(String, String)], expression: &str) -> Outcome {
-        let variable = |is_const, is_guarded| Variable {
+    fn evaluate(tool: Tool, locals: &[(String, String)], expression: &str) -> EvalResult {
+        let variable = |is_const, is_sensitive| Variable {
             default: Some(text("\"d\"")),
             is_const,
-            is_guarded,
+            is_sensitive,
             ..Variable::default()
         };
         let variables = [
@@ -162,19 +162,21 @@ mod tests {
         ];
         let variables = variables.map(|(name, it)| (name.to_owned(), it)).into();
         let locals = locals.iter().map(|(name, it)| (name.clone(), text(it)));
-        let (inputs, locals) = (Inputs::of_root(), locals.collect());
-        on_deep_stack(|| Scope::new(tool, &inputs, &variables, &locals).evaluate(&text(expression)))
-            .unwrap()
+        let (inputs, locals) = (ModuleInputs::for_root(), locals.collect());
+        with_large_stack(|| {
+            EvalScope::new(tool, &inputs, &variables, &locals).evaluate(&text(expression))
+        })
+        .unwrap()
     }
 
-    fn named(pairs: &[(&str, &str)]) -> Vec<(String, String)> {
+    fn owned_pairs(pairs: &[(&str, &str)]) -> Vec<(String, String)> {
         let owned = |(name, it): &(&str, &str)| ((*name).to_owned(), (*it).to_owned());
         pairs.iter().map(owned).collect()
     }
 
     #[test]
-    fn each_tool_has_its_own_names() {
-        let locals = named(&[("a", "var.free")]);
+    fn each_tool_allows_its_own_references() {
+        let locals = owned_pairs(&[("a", "var.free")]);
         for (expression, terraform, tofu) in [
             ("var.free", true, true),
             ("local.a", true, true),
@@ -196,14 +198,14 @@ mod tests {
     }
 
     #[test]
-    fn locals_in_a_circle_have_no_value() {
-        let locals = named(&[("a", "local.b"), ("b", "try(local.a, 1)")]);
+    fn cyclic_locals_have_no_value() {
+        let locals = owned_pairs(&[("a", "local.b"), ("b", "try(local.a, 1)")]);
         let problem = evaluate(Tool::Tofu, &locals, "local.a").unwrap_err();
-        assert!(matches!(problem, ValueProblem::Circle { .. }), "{problem}");
+        assert!(matches!(problem, EvalError::Cycle { .. }), "{problem}");
     }
 
     #[test]
-    fn values_that_double_have_a_bound() {
+    fn exponentially_growing_values_are_limited() {
         for step in [
             "\"${local.l}${local.l}\"",
             "[local.l, local.l]",
@@ -219,12 +221,12 @@ mod tests {
             let mut locals: Vec<_> = (0..60).map(local).collect();
             locals.push(("l0".to_owned(), "\"aaaa\"".to_owned()));
             let problem = evaluate(Tool::Tofu, &locals, "local.l60").unwrap_err();
-            assert_eq!(problem, ValueProblem::TooLarge, "{step}");
+            assert_eq!(problem, EvalError::TooLarge, "{step}");
         }
     }
 
     #[test]
-    fn long_work_has_a_bound() {
+    fn expensive_expressions_are_limited() {
         let range = "range(1000)";
         for expression in [
             format!("[for a in {range} : [for b in {range} : [for c in {range} : c]]]"),
@@ -237,25 +239,26 @@ mod tests {
             format!("contains(range(1000), [for a in {range} : {range}])"),
             format!("length([for a in {range} : regexall(\"[ab]*c\", local.text)])"),
         ] {
-            let locals = named(&[("text", "join(\"\", [for a in range(1000) : \"ababababab\"])")]);
+            let locals =
+                owned_pairs(&[("text", "join(\"\", [for a in range(1000) : \"ababababab\"])")]);
             let problem = evaluate(Tool::Tofu, &locals, &expression).unwrap_err();
-            assert_eq!(problem, ValueProblem::TooLarge, "{expression}");
+            assert_eq!(problem, EvalError::TooLarge, "{expression}");
         }
     }
 
     #[test]
-    fn wide_fields_are_not_known() {
+    fn very_wide_format_fields_are_unsupported() {
         let problem = evaluate(Tool::Tofu, &[], "format(\"%70000s\", 1)").unwrap_err();
-        assert!(matches!(problem, ValueProblem::ToolOnly(_)), "{problem}");
+        assert!(matches!(problem, EvalError::Unsupported(_)), "{problem}");
     }
 
     #[test]
-    fn chains_and_nests_do_not_exhaust_the_stack() {
+    fn chains_and_nesting_do_not_exhaust_the_stack() {
         let local = |level: usize| (format!("l{}", level + 1), format!("[local.l{level}]"));
         let mut locals: Vec<_> = (0..5000).map(local).collect();
         locals.push(("l0".to_owned(), "1".to_owned()));
         let problem = evaluate(Tool::Tofu, &locals, "local.l5000").unwrap_err();
-        assert_eq!(problem, ValueProblem::TooLarge);
+        assert_eq!(problem, EvalError::TooLarge);
         // The values in between are evaluated first, so the chain stays short while the value gets
         // deep.
         let short: Vec<String> = (1..=5000).step_by(40).map(|it| format!("local.l{it}")).collect();

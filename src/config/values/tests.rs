@@ -2,25 +2,27 @@
 
 use std::path::Path;
 
-use super::budget::Budget;
-use super::evaluation::{Evaluation, NoReferences, Outcome};
-use super::files::Files;
+use super::budget::CostLimit;
+use super::evaluation::{EvalResult, Evaluator, NoReferences};
+use super::files::FileAccess;
 use super::functions;
-use super::problem::ValueProblem;
+use super::problem::EvalError;
 use super::text::ExpressionText;
 use super::value::Value;
 use super::variable::Variable;
-use crate::disk::Boundary;
+use crate::disk::ReadRoot;
 use crate::document::hcl::parse_expression;
-use crate::document::on_deep_stack;
+use crate::document::with_large_stack;
 
-fn evaluate(expression: &str) -> Outcome {
+fn evaluate(expression: &str) -> EvalResult {
     let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors");
-    let files =
-        Files { base: vectors.join("files/expressions"), within: Some(Boundary::of(&vectors)) };
+    let files = FileAccess {
+        base: vectors.join("files/expressions"),
+        boundary: Some(ReadRoot::new(&vectors)),
+    };
     let parsed =
-        parse_expression(expression).map_err(|error| ValueProblem::invalid(error.to_string()))?;
-    Evaluation::new(&NoReferences, &files, &Budget::default()).evaluate(&parsed, 0)
+        parse_expression(expression).map_err(|error| EvalError::invalid(error.to_string()))?;
+    Evaluator::new(&NoReferences, &files, &CostLimit::default()).evaluate(&parsed, 0)
 }
 
 /// The cases in a file of test vectors.
@@ -33,24 +35,24 @@ fn cases(name: &str) -> Vec<serde_json::Value> {
 
 /// Compares values with those of the tools. Null stands for an expression that they refuse. Some
 /// values are only known to the tools.
-fn compare(name: &str, evaluate: impl Fn(&serde_json::Value) -> Outcome + Sync) {
-    let mut wrong = Vec::new();
+fn compare(name: &str, evaluate: impl Fn(&serde_json::Value) -> EvalResult + Sync) {
+    let mut mismatches = Vec::new();
     for case in cases(name) {
-        let value = on_deep_stack(|| evaluate(&case)).unwrap();
+        let value = with_large_stack(|| evaluate(&case)).unwrap();
         let expected = case["json"].as_str().map(Value::from);
         let is_right = match &value {
             Err(problem) if case["known"] == false => !problem.is_invalid(),
             value => value.as_ref().ok() == expected.as_ref(),
         };
         if !is_right {
-            wrong.push(format!("{case}\n   {value:?}"));
+            mismatches.push(format!("{case}\n   {value:?}"));
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
 #[test]
-fn errors_that_the_tools_may_not_have_select_nothing() {
+fn uncertain_errors_do_not_select_a_fallback() {
     for expression in [
         r#"try(yamldecode("a: 0x").a, "b")"#,
         r#"can(yamldecode("a"))"#,
@@ -79,10 +81,10 @@ fn errors_that_the_tools_may_not_have_select_nothing() {
         r#"yamldecode("[&a <<, {*a : {x: 1}}]")"#,
         r#"yamldecode("--- >\nx\n")"#,
     ] {
-        let value = on_deep_stack(|| evaluate(expression)).unwrap();
-        assert!(matches!(value, Err(ValueProblem::ToolOnly(_))), "{expression}: {value:?}");
+        let value = with_large_stack(|| evaluate(expression)).unwrap();
+        assert!(matches!(value, Err(EvalError::Unsupported(_))), "{expression}: {value:?}");
     }
-    let empty = on_deep_stack(|| evaluate(r#"yamldecode("a: |\nb: 1\n").a"#)).unwrap();
+    let empty = with_large_stack(|| evaluate(r#"yamldecode("a: |\nb: 1\n").a"#)).unwrap();
     assert_eq!(empty, Ok(Value::Null));
 }
 
@@ -102,16 +104,16 @@ fn variables_have_the_values_that_the_tools_compute() {
         let variable = Variable {
             ty: expression("type"),
             default: expression("default"),
-            refuses_null: case["nullable"] == false,
+            is_non_nullable: case["nullable"] == false,
             ..Variable::default()
         };
-        let budget = Budget::default();
+        let limit = CostLimit::default();
         let value = match text("given") {
-            Some(given) => variable.parse(given, &budget)?,
-            None => variable.default_value(&budget)?.unwrap(),
+            Some(input) => variable.parse(input, &limit)?,
+            None => variable.default_value(&limit)?.unwrap(),
         };
-        let value = variable.admit(&value, &budget)?;
-        functions::call("jsonencode", &[value], &budget, &Files::default())
+        let value = variable.finalize_value(&value, &limit)?;
+        functions::call("jsonencode", &[value], &limit, &FileAccess::default())
     });
 }
 
@@ -125,8 +127,8 @@ fn time_and_memory_of_hostile_expressions_are_charged() {
         format!("[for t in [{text}] : [for x in range(1000) : length(t)]]"),
         "[for l in [range(1000)] : [for x in range(1000) : can([for y in l : y.a])]]".to_owned(),
     ] {
-        let value = on_deep_stack(|| evaluate(&expression)).unwrap();
-        assert_eq!(value, Err(ValueProblem::TooLarge), "{expression}");
+        let value = with_large_stack(|| evaluate(&expression)).unwrap();
+        assert_eq!(value, Err(EvalError::TooLarge), "{expression}");
     }
 }
 
@@ -140,16 +142,18 @@ fn defaults_of_attributes_do_not_multiply() {
     }
     let variable = Variable { ty: Some(ExpressionText::Native(ty.into())), ..Variable::default() };
     let value = evaluate("[{}, {}]").unwrap();
-    let admitted = on_deep_stack(|| variable.admit(&value, &Budget::default())).unwrap();
-    assert_eq!(admitted, Err(ValueProblem::TooLarge));
+    let converted =
+        with_large_stack(|| variable.finalize_value(&value, &CostLimit::default())).unwrap();
+    assert_eq!(converted, Err(EvalError::TooLarge));
 }
 
 #[test]
 fn optional_attributes_are_charged_for_each_object() {
-    let attributes: Vec<String> = (0..100).map(|at| format!("a{at} = optional(string)")).collect();
+    let attributes: Vec<String> =
+        (0..100).map(|index| format!("a{index} = optional(string)")).collect();
     let ty = format!("list(object({{ {} }}))", attributes.join(", "));
     let variable = Variable { ty: Some(ExpressionText::Native(ty.into())), ..Variable::default() };
-    let (value, budget) = (evaluate("[for x in range(100) : {}]").unwrap(), Budget::default());
-    variable.admit(&value, &budget).unwrap();
-    assert!(budget.spent() > 100 * 100 * size_of::<Value>());
+    let (value, limit) = (evaluate("[for x in range(100) : {}]").unwrap(), CostLimit::default());
+    variable.finalize_value(&value, &limit).unwrap();
+    assert!(limit.spent() > 100 * 100 * size_of::<Value>());
 }

@@ -4,21 +4,21 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use super::budget::Budget;
-use super::problem::{ValueProblem, Withheld};
+use super::budget::CostLimit;
+use super::problem::{EvalError, ValueRestriction};
 use crate::document::JsonTree;
 use crate::document::hcl::{Expression, TemplatePart, parse_expression, parse_template};
 
 /// The factor by which a parsed expression exceeds its text in memory and time.
-const COST: usize = 4;
+const PARSE_COST_FACTOR: usize = 4;
 
 /// An expression that has not been parsed yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::config) enum ExpressionText {
     Native(Arc<str>),
-    Json(Arc<str>, JsonStrings),
+    Json(Arc<str>, JsonStringMode),
     /// An expression in a linked file outside the repository, which has no value here.
-    Outside {
+    External {
         file: Arc<Path>,
         text: Box<Self>,
     },
@@ -26,15 +26,15 @@ pub(in crate::config) enum ExpressionText {
 
 /// How strings in the JSON syntax are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::config) enum JsonStrings {
+pub(in crate::config) enum JsonStringMode {
     Literal,
     Templates,
 }
 
 impl ExpressionText {
     /// Marks it as a part of `file`, which is outside the repository.
-    pub(in crate::config) fn outside(self, file: &Arc<Path>) -> Self {
-        Self::Outside { file: Arc::clone(file), text: Box::new(self) }
+    pub(in crate::config) fn into_external(self, file: &Arc<Path>) -> Self {
+        Self::External { file: Arc::clone(file), text: Box::new(self) }
     }
 
     /// Reads it as the type of a variable, which in the JSON syntax is a string.
@@ -46,24 +46,24 @@ impl ExpressionText {
                 code.map_or(self, |code| Self::Native(code.into()))
             }
             // Only `optional` brings values into a type.
-            Self::Outside { text, .. } => match text.clone().into_type() {
+            Self::External { text, .. } => match text.clone().into_type() {
                 Self::Native(code) if !code.contains("optional") => Self::Native(code),
-                Self::Native(_) | Self::Json(..) | Self::Outside { .. } => self,
+                Self::Native(_) | Self::Json(..) | Self::External { .. } => self,
             },
         }
     }
 
     /// Whether it is a string in the JSON syntax that has another value as a template than as it is written.
     pub(super) fn is_json_template(&self) -> bool {
-        let Self::Json(text, JsonStrings::Templates) = self else {
+        let Self::Json(text, JsonStringMode::Templates) = self else {
             return false;
         };
         serde_json::from_str::<String>(text).is_ok_and(|it| it.contains("${") || it.contains("%{"))
     }
 
-    pub(super) fn parse(&self, budget: &Budget) -> Result<Expression, ValueProblem> {
-        let charge = |text: &str| budget.charge(text.len().saturating_mul(COST));
-        let invalid = || ValueProblem::invalid("the expression is invalid; strings need quotes");
+    pub(super) fn parse(&self, limit: &CostLimit) -> Result<Expression, EvalError> {
+        let charge = |text: &str| limit.charge(text.len().saturating_mul(PARSE_COST_FACTOR));
+        let invalid = || EvalError::invalid("the expression is invalid; strings need quotes");
         match self {
             Self::Native(text) => {
                 charge(text)?;
@@ -74,15 +74,17 @@ impl ExpressionText {
                 let tree = JsonTree::parse(text.as_bytes()).map_err(|_| invalid())?;
                 strings.expression(tree)
             }
-            Self::Outside { file, .. } => {
-                Err(ValueProblem::Withheld(Withheld::Outside { file: file.to_path_buf() }))
+            Self::External { file, .. } => {
+                Err(EvalError::Restricted(ValueRestriction::ExternalFile {
+                    file: file.to_path_buf(),
+                }))
             }
         }
     }
 }
 
-impl JsonStrings {
-    fn expression(self, tree: JsonTree) -> Result<Expression, ValueProblem> {
+impl JsonStringMode {
+    fn expression(self, tree: JsonTree) -> Result<Expression, EvalError> {
         Ok(match tree {
             JsonTree::Literal(literal) => match &*literal {
                 "null" => Expression::Null,
@@ -90,7 +92,7 @@ impl JsonStrings {
                 "false" => Expression::Bool(false),
                 number => Expression::Number(number.into()),
             },
-            JsonTree::Text(text) => self.text(text)?,
+            JsonTree::String(text) => self.text(text)?,
             JsonTree::List(items) => {
                 let items = items.into_iter().map(|item| self.expression(item));
                 Expression::List(items.collect::<Result<_, _>>()?)
@@ -99,19 +101,19 @@ impl JsonStrings {
                 let members = members.into_iter();
                 let members =
                     members.map(|(key, value)| Ok((self.text(key)?, self.expression(value)?)));
-                Expression::Object(members.collect::<Result<_, ValueProblem>>()?)
+                Expression::Object(members.collect::<Result<_, EvalError>>()?)
             }
         })
     }
 
-    fn text(self, text: String) -> Result<Expression, ValueProblem> {
+    fn text(self, text: String) -> Result<Expression, EvalError> {
         match self {
             Self::Literal => {
                 let text = TemplatePart::Literal(text.into());
                 Ok(Expression::Template(vec![text]))
             }
             Self::Templates => {
-                parse_template(&text).map_err(|_| ValueProblem::invalid("a template is invalid"))
+                parse_template(&text).map_err(|_| EvalError::invalid("a template is invalid"))
             }
         }
     }

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::budget::Budget;
-use super::problem::ValueProblem;
-use super::value::{Mapping, Sequence, Value};
-use super::variable::constant_within;
-use crate::document::hcl::{Call, Expression};
+use super::budget::CostLimit;
+use super::problem::EvalError;
+use super::value::{MappingKind, SequenceKind, Value};
+use super::variable::evaluate_constant;
+use crate::document::hcl::{Expression, FunctionCall};
 
 /// The maximum nesting of types.
-const DEEPEST: usize = 50;
+const MAX_DEPTH: usize = 50;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(crate) enum Type {
@@ -22,90 +22,91 @@ pub(crate) enum Type {
     Unknown,
     Bool,
     Number,
-    Text,
+    String,
     List(Box<Type>),
     Set(Box<Type>),
     Map(Box<Type>),
     Tuple(Vec<Type>),
-    Object(BTreeMap<Arc<str>, Attribute>),
+    Object(BTreeMap<Arc<str>, AttributeType>),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Attribute {
-    pub(crate) of: Type,
+pub(crate) struct AttributeType {
+    pub(crate) ty: Type,
     /// The default in `optional(…)`, which has the type of the attribute.
     pub(crate) default: Option<Value>,
 }
 
 impl Type {
     /// The type in an expression such as `list(string)`.
-    pub(crate) fn of_expression(
+    pub(crate) fn from_expression(
         expression: &Expression,
-        budget: &Budget,
-    ) -> Result<Self, ValueProblem> {
-        Reader { budget }.read(expression, 0)
+        limit: &CostLimit,
+    ) -> Result<Self, EvalError> {
+        TypeParser { limit }.parse(expression, 0)
     }
 
-    pub(crate) fn of(value: &Value) -> Self {
-        let one_of = |types: Vec<Self>, of_none: &Self| {
+    pub(crate) fn for_value(value: &Value) -> Self {
+        let element_type = |types: Vec<Self>, fallback: &Self| {
             if types.is_empty() {
-                return Box::new(of_none.clone());
+                return Box::new(fallback.clone());
             }
-            Box::new(Self::common(&types).unwrap_or(Self::Unknown))
+            Box::new(Self::unify(&types).unwrap_or(Self::Unknown))
         };
         match value {
             Value::Null => Self::Any,
-            Value::NullOf(of) => of.clone(),
+            Value::TypedNull(inner) => inner.clone(),
             Value::Bool(_) => Self::Bool,
             Value::Number(_) => Self::Number,
-            Value::Text(_) => Self::Text,
-            Value::Items(kind, items) => {
-                let types: Vec<Self> = items.iter().map(Self::of).collect();
+            Value::String(_) => Self::String,
+            Value::Sequence(kind, items) => {
+                let types: Vec<Self> = items.iter().map(Self::for_value).collect();
                 match kind {
-                    Sequence::List => Self::List(one_of(types, &items.of)),
-                    Sequence::Set => Self::Set(one_of(types, &items.of)),
-                    Sequence::Tuple => Self::Tuple(types),
+                    SequenceKind::List => Self::List(element_type(types, &items.element_type)),
+                    SequenceKind::Set => Self::Set(element_type(types, &items.element_type)),
+                    SequenceKind::Tuple => Self::Tuple(types),
                 }
             }
-            Value::Members(Mapping::Unclear, _) => Self::Unknown,
-            Value::Members(Mapping::Map, members) => {
-                Self::Map(one_of(members.values().map(Self::of).collect(), &members.of))
-            }
-            Value::Members(Mapping::Object, members) => {
+            Value::Mapping(MappingKind::Ambiguous, _) => Self::Unknown,
+            Value::Mapping(MappingKind::Map, members) => Self::Map(element_type(
+                members.values().map(Self::for_value).collect(),
+                &members.element_type,
+            )),
+            Value::Mapping(MappingKind::Object, members) => {
                 let attribute = |(name, value): (&Arc<str>, &Value)| {
-                    (Arc::clone(name), Attribute::required(Self::of(value)))
+                    (Arc::clone(name), AttributeType::required(Self::for_value(value)))
                 };
                 Self::Object(members.iter().map(attribute).collect())
             }
         }
     }
 
-    /// Whether this type or a type inside it satisfies `is_wanted`.
-    pub(crate) fn has(&self, is_wanted: fn(&Self) -> bool) -> bool {
-        let has = |part: &Self| part.has(is_wanted);
-        is_wanted(self)
+    /// Whether this type or a type inside it satisfies `predicate`.
+    pub(crate) fn part_contains(&self, predicate: fn(&Self) -> bool) -> bool {
+        let part_contains = |part: &Self| part.part_contains(predicate);
+        predicate(self)
             || match self {
-                Self::Any | Self::Unknown | Self::Bool | Self::Number | Self::Text => false,
-                Self::List(of) | Self::Set(of) | Self::Map(of) => has(of),
-                Self::Tuple(items) => items.iter().any(has),
-                Self::Object(attributes) => attributes.values().any(|it| has(&it.of)),
+                Self::Any | Self::Unknown | Self::Bool | Self::Number | Self::String => false,
+                Self::List(inner) | Self::Set(inner) | Self::Map(inner) => part_contains(inner),
+                Self::Tuple(items) => items.iter().any(part_contains),
+                Self::Object(attributes) => attributes.values().any(|it| part_contains(&it.ty)),
             }
     }
 
     /// The number of types that this one consists of.
-    pub(crate) fn parts(&self) -> usize {
+    pub(crate) fn node_count(&self) -> usize {
         1 + match self {
-            Self::Any | Self::Unknown | Self::Bool | Self::Number | Self::Text => 0,
-            Self::List(of) | Self::Set(of) | Self::Map(of) => of.parts(),
-            Self::Tuple(items) => items.iter().map(Self::parts).sum(),
-            Self::Object(attributes) => attributes.values().map(|it| it.of.parts()).sum(),
+            Self::Any | Self::Unknown | Self::Bool | Self::Number | Self::String => 0,
+            Self::List(inner) | Self::Set(inner) | Self::Map(inner) => inner.node_count(),
+            Self::Tuple(items) => items.iter().map(Self::node_count).sum(),
+            Self::Object(attributes) => attributes.values().map(|it| it.ty.node_count()).sum(),
         }
     }
 
     /// The type that a null or empty value stores, which is only known for simple types.
-    pub(crate) fn kept(&self) -> Self {
-        let is_small = matches!(self, Self::Bool | Self::Number | Self::Text);
-        if is_small { self.clone() } else { Self::Unknown }
+    pub(crate) fn primitive_or_unknown(&self) -> Self {
+        let is_primitive = matches!(self, Self::Bool | Self::Number | Self::String);
+        if is_primitive { self.clone() } else { Self::Unknown }
     }
 
     pub(crate) fn is_any(&self) -> bool {
@@ -117,24 +118,24 @@ impl Type {
     }
 
     /// The type to which values of these types are converted if they must have the same one.
-    pub(crate) fn common(types: &[Self]) -> Result<Self, ValueProblem> {
-        let is_simple =
-            |it: &Self| matches!(it, Self::Any | Self::Bool | Self::Number | Self::Text);
+    pub(crate) fn unify(types: &[Self]) -> Result<Self, EvalError> {
+        let is_primitive =
+            |it: &Self| matches!(it, Self::Any | Self::Bool | Self::Number | Self::String);
         let differ = types.windows(2).any(|pair| pair[0] != pair[1]);
         let is_unclear: fn(&Self) -> bool = if differ {
             |it| matches!(it, Self::Any | Self::Unknown | Self::Set(_))
         } else {
             Self::is_unknown
         };
-        let has_unclear = types.iter().any(|it| it.has(is_unclear));
-        if types.len() > 1 && has_unclear && !types.iter().all(is_simple) {
-            return Err(ValueProblem::ToolOnly("the common type of sets or empty values"));
+        let has_unclear = types.iter().any(|it| it.part_contains(is_unclear));
+        if types.len() > 1 && has_unclear && !types.iter().all(is_primitive) {
+            return Err(EvalError::Unsupported("the common type of sets or empty values"));
         }
-        let common = Self::unified(types);
-        common.ok_or_else(|| ValueProblem::invalid("the values have no common type"))
+        let common = Self::try_unify(types);
+        common.ok_or_else(|| EvalError::invalid("the values have no common type"))
     }
 
-    fn unified(types: &[Self]) -> Option<Self> {
+    fn try_unify(types: &[Self]) -> Option<Self> {
         let known: Vec<&Self> = types.iter().filter(|it| **it != Self::Any).collect();
         let Some((first, others)) = known.split_first() else {
             return Some(Self::Any);
@@ -142,101 +143,101 @@ impl Type {
         if others.iter().all(|it| it == first) {
             return Some((*first).clone());
         }
-        let is_simple = |it: &&Self| matches!(it, Self::Bool | Self::Number | Self::Text);
-        if known.iter().all(is_simple) {
-            return known.contains(&&Self::Text).then_some(Self::Text);
+        let is_primitive = |it: &&Self| matches!(it, Self::Bool | Self::Number | Self::String);
+        if known.iter().all(is_primitive) {
+            return known.contains(&&Self::String).then_some(Self::String);
         }
-        Self::common_mapping(&known).or_else(|| Self::common_sequence(&known))
+        Self::unify_mappings(&known).or_else(|| Self::unify_sequences(&known))
     }
 
-    fn common_mapping(types: &[&Self]) -> Option<Self> {
-        let mut of_members = Vec::new();
+    fn unify_mappings(types: &[&Self]) -> Option<Self> {
+        let mut member_types = Vec::new();
         let mut objects = Vec::new();
         for ty in types {
             match ty {
-                Self::Map(of) => of_members.push((**of).clone()),
+                Self::Map(inner) => member_types.push((**inner).clone()),
                 Self::Object(attributes) => {
-                    of_members.extend(attributes.values().map(|it| it.of.clone()));
+                    member_types.extend(attributes.values().map(|it| it.ty.clone()));
                     objects.push(attributes);
                 }
                 Self::Any
                 | Self::Unknown
                 | Self::Bool
                 | Self::Number
-                | Self::Text
+                | Self::String
                 | Self::List(_)
                 | Self::Set(_)
                 | Self::Tuple(_) => return None,
             }
         }
-        let are_alike = |it: &&BTreeMap<_, _>| it.keys().eq(objects[0].keys());
-        if objects.len() < types.len() || !objects.iter().all(are_alike) {
-            return Some(Self::Map(Box::new(Self::unified(&of_members)?)));
+        let has_same_shape = |it: &&BTreeMap<_, _>| it.keys().eq(objects[0].keys());
+        if objects.len() < types.len() || !objects.iter().all(has_same_shape) {
+            return Some(Self::Map(Box::new(Self::try_unify(&member_types)?)));
         }
         let attribute = |name: &Arc<str>| {
-            let types: Vec<Self> = objects.iter().map(|it| it[name].of.clone()).collect();
-            Some((Arc::clone(name), Attribute::required(Self::unified(&types)?)))
+            let types: Vec<Self> = objects.iter().map(|it| it[name].ty.clone()).collect();
+            Some((Arc::clone(name), AttributeType::required(Self::try_unify(&types)?)))
         };
         let attributes = objects[0].keys().map(attribute);
         Some(Self::Object(attributes.collect::<Option<_>>()?))
     }
 
-    fn common_sequence(types: &[&Self]) -> Option<Self> {
-        let mut of_items = Vec::new();
+    fn unify_sequences(types: &[&Self]) -> Option<Self> {
+        let mut item_types = Vec::new();
         let mut tuples = Vec::new();
         for ty in types {
             match ty {
-                Self::List(of) => of_items.push((**of).clone()),
+                Self::List(inner) => item_types.push((**inner).clone()),
                 Self::Tuple(items) => {
-                    of_items.extend(items.iter().cloned());
+                    item_types.extend(items.iter().cloned());
                     tuples.push(items);
                 }
                 Self::Any
                 | Self::Unknown
                 | Self::Bool
                 | Self::Number
-                | Self::Text
+                | Self::String
                 | Self::Set(_)
                 | Self::Map(_)
                 | Self::Object(_) => return None,
             }
         }
-        let are_alike = |it: &&Vec<Self>| it.len() == tuples[0].len();
-        if tuples.len() < types.len() || !tuples.iter().all(are_alike) {
-            let of = Box::new(Self::unified(&of_items)?);
-            return Some(Self::List(of));
+        let has_same_shape = |it: &&Vec<Self>| it.len() == tuples[0].len();
+        if tuples.len() < types.len() || !tuples.iter().all(has_same_shape) {
+            let inner = Box::new(Self::try_unify(&item_types)?);
+            return Some(Self::List(inner));
         }
-        let item = |at: usize| {
-            let types: Vec<Self> = tuples.iter().map(|it| it[at].clone()).collect();
-            Self::unified(&types)
+        let item = |index: usize| {
+            let types: Vec<Self> = tuples.iter().map(|it| it[index].clone()).collect();
+            Self::try_unify(&types)
         };
         let items = (0..tuples[0].len()).map(item);
         Some(Self::Tuple(items.collect::<Option<_>>()?))
     }
 }
 
-impl Attribute {
-    fn required(of: Type) -> Self {
-        Self { of, default: None }
+impl AttributeType {
+    fn required(ty: Type) -> Self {
+        Self { ty, default: None }
     }
 }
 
 /// Parses type expressions.
-struct Reader<'r> {
-    budget: &'r Budget,
+struct TypeParser<'r> {
+    limit: &'r CostLimit,
 }
 
-impl Reader<'_> {
-    fn read(&self, expression: &Expression, depth: usize) -> Result<Type, ValueProblem> {
-        if depth > DEEPEST {
-            return Err(ValueProblem::TooLarge);
+impl TypeParser<'_> {
+    fn parse(&self, expression: &Expression, depth: usize) -> Result<Type, EvalError> {
+        if depth > MAX_DEPTH {
+            return Err(EvalError::TooLarge);
         }
         if let Expression::Name(name) = expression {
             return match &**name {
                 "any" => Ok(Type::Any),
                 "bool" => Ok(Type::Bool),
                 "number" => Ok(Type::Number),
-                "string" => Ok(Type::Text),
+                "string" => Ok(Type::String),
                 // Deprecated short forms, which allow elements of any type.
                 "list" => Ok(Type::List(Box::default())),
                 "map" => Ok(Type::Map(Box::default())),
@@ -244,20 +245,20 @@ impl Reader<'_> {
                 _ => Err(not_a_type()),
             };
         }
-        let Expression::Call(Call { name, arguments, .. }) = expression else {
+        let Expression::Call(FunctionCall { name, arguments, .. }) = expression else {
             return Err(not_a_type());
         };
         match (&**name, &arguments[..]) {
-            ("list", [of]) => Ok(Type::List(Box::new(self.read(of, depth + 1)?))),
-            ("set", [of]) => Ok(Type::Set(Box::new(self.read(of, depth + 1)?))),
-            ("map", [of]) => Ok(Type::Map(Box::new(self.read(of, depth + 1)?))),
+            ("list", [inner]) => Ok(Type::List(Box::new(self.parse(inner, depth + 1)?))),
+            ("set", [inner]) => Ok(Type::Set(Box::new(self.parse(inner, depth + 1)?))),
+            ("map", [inner]) => Ok(Type::Map(Box::new(self.parse(inner, depth + 1)?))),
             ("tuple", [Expression::List(items)]) => {
-                let items = items.iter().map(|item| self.read(item, depth + 1));
+                let items = items.iter().map(|item| self.parse(item, depth + 1));
                 Ok(Type::Tuple(items.collect::<Result<_, _>>()?))
             }
             ("object", [Expression::Object(attributes)]) => {
                 let attributes =
-                    attributes.iter().map(|(name, of)| self.attribute(name, of, depth + 1));
+                    attributes.iter().map(|(name, inner)| self.attribute(name, inner, depth + 1));
                 Ok(Type::Object(attributes.collect::<Result<_, _>>()?))
             }
             _ => Err(not_a_type()),
@@ -267,26 +268,26 @@ impl Reader<'_> {
     fn attribute(
         &self,
         name: &Expression,
-        of: &Expression,
+        ty: &Expression,
         depth: usize,
-    ) -> Result<(Arc<str>, Attribute), ValueProblem> {
+    ) -> Result<(Arc<str>, AttributeType), EvalError> {
         let name = literal(name).ok_or_else(not_a_type)?.into();
-        let optional = if let Expression::Call(call) = of {
+        let optional = if let Expression::Call(call) = ty {
             Some(call).filter(|call| &*call.name == "optional")
         } else {
             None
         };
-        let (of, default) = match optional.map(|call| &call.arguments[..]) {
-            None => (of, None),
-            Some([of]) => (of, Some(Value::Null)),
-            Some([of, default]) => (of, Some(constant_within(default, self.budget)?)),
+        let (ty, default) = match optional.map(|call| &call.arguments[..]) {
+            None => (ty, None),
+            Some([ty]) => (ty, Some(Value::Null)),
+            Some([ty, default]) => (ty, Some(evaluate_constant(default, self.limit)?)),
             Some(_) => return Err(not_a_type()),
         };
-        let of = self.read(of, depth)?;
+        let ty = self.parse(ty, depth)?;
         // Converted once, since thousands of objects may share it.
         let default =
-            default.map(|default| default.convert_within(&of, self.budget)).transpose()?;
-        Ok((name, Attribute { of, default }))
+            default.map(|default| default.convert_with_limit(&ty, self.limit)).transpose()?;
+        Ok((name, AttributeType { ty, default }))
     }
 }
 
@@ -302,6 +303,6 @@ fn literal(expression: &Expression) -> Option<&str> {
     }
 }
 
-fn not_a_type() -> ValueProblem {
-    ValueProblem::invalid("the type of a variable is invalid")
+fn not_a_type() -> EvalError {
+    EvalError::invalid("the type of a variable is invalid")
 }

@@ -10,31 +10,31 @@ use std::sync::Arc;
 use unicode_normalization::char::canonical_combining_class;
 use unicode_normalization::{IsNormalized, UnicodeNormalization as _, is_nfc_quick};
 
-use super::problem::ValueProblem;
+use super::problem::EvalError;
 use super::types::Type;
 use crate::document::hcl::Number;
 
 /// The maximum size of a value in bytes, as if none of it were shared.
-pub(super) const LARGEST_VALUE: usize = 8 << 20;
+pub(super) const MAX_VALUE_BYTES: usize = 8 << 20;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Value {
     /// A literal `null`.
     Null,
     /// Null after a conversion to this type.
-    NullOf(Type),
+    TypedNull(Type),
     Bool(bool),
     Number(Number),
-    Text(Arc<str>),
-    Items(Sequence, Shared<Vec<Value>>),
-    Members(Mapping, Shared<Members>),
+    String(Arc<str>),
+    Sequence(SequenceKind, Shared<Vec<Value>>),
+    Mapping(MappingKind, Shared<ObjectMap>),
 }
 
 /// The members of an object or a map.
-pub(crate) type Members = BTreeMap<Arc<str>, Value>;
+pub(crate) type ObjectMap = BTreeMap<Arc<str>, Value>;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Sequence {
+pub(crate) enum SequenceKind {
     /// All items have the same type.
     List,
     /// All items have the same type, are sorted, and occur only once.
@@ -43,9 +43,9 @@ pub(crate) enum Sequence {
     Tuple,
 }
 
-impl Sequence {
+impl SequenceKind {
     /// The kind of a result that contains items from this one in a fixed order.
-    pub(crate) fn in_order(self) -> Self {
+    pub(crate) fn to_ordered(self) -> Self {
         match self {
             Self::List | Self::Set => Self::List,
             Self::Tuple => Self::Tuple,
@@ -54,13 +54,13 @@ impl Sequence {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Mapping {
+pub(crate) enum MappingKind {
     /// All members have the same type.
     Map,
     /// Each member has its own type, as in `{…}`.
     Object,
     /// A map or an object, depending on types that are not stored.
-    Unclear,
+    Ambiguous,
 }
 
 /// The size of a value, as if none of it were shared.
@@ -78,7 +78,7 @@ pub(crate) struct Shared<T> {
     parts: Arc<T>,
     size: Size,
     /// The element type if there are no parts.
-    pub(super) of: Type,
+    pub(super) element_type: Type,
 }
 
 impl<T> Shared<T> {
@@ -89,7 +89,7 @@ impl<T> Shared<T> {
             depth: all.depth.max(part.depth),
         });
         Self {
-            of: Type::Unknown,
+            element_type: Type::Unknown,
             parts: Arc::new(parts),
             size: Size { depth: inner.depth + 1, ..inner },
         }
@@ -125,26 +125,26 @@ impl<T: Ord> Ord for Shared<T> {
 }
 
 impl Value {
-    pub(crate) fn text(text: impl Into<Arc<str>>) -> Self {
-        Self::Text(normal(text.into()))
+    pub(crate) fn string(string: impl Into<Arc<str>>) -> Self {
+        Self::String(to_nfc(string.into()))
     }
 
     /// The value, unless the tools may normalise one of its texts in another way. Reads all of it.
-    pub(crate) fn certain(self) -> Result<Self, ValueProblem> {
-        if self.has_odd_text() {
-            return Err(ValueProblem::ToolOnly("text with combining characters"));
+    pub(crate) fn check_normalization(self) -> Result<Self, EvalError> {
+        if self.has_combining_chars() {
+            return Err(EvalError::Unsupported("text with combining characters"));
         }
         Ok(self)
     }
 
-    fn has_odd_text(&self) -> bool {
+    fn has_combining_chars(&self) -> bool {
         match self {
-            Self::Null | Self::NullOf(_) | Self::Bool(_) | Self::Number(_) => false,
-            Self::Text(text) => is_odd(text),
-            Self::Items(_, items) => items.iter().any(Self::has_odd_text),
-            Self::Members(_, members) => {
-                members.iter().any(|(key, value)| is_odd(key) || value.has_odd_text())
-            }
+            Self::Null | Self::TypedNull(_) | Self::Bool(_) | Self::Number(_) => false,
+            Self::String(text) => contains_combining_chars(text),
+            Self::Sequence(_, items) => items.iter().any(Self::has_combining_chars),
+            Self::Mapping(_, members) => members
+                .iter()
+                .any(|(key, value)| contains_combining_chars(key) || value.has_combining_chars()),
         }
     }
 
@@ -153,106 +153,106 @@ impl Value {
     }
 
     /// A set. The tools only define the order of strings, numbers and bools.
-    pub(crate) fn set(items: impl IntoIterator<Item = Self>) -> Result<Self, ValueProblem> {
+    pub(crate) fn set(items: impl IntoIterator<Item = Self>) -> Result<Self, EvalError> {
         let items: BTreeSet<Self> = items.into_iter().collect();
-        let has_order = |it: &Self| matches!(it, Self::Bool(_) | Self::Number(_) | Self::Text(_));
+        let has_order = |it: &Self| matches!(it, Self::Bool(_) | Self::Number(_) | Self::String(_));
         if items.len() > 1 && !items.iter().all(has_order) {
-            return Err(ValueProblem::ToolOnly("the order of this set"));
+            return Err(EvalError::Unsupported("the order of this set"));
         }
-        Ok(Self::sequence(Sequence::Set, items))
+        Ok(Self::sequence(SequenceKind::Set, items))
     }
 
-    pub(crate) fn sequence(kind: Sequence, items: impl IntoIterator<Item = Self>) -> Self {
+    pub(crate) fn sequence(kind: SequenceKind, items: impl IntoIterator<Item = Self>) -> Self {
         let items: Vec<Self> = items.into_iter().collect();
         let sizes: Vec<Size> = items.iter().map(Self::size).collect();
-        Self::Items(kind, Shared::new(items, 0, sizes.into_iter()))
+        Self::Sequence(kind, Shared::new(items, 0, sizes.into_iter()))
     }
 
     pub(crate) fn list(items: impl IntoIterator<Item = Self>) -> Self {
-        Self::sequence(Sequence::List, items)
+        Self::sequence(SequenceKind::List, items)
     }
 
     pub(crate) fn tuple(items: impl IntoIterator<Item = Self>) -> Self {
-        Self::sequence(Sequence::Tuple, items)
+        Self::sequence(SequenceKind::Tuple, items)
     }
 
     /// If several members have the same name, the last one is kept.
     pub(crate) fn mapping(
-        kind: Mapping,
+        kind: MappingKind,
         members: impl IntoIterator<Item = (Arc<str>, Self)>,
     ) -> Self {
         let members = members.into_iter();
-        let members: Members = members.map(|(key, value)| (normal(key), value)).collect();
-        let own = members.keys().map(|key| key.len() + size_of::<Self>());
-        let own = own.sum();
+        let members: ObjectMap = members.map(|(key, value)| (to_nfc(key), value)).collect();
+        let key_bytes = members.keys().map(|key| key.len() + size_of::<Self>());
+        let key_bytes = key_bytes.sum();
         let sizes: Vec<Size> = members.values().map(Self::size).collect();
-        Self::Members(kind, Shared::new(members, own, sizes.into_iter()))
+        Self::Mapping(kind, Shared::new(members, key_bytes, sizes.into_iter()))
     }
 
     pub(crate) fn object(members: impl IntoIterator<Item = (Arc<str>, Self)>) -> Self {
-        Self::mapping(Mapping::Object, members)
+        Self::mapping(MappingKind::Object, members)
     }
 
-    /// Stores `of` as the element type, in case the value is empty.
-    pub(crate) fn holding(mut self, of: &Type) -> Self {
-        if let Self::Items(_, Shared { of: kept, .. }) | Self::Members(_, Shared { of: kept, .. }) =
-            &mut self
+    /// Stores `element_type` as the element type, in case the value is empty.
+    pub(crate) fn with_element_type(mut self, element_type: &Type) -> Self {
+        if let Self::Sequence(_, Shared { element_type: stored, .. })
+        | Self::Mapping(_, Shared { element_type: stored, .. }) = &mut self
         {
-            *kept = of.kept();
+            *stored = element_type.primitive_or_unknown();
         }
         self
     }
 
     pub(crate) fn is_null(&self) -> bool {
-        matches!(self, Self::Null | Self::NullOf(_))
+        matches!(self, Self::Null | Self::TypedNull(_))
     }
 
     pub(crate) fn size(&self) -> Size {
         let inner = match self {
-            Self::Null | Self::NullOf(_) | Self::Bool(_) | Self::Number(_) => 0,
-            Self::Text(text) => text.len(),
-            Self::Items(_, items) => return items.size.with_own_bytes(),
-            Self::Members(_, members) => return members.size.with_own_bytes(),
+            Self::Null | Self::TypedNull(_) | Self::Bool(_) | Self::Number(_) => 0,
+            Self::String(text) => text.len(),
+            Self::Sequence(_, items) => return items.size.with_own_bytes(),
+            Self::Mapping(_, members) => return members.size.with_own_bytes(),
         };
         let size = Size { bytes: inner, depth: 0 };
         size.with_own_bytes()
     }
 
     /// The items of a list, set or tuple, with its kind.
-    pub(crate) fn as_sequence(&self) -> Option<(Sequence, &[Self])> {
-        if let Self::Items(kind, items) = self {
+    pub(crate) fn as_sequence(&self) -> Option<(SequenceKind, &[Self])> {
+        if let Self::Sequence(kind, items) = self {
             return Some((*kind, items));
         }
         None
     }
 
     /// The members of a map or object, with its kind.
-    pub(crate) fn as_mapping(&self) -> Option<(Mapping, &Members)> {
-        if let Self::Members(kind, members) = self {
+    pub(crate) fn as_mapping(&self) -> Option<(MappingKind, &ObjectMap)> {
+        if let Self::Mapping(kind, members) = self {
             return Some((*kind, members));
         }
         None
     }
 
     /// The type for messages.
-    pub(crate) fn kind(&self) -> &'static str {
+    pub(crate) fn type_name(&self) -> &'static str {
         match self {
-            Self::Null | Self::NullOf(_) => "null",
+            Self::Null | Self::TypedNull(_) => "null",
             Self::Bool(_) => "a bool",
             Self::Number(_) => "a number",
-            Self::Text(_) => "a string",
-            Self::Items(Sequence::List, _) => "a list",
-            Self::Items(Sequence::Set, _) => "a set",
-            Self::Items(Sequence::Tuple, _) => "a tuple",
-            Self::Members(Mapping::Map | Mapping::Unclear, _) => "a map",
-            Self::Members(Mapping::Object, _) => "an object",
+            Self::String(_) => "a string",
+            Self::Sequence(SequenceKind::List, _) => "a list",
+            Self::Sequence(SequenceKind::Set, _) => "a set",
+            Self::Sequence(SequenceKind::Tuple, _) => "a tuple",
+            Self::Mapping(MappingKind::Map | MappingKind::Ambiguous, _) => "a map",
+            Self::Mapping(MappingKind::Object, _) => "an object",
         }
     }
 }
 
 /// Whether a normalised text has characters that combine with others, or that newer versions of Unicode compose.
 /// Go treats long runs of these in its own way, and each tool knows another version of Unicode.
-fn is_odd(text: &str) -> bool {
+fn contains_combining_chars(text: &str) -> bool {
     text.chars().filter(|c| !c.is_ascii()).any(|c| {
         let first = c.nfkd().next().unwrap_or(c);
         let combines = canonical_combining_class(first) != 0
@@ -262,7 +262,7 @@ fn is_odd(text: &str) -> bool {
 }
 
 /// The tools convert all strings to Unicode normalisation form C.
-fn normal(text: Arc<str>) -> Arc<str> {
+fn to_nfc(text: Arc<str>) -> Arc<str> {
     if unicode_normalization::is_nfc(&text) {
         return text;
     }
@@ -283,13 +283,13 @@ impl From<bool> for Value {
 
 impl From<String> for Value {
     fn from(text: String) -> Self {
-        Self::text(text)
+        Self::string(text)
     }
 }
 
 impl From<&str> for Value {
     fn from(text: &str) -> Self {
-        Self::text(text)
+        Self::string(text)
     }
 }
 
@@ -305,7 +305,7 @@ mod tests {
 
     #[test]
     fn shared_parts_count_each_time() {
-        let mut value = Value::text("0123456789");
+        let mut value = Value::string("0123456789");
         for _ in 0..100 {
             value = Value::tuple([value.clone(), value]);
         }
@@ -314,15 +314,15 @@ mod tests {
     }
 
     #[test]
-    fn texts_and_keys_have_one_form() {
+    fn strings_and_keys_are_normalized() {
         let (split, whole) = ("e\u{301}", "\u{e9}");
-        assert_eq!(Value::text(split), Value::text(whole));
+        assert_eq!(Value::string(split), Value::string(whole));
         let object = |key: &str| Value::object([(Arc::from(key), Value::Null)]);
         assert_eq!(object(split), object(whole));
     }
 
     #[test]
-    fn sets_are_in_order() {
+    fn sets_are_sorted() {
         let set = |items: &[&str]| Value::set(items.iter().copied().map(Value::from));
         assert_eq!(set(&["b", "a", "b"]), set(&["a", "b"]));
         assert!(Value::set([Value::Null, Value::from("a")]).is_err());

@@ -13,7 +13,7 @@ use crate::document::{JsonError, ServicePath, json};
 const PLACEHOLDER_URL: &str = "https://mirror.example.com/";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FarSideSettings {
+pub struct ClientSettings {
     /// The URL of its root. The path ends with `/`.
     pub url: Url,
     /// The path, on the clients, of the CA file for the mirror's server, if the system does not
@@ -30,8 +30,8 @@ struct SettingsDocument {
 
 /// A mirror as seen from the far side.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FarSide {
-    pub settings: FarSideSettings,
+pub struct ClientConfig {
+    pub settings: ClientSettings,
     /// The URL of the bucket that it is in; `None` for a directory, which needs a web server.
     pub bucket: Option<String>,
     pub has_providers: bool,
@@ -45,9 +45,9 @@ pub struct FarSide {
     pub registries: BTreeMap<String, Option<ServicePath>>,
     pub repositories: Vec<MirroredRepository>,
     /// The servers whose archives it contains, with the answers for each path.
-    pub servers: BTreeMap<ArchiveServer, BTreeMap<String, ArchiveAnswer>>,
+    pub servers: BTreeMap<ArchiveServer, BTreeMap<String, ArchiveResponse>>,
     /// Modules that are in a subdirectory of their archive.
-    pub locations: Vec<OtherLocation>,
+    pub locations: Vec<SubdirLocation>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,11 +60,11 @@ pub struct MirroredRepository {
 
 /// The mirror's answer to a request for an archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ArchiveAnswer {
+pub enum ArchiveResponse {
     /// The file at this path below the mirror's root.
     File(String),
     /// The location of the package, as sent by the original server.
-    SentOn(String),
+    Redirect(String),
 }
 
 /// A server whose archives a mirror contains.
@@ -78,13 +78,13 @@ pub struct ArchiveServer {
 
 /// A registry's answer for a module that is in a subdirectory of its archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OtherLocation {
+pub struct SubdirLocation {
     /// The path of `download` below the mirror's root.
     pub path: String,
     pub location: String,
 }
 
-impl Default for FarSideSettings {
+impl Default for ClientSettings {
     fn default() -> Self {
         Self { url: PLACEHOLDER_URL.parse().expect("a valid URL"), ca_file: None }
     }
@@ -94,11 +94,11 @@ fn is_of_host(c: char) -> bool {
     c.is_ascii_alphanumeric() || "-._:[]".contains(c)
 }
 
-impl FarSideSettings {
+impl ClientSettings {
     /// Settings for a mirror that is served at `url`, whose path gets a `/` at its end. `None` if
     /// it is not an https URL, which both tools require for network mirrors, if it has a query,
     /// fragment, user or unusual characters, which could mean something to a shell, or if the path of the CA file contains a line break.
-    pub fn of(url: &str, ca_file: Option<String>) -> Option<Self> {
+    pub fn new(url: &str, ca_file: Option<String>) -> Option<Self> {
         let mut url = Url::parse(url).ok()?;
         let is_plain = url.query().is_none()
             && url.fragment().is_none()
@@ -124,7 +124,7 @@ impl FarSideSettings {
     /// Reads a document written by [`Self::render`].
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         let SettingsDocument { url, ca_file } = json::from_slice(document)?;
-        Self::of(&url, ca_file)
+        Self::new(&url, ca_file)
             .ok_or_else(|| JsonError::invalid("url", &"expected the https URL of a directory"))
     }
 
@@ -139,7 +139,7 @@ impl FarSideSettings {
 impl ArchiveServer {
     /// The host, with its port unless that is the default port of the scheme.
     pub fn name(&self) -> String {
-        if self.has_usual_port() {
+        if self.has_default_port() {
             self.host.clone()
         } else {
             format!("{}:{}", self.host, self.port)
@@ -147,12 +147,12 @@ impl ArchiveServer {
     }
 
     /// Whether the port is the default port of the scheme.
-    pub(super) fn has_usual_port(&self) -> bool {
+    pub(super) fn has_default_port(&self) -> bool {
         self.port == if self.has_tls { 443 } else { 80 }
     }
 }
 
-impl FarSide {
+impl ClientConfig {
     /// The supported tools as text.
     pub(super) fn tool_names(&self) -> String {
         let names: Vec<_> = self.tools.iter().map(|tool| format!("`{tool}`")).collect();
@@ -199,7 +199,7 @@ impl FarSide {
     }
 
     /// The URL of a path below the mirror's root. The parts are encoded.
-    pub(super) fn url_of<'p>(&self, parts: impl IntoIterator<Item = &'p str>) -> Url {
+    pub(super) fn url_for<'p>(&self, parts: impl IntoIterator<Item = &'p str>) -> Url {
         let mut url = self.settings.url.clone();
         if let Ok(mut segments) = url.path_segments_mut() {
             segments.pop_if_empty().extend(parts);

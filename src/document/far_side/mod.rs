@@ -22,6 +22,7 @@ mod quoted;
 mod readme;
 
 pub use facts::{
-    ArchiveAnswer, ArchiveServer, FarSide, FarSideSettings, MirroredRepository, OtherLocation,
+    ArchiveResponse, ArchiveServer, ClientConfig, ClientSettings, MirroredRepository,
+    SubdirLocation,
 };
-pub use oci::OciFarSide;
+pub use oci::OciClientConfig;

@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::quoted::quoted_with;
-use super::{ArchiveAnswer, ArchiveServer, FarSide};
+use super::quoted::quote_with;
+use super::{ArchiveResponse, ArchiveServer, ClientConfig};
 
 /// The content types that the tools check, independent of the server's own list.
 const TYPES: &str = "    types {\n        application/json  json;\n        application/zip   zip;\n    }\n    default_type application/octet-stream;\n";
@@ -12,33 +12,33 @@ const TYPES: &str = "    types {\n        application/json  json;\n        appli
 /// files in a mirror contain no paths of the machine that created it.
 const ROOT: &str = "/srv/mirror";
 /// nginx reads at most 4096 bytes of a string, in which each character may be escaped.
-const LONGEST: usize = 2000;
+const MAX_STRING_LEN: usize = 2000;
 /// The longest name that fits into the table of servers.
-const LONGEST_NAME: usize = 40;
+const MAX_NAME_LEN: usize = 40;
 const CERTIFICATE: &str = "    ssl_certificate     /etc/nginx/mirror.pem;\n    ssl_certificate_key /etc/nginx/mirror.key;\n";
 
 /// Renders the file, which is included in the `http` block.
-pub(super) fn render(far: &FarSide) -> String {
+pub(super) fn render(far: &ClientConfig) -> String {
     let mut text = "# The nginx configuration for this mirror, written by `provender mirror`; include it in the `http` block.\n# `provender mirror` undoes changes to this file. If the mirror or the certificate is elsewhere, link to it, or edit a copy.\n# The certificate must be valid for all server names below.\n".to_owned();
     text += &mirror_server(far);
-    for (server, answers) in &far.servers {
-        text += &archive_server(server, answers);
+    for (server, responses) in &far.servers {
+        text += &archive_server(server, responses);
     }
     text
 }
 
-fn mirror_server(far: &FarSide) -> String {
+fn mirror_server(far: &ClientConfig) -> String {
     let url = &far.settings.url;
     let host = url.host_str().unwrap_or_default();
     let base = url.path();
     let mut text = server_start(host, url.port_or_known_default().unwrap_or(443), true);
     // `root` would append the URL's path to the directory.
-    let place = if base == "/" {
+    let path = if base == "/" {
         format!("    root {ROOT};\n")
     } else {
         format!("    location {} {{ alias {ROOT}/; }}\n", quoted(base))
     };
-    text += &place;
+    text += &path;
     text += TYPES;
     // Clients do not need hidden files, except in repositories with such names.
     text.extend([format!(
@@ -54,7 +54,7 @@ fn mirror_server(far: &FarSide) -> String {
 
 /// Terraform only reads the location from a header (facts/modules 2.3). It is the same for all
 /// modules, except those in a subdirectory of their archive.
-fn registry_rules(base: &str, far: &FarSide) -> String {
+fn registry_rules(base: &str, far: &ClientConfig) -> String {
     let mut text = String::from(
         "\n    # Terraform reads the location of a module's archive from this header, OpenTofu from the file.\n",
     );
@@ -76,7 +76,7 @@ fn registry_rules(base: &str, far: &FarSide) -> String {
     text
 }
 
-fn download_rule(base: &str, far: &FarSide, location: &str) -> String {
+fn download_rule(base: &str, far: &ClientConfig, location: &str) -> String {
     format!(
         "{}        default_type application/json;\n        add_header X-Terraform-Get {};\n",
         alias_rule(base, far),
@@ -85,7 +85,7 @@ fn download_rule(base: &str, far: &FarSide, location: &str) -> String {
 }
 
 /// The location of the files, for a mirror that is not at the root of its server.
-fn alias_rule(_: &str, far: &FarSide) -> String {
+fn alias_rule(_: &str, far: &ClientConfig) -> String {
     if far.settings.url.path() == "/" {
         return String::new();
     }
@@ -99,13 +99,13 @@ impl ArchiveServer {
     /// In nginx, `ssl` applies to all servers on a port. A URL from an untrusted configuration must not
     /// affect a port that other servers may use, so such a server is commented out.
     pub(super) fn is_enabled(&self) -> bool {
-        self.has_usual_port() && !self.host.split('.').any(str::is_empty)
+        self.has_default_port() && !self.host.split('.').any(str::is_empty)
     }
 }
 
-fn archive_server(server: &ArchiveServer, answers: &BTreeMap<String, ArchiveAnswer>) -> String {
+fn archive_server(server: &ArchiveServer, responses: &BTreeMap<String, ArchiveResponse>) -> String {
     let name = comment(&server.name());
-    let block = server_block(server, answers);
+    let block = server_block(server, responses);
     let about = format!(
         "\n# Archives that configurations download from {name}, which must resolve to this server.\n"
     );
@@ -119,34 +119,34 @@ fn archive_server(server: &ArchiveServer, answers: &BTreeMap<String, ArchiveAnsw
 }
 
 /// Archives are served as plain bytes, whatever their URLs end with.
-fn server_block(server: &ArchiveServer, answers: &BTreeMap<String, ArchiveAnswer>) -> String {
+fn server_block(server: &ArchiveServer, responses: &BTreeMap<String, ArchiveResponse>) -> String {
     let mut text = format!(
         "{}    types {{ }}\n    default_type application/octet-stream;\n    add_header X-Content-Type-Options nosniff;\n",
         server_start(&server.host, server.port, server.has_tls).trim_start(),
     );
     let mut written = BTreeSet::new();
-    for (path, answer) in answers {
-        let target = match answer {
-            ArchiveAnswer::File(text) | ArchiveAnswer::SentOn(text) => text,
+    for (path, response) in responses {
+        let target = match response {
+            ArchiveResponse::File(text) | ArchiveResponse::Redirect(text) => text,
         };
         if !written.insert(quoted_path(path)) {
             continue;
         }
-        if path.len().max(target.len()) > LONGEST {
+        if path.len().max(target.len()) > MAX_STRING_LEN {
             text += "    # A rule is missing here: its URL is too long for nginx.\n";
             continue;
         }
-        let answer = match answer {
+        let response = match response {
             // A client that asks for a page would search the archive for a redirection.
-            ArchiveAnswer::File(file) => format!(
+            ArchiveResponse::File(file) => format!(
                 "if ($args ~ terraform-get=) {{ return 404; }} alias {}",
                 quoted(&format!("{ROOT}/{file}"))
             ),
-            ArchiveAnswer::SentOn(to) => {
+            ArchiveResponse::Redirect(to) => {
                 format!("add_header X-Terraform-Get {}; return 204", quoted(to))
             }
         };
-        text.extend([format!("    location = {} {{ {answer}; }}\n", quoted_path(path))]);
+        text.extend([format!("    location = {} {{ {response}; }}\n", quoted_path(path))]);
     }
     text + "    location / { return 404; }\n}\n"
 }
@@ -161,18 +161,18 @@ fn server_start(host: &str, port: u16, has_tls: bool) -> String {
 
 /// The path of a `location`, which has no variables.
 fn quoted_path(text: &str) -> String {
-    quoted_with(text, "$")
+    quote_with(text, "$")
 }
 
 /// A server's name. nginx keeps ordinary names in a table that has no room for long ones, and does
 /// not start then; expressions have no such limit.
 fn server_name(host: &str) -> String {
-    if host.len() <= LONGEST_NAME { quoted(host) } else { format!("\"~^{}$\"", regex(host)) }
+    if host.len() <= MAX_NAME_LEN { quoted(host) } else { format!("\"~^{}$\"", regex(host)) }
 }
 
 /// A string in nginx, where `$` begins a variable and cannot be escaped. In a URL, `%24` means the same.
 fn quoted(text: &str) -> String {
-    quoted_with(text, "%24")
+    quote_with(text, "%24")
 }
 
 fn comment(text: &str) -> String {

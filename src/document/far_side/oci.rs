@@ -1,11 +1,11 @@
 //! What clients need to use a mirror in an OCI registry.
 
-use super::quoted::quoted_with;
+use super::quoted::quote_with;
 use super::readme::MARK;
 
 /// Its names are those of repositories, which have no quotes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OciFarSide {
+pub struct OciClientConfig {
     /// The mirror, as in arguments of this program.
     pub url: String,
     pub template: String,
@@ -13,7 +13,7 @@ pub struct OciFarSide {
     pub modules: Vec<(String, String)>,
 }
 
-impl OciFarSide {
+impl OciClientConfig {
     /// The CLI configuration for `tofu`, which `provender` reads as well.
     pub fn cli_config(&self) -> String {
         format!(
@@ -23,7 +23,7 @@ impl OciFarSide {
     }
 
     /// The template in such a configuration.
-    pub fn template_in(config: &str) -> Option<&str> {
+    pub fn find_template(config: &str) -> Option<&str> {
         let (_, rest) = config.split_once("repository_template = \"")?;
         rest.split('"').next()
     }
@@ -38,7 +38,7 @@ impl OciFarSide {
         if !self.modules.is_empty() {
             text += "\n## Modules\n\n`tofu` can use them, and `terraform` after `provender install`. Replace the source of each module, and leave out `version`:\n\n";
             for (address, source) in &self.modules {
-                text.extend([format!("- `{address}`: `source = {}`\n", quoted_with(source, "$$"))]);
+                text.extend([format!("- `{address}`: `source = {}`\n", quote_with(source, "$$"))]);
             }
         }
         text

@@ -2,7 +2,7 @@
 
 /// Puts `text` in double quotes. Quotes and backslashes are escaped with a backslash, each `$` is
 /// replaced with `dollar`, and control characters such as line breaks are removed.
-pub(super) fn quoted_with(text: &str, dollar: &str) -> String {
+pub(super) fn quote_with(text: &str, dollar: &str) -> String {
     let mut quoted = String::from("\"");
     for c in text.chars() {
         match c {
@@ -15,7 +15,7 @@ pub(super) fn quoted_with(text: &str, dollar: &str) -> String {
     quoted + "\""
 }
 
-pub(super) fn shell_word(text: &str) -> String {
+pub(super) fn shell_quote(text: &str) -> String {
     format!("'{}'", text.replace('\'', "'\\''"))
 }
 
@@ -25,19 +25,19 @@ mod tests {
 
     use crate::address::Tool;
     use crate::document::far_side::{
-        ArchiveAnswer, ArchiveServer, FarSide, FarSideSettings, MirroredRepository,
+        ArchiveResponse, ArchiveServer, ClientConfig, ClientSettings, MirroredRepository,
     };
     use crate::document::hcl1;
 
     /// Ends a string, a line and a block, and begins a variable.
     const EVIL: &str = "x\"\n}\n$evil \\";
 
-    fn far() -> FarSide {
+    fn far() -> ClientConfig {
         let url = "https://m.example/";
-        FarSide {
+        ClientConfig {
             bucket: None,
             tools: Tool::ALL.to_vec(),
-            settings: FarSideSettings::of(url, Some("x\"$evil".to_owned())).unwrap(),
+            settings: ClientSettings::new(url, Some("x\"$evil".to_owned())).unwrap(),
             has_providers: true,
             signed: BTreeSet::from([EVIL.to_owned()]),
             registries: BTreeMap::from([(EVIL.to_owned(), None)]),
@@ -47,7 +47,7 @@ mod tests {
             }],
             servers: BTreeMap::from([(
                 ArchiveServer { host: EVIL.to_owned(), port: 443, has_tls: true },
-                BTreeMap::from([(EVIL.to_owned(), ArchiveAnswer::SentOn(EVIL.to_owned()))]),
+                BTreeMap::from([(EVIL.to_owned(), ArchiveResponse::Redirect(EVIL.to_owned()))]),
             )]),
             locations: Vec::new(),
         }
@@ -57,10 +57,11 @@ mod tests {
     fn nginx_starts_whatever_the_urls_of_archives() {
         let host = format!("{}.example", "a".repeat(80));
         let server = ArchiveServer { host: host.clone(), port: 443, has_tls: true };
-        let file = || ArchiveAnswer::File("archives/x".to_owned());
+        let file = || ArchiveResponse::File("archives/x".to_owned());
         let paths = ["/a$b".to_owned(), "/a?b".to_owned(), "/x".repeat(3000)];
-        let answers = paths.into_iter().map(|path| (path, file()));
-        let far = FarSide { servers: BTreeMap::from([(server, answers.collect())]), ..far() };
+        let responses = paths.into_iter().map(|path| (path, file()));
+        let far =
+            ClientConfig { servers: BTreeMap::from([(server, responses.collect())]), ..far() };
         let nginx = far.nginx();
         assert!(nginx.contains("server_name \"~^aaa"), "{nginx}");
         assert!(nginx.contains("location = \"/a$b\"") && nginx.contains("location = \"/a?b\""));

@@ -1,14 +1,14 @@
 //! The instructions for using a mirror on the far side.
 
-use super::quoted::shell_word;
-use super::{ArchiveServer, FarSide, OtherLocation};
+use super::quoted::shell_quote;
+use super::{ArchiveServer, ClientConfig, SubdirLocation};
 use crate::address::Tool;
 
 /// Marks a file that a later run may overwrite.
 pub(super) const MARK: &str =
     "<!-- Written by `provender mirror`; changes are lost when it runs again. -->\n";
 
-pub(super) fn render(far: &FarSide) -> String {
+pub(super) fn render(far: &ClientConfig) -> String {
     let mut text = format!("{MARK}# A mirror of Terraform and OpenTofu packages\n\n");
     text += &contents(far);
     text += &serving(far);
@@ -16,7 +16,7 @@ pub(super) fn render(far: &FarSide) -> String {
     text
 }
 
-fn contents(far: &FarSide) -> String {
+fn contents(far: &ClientConfig) -> String {
     let mut rows = String::new();
     if far.has_providers {
         rows += "- `HOST/NAMESPACE/TYPE`: providers, usable as a filesystem mirror and as a network mirror\n";
@@ -49,7 +49,7 @@ fn contents(far: &FarSide) -> String {
 }
 
 /// Each tool looks up addresses without a host in its own registry.
-fn tools(far: &FarSide) -> String {
+fn tools(far: &ClientConfig) -> String {
     let mut text = format!("This mirror is for {}.", far.tool_names());
     if let [tool] = *far.tools {
         let other = tool.other();
@@ -61,7 +61,7 @@ fn tools(far: &FarSide) -> String {
     text + "\n\n"
 }
 
-fn serving(far: &FarSide) -> String {
+fn serving(far: &ClientConfig) -> String {
     let url = &far.settings.url;
     let mut text = "## Serve it\n\n".to_owned();
     if far.settings.is_placeholder() {
@@ -98,7 +98,7 @@ fn serving(far: &FarSide) -> String {
 }
 
 /// What clients only get from a web server with settings of its own.
-fn limits_of_bucket(far: &FarSide) -> String {
+fn limits_of_bucket(far: &ClientConfig) -> String {
     let mut text = String::new();
     if !far.registries.is_empty() && far.tools.contains(&Tool::Terraform) {
         text += "\n`terraform` finds modules of registries only behind a CDN that adds the header `X-Terraform-Get: ./module.zip` to every file named `download`. `tofu` does not need it.\n";
@@ -115,20 +115,20 @@ fn limits_of_bucket(far: &FarSide) -> String {
     text
 }
 
-fn other_headers(far: &FarSide) -> String {
-    let header = |other: &OtherLocation| {
+fn other_headers(far: &ClientConfig) -> String {
+    let header = |other: &SubdirLocation| {
         format!("   For `{}`, the header is `X-Terraform-Get: {}`.\n", other.path, other.location)
     };
     far.locations.iter().map(header).collect()
 }
 
-fn clients(far: &FarSide) -> String {
+fn clients(far: &ClientConfig) -> String {
     let mut text = "## Use it\n\nOn each machine that runs `terraform` or `tofu`, copy `client` to a directory `PLACE` and set\n\n```sh\nexport TF_CLI_CONFIG_FILE=PLACE/client/terraform.rc\n".to_owned();
     if !far.repositories.is_empty() {
         text += "git config --global --add include.path PLACE/client/gitconfig\n";
     }
     if let Some(ca_file) = &far.settings.ca_file {
-        text.extend([format!("export SSL_CERT_FILE={}\n", shell_word(ca_file))]);
+        text.extend([format!("export SSL_CERT_FILE={}\n", shell_quote(ca_file))]);
     }
     text += "```\n\nConfigurations do not need any changes. `TF_CLI_CONFIG_FILE` replaces your own settings: copy what you still need from them, such as tokens.\n";
     if !far.signed.is_empty() {

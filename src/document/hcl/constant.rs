@@ -14,7 +14,7 @@ pub enum Constant {
     Bool(bool),
     /// A number as the tools print it.
     Number(String),
-    Text(String),
+    String(String),
     List(Vec<Constant>),
     /// Keys and values in the order in which they were written. If a key is not a constant, the
     /// whole object is dynamic.
@@ -42,9 +42,9 @@ impl Constant {
     }
 
     /// A constant as a string, converted as the tools do.
-    pub fn as_text(&self) -> Option<String> {
+    pub fn to_text(&self) -> Option<String> {
         match self {
-            Self::Text(text) | Self::Number(text) => Some(text.clone()),
+            Self::String(text) | Self::Number(text) => Some(text.clone()),
             Self::Bool(value) => Some(value.to_string()),
             Self::Null | Self::List(_) | Self::Object(_) | Self::Reference(_) | Self::Dynamic => {
                 None
@@ -54,10 +54,10 @@ impl Constant {
 
     /// The names in a reference to a provider, which may be a string. Here, keywords such as `true`
     /// are names too.
-    pub fn names(&self) -> Option<Vec<String>> {
+    pub fn reference_names(&self) -> Option<Vec<String>> {
         match self {
             Self::Reference(names) => Some(names.clone()),
-            Self::Text(text) => Some(text.split('.').map(str::to_owned).collect()),
+            Self::String(text) => Some(text.split('.').map(str::to_owned).collect()),
             Self::Null => Some(vec!["null".to_owned()]),
             Self::Bool(value) => Some(vec![value.to_string()]),
             Self::Number(_) | Self::List(_) | Self::Object(_) | Self::Dynamic => None,
@@ -93,11 +93,11 @@ fn evaluate_at(expression: &Expression, depth: usize) -> Constant {
             let Expression::Number(text) = &**operand else {
                 return Constant::Dynamic;
             };
-            number(Number::parse(text).and_then(Number::negated))
+            number(Number::parse(text).and_then(Number::checked_neg))
         }
         Expression::Template(parts) => match &parts[..] {
             [TemplatePart::Interpolation(only)] => evaluate_at(only, depth + 1),
-            parts => text(parts, depth).map_or(Constant::Dynamic, Constant::Text),
+            parts => template_text(parts, depth).map_or(Constant::Dynamic, Constant::String),
         },
         Expression::List(items) => {
             let items = items.iter().map(|item| evaluate_at(item, depth + 1));
@@ -106,13 +106,13 @@ fn evaluate_at(expression: &Expression, depth: usize) -> Constant {
         Expression::Object(members) => members
             .iter()
             .map(|(key, value)| {
-                let key = evaluate_at(key, depth + 1).as_text()?;
+                let key = evaluate_at(key, depth + 1).to_text()?;
                 Some((key, evaluate_at(value, depth + 1)))
             })
             .collect::<Option<Vec<_>>>()
             .map_or(Constant::Dynamic, Constant::Object),
         Expression::Name(_) | Expression::Attribute(..) | Expression::Index(..) => {
-            names(expression).map_or(Constant::Dynamic, Constant::Reference)
+            traversal_names(expression).map_or(Constant::Dynamic, Constant::Reference)
         }
         Expression::For(_)
         | Expression::Splat(_)
@@ -125,10 +125,10 @@ fn evaluate_at(expression: &Expression, depth: usize) -> Constant {
 
 /// The text of a template, unless it has conditions or loops, which could take much longer to
 /// evaluate than to read.
-fn text(parts: &[TemplatePart], depth: usize) -> Option<String> {
+fn template_text(parts: &[TemplatePart], depth: usize) -> Option<String> {
     let text = |part: &TemplatePart| match part {
         TemplatePart::Literal(text) => Some(text.to_string()),
-        TemplatePart::Interpolation(expression) => evaluate_at(expression, depth + 1).as_text(),
+        TemplatePart::Interpolation(expression) => evaluate_at(expression, depth + 1).to_text(),
         TemplatePart::If { .. } | TemplatePart::For { .. } => None,
     };
     parts.iter().map(text).collect()
@@ -141,26 +141,26 @@ fn number(number: Option<Number>) -> Constant {
 
 /// The names in a reference, without indexes. The first name may be a word that is a constant
 /// elsewhere.
-fn names(mut reference: &Expression) -> Option<Vec<String>> {
+fn traversal_names(mut reference: &Expression) -> Option<Vec<String>> {
     let mut names = Vec::new();
     loop {
-        if let Expression::Index(of, _) = reference {
-            reference = of;
-        } else if let Expression::Attribute(of, name) = reference {
+        if let Expression::Index(inner, _) = reference {
+            reference = inner;
+        } else if let Expression::Attribute(inner, name) = reference {
             if !name.starts_with(|c: char| c.is_ascii_digit()) {
                 names.push(name.to_string());
             }
-            reference = of;
+            reference = inner;
         } else {
             break;
         }
     }
-    names.push(word(reference)?);
+    names.push(root_name(reference)?);
     names.reverse();
     Some(names)
 }
 
-fn word(expression: &Expression) -> Option<String> {
+fn root_name(expression: &Expression) -> Option<String> {
     if let Expression::Name(name) = expression {
         return Some(name.to_string());
     }
@@ -169,8 +169,8 @@ fn word(expression: &Expression) -> Option<String> {
         ("true", Expression::Bool(true)),
         ("false", Expression::Bool(false)),
     ];
-    let found = constant.iter().find(|(_, it)| it == expression)?;
-    Some(found.0.to_owned())
+    let keyword = constant.iter().find(|(_, it)| it == expression)?;
+    Some(keyword.0.to_owned())
 }
 
 #[cfg(test)]
@@ -178,13 +178,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn constants_are_evaluated_and_the_rest_is_named() {
-        let text = |text: &str| Constant::Text(text.to_owned());
+    fn constants_are_evaluated_and_other_expressions_classified() {
+        let text = |text: &str| Constant::String(text.to_owned());
         let number = |text: &str| Constant::Number(text.to_owned());
         let reference = |names: &[&str]| {
             Constant::Reference(names.iter().map(|name| (*name).to_owned()).collect())
         };
-        for (given, expected) in [
+        for (input, expected) in [
             (r#""./${"a"}""#, text("./a")),
             (r#""a$${b}${1}${true}""#, text("a${b}1true")),
             ("<<EOT\n./a\nEOT\n", text("./a\n")),
@@ -204,8 +204,8 @@ mod tests {
             (r#""%{ for a in [1] }a%{ endfor }""#, Constant::Dynamic),
             ("foo().bar", Constant::Dynamic),
         ] {
-            let expression = crate::document::hcl::parse_expression(given).unwrap();
-            assert_eq!(Constant::evaluate(&expression), expected, "{given}");
+            let expression = crate::document::hcl::parse_expression(input).unwrap();
+            assert_eq!(Constant::evaluate(&expression), expected, "{input}");
         }
     }
 }

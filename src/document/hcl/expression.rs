@@ -13,7 +13,7 @@ pub enum Expression {
     List(Vec<Expression>),
     /// `{ key = value }`. A bare name as a key is a literal template.
     Object(Vec<(Expression, Expression)>),
-    For(Box<For>),
+    For(Box<ForExpression>),
     /// A bare name, e.g. `var` in `var.region`.
     Name(Box<str>),
     /// `of.name` or `of.0`.
@@ -23,7 +23,7 @@ pub enum Expression {
     /// `of[*]` or `of.*`, with the rest applied to each element.
     Splat(Box<Splat>),
     /// `name(arguments)`.
-    Call(Call),
+    Call(FunctionCall),
     /// `condition ? then : otherwise`.
     Conditional(Box<Conditional>),
     Unary(UnaryOperator, Box<Expression>),
@@ -48,17 +48,17 @@ pub enum TemplatePart {
         key: Option<Box<str>>,
         /// The name of each value.
         value: Box<str>,
-        items: Expression,
+        collection: Expression,
         body: Vec<TemplatePart>,
     },
 }
 
 #[derive(Debug, Clone, PartialEq)]
-pub struct For {
+pub struct ForExpression {
     /// The name of each key or index.
     pub key_name: Option<Box<str>>,
     pub value_name: Box<str>,
-    pub items: Expression,
+    pub collection: Expression,
     /// The key of each member, if the result is an object.
     pub key: Option<Expression>,
     /// The value of each member or element.
@@ -69,17 +69,17 @@ pub struct For {
     pub condition: Option<Expression>,
 }
 
-/// A splat. `each` is applied to every element of `of`, to which it refers as an
+/// A splat. `each` is applied to every element of `source`, to which it refers as an
 /// [`Expression::Name`] with the name `*`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Splat {
-    pub of: Expression,
+    pub source: Expression,
     pub each: Expression,
 }
 
 #[derive(Debug, Clone, PartialEq)]
-pub struct Call {
-    /// The name, which may have a namespace, e.g. `core::upper`.
+pub struct FunctionCall {
+    /// The name, which may have a namespace, e.g. `core::upper_bound`.
     pub name: Box<str>,
     pub arguments: Vec<Expression>,
     /// Whether the last argument is a list of further arguments: `f(list...)`.

@@ -13,11 +13,11 @@ pub const MAX_DEPTH: usize = 200;
 
 /// Why a text is not valid native syntax.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{problem}")]
+#[error("{message}")]
 pub struct SyntaxError {
     /// The byte offset of the problem.
-    pub at: usize,
-    pub problem: &'static str,
+    pub offset: usize,
+    pub message: &'static str,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,33 +42,33 @@ pub(super) enum TokenKind {
     /// The closing quote, or the line with the marker of a heredoc.
     TemplateEnd,
     /// Refused by the lexer.
-    Bad,
+    Invalid,
 }
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Token<'t> {
     pub(super) kind: TokenKind,
     pub(super) text: &'t str,
-    pub(super) at: usize,
+    pub(super) offset: usize,
 }
 
 impl Token<'_> {
-    pub(super) fn is(&self, symbol: &str) -> bool {
+    pub(super) fn is_symbol(&self, symbol: &str) -> bool {
         self.kind == TokenKind::Symbol && self.text == symbol
     }
 
     pub(super) fn end(&self) -> usize {
-        self.at + self.text.len()
+        self.offset + self.text.len()
     }
 
-    pub(super) fn refuse(&self, problem: &'static str) -> SyntaxError {
-        SyntaxError { at: self.at, problem }
+    pub(super) fn error(&self, message: &'static str) -> SyntaxError {
+        SyntaxError { offset: self.offset, message }
     }
 }
 
 /// A construct that has not been closed yet.
 #[derive(Debug, Clone, Copy)]
-enum Open<'t> {
+enum OpenDelimiter<'t> {
     /// A bracket, stored as its closing counterpart.
     Bracket(&'static str),
     /// An interpolation or a directive.
@@ -90,7 +90,7 @@ pub fn decode(bytes: Vec<u8>) -> Option<String> {
     };
     let mut lexer = Lexer::new(text.strip_prefix('\u{feff}').unwrap_or(&text));
     loop {
-        let token = lexer.next().ok()?;
+        let token = lexer.next_token().ok()?;
         if token.kind == TokenKind::End {
             return Some(text);
         }
@@ -110,31 +110,31 @@ const SYMBOLS: [&str; 23] = [
 #[derive(Debug)]
 pub(super) struct Lexer<'t> {
     text: &'t str,
-    at: usize,
+    offset: usize,
     /// The open constructs, each with its start.
-    open: Vec<(Open<'t>, usize)>,
+    open: Vec<(OpenDelimiter<'t>, usize)>,
 }
 
-type Scanned<'t> = Result<Token<'t>, SyntaxError>;
+type LexResult<'t> = Result<Token<'t>, SyntaxError>;
 
 impl<'t> Lexer<'t> {
     pub(super) fn new(text: &'t str) -> Self {
-        Self { text, at: 0, open: Vec::new() }
+        Self { text, offset: 0, open: Vec::new() }
     }
 
     /// Reads the whole text as a template, like strings in the JSON syntax.
-    pub(super) fn of_template(text: &'t str) -> Self {
-        Self { open: vec![(Open::Bare, 0)], ..Self::new(text) }
+    pub(super) fn for_template(text: &'t str) -> Self {
+        Self { open: vec![(OpenDelimiter::Bare, 0)], ..Self::new(text) }
     }
 
     /// The text from one token to another, including both.
     pub(super) fn between(&self, first: Token<'t>, last: Token<'t>) -> &'t str {
-        &self.text[first.at..last.end()]
+        &self.text[first.offset..last.end()]
     }
 
     /// The text from the start of a token to the current position.
     pub(super) fn since(&self, first: Token<'t>) -> &'t str {
-        &self.text[first.at..self.at]
+        &self.text[first.offset..self.offset]
     }
 
     /// The number of open brackets and templates.
@@ -142,55 +142,57 @@ impl<'t> Lexer<'t> {
         self.open.len()
     }
 
-    pub(super) fn next(&mut self) -> Scanned<'t> {
+    pub(super) fn next_token(&mut self) -> LexResult<'t> {
         match self.open.last().map(|(open, _)| *open) {
-            None | Some(Open::Bracket(_) | Open::Sequence) => self.word(),
-            Some(Open::Quoted) => self.quoted(),
-            Some(Open::Heredoc { marker, is_line_start }) => self.heredoc(marker, is_line_start),
-            Some(Open::Bare) if self.rest().is_empty() => Ok(self.take(TokenKind::End, 0)),
-            Some(Open::Bare) => self.template_part(),
+            None | Some(OpenDelimiter::Bracket(_) | OpenDelimiter::Sequence) => self.code_token(),
+            Some(OpenDelimiter::Quoted) => self.quoted(),
+            Some(OpenDelimiter::Heredoc { marker, is_line_start }) => {
+                self.heredoc(marker, is_line_start)
+            }
+            Some(OpenDelimiter::Bare) if self.rest().is_empty() => Ok(self.take(TokenKind::End, 0)),
+            Some(OpenDelimiter::Bare) => self.template_part(),
         }
     }
 
     fn rest(&self) -> &'t str {
-        &self.text[self.at..]
+        &self.text[self.offset..]
     }
 
     fn take(&mut self, kind: TokenKind, length: usize) -> Token<'t> {
-        let at = self.at;
-        self.at += length;
-        Token { kind, text: &self.text[at..self.at], at }
+        let offset = self.offset;
+        self.offset += length;
+        Token { kind, text: &self.text[offset..self.offset], offset }
     }
 
-    fn refuse<T>(&self, problem: &'static str) -> Result<T, SyntaxError> {
-        Err(SyntaxError { at: self.at, problem })
+    fn error<T>(&self, message: &'static str) -> Result<T, SyntaxError> {
+        Err(SyntaxError { offset: self.offset, message })
     }
 
-    fn open(&mut self, open: Open<'t>) -> Result<(), SyntaxError> {
+    fn push_open(&mut self, push_open: OpenDelimiter<'t>) -> Result<(), SyntaxError> {
         if self.open.len() == MAX_DEPTH {
-            return self.refuse("this is nested too deeply");
+            return self.error("this is nested too deeply");
         }
-        self.open.push((open, self.at));
+        self.open.push((push_open, self.offset));
         Ok(())
     }
 
     /// A token outside of templates.
-    fn word(&mut self) -> Scanned<'t> {
-        self.skip_blanks()?;
+    fn code_token(&mut self) -> LexResult<'t> {
+        self.skip_whitespace()?;
         let rest = self.rest();
         let name = identifier_length(rest);
         if name > 0 {
             return Ok(self.take(TokenKind::Name, name));
         }
         if let Some((marker, length)) = heredoc_start(rest) {
-            self.open(Open::Heredoc { marker, is_line_start: true })?;
+            self.push_open(OpenDelimiter::Heredoc { marker, is_line_start: true })?;
             return Ok(self.take(TokenKind::Heredoc, length));
         }
         let Some(first) = rest.chars().next() else {
             return match self.open.last() {
                 None => Ok(self.take(TokenKind::End, 0)),
-                Some((_, at)) => {
-                    Err(SyntaxError { at: *at, problem: "this bracket is not closed" })
+                Some((_, offset)) => {
+                    Err(SyntaxError { offset: *offset, message: "this bracket is not closed" })
                 }
             };
         };
@@ -199,7 +201,7 @@ impl<'t> Lexer<'t> {
             '/' if rest.starts_with("//") => Ok(self.line_end()),
             '\r' if rest.starts_with("\r\n") => Ok(self.line_end()),
             '"' => {
-                self.open(Open::Quoted)?;
+                self.push_open(OpenDelimiter::Quoted)?;
                 Ok(self.take(TokenKind::Quote, 1))
             }
             '(' => self.open_bracket(")"),
@@ -210,60 +212,60 @@ impl<'t> Lexer<'t> {
             _ => match SYMBOLS.iter().find(|symbol| rest.starts_with(**symbol)) {
                 Some(&"~}") => self.close(2),
                 Some(symbol) => Ok(self.take(TokenKind::Symbol, symbol.len())),
-                None => self.refuse("this character is not part of the language"),
+                None => self.error("this character is not part of the language"),
             },
         }
     }
 
-    fn skip_blanks(&mut self) -> Result<(), SyntaxError> {
+    fn skip_whitespace(&mut self) -> Result<(), SyntaxError> {
         loop {
             let rest = self.rest();
-            let blanks = rest.len() - rest.trim_start_matches([' ', '\t']).len();
-            self.at += blanks;
-            let Some(comment) = rest[blanks..].strip_prefix("/*") else {
+            let whitespace = rest.len() - rest.trim_start_matches([' ', '\t']).len();
+            self.offset += whitespace;
+            let Some(comment) = rest[whitespace..].strip_prefix("/*") else {
                 return Ok(());
             };
             match comment.find("*/") {
-                Some(length) => self.at += length + 4,
-                None => return self.refuse("this comment is not closed"),
+                Some(length) => self.offset += length + 4,
+                None => return self.error("this comment is not closed"),
             }
         }
     }
 
     fn line_end(&mut self) -> Token<'t> {
         let rest = self.rest();
-        let length = rest.find('\n').map_or(rest.len(), |at| at + 1);
+        let length = rest.find('\n').map_or(rest.len(), |offset| offset + 1);
         self.take(TokenKind::Newline, length)
     }
 
-    fn open_bracket(&mut self, closing: &'static str) -> Scanned<'t> {
-        self.open(Open::Bracket(closing))?;
+    fn open_bracket(&mut self, closing: &'static str) -> LexResult<'t> {
+        self.push_open(OpenDelimiter::Bracket(closing))?;
         Ok(self.take(TokenKind::Symbol, 1))
     }
 
-    fn close(&mut self, length: usize) -> Scanned<'t> {
+    fn close(&mut self, length: usize) -> LexResult<'t> {
         let bracket = &self.rest()[..length];
         let kind = match self.open.last() {
-            Some((Open::Bracket(closing), _)) if *closing == bracket => TokenKind::Symbol,
-            Some((Open::Sequence, _)) if bracket.ends_with('}') => TokenKind::SequenceEnd,
-            _ => return self.refuse("this closing bracket does not match an opening one"),
+            Some((OpenDelimiter::Bracket(closing), _)) if *closing == bracket => TokenKind::Symbol,
+            Some((OpenDelimiter::Sequence, _)) if bracket.ends_with('}') => TokenKind::SequenceEnd,
+            _ => return self.error("this closing bracket does not match an opening one"),
         };
         self.open.pop();
         Ok(self.take(kind, length))
     }
 
-    fn quoted(&mut self) -> Scanned<'t> {
+    fn quoted(&mut self) -> LexResult<'t> {
         if self.rest().starts_with('"') {
             self.open.pop();
             return Ok(self.take(TokenKind::TemplateEnd, 1));
         }
         if self.rest().is_empty() || self.rest().starts_with(['\r', '\n']) {
-            return self.refuse("a quoted string must end on the same line; expected `\"`");
+            return self.error("a quoted string must end on the same line; expected `\"`");
         }
         self.template_part()
     }
 
-    fn heredoc(&mut self, marker: &'t str, is_line_start: bool) -> Scanned<'t> {
+    fn heredoc(&mut self, marker: &'t str, is_line_start: bool) -> LexResult<'t> {
         let rest = self.rest();
         if is_line_start
             && let Some((line, _)) = rest.split_once('\n')
@@ -272,21 +274,21 @@ impl<'t> Lexer<'t> {
             self.open.pop();
             let end = self.take(TokenKind::TemplateEnd, line.len() + 1);
             // The end of the line is read again, because it also ends the argument.
-            self.at = end.at + line.strip_suffix('\r').unwrap_or(line).len();
+            self.offset = end.offset + line.strip_suffix('\r').unwrap_or(line).len();
             return Ok(end);
         }
-        if let Some((open, at)) = self.open.last_mut() {
+        if let Some((open, offset)) = self.open.last_mut() {
             if rest.is_empty() {
                 return Err(SyntaxError {
-                    at: *at,
-                    problem: "this heredoc must end with a line that contains only its marker",
+                    offset: *offset,
+                    message: "this heredoc must end with a line that contains only its marker",
                 });
             }
-            *open = Open::Heredoc { marker, is_line_start: false };
+            *open = OpenDelimiter::Heredoc { marker, is_line_start: false };
         }
         let part = self.template_part()?;
         if part.text.ends_with('\n')
-            && let Some((Open::Heredoc { is_line_start, .. }, _)) = self.open.last_mut()
+            && let Some((OpenDelimiter::Heredoc { is_line_start, .. }, _)) = self.open.last_mut()
         {
             *is_line_start = true;
         }
@@ -294,18 +296,18 @@ impl<'t> Lexer<'t> {
     }
 
     /// The start of an interpolation or directive, or the text before the next one.
-    fn template_part(&mut self) -> Scanned<'t> {
+    fn template_part(&mut self) -> LexResult<'t> {
         let rest = self.rest();
         let kind = match rest.get(..2) {
             Some("${") => TokenKind::Interpolation,
             Some("%{") => TokenKind::Directive,
             _ => {
-                let is_quoted = matches!(self.open.last(), Some((Open::Quoted, _)));
+                let is_quoted = matches!(self.open.last(), Some((OpenDelimiter::Quoted, _)));
                 let length = literal_length(rest.as_bytes(), is_quoted);
                 return Ok(self.take(TokenKind::Literal, length));
             }
         };
-        self.open(Open::Sequence)?;
+        self.push_open(OpenDelimiter::Sequence)?;
         let length = if rest[2..].starts_with('~') { 3 } else { 2 };
         Ok(self.take(kind, length))
     }
@@ -313,19 +315,19 @@ impl<'t> Lexer<'t> {
 
 /// The length of the text before the next interpolation, directive, closing quote or line end.
 fn literal_length(text: &[u8], is_quoted: bool) -> usize {
-    let mut at = 0;
-    while let Some(byte) = text.get(at) {
-        let next = text.get(at + 1);
-        at += match byte {
-            b'$' | b'%' if next == Some(&b'{') => return at,
-            b'$' | b'%' if next == Some(byte) && text.get(at + 2) == Some(&b'{') => 3,
-            b'"' | b'\r' | b'\n' if is_quoted => return at,
+    let mut offset = 0;
+    while let Some(byte) = text.get(offset) {
+        let next = text.get(offset + 1);
+        offset += match byte {
+            b'$' | b'%' if next == Some(&b'{') => return offset,
+            b'$' | b'%' if next == Some(byte) && text.get(offset + 2) == Some(&b'{') => 3,
+            b'"' | b'\r' | b'\n' if is_quoted => return offset,
             b'\\' if is_quoted && !matches!(next, None | Some(b'\r' | b'\n')) => 2,
-            b'\n' => return at + 1,
+            b'\n' => return offset + 1,
             _ => 1,
         };
     }
-    at
+    offset
 }
 
 /// The marker at the start of a heredoc, and the length of its first line.
@@ -342,20 +344,22 @@ fn heredoc_start(text: &str) -> Option<(&str, usize)> {
 fn number_length(text: &str) -> usize {
     let text = text.as_bytes();
     let mut length = 0;
-    let mut at = 0;
-    while let Some(byte) = text.get(at) {
-        let is_signed = matches!(text.get(at + 1), Some(b'+' | b'-'));
-        let exponent = at + 1 + usize::from(is_signed);
+    let mut offset = 0;
+    while let Some(byte) = text.get(offset) {
+        let is_signed = matches!(text.get(offset + 1), Some(b'+' | b'-'));
+        let exponent = offset + 1 + usize::from(is_signed);
         match byte {
             b'.' => {
-                at += 1;
+                offset += 1;
                 continue;
             }
-            b'0'..=b'9' => at += 1,
-            b'e' | b'E' if text.get(exponent).is_some_and(u8::is_ascii_digit) => at = exponent + 1,
+            b'0'..=b'9' => offset += 1,
+            b'e' | b'E' if text.get(exponent).is_some_and(u8::is_ascii_digit) => {
+                offset = exponent + 1
+            }
             _ => break,
         }
-        length = at;
+        length = offset;
     }
     length
 }

@@ -12,9 +12,10 @@ mod template;
 
 pub use constant::{Constant, MAX_VALUE_DEPTH};
 pub use expression::{
-    BinaryOperator, Call, Conditional, Expression, For, Splat, TemplatePart, UnaryOperator,
+    BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Splat, TemplatePart,
+    UnaryOperator,
 };
 pub use lexer::{MAX_DEPTH, SyntaxError, decode};
 pub(crate) use number::{Number, may_be_number};
 pub use parser::{parse_expression, parse_template};
-pub use structure::{Attribute, Block, Body, item_places, scan};
+pub use structure::{Attribute, Block, Body, list_item_offsets, scan};

@@ -12,9 +12,9 @@ const DECIMALS: u32 = 12;
 /// The representation of 1.
 const ONE: i128 = 10_i128.pow(DECIMALS);
 /// The largest number, far below any overflow.
-const LARGEST: u128 = 10_u128.pow(37);
+const MAX_MAGNITUDE: u128 = 10_u128.pow(37);
 /// The maximum length of a number's text.
-const LONGEST: usize = 100;
+const MAX_LEN: usize = 100;
 
 /// A fixed-point number, stored as a multiple of its last decimal place.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,66 +25,66 @@ impl Number {
 
     /// Parses a number. Returns `None` if the text is not a number or is too long.
     pub(crate) fn parse(text: &str) -> Option<Self> {
-        if text.len() > LONGEST {
+        if text.len() > MAX_LEN {
             return None;
         }
         let (digits, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
-        let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
+        let (integer, fraction) = digits.split_once('.').unwrap_or((digits, ""));
         if fraction.starts_with(['+', '-']) {
             return None;
         }
-        let digits: i128 = format!("{whole}{fraction}").parse().ok()?;
-        let places = i64::try_from(fraction.len()).ok()?;
-        let shift = i64::from(DECIMALS) + i64::from(exponent.parse::<i32>().ok()?) - places;
+        let digits: i128 = format!("{integer}{fraction}").parse().ok()?;
+        let decimals = i64::try_from(fraction.len()).ok()?;
+        let shift = i64::from(DECIMALS) + i64::from(exponent.parse::<i32>().ok()?) - decimals;
         let number = digits.checked_mul(10_i128.checked_pow(shift.try_into().ok()?)?)?;
         let is_minus_zero = number == 0 && text.starts_with('-');
-        (!is_minus_zero && number.unsigned_abs() <= LARGEST).then_some(Self(number))
+        (!is_minus_zero && number.unsigned_abs() <= MAX_MAGNITUDE).then_some(Self(number))
     }
 
     /// The number as a multiple of 2⁻¹², if all versions of the tools store and print it exactly.
-    fn in_binary(self) -> Option<i128> {
+    fn to_binary(self) -> Option<i128> {
         let fives = 5_i128.pow(DECIMALS);
         let is_exact = self.0 % fives == 0 && self.to_string().len() <= 15;
         is_exact.then_some(self.0 / fives)
     }
 
-    fn of_binary(parts: i128) -> Option<Self> {
+    fn from_binary(parts: i128) -> Option<Self> {
         let number = Self(parts.checked_mul(5_i128.pow(DECIMALS))?);
-        number.in_binary().map(|_| number)
+        number.to_binary().map(|_| number)
     }
 
-    pub(crate) fn add(self, other: Self) -> Option<Self> {
-        Self::of_binary(self.in_binary()? + other.in_binary()?)
+    pub(crate) fn checked_add(self, other: Self) -> Option<Self> {
+        Self::from_binary(self.to_binary()? + other.to_binary()?)
     }
 
-    pub(crate) fn subtract(self, other: Self) -> Option<Self> {
-        Self::of_binary(self.in_binary()? - other.in_binary()?)
+    pub(crate) fn checked_sub(self, other: Self) -> Option<Self> {
+        Self::from_binary(self.to_binary()? - other.to_binary()?)
     }
 
-    pub(crate) fn multiply(self, other: Self) -> Option<Self> {
-        let product = self.in_binary()?.checked_mul(other.in_binary()?)?;
+    pub(crate) fn checked_mul(self, other: Self) -> Option<Self> {
+        let product = self.to_binary()?.checked_mul(other.to_binary()?)?;
         Self::quotient(product, 1 << DECIMALS, self.0 < 0 || other.0 < 0)
     }
 
-    pub(crate) fn divide(self, other: Self) -> Option<Self> {
-        let dividend = self.in_binary()?.checked_mul(1 << DECIMALS)?;
-        Self::quotient(dividend, other.in_binary()?, other.0 < 0)
+    pub(crate) fn checked_div(self, other: Self) -> Option<Self> {
+        let dividend = self.to_binary()?.checked_mul(1 << DECIMALS)?;
+        Self::quotient(dividend, other.to_binary()?, other.0 < 0)
     }
 
     fn quotient(dividend: i128, divisor: i128, has_minus: bool) -> Option<Self> {
         let is_exact = dividend.checked_rem(divisor)? == 0;
         let is_minus_zero = dividend == 0 && has_minus;
-        (is_exact && !is_minus_zero).then(|| Self::of_binary(dividend / divisor))?
+        (is_exact && !is_minus_zero).then(|| Self::from_binary(dividend / divisor))?
     }
 
-    pub(crate) fn remainder(self, other: Self) -> Option<Self> {
-        let dividend = self.in_binary()?;
+    pub(crate) fn checked_rem(self, other: Self) -> Option<Self> {
+        let dividend = self.to_binary()?;
         // The tools multiply the quotient back, which must be exact too.
-        let is_near = dividend.unsigned_abs() < 1 << 53;
-        is_near.then(|| Self::of_binary(dividend.checked_rem(other.in_binary()?)?))?
+        let is_exact = dividend.unsigned_abs() < 1 << 53;
+        is_exact.then(|| Self::from_binary(dividend.checked_rem(other.to_binary()?)?))?
     }
 
-    pub(crate) fn negated(self) -> Option<Self> {
+    pub(crate) fn checked_neg(self) -> Option<Self> {
         (self.0 != 0).then_some(Self(-self.0))
     }
 
@@ -92,21 +92,21 @@ impl Number {
         Self(self.0 - self.0.rem_euclid(ONE))
     }
 
-    pub(crate) fn ceiling(self) -> Self {
+    pub(crate) fn ceil(self) -> Self {
         Self(-Self(-self.0).floor().0)
     }
 
-    pub(crate) fn magnitude(self) -> Self {
+    pub(crate) fn abs(self) -> Self {
         Self(self.0.abs())
     }
 
     /// The number with exactly `count` decimal places, or `None` if it has more.
-    pub(crate) fn with_decimals(self, count: usize) -> Option<String> {
+    pub(crate) fn format_decimals(self, count: usize) -> Option<String> {
         let text = self.to_string();
-        let (whole, fraction) = text.split_once('.').unwrap_or((&text, ""));
+        let (integer, fraction) = text.split_once('.').unwrap_or((&text, ""));
         let point = if count == 0 { "" } else { "." };
-        (fraction.len() <= count && count <= LONGEST)
-            .then(|| format!("{whole}{point}{fraction:0<count$}"))
+        (fraction.len() <= count && count <= MAX_LEN)
+            .then(|| format!("{integer}{point}{fraction:0<count$}"))
     }
 
     pub(crate) fn is_negative(self) -> bool {
@@ -118,9 +118,9 @@ impl Number {
         (self.0 % ONE == 0).then_some(self.0 / ONE)
     }
 
-    pub(crate) fn of_integer(integer: i128) -> Option<Self> {
+    pub(crate) fn from_integer(integer: i128) -> Option<Self> {
         let number = integer.checked_mul(ONE)?;
-        (number.unsigned_abs() <= LARGEST).then_some(Self(number))
+        (number.unsigned_abs() <= MAX_MAGNITUDE).then_some(Self(number))
     }
 }
 
@@ -140,8 +140,8 @@ impl fmt::Display for Number {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let sign = if self.is_negative() { "-" } else { "" };
         let number = self.0.unsigned_abs();
-        let (whole, rest) = (number / ONE.unsigned_abs(), number % ONE.unsigned_abs());
-        let text = format!("{sign}{whole}.{rest:012}");
+        let (integer, rest) = (number / ONE.unsigned_abs(), number % ONE.unsigned_abs());
+        let text = format!("{sign}{integer}.{rest:012}");
         f.write_str(text.trim_end_matches('0').trim_end_matches('.'))
     }
 }
@@ -151,9 +151,9 @@ impl fmt::Display for Number {
 pub(crate) fn may_be_number(text: &str) -> bool {
     let is_digit = |byte: u8| byte.is_ascii_digit();
     let is_part = |byte: u8| is_digit(byte) || b"+-.eEpP".contains(&byte);
-    let start = text.bytes().take(LONGEST);
+    let start = text.bytes().take(MAX_LEN);
     start.clone().all(is_part) && start.clone().any(is_digit)
-        || text.len() <= LONGEST && ["inf", "Inf"].contains(&text.trim_start_matches(['+', '-']))
+        || text.len() <= MAX_LEN && ["inf", "Inf"].contains(&text.trim_start_matches(['+', '-']))
 }
 
 #[cfg(test)]
@@ -161,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_are_those_of_the_tools() {
+    fn numbers_are_parsed_and_printed_like_the_tools() {
         for (text, expected) in [
             ("1", Some("1")),
             ("1.50", Some("1.5")),
@@ -188,31 +188,31 @@ mod tests {
     }
 
     #[test]
-    fn what_the_tools_round_is_not_known() {
+    fn inexact_results_are_unknown() {
         let number = |text| Number::parse(text).unwrap();
         let large = "999999999999998";
         for (compute, left, right, expected) in [
-            (Number::add as fn(_, _) -> _, "0.5", "0.25", Some("0.75")),
-            (Number::add, "0.1", "0.2", None),
-            (Number::add, large, "1", Some("999999999999999")),
-            (Number::add, large, "2", None),
-            (Number::subtract, "1", "1.5", Some("-0.5")),
-            (Number::multiply, "1.5", "1.5", Some("2.25")),
-            (Number::multiply, "1.1", "10", None),
-            (Number::multiply, "0", "-1", None),
-            (Number::divide, "10", "4", Some("2.5")),
-            (Number::divide, "1", "3", None),
-            (Number::divide, "1", "5", None),
-            (Number::divide, "1", "0", None),
-            (Number::divide, "0", "-1", None),
-            (Number::remainder, "-7", "3", Some("-1")),
-            (Number::remainder, "7.5", "2", Some("1.5")),
-            (Number::remainder, "1", "0", None),
-            (Number::remainder, "1000", "0.3", None),
+            (Number::checked_add as fn(_, _) -> _, "0.5", "0.25", Some("0.75")),
+            (Number::checked_add, "0.1", "0.2", None),
+            (Number::checked_add, large, "1", Some("999999999999999")),
+            (Number::checked_add, large, "2", None),
+            (Number::checked_sub, "1", "1.5", Some("-0.5")),
+            (Number::checked_mul, "1.5", "1.5", Some("2.25")),
+            (Number::checked_mul, "1.1", "10", None),
+            (Number::checked_mul, "0", "-1", None),
+            (Number::checked_div, "10", "4", Some("2.5")),
+            (Number::checked_div, "1", "3", None),
+            (Number::checked_div, "1", "5", None),
+            (Number::checked_div, "1", "0", None),
+            (Number::checked_div, "0", "-1", None),
+            (Number::checked_rem, "-7", "3", Some("-1")),
+            (Number::checked_rem, "7.5", "2", Some("1.5")),
+            (Number::checked_rem, "1", "0", None),
+            (Number::checked_rem, "1000", "0.3", None),
         ] {
             let result = compute(number(left), number(right));
             assert_eq!(result, expected.map(number), "{left}, {right}");
         }
-        assert_eq!(number("0").negated(), None);
+        assert_eq!(number("0").checked_neg(), None);
     }
 }

@@ -5,35 +5,36 @@
 //!   refused beyond [`MAX_DEPTH`], which also limits the depth of the tree.
 
 use super::expression::{
-    BinaryOperator, Call, Conditional, Expression, For, Splat, TemplatePart, UnaryOperator,
+    BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Splat, TemplatePart,
+    UnaryOperator,
 };
 use super::lexer::{Lexer, MAX_DEPTH, SyntaxError, Token, TokenKind};
 
 /// Parses a text that consists of one expression, apart from whitespace, empty lines and comments.
 pub fn parse_expression(text: &str) -> Result<Expression, SyntaxError> {
     let mut parser = Parser::new(Lexer::new(text));
-    parser.skip_lines();
+    parser.skip_newlines();
     let expression = parser.expression()?;
-    parser.skip_lines();
+    parser.skip_newlines();
     if parser.peek().kind == TokenKind::End {
         return Ok(expression);
     }
-    parser.refuse("expected the end of the expression")
+    parser.error("expected the end of the expression")
 }
 
 /// Parses the whole text as a template, like strings in the JSON syntax. As in the tools, a byte
 /// order mark is not part of it.
 pub fn parse_template(text: &str) -> Result<Expression, SyntaxError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    Parser::new(Lexer::of_template(text)).bare_template()
+    Parser::new(Lexer::for_template(text)).bare_template()
 }
 
-pub(super) type Parsed<T = Expression> = Result<T, SyntaxError>;
+pub(super) type ParseResult<T = Expression> = Result<T, SyntaxError>;
 
 /// Whether line ends are significant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Lines {
-    Count,
+enum NewlineMode {
+    Significant,
     Ignored,
 }
 
@@ -58,7 +59,7 @@ pub(super) struct Parser<'t> {
     lexer: Lexer<'t>,
     /// The next token, or the error in its place.
     next: Result<Token<'t>, SyntaxError>,
-    lines: Lines,
+    newlines: NewlineMode,
     /// The number of nested expressions that are being parsed.
     depth: usize,
     /// The maximum depth of the tree that was parsed inside the current expression.
@@ -67,18 +68,27 @@ pub(super) struct Parser<'t> {
 
 impl<'t> Parser<'t> {
     fn new(mut lexer: Lexer<'t>) -> Self {
-        Self { next: lexer.next(), lexer, lines: Lines::Count, depth: 0, height: 0 }
+        Self {
+            next: lexer.next_token(),
+            lexer,
+            newlines: NewlineMode::Significant,
+            depth: 0,
+            height: 0,
+        }
     }
 
     pub(super) fn peek(&mut self) -> Token<'t> {
         loop {
             match &self.next {
-                Ok(token) if token.kind == TokenKind::Newline && self.lines == Lines::Ignored => {
-                    self.next = self.lexer.next();
+                Ok(token)
+                    if token.kind == TokenKind::Newline
+                        && self.newlines == NewlineMode::Ignored =>
+                {
+                    self.next = self.lexer.next_token();
                 }
                 Ok(token) => return *token,
                 Err(error) => {
-                    return Token { kind: TokenKind::Bad, text: "", at: error.at };
+                    return Token { kind: TokenKind::Invalid, text: "", offset: error.offset };
                 }
             }
         }
@@ -87,93 +97,100 @@ impl<'t> Parser<'t> {
     pub(super) fn advance(&mut self) -> Token<'t> {
         let token = self.peek();
         if self.next.is_ok() {
-            self.next = self.lexer.next();
+            self.next = self.lexer.next_token();
         }
         token
     }
 
     /// Reports a problem at the next token, or the lexer's error if there is one.
-    pub(super) fn refuse<T>(&mut self, problem: &'static str) -> Parsed<T> {
+    pub(super) fn error<T>(&mut self, message: &'static str) -> ParseResult<T> {
         let token = self.peek();
         Err(match &self.next {
-            Ok(_) => token.refuse(problem),
+            Ok(_) => token.error(message),
             Err(error) => error.clone(),
         })
     }
 
-    fn skip_lines(&mut self) {
+    fn skip_newlines(&mut self) {
         while self.peek().kind == TokenKind::Newline {
             self.advance();
         }
     }
 
-    fn is_word(&mut self, word: &str) -> bool {
+    fn peek_keyword(&mut self, word: &str) -> bool {
         let token = self.peek();
         token.kind == TokenKind::Name && token.text == word
     }
 
     /// Consumes the next token if it is this operator or bracket.
-    fn take(&mut self, symbol: &str) -> bool {
-        let is_next = self.peek().is(symbol);
+    fn eat(&mut self, symbol: &str) -> bool {
+        let is_next = self.peek().is_symbol(symbol);
         if is_next {
             self.advance();
         }
         is_next
     }
 
-    fn expect(&mut self, symbol: &str, problem: &'static str) -> Parsed<()> {
-        if self.take(symbol) {
+    fn expect(&mut self, symbol: &str, message: &'static str) -> ParseResult<()> {
+        if self.eat(symbol) {
             return Ok(());
         }
-        self.refuse(problem)
+        self.error(message)
     }
 
-    pub(super) fn name(&mut self) -> Parsed<Box<str>> {
+    pub(super) fn name(&mut self) -> ParseResult<Box<str>> {
         if self.peek().kind == TokenKind::Name {
             return Ok(self.advance().text.into());
         }
-        self.refuse("expected a name")
+        self.error("expected a name")
     }
 
-    fn with_lines<T>(&mut self, lines: Lines, parse: impl FnOnce(&mut Self) -> T) -> T {
-        let outer = std::mem::replace(&mut self.lines, lines);
+    fn with_newline_mode<T>(
+        &mut self,
+        newlines: NewlineMode,
+        parse: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let outer = std::mem::replace(&mut self.newlines, newlines);
         let parsed = parse(self);
-        self.lines = outer;
+        self.newlines = outer;
         parsed
     }
 
     /// Parses the content of brackets, in which line ends are ignored.
-    pub(super) fn across_lines<T>(&mut self, parse: impl FnOnce(&mut Self) -> T) -> T {
-        self.with_lines(Lines::Ignored, parse)
+    pub(super) fn ignoring_newlines<T>(&mut self, parse: impl FnOnce(&mut Self) -> T) -> T {
+        self.with_newline_mode(NewlineMode::Ignored, parse)
     }
 
     /// Parses a part of the current expression, one level deeper.
-    pub(super) fn nested<T>(&mut self, parse: impl FnOnce(&mut Self) -> Parsed<T>) -> Parsed<T> {
+    pub(super) fn nested<T>(
+        &mut self,
+        parse: impl FnOnce(&mut Self) -> ParseResult<T>,
+    ) -> ParseResult<T> {
         if self.depth == MAX_DEPTH {
-            return self.refuse("this is nested too deeply");
+            return self.error("this is nested too deeply");
         }
-        let beside = std::mem::take(&mut self.height);
+        let sibling_height = std::mem::take(&mut self.height);
         self.depth += 1;
         let parsed = parse(self)?;
         self.depth -= 1;
-        self.grow()?;
-        self.height = self.height.max(beside);
+        self.increase_height()?;
+        self.height = self.height.max(sibling_height);
         Ok(parsed)
     }
 
     /// Adds a level on top of everything that was parsed inside the current expression.
-    fn grow(&mut self) -> Parsed<()> {
+    fn increase_height(&mut self) -> ParseResult<()> {
         self.height += 1;
         if self.height > MAX_DEPTH {
-            return self.refuse("this expression has too many parts");
+            return self.error("this expression has too many parts");
         }
         Ok(())
     }
 
-    pub(super) fn expression(&mut self) -> Parsed {
+    pub(super) fn expression(&mut self) -> ParseResult {
         self.nested(|parser| {
-            let condition = parser.operation(0)?;
-            if !parser.take("?") {
+            let condition = parser.binary_expression(0)?;
+            if !parser.eat("?") {
                 return Ok(condition);
             }
             let then = parser.expression()?;
@@ -186,44 +203,45 @@ impl<'t> Parser<'t> {
         })
     }
 
-    /// Parses operands with operators that bind at least as strongly as `weakest`.
-    fn operation(&mut self, weakest: u8) -> Parsed {
+    /// Parses operands with operators that bind at least as strongly as `min_precedence`.
+    fn binary_expression(&mut self, min_precedence: u8) -> ParseResult {
         let mut left = self.operand()?;
         loop {
             let next = self.peek();
-            let operator = OPERATORS.iter().find(|(symbol, ..)| next.is(symbol));
-            let Some((_, strength, operator)) = operator.filter(|it| it.1 >= weakest) else {
+            let operator = OPERATORS.iter().find(|(symbol, ..)| next.is_symbol(symbol));
+            let Some((_, precedence, operator)) = operator.filter(|it| it.1 >= min_precedence)
+            else {
                 return Ok(left);
             };
             self.advance();
-            let right = self.operation(strength + 1)?;
+            let right = self.binary_expression(precedence + 1)?;
             left = Expression::Binary(*operator, Box::new((left, right)));
-            self.grow()?;
+            self.increase_height()?;
         }
     }
 
-    fn operand(&mut self) -> Parsed {
+    fn operand(&mut self) -> ParseResult {
         let mut operators = Vec::new();
         loop {
-            if self.take("!") {
+            if self.eat("!") {
                 operators.push(UnaryOperator::Not);
-            } else if self.take("-") {
+            } else if self.eat("-") {
                 operators.push(UnaryOperator::Negate);
             } else {
                 break;
             }
-            self.grow()?;
+            self.increase_height()?;
         }
         let term = self.term()?;
-        let operand = self.parts_of(term)?;
+        let operand = self.postfix(term)?;
         let apply = |operand, operator| Expression::Unary(operator, Box::new(operand));
         Ok(operators.into_iter().rev().fold(operand, apply))
     }
 
-    fn term(&mut self) -> Parsed {
+    fn term(&mut self) -> ParseResult {
         let token = self.peek();
         match (token.kind, token.text) {
-            (TokenKind::Name, _) => self.starting_with_name(),
+            (TokenKind::Name, _) => self.name_or_call(),
             (TokenKind::Number, text) if is_number(text) => {
                 self.advance();
                 Ok(Expression::Number(text.into()))
@@ -231,7 +249,7 @@ impl<'t> Parser<'t> {
             (TokenKind::Quote | TokenKind::Heredoc, _) => self.template(),
             (TokenKind::Symbol, "(") => {
                 self.advance();
-                self.across_lines(|parser| {
+                self.ignoring_newlines(|parser| {
                     let expression = parser.expression()?;
                     parser.expect(")", "expected `)`")?;
                     Ok(expression)
@@ -239,23 +257,23 @@ impl<'t> Parser<'t> {
             }
             (TokenKind::Symbol, "[") => {
                 self.advance();
-                self.across_lines(Self::list)
+                self.ignoring_newlines(Self::list)
             }
             (TokenKind::Symbol, "{") => {
                 self.advance();
-                if self.across_lines(|parser| parser.is_word("for")) {
-                    return self.across_lines(|parser| parser.for_each("}"));
+                if self.ignoring_newlines(|parser| parser.peek_keyword("for")) {
+                    return self.ignoring_newlines(|parser| parser.for_expression("}"));
                 }
-                self.with_lines(Lines::Count, Self::object)
+                self.with_newline_mode(NewlineMode::Significant, Self::object)
             }
-            _ => self.refuse("expected a value"),
+            _ => self.error("expected a value"),
         }
     }
 
     /// Parses a call, a constant or a reference, which all begin with a name.
-    fn starting_with_name(&mut self) -> Parsed {
+    fn name_or_call(&mut self) -> ParseResult {
         let first = self.advance().text;
-        if !self.peek().is("(") && !self.peek().is("::") {
+        if !self.peek().is_symbol("(") && !self.peek().is_symbol("::") {
             return Ok(match first {
                 "null" => Expression::Null,
                 "true" => Expression::Bool(true),
@@ -264,80 +282,84 @@ impl<'t> Parser<'t> {
             });
         }
         let mut name = first.to_owned();
-        while self.take("::") {
+        while self.eat("::") {
             name.push_str("::");
             name.push_str(&self.name()?);
         }
         self.expect("(", "expected `(`")?;
-        self.across_lines(|parser| {
+        self.ignoring_newlines(|parser| {
             let mut arguments = Vec::new();
             let mut expands_last = false;
-            while !parser.take(")") {
+            while !parser.eat(")") {
                 arguments.push(parser.expression()?);
-                expands_last = parser.take("...");
-                if expands_last || !parser.take(",") {
+                expands_last = parser.eat("...");
+                if expands_last || !parser.eat(",") {
                     parser.expect(")", "expected `,` or `)`")?;
                     break;
                 }
             }
-            Ok(Expression::Call(Call { name: name.into(), arguments, expands_last }))
+            Ok(Expression::Call(FunctionCall { name: name.into(), arguments, expands_last }))
         })
     }
 
     /// Parses the attributes, indexes and splats that follow an expression.
-    fn parts_of(&mut self, mut of: Expression) -> Parsed {
+    fn postfix(&mut self, mut operand: Expression) -> ParseResult {
         loop {
-            if self.take(".") {
-                of = if self.take("*") { self.attribute_splat(of)? } else { self.attribute(of)? };
-            } else if self.take("[") {
-                of = if self.take("*") {
-                    self.expect("]", "expected `]`")?;
-                    let each = self.nested(|parser| parser.parts_of(element()))?;
-                    Expression::Splat(Box::new(Splat { of, each }))
+            if self.eat(".") {
+                operand = if self.eat("*") {
+                    self.attribute_splat(operand)?
                 } else {
-                    let key = self.across_lines(|parser| {
+                    self.attribute(operand)?
+                };
+            } else if self.eat("[") {
+                operand = if self.eat("*") {
+                    self.expect("]", "expected `]`")?;
+                    let each = self.nested(|parser| parser.postfix(splat_element()))?;
+                    Expression::Splat(Box::new(Splat { source: operand, each }))
+                } else {
+                    let key = self.ignoring_newlines(|parser| {
                         let key = parser.expression()?;
                         parser.expect("]", "expected `]`")?;
                         Ok(key)
                     })?;
-                    Expression::Index(Box::new(of), Box::new(key))
+                    Expression::Index(Box::new(operand), Box::new(key))
                 };
             } else {
-                return Ok(of);
+                return Ok(operand);
             }
-            self.grow()?;
+            self.increase_height()?;
         }
     }
 
     /// Parses the name or index after a dot.
-    fn attribute(&mut self, of: Expression) -> Parsed {
+    fn attribute(&mut self, operand: Expression) -> ParseResult {
         let token = self.peek();
         let is_index = token.kind == TokenKind::Number && !token.text.contains('.');
         if token.kind != TokenKind::Name && !is_index {
-            return self.refuse("expected a name after the dot");
+            return self.error("expected a name after the dot");
         }
         self.advance();
-        Ok(Expression::Attribute(Box::new(of), token.text.into()))
+        Ok(Expression::Attribute(Box::new(operand), token.text.into()))
     }
 
     /// Parses the attributes after `of.*`.
-    fn attribute_splat(&mut self, of: Expression) -> Parsed {
-        let mut each = element();
-        while self.take(".") {
+    fn attribute_splat(&mut self, operand: Expression) -> ParseResult {
+        let mut each = splat_element();
+        while self.eat(".") {
             each = self.attribute(each)?;
-            self.grow()?;
+            self.increase_height()?;
         }
-        Ok(Expression::Splat(Box::new(Splat { of, each })))
+        Ok(Expression::Splat(Box::new(Splat { source: operand, each })))
     }
 
-    fn list(&mut self) -> Parsed {
-        if self.is_word("for") {
-            return self.for_each("]");
+    fn list(&mut self) -> ParseResult {
+        if self.peek_keyword("for") {
+            return self.for_expression("]");
         }
         let mut items = Vec::new();
-        while !self.take("]") {
+        while !self.eat("]") {
             items.push(self.expression()?);
-            if !self.take(",") {
+            if !self.eat(",") {
                 self.expect("]", "expected `,` or `]`")?;
                 break;
             }
@@ -345,19 +367,19 @@ impl<'t> Parser<'t> {
         Ok(Expression::List(items))
     }
 
-    fn object(&mut self) -> Parsed {
+    fn object(&mut self) -> ParseResult {
         let mut members = Vec::new();
         loop {
-            self.skip_lines();
-            if self.take("}") {
+            self.skip_newlines();
+            if self.eat("}") {
                 break;
             }
             let key = self.key()?;
-            if !self.take("=") {
+            if !self.eat("=") {
                 self.expect(":", "expected `=` or `:`")?;
             }
             members.push((key, self.expression()?));
-            if self.take("}") {
+            if self.eat("}") {
                 break;
             }
             if self.peek().kind != TokenKind::Newline {
@@ -368,11 +390,11 @@ impl<'t> Parser<'t> {
     }
 
     /// Parses a key of an object. A bare name is a literal, unless it is in parentheses.
-    fn key(&mut self) -> Parsed {
+    fn key(&mut self) -> ParseResult {
         let first = self.peek();
         let key = self.expression()?;
         let is_name = matches!(key, Expression::Name(_) | Expression::Null | Expression::Bool(_));
-        if is_name && !first.is("(") {
+        if is_name && !first.is_symbol("(") {
             let name = TemplatePart::Literal(first.text.into());
             return Ok(Expression::Template(vec![name]));
         }
@@ -380,14 +402,14 @@ impl<'t> Parser<'t> {
     }
 
     /// Parses a `for` expression up to its closing bracket.
-    fn for_each(&mut self, closing: &str) -> Parsed {
-        let (key_name, value_name, items) = self.loop_head()?;
+    fn for_expression(&mut self, closing: &str) -> ParseResult {
+        let (key_name, value_name, items) = self.for_header()?;
         self.expect(":", "expected `:`")?;
         let first = self.expression()?;
         let (key, value) =
-            if self.take("=>") { (Some(first), self.expression()?) } else { (None, first) };
-        let is_grouped = self.take("...");
-        let condition = if self.is_word("if") {
+            if self.eat("=>") { (Some(first), self.expression()?) } else { (None, first) };
+        let is_grouped = self.eat("...");
+        let condition = if self.peek_keyword("if") {
             self.advance();
             Some(self.expression()?)
         } else {
@@ -395,13 +417,13 @@ impl<'t> Parser<'t> {
         };
         let is_object = closing == "}";
         if is_object != key.is_some() || (is_grouped && !is_object) {
-            return self.refuse("`{for …}` needs a key, and `[for …]` cannot have one");
+            return self.error("`{for …}` needs a key, and `[for …]` cannot have one");
         }
         self.expect(closing, "expected the end of the `for` expression")?;
-        Ok(Expression::For(Box::new(For {
+        Ok(Expression::For(Box::new(ForExpression {
             key_name,
             value_name,
-            items,
+            collection: items,
             key,
             value,
             is_grouped,
@@ -410,12 +432,12 @@ impl<'t> Parser<'t> {
     }
 
     /// Parses `for key, value in items`.
-    pub(super) fn loop_head(&mut self) -> Parsed<(Option<Box<str>>, Box<str>, Expression)> {
+    pub(super) fn for_header(&mut self) -> ParseResult<(Option<Box<str>>, Box<str>, Expression)> {
         self.advance();
         let first = self.name()?;
-        let (key, value) = if self.take(",") { (Some(first), self.name()?) } else { (None, first) };
-        if !self.is_word("in") {
-            return self.refuse("expected `in`");
+        let (key, value) = if self.eat(",") { (Some(first), self.name()?) } else { (None, first) };
+        if !self.peek_keyword("in") {
+            return self.error("expected `in`");
         }
         self.advance();
         Ok((key, value, self.expression()?))
@@ -423,7 +445,7 @@ impl<'t> Parser<'t> {
 }
 
 /// The reference to the current element in a splat.
-fn element() -> Expression {
+fn splat_element() -> Expression {
     Expression::Name("*".into())
 }
 
@@ -455,11 +477,13 @@ mod tests {
 
     #[test]
     fn splats_apply_what_follows_to_each_element() {
-        let splat = |of, each| Expression::Splat(Box::new(Splat { of, each }));
+        let splat = |operand, each| Expression::Splat(Box::new(Splat { source: operand, each }));
         let name = |name: &str| Expression::Name(name.into());
-        let attribute = |of, name: &str| Expression::Attribute(Box::new(of), name.into());
-        let index = |of| Expression::Index(Box::new(of), Box::new(Expression::Number("0".into())));
-        let each = attribute(element(), "b");
+        let attribute = |operand, name: &str| Expression::Attribute(Box::new(operand), name.into());
+        let index = |operand| {
+            Expression::Index(Box::new(operand), Box::new(Expression::Number("0".into())))
+        };
+        let each = attribute(splat_element(), "b");
         for (text, expected) in [
             ("a[*].b[0]", splat(name("a"), index(each.clone()))),
             ("a.*.b[0]", index(splat(name("a"), each))),

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::collections::HashSet;
 
 use super::lexer::{Lexer, SyntaxError, Token, TokenKind};
-use super::template::{Form, unescaped};
+use super::template::{Quoting, unescape};
 
 /// A file, or the content of a block.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -21,11 +21,11 @@ pub struct Body<'t> {
 pub struct Attribute<'t> {
     pub name: &'t str,
     /// The byte offset of its start.
-    pub at: usize,
+    pub offset: usize,
     /// The text of the expression, for [`parse_expression`](super::parse_expression).
     pub expression: &'t str,
     /// The byte offset of the expression.
-    pub expression_at: usize,
+    pub expression_offset: usize,
 }
 
 /// `kind "label" { … }`.
@@ -36,9 +36,9 @@ pub struct Block<'t> {
     /// The labels, without quotes.
     pub labels: Vec<Cow<'t, str>>,
     /// The byte offset of its start.
-    pub at: usize,
+    pub offset: usize,
     /// The byte offset of the token after its type.
-    pub labels_at: usize,
+    pub labels_offset: usize,
     pub body: Body<'t>,
     /// The whole block, from its type to its `}`.
     pub text: &'t str,
@@ -50,24 +50,24 @@ pub fn scan(text: &str) -> Result<Body<'_>, SyntaxError> {
 }
 
 /// The offsets of the items in the text of a list expression.
-pub fn item_places(list: &str) -> Vec<usize> {
-    let mut places = Vec::new();
+pub fn list_item_offsets(list: &str) -> Vec<usize> {
+    let mut offsets = Vec::new();
     let mut lexer = Lexer::new(list);
     let mut is_before_item = false;
     loop {
         let depth = lexer.depth();
-        match lexer.next() {
+        match lexer.next_token() {
             Ok(token) if token.kind == TokenKind::Newline => {}
-            Ok(token) if depth == 0 && token.is("[") => is_before_item = true,
-            Ok(token) if depth == 1 && token.is(",") => is_before_item = true,
-            Ok(token) if depth == 1 && !token.is("]") => {
+            Ok(token) if depth == 0 && token.is_symbol("[") => is_before_item = true,
+            Ok(token) if depth == 1 && token.is_symbol(",") => is_before_item = true,
+            Ok(token) if depth == 1 && !token.is_symbol("]") => {
                 if std::mem::take(&mut is_before_item) {
-                    places.push(token.at);
+                    offsets.push(token.offset);
                 }
             }
             Ok(_) if depth > 1 => {}
             // The end of the text, or an expression that is not a list.
-            Ok(_) | Err(_) => return places,
+            Ok(_) | Err(_) => return offsets,
         }
     }
 }
@@ -82,30 +82,30 @@ impl<'t> Scanner<'t> {
         let mut body = Body::default();
         let mut names = HashSet::new();
         loop {
-            let first = self.lexer.next()?;
+            let first = self.lexer.next_token()?;
             if first.kind == TokenKind::Newline {
                 continue;
             }
-            if first.kind == TokenKind::End || first.is("}") {
+            if first.kind == TokenKind::End || first.is_symbol("}") {
                 return Ok(body);
             }
             if first.kind != TokenKind::Name {
-                return Err(first.refuse("expected an argument or a block"));
+                return Err(first.error("expected an argument or a block"));
             }
-            let second = self.lexer.next()?;
-            let end = if second.is("=") {
+            let second = self.lexer.next_token()?;
+            let end = if second.is_symbol("=") {
                 if !names.insert(first.text) {
-                    return Err(first.refuse("this argument is set twice"));
+                    return Err(first.error("this argument is set twice"));
                 }
                 let (attribute, end) = self.attribute(first)?;
                 body.attributes.push(attribute);
                 end
             } else {
                 body.blocks.push(self.block(first, second)?);
-                self.lexer.next()?
+                self.lexer.next_token()?
             };
             if !matches!(end.kind, TokenKind::Newline | TokenKind::End) {
-                return Err(end.refuse("expected the end of the line"));
+                return Err(end.error("expected the end of the line"));
             }
         }
     }
@@ -113,7 +113,7 @@ impl<'t> Scanner<'t> {
     /// Reads an expression and the token after it: the end of the line, or the `}` of the block.
     fn attribute(&mut self, name: Token<'t>) -> Result<(Attribute<'t>, Token<'t>), SyntaxError> {
         let depth = self.lexer.depth();
-        let first = self.lexer.next()?;
+        let first = self.lexer.next_token()?;
         let mut last = first;
         let mut next = first;
         loop {
@@ -122,16 +122,16 @@ impl<'t> Scanner<'t> {
                 break;
             }
             last = next;
-            next = self.lexer.next()?;
+            next = self.lexer.next_token()?;
         }
-        if next.at == first.at {
-            return Err(first.refuse("expected a value"));
+        if next.offset == first.offset {
+            return Err(first.error("expected a value"));
         }
         let attribute = Attribute {
             name: name.text,
-            at: name.at,
+            offset: name.offset,
             expression: self.lexer.between(first, last),
-            expression_at: first.at,
+            expression_offset: first.offset,
         };
         Ok((attribute, next))
     }
@@ -140,21 +140,21 @@ impl<'t> Scanner<'t> {
     fn block(&mut self, kind: Token<'t>, second: Token<'t>) -> Result<Block<'t>, SyntaxError> {
         let mut labels = Vec::new();
         let mut next = second;
-        while !next.is("{") {
+        while !next.is_symbol("{") {
             labels.push(if next.kind == TokenKind::Name {
                 Cow::Borrowed(next.text)
             } else if next.kind == TokenKind::Quote {
                 self.quoted_label()?
             } else {
-                return Err(next.refuse("expected `=`, a label or `{`"));
+                return Err(next.error("expected `=`, a label or `{`"));
             });
-            next = self.lexer.next()?;
+            next = self.lexer.next_token()?;
         }
         Ok(Block {
             kind: kind.text,
             labels,
-            at: kind.at,
-            labels_at: second.at,
+            offset: kind.offset,
+            labels_offset: second.offset,
             body: self.block_body()?,
             text: self.lexer.since(kind),
         })
@@ -163,38 +163,36 @@ impl<'t> Scanner<'t> {
     fn quoted_label(&mut self) -> Result<Cow<'t, str>, SyntaxError> {
         let mut label = Cow::default();
         loop {
-            let part = self.lexer.next()?;
+            let part = self.lexer.next_token()?;
             if part.kind == TokenKind::TemplateEnd {
                 return Ok(label);
             }
             if part.kind != TokenKind::Literal {
-                return Err(part.refuse("a label cannot contain `${` or `%{`"));
+                return Err(part.error("a label cannot contain `${` or `%{`"));
             }
-            label = unescaped(part, Form::Quoted)?;
+            label = unescape(part, Quoting::Quoted)?;
         }
     }
 
     /// Reads the body of a block, which may be a single argument on the same line.
     fn block_body(&mut self) -> Result<Body<'t>, SyntaxError> {
-        let first = self.lexer.next()?;
+        let first = self.lexer.next_token()?;
         if first.kind == TokenKind::Newline {
             return self.body();
         }
-        if first.is("}") {
+        if first.is_symbol("}") {
             return Ok(Body::default());
         }
         if first.kind != TokenKind::Name {
-            return Err(first.refuse("expected an argument, `}` or the end of the line"));
+            return Err(first.error("expected an argument, `}` or the end of the line"));
         }
-        let equals = self.lexer.next()?;
-        if !equals.is("=") {
-            return Err(
-                equals.refuse("expected `=`; a block inside a block begins on its own line")
-            );
+        let equals = self.lexer.next_token()?;
+        if !equals.is_symbol("=") {
+            return Err(equals.error("expected `=`; a block inside a block begins on its own line"));
         }
         let (attribute, end) = self.attribute(first)?;
-        if !end.is("}") {
-            return Err(end.refuse("expected `}` on the line of the block"));
+        if !end.is_symbol("}") {
+            return Err(end.error("expected `}` on the line of the block"));
         }
         Ok(Body { attributes: vec![attribute], blocks: Vec::new() })
     }
@@ -205,12 +203,12 @@ mod tests {
     use super::*;
 
     /// Blocks and arguments, each as `name=expression;` or `kind label{…}`.
-    fn shown(body: &Body<'_>) -> String {
+    fn render(body: &Body<'_>) -> String {
         let attributes = body.attributes.iter();
         let attributes = attributes.map(|it| format!("{}={};", it.name, it.expression));
         let blocks = body.blocks.iter().map(|it| {
             let words = [&[Cow::Borrowed(it.kind)], &*it.labels].concat();
-            format!("{}{{{}}}", words.join(" "), shown(&it.body))
+            format!("{}{{{}}}", words.join(" "), render(&it.body))
         });
         attributes.chain(blocks).collect()
     }
@@ -229,7 +227,7 @@ mod tests {
             ("a = 1 + * 2\n", "a=1 + * 2;"),
         ] {
             let body = scan(text).unwrap_or_else(|error| panic!("{text}: {error:?}"));
-            assert_eq!(shown(&body), expected, "{text}");
+            assert_eq!(render(&body), expected, "{text}");
         }
     }
 
@@ -249,7 +247,7 @@ mod tests {
 
     #[test]
     fn refuses_what_the_tools_refuse() {
-        for (text, at) in [
+        for (text, offset) in [
             ("a = 1\na = 2", 6),
             ("a =\n1", 3),
             ("a = 1 +\n2", 8),
@@ -268,19 +266,19 @@ mod tests {
             ("a = 1 /* b", 6),
         ] {
             let error = scan(text).unwrap_err();
-            assert_eq!(error.at, at, "{text}: {error}");
+            assert_eq!(error.offset, offset, "{text}: {error}");
         }
     }
 
     #[test]
-    fn items_of_lists_have_places() {
-        for (list, places) in [
+    fn list_items_have_offsets() {
+        for (list, offsets) in [
             ("[]", vec![]),
             ("[1, [2, 3],\n f(4, 5), # 6, 7\n]", vec![1, 4, 13]),
             ("[\"a,${[1, 2]}\", b", vec![1, 16]),
             ("a[1]", vec![]),
         ] {
-            assert_eq!(item_places(list), places, "{list}");
+            assert_eq!(list_item_offsets(list), offsets, "{list}");
         }
     }
 

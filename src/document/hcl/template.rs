@@ -4,18 +4,18 @@ use std::borrow::Cow;
 
 use super::expression::{Expression, TemplatePart};
 use super::lexer::{SyntaxError, Token, TokenKind};
-use super::parser::{Parsed, Parser};
+use super::parser::{ParseResult, Parser};
 
 /// How the text of a template is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Form {
+pub(super) enum Quoting {
     /// In quotes, where `\` begins an escape.
     Quoted,
     Plain,
 }
 
 /// A part of a template whose directives have not been matched yet.
-enum Piece {
+enum RawPart {
     Literal(String),
     Interpolation(Expression),
     If(Expression),
@@ -27,129 +27,130 @@ enum Piece {
 
 impl<'t> Parser<'t> {
     /// Parses a template, starting with its opening token.
-    pub(super) fn template(&mut self) -> Parsed {
+    pub(super) fn template(&mut self) -> ParseResult {
         let opening = self.advance();
-        let form = if opening.kind == TokenKind::Quote { Form::Quoted } else { Form::Plain };
-        let mut pieces = self.pieces(form)?;
+        let quoting =
+            if opening.kind == TokenKind::Quote { Quoting::Quoted } else { Quoting::Plain };
+        let mut raw = self.raw_parts(quoting)?;
         if opening.text.starts_with("<<-") {
-            if pieces
+            if raw
                 .iter()
-                .any(|it| matches!(it, Piece::Literal(text) if has_odd_indentation(text)))
+                .any(|it| matches!(it, RawPart::Literal(text) if has_ambiguous_indentation(text)))
             {
                 return self
-                    .refuse("after `<<-`, an indented line must begin with an ASCII character");
+                    .error("after `<<-`, an indented line must begin with an ASCII character");
             }
-            remove_indentation(&mut pieces);
+            remove_indentation(&mut raw);
         }
-        self.matched(pieces)
+        self.match_directives(raw)
     }
 
     /// Parses a template that ends with the text.
-    pub(super) fn bare_template(&mut self) -> Parsed {
-        let pieces = self.pieces(Form::Plain)?;
-        self.matched(pieces)
+    pub(super) fn bare_template(&mut self) -> ParseResult {
+        let raw = self.raw_parts(Quoting::Plain)?;
+        self.match_directives(raw)
     }
 
-    fn matched(&mut self, pieces: Vec<Piece>) -> Parsed {
-        let mut pieces = joined(pieces).into_iter();
-        let (parts, end) = self.parts(&mut pieces)?;
+    fn match_directives(&mut self, raw: Vec<RawPart>) -> ParseResult {
+        let mut raw = join_literals(raw).into_iter();
+        let (parts, end) = self.parts(&mut raw)?;
         match end {
             None => Ok(Expression::Template(parts)),
-            Some(_) => self.refuse("a directive in this template does not match an opening one"),
+            Some(_) => self.error("a directive in this template does not match an opening one"),
         }
     }
 
     /// Reads up to the end of the template, and applies strip markers.
-    fn pieces(&mut self, form: Form) -> Parsed<Vec<Piece>> {
-        let mut pieces = Vec::new();
+    fn raw_parts(&mut self, quoting: Quoting) -> ParseResult<Vec<RawPart>> {
+        let mut raw = Vec::new();
         let mut strips_next = false;
         loop {
             let strips = std::mem::take(&mut strips_next);
             let token = self.peek();
             if token.kind == TokenKind::Literal {
-                let text = unescaped(token, form)?;
+                let text = unescape(token, quoting)?;
                 if token.text.trim_end_matches("\r\n").contains('\r') {
                     // The tools take the rest of the template as it is written.
-                    return self.refuse("a carriage return must be followed by a line feed");
+                    return self.error("a carriage return must be followed by a line feed");
                 }
                 let text = if strips { text.trim_start() } else { &text };
-                pieces.push(Piece::Literal(text.to_owned()));
+                raw.push(RawPart::Literal(text.to_owned()));
                 self.advance();
             } else if matches!(token.kind, TokenKind::Interpolation | TokenKind::Directive) {
-                if let (true, Some(Piece::Literal(text))) =
-                    (token.text.ends_with('~'), pieces.last_mut())
+                if let (true, Some(RawPart::Literal(text))) =
+                    (token.text.ends_with('~'), raw.last_mut())
                 {
                     let kept = text.trim_end().len();
                     if text.ends_with('\n') && text[..kept].ends_with(['$', '%']) {
                         // In some of these cases, the tools keep one whitespace character.
-                        return self.refuse("`~` cannot remove a line break after `$` or `%`");
+                        return self.error("`~` cannot remove a line break after `$` or `%`");
                     }
                     text.truncate(kept);
                 }
-                let (piece, end) = self.across_lines(Self::sequence)?;
+                let (raw_part, end) = self.ignoring_newlines(Self::sequence)?;
                 strips_next = end.text.starts_with('~');
-                pieces.push(piece);
+                raw.push(raw_part);
             } else if matches!(token.kind, TokenKind::TemplateEnd | TokenKind::End) {
                 self.advance();
-                return Ok(pieces);
+                return Ok(raw);
             } else {
-                return self.refuse("expected the end of the template");
+                return self.error("expected the end of the template");
             }
         }
     }
 
     /// Parses an interpolation or a directive, and returns it with its closing token.
-    fn sequence(&mut self) -> Parsed<(Piece, Token<'t>)> {
-        let piece = if self.advance().kind == TokenKind::Interpolation {
-            Piece::Interpolation(self.expression()?)
+    fn sequence(&mut self) -> ParseResult<(RawPart, Token<'t>)> {
+        let raw_part = if self.advance().kind == TokenKind::Interpolation {
+            RawPart::Interpolation(self.expression()?)
         } else {
             self.directive()?
         };
         if self.peek().kind != TokenKind::SequenceEnd {
-            return self.refuse("expected `}`");
+            return self.error("expected `}`");
         }
-        Ok((piece, self.advance()))
+        Ok((raw_part, self.advance()))
     }
 
-    fn directive(&mut self) -> Parsed<Piece> {
-        let piece = match self.peek().text {
+    fn directive(&mut self) -> ParseResult<RawPart> {
+        let raw_part = match self.peek().text {
             "for" => {
-                let (key, value, items) = self.loop_head()?;
-                return Ok(Piece::For(key, value, items));
+                let (key, value, items) = self.for_header()?;
+                return Ok(RawPart::For(key, value, items));
             }
             "if" => {
                 self.advance();
-                return Ok(Piece::If(self.expression()?));
+                return Ok(RawPart::If(self.expression()?));
             }
-            "else" => Piece::Else,
-            "endif" => Piece::EndIf,
-            "endfor" => Piece::EndFor,
-            _ => return self.refuse("expected `if`, `else`, `endif`, `for` or `endfor`"),
+            "else" => RawPart::Else,
+            "endif" => RawPart::EndIf,
+            "endfor" => RawPart::EndFor,
+            _ => return self.error("expected `if`, `else`, `endif`, `for` or `endfor`"),
         };
         self.advance();
-        Ok(piece)
+        Ok(raw_part)
     }
 
     /// Collects parts up to a directive that closes or continues another one, and returns that as
     /// well.
     fn parts(
         &mut self,
-        pieces: &mut std::vec::IntoIter<Piece>,
-    ) -> Parsed<(Vec<TemplatePart>, Option<Piece>)> {
+        raw: &mut std::vec::IntoIter<RawPart>,
+    ) -> ParseResult<(Vec<TemplatePart>, Option<RawPart>)> {
         let mut parts = Vec::new();
-        while let Some(piece) = pieces.next() {
-            let part = match piece {
-                Piece::Literal(text) => TemplatePart::Literal(text.into()),
-                Piece::Interpolation(expression) => TemplatePart::Interpolation(expression),
-                Piece::If(condition) => self.nested(|parser| parser.branches(condition, pieces))?,
-                Piece::For(key, value, items) => {
-                    let (body, end) = self.nested(|parser| parser.parts(pieces))?;
-                    let Some(Piece::EndFor) = end else {
-                        return self.refuse("a `%{ for }` in this template has no `%{ endfor }`");
+        while let Some(raw_part) = raw.next() {
+            let part = match raw_part {
+                RawPart::Literal(text) => TemplatePart::Literal(text.into()),
+                RawPart::Interpolation(expression) => TemplatePart::Interpolation(expression),
+                RawPart::If(condition) => self.nested(|parser| parser.branches(condition, raw))?,
+                RawPart::For(key, value, items) => {
+                    let (body, end) = self.nested(|parser| parser.parts(raw))?;
+                    let Some(RawPart::EndFor) = end else {
+                        return self.error("a `%{ for }` in this template has no `%{ endfor }`");
                     };
-                    TemplatePart::For { key, value, items, body }
+                    TemplatePart::For { key, value, collection: items, body }
                 }
-                end @ (Piece::Else | Piece::EndIf | Piece::EndFor) => {
+                end @ (RawPart::Else | RawPart::EndIf | RawPart::EndFor) => {
                     return Ok((parts, Some(end)));
                 }
             };
@@ -161,30 +162,30 @@ impl<'t> Parser<'t> {
     fn branches(
         &mut self,
         condition: Expression,
-        pieces: &mut std::vec::IntoIter<Piece>,
-    ) -> Parsed<TemplatePart> {
-        let (then, mut end) = self.parts(pieces)?;
+        raw: &mut std::vec::IntoIter<RawPart>,
+    ) -> ParseResult<TemplatePart> {
+        let (then, mut end) = self.parts(raw)?;
         let mut otherwise = Vec::new();
-        if let Some(Piece::Else) = end {
-            (otherwise, end) = self.parts(pieces)?;
+        if let Some(RawPart::Else) = end {
+            (otherwise, end) = self.parts(raw)?;
         }
-        let Some(Piece::EndIf) = end else {
-            return self.refuse("an `%{ if }` in this template has no `%{ endif }`");
+        let Some(RawPart::EndIf) = end else {
+            return self.error("an `%{ if }` in this template has no `%{ endif }`");
         };
         Ok(TemplatePart::If { condition, then, otherwise })
     }
 }
 
 /// Joins adjacent literals. Empty literals are kept, because they make the result a string.
-fn joined(pieces: Vec<Piece>) -> Vec<Piece> {
+fn join_literals(raw: Vec<RawPart>) -> Vec<RawPart> {
     let mut joined = Vec::new();
-    for piece in pieces {
-        if let Piece::Literal(next) = &piece
-            && let Some(Piece::Literal(text)) = joined.last_mut()
+    for raw_part in raw {
+        if let RawPart::Literal(next) = &raw_part
+            && let Some(RawPart::Literal(text)) = joined.last_mut()
         {
             text.push_str(next);
         } else {
-            joined.push(piece);
+            joined.push(raw_part);
         }
     }
     joined
@@ -192,48 +193,48 @@ fn joined(pieces: Vec<Piece>) -> Vec<Piece> {
 
 /// Whether the tools may take the character after the indentation of a line for a part of it, as they do with
 /// accents.
-fn has_odd_indentation(line: &str) -> bool {
+fn has_ambiguous_indentation(line: &str) -> bool {
     let rest = line.trim_start();
     rest.len() < line.len() && rest.starts_with(|c: char| !c.is_ascii())
 }
 
 /// Removes the indentation that all lines have in common. Blank lines are ignored.
-fn remove_indentation(pieces: &mut [Piece]) {
+fn remove_indentation(raw: &mut [RawPart]) {
     let mut lines: Vec<&mut String> = Vec::new();
-    let mut least = usize::MAX;
+    let mut min_indent = usize::MAX;
     let mut is_line_start = true;
-    for piece in pieces {
+    for raw_part in raw {
         let was_line_start = std::mem::replace(&mut is_line_start, false);
-        let Piece::Literal(text) = piece else {
+        let RawPart::Literal(text) = raw_part else {
             if was_line_start {
-                least = 0;
+                min_indent = 0;
             }
             continue;
         };
         is_line_start = text.ends_with('\n');
         let indentation = text.len() - text.trim_start().len();
         if was_line_start && !(is_line_start && indentation == text.len()) {
-            least = least.min(text[..indentation].chars().count());
+            min_indent = min_indent.min(text[..indentation].chars().count());
             lines.push(text);
         }
     }
     for text in lines {
-        let rest = text.char_indices().nth(least).map_or(text.len(), |(at, _)| at);
+        let rest = text.char_indices().nth(min_indent).map_or(text.len(), |(offset, _)| offset);
         text.drain(..rest);
     }
 }
 
 /// The text of a literal token with its escapes replaced.
-pub(super) fn unescaped(token: Token<'_>, form: Form) -> Result<Cow<'_, str>, SyntaxError> {
-    let is_special = |c: char| c == '$' || c == '%' || (c == '\\' && form == Form::Quoted);
+pub(super) fn unescape(token: Token<'_>, quoting: Quoting) -> Result<Cow<'_, str>, SyntaxError> {
+    let is_special = |c: char| c == '$' || c == '%' || (c == '\\' && quoting == Quoting::Quoted);
     let mut text = String::new();
     let mut rest = token.text;
-    while let Some(at) = rest.find(is_special) {
-        text.push_str(&rest[..at]);
-        rest = &rest[at..];
-        let (c, length) = escape(rest).ok_or(SyntaxError {
-            at: token.end() - rest.len(),
-            problem: "this is not an escape sequence",
+    while let Some(offset) = rest.find(is_special) {
+        text.push_str(&rest[..offset]);
+        rest = &rest[offset..];
+        let (c, length) = parse_escape(rest).ok_or(SyntaxError {
+            offset: token.end() - rest.len(),
+            message: "this is not an escape sequence",
         })?;
         text.push(c);
         rest = &rest[length..];
@@ -247,7 +248,7 @@ pub(super) fn unescaped(token: Token<'_>, form: Form) -> Result<Cow<'_, str>, Sy
 
 /// The character that an escape stands for, and the length of the text that it replaces. `$${`
 /// stands for `${`, and a lone `$` for itself.
-fn escape(text: &str) -> Option<(char, usize)> {
+fn parse_escape(text: &str) -> Option<(char, usize)> {
     let mut chars = text.chars();
     let first = chars.next()?;
     if first != '\\' {
@@ -296,8 +297,8 @@ mod tests {
         ] {
             assert_eq!(text(&parse_expression(quoted).unwrap()), expected);
         }
-        for wrong in [r#""\q""#, r#""\u12""#, r#""\ud800""#, r#""\u+123""#, "\"a\nb\""] {
-            assert!(parse_expression(wrong).is_err(), "{wrong}");
+        for invalid in [r#""\q""#, r#""\u12""#, r#""\ud800""#, r#""\u+123""#, "\"a\nb\""] {
+            assert!(parse_expression(invalid).is_err(), "{invalid}");
         }
         assert_eq!(text(&parse_template("\u{feff}a\r\n").unwrap()), "a\r\n");
         assert!(parse_template("\r${a}").is_err());
@@ -306,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn strip_markers_take_blanks_of_the_same_line() {
+    fn strip_markers_remove_whitespace_on_the_same_line() {
         for (template, expected) in [
             ("\"a  ${~ x ~}  b\"", "a•b"),
             ("\"a ${~ x ~} ${ x } b\"", "a•• b"),

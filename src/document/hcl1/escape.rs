@@ -1,23 +1,23 @@
 //! Escapes in quoted strings: Go's in the native syntax, JSON's in the other.
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Escapes {
+pub(super) enum EscapeStyle {
     Go,
     Json,
 }
 
 /// Replaces the escapes in `raw`, the text between the quotes. In native syntax, `${…}` is copied
 /// unchanged.
-pub(super) fn unescape(raw: &str, escapes: Escapes) -> Result<String, String> {
+pub(super) fn unescape(raw: &str, style: EscapeStyle) -> Result<String, String> {
     let mut text = String::with_capacity(raw.len());
     let mut rest = raw;
     while let Some(first) = rest.chars().next() {
-        if escapes == Escapes::Go && rest.starts_with("${") {
+        if style == EscapeStyle::Go && rest.starts_with("${") {
             let end = interpolation_end(rest);
             text.push_str(&rest[..end]);
             rest = &rest[end..];
         } else if first == '\\' {
-            let (character, after) = one_escape(&rest[1..], escapes)?;
+            let (character, after) = parse_escape(&rest[1..], style)?;
             text.push(character);
             rest = after;
         } else {
@@ -31,10 +31,10 @@ pub(super) fn unescape(raw: &str, escapes: Escapes) -> Result<String, String> {
 /// The end of the `${…}` at the start of `text`, or the end of the text if it is not closed.
 fn interpolation_end(text: &str) -> usize {
     let mut depth = 0_usize;
-    for (at, character) in text.char_indices() {
+    for (offset, character) in text.char_indices() {
         match character {
             '{' => depth += 1,
-            '}' if depth == 1 => return at + 1,
+            '}' if depth == 1 => return offset + 1,
             '}' => depth -= 1,
             _ => {}
         }
@@ -42,32 +42,32 @@ fn interpolation_end(text: &str) -> usize {
     text.len()
 }
 
-fn one_escape(after: &str, escapes: Escapes) -> Result<(char, &str), String> {
+fn parse_escape(after: &str, style: EscapeStyle) -> Result<(char, &str), String> {
     let unknown = || Err("the string has an unknown escape".to_owned());
     let Some(kind) = after.chars().next() else {
         return unknown();
     };
     let rest = &after[kind.len_utf8()..];
     let plain = |character| Ok((character, rest));
-    match (kind, escapes) {
+    match (kind, style) {
         ('"' | '\\', _) => plain(kind),
         ('b', _) => plain('\u{8}'),
         ('f', _) => plain('\u{c}'),
         ('n', _) => plain('\n'),
         ('r', _) => plain('\r'),
         ('t', _) => plain('\t'),
-        ('u', Escapes::Json) => utf16_escape(rest),
-        ('a', Escapes::Go) => plain('\u{7}'),
-        ('v', Escapes::Go) => plain('\u{b}'),
-        ('u', Escapes::Go) => coded(rest, 4),
-        ('U', Escapes::Go) => coded(rest, 8),
+        ('u', EscapeStyle::Json) => parse_utf16_escape(rest),
+        ('a', EscapeStyle::Go) => plain('\u{7}'),
+        ('v', EscapeStyle::Go) => plain('\u{b}'),
+        ('u', EscapeStyle::Go) => parse_hex_escape(rest, 4),
+        ('U', EscapeStyle::Go) => parse_hex_escape(rest, 8),
         // The tools refuse `\/` although it is valid JSON (facts/login 4.3).
         _ => unknown(),
     }
 }
 
 /// A code point of exactly `digits` hexadecimal digits.
-fn coded(text: &str, digits: usize) -> Result<(char, &str), String> {
+fn parse_hex_escape(text: &str, digits: usize) -> Result<(char, &str), String> {
     let code = text
         .get(..digits)
         .filter(|code| code.chars().all(|digit| digit.is_ascii_hexdigit()))
@@ -80,18 +80,18 @@ fn coded(text: &str, digits: usize) -> Result<(char, &str), String> {
 }
 
 /// JSON's `\uXXXX`, which appears twice for characters beyond the basic multilingual plane.
-fn utf16_escape(text: &str) -> Result<(char, &str), String> {
-    let wrong = || "the string has an escape with an invalid code".to_owned();
+fn parse_utf16_escape(text: &str) -> Result<(char, &str), String> {
+    let invalid = || "the string has an escape with an invalid code".to_owned();
     let unit = |text: &str| {
         text.get(..4)
             .filter(|code| code.bytes().all(|digit| digit.is_ascii_hexdigit()))
             .and_then(|code| u16::from_str_radix(code, 16).ok())
     };
-    let first = unit(text).ok_or_else(wrong)?;
+    let first = unit(text).ok_or_else(invalid)?;
     let rest = &text[4..];
     let second = rest.strip_prefix("\\u").and_then(unit);
     let mut decoded = char::decode_utf16([first].into_iter().chain(second));
-    let character = decoded.next().and_then(Result::ok).ok_or_else(wrong)?;
+    let character = decoded.next().and_then(Result::ok).ok_or_else(invalid)?;
     // If both units form one character, both are consumed. Otherwise the second one is a separate
     // escape.
     let consumed = if character.len_utf16() == 2 { 6 } else { 0 };
@@ -115,7 +115,7 @@ mod tests {
             (r"\101", None),
             ("\\", None),
         ] {
-            assert_eq!(unescape(raw, Escapes::Go).ok().as_deref(), expected, "{raw}");
+            assert_eq!(unescape(raw, EscapeStyle::Go).ok().as_deref(), expected, "{raw}");
         }
     }
 
@@ -130,7 +130,7 @@ mod tests {
             (r"\x41", None),
             (r"a${b\n", Some("a${b\n")),
         ] {
-            assert_eq!(unescape(raw, Escapes::Json).ok().as_deref(), expected, "{raw}");
+            assert_eq!(unescape(raw, EscapeStyle::Json).ok().as_deref(), expected, "{raw}");
         }
     }
 }

@@ -2,20 +2,20 @@
 //! accepted (facts/login 6.4), comments and bare words are not. Strict JSON parsers would refuse
 //! such files.
 
-use super::lexer::{Flavour, Token};
+use super::lexer::{Dialect, Token};
 use super::parser::Parser;
 use super::syntax_error::SyntaxError;
 use super::tree::{Body, Item, Key, Value, ValueKind};
 
 /// Reads a text whose first non-blank character is `{`. Text after the closing brace is ignored.
 pub(super) fn parse(text: &str) -> Result<Body, SyntaxError> {
-    let mut parser = Parser::new(text, Flavour::Json)?;
+    let mut parser = Parser::new(text, Dialect::Json)?;
     match value(&mut parser)?.kind {
         ValueKind::Object(body) => Ok(body),
         ValueKind::Null
         | ValueKind::Bool(_)
         | ValueKind::Number(_)
-        | ValueKind::Text(_)
+        | ValueKind::String(_)
         | ValueKind::List(_) => parser.expected("an object"),
     }
 }
@@ -37,7 +37,7 @@ fn object(parser: &mut Parser<'_>) -> Result<ValueKind, SyntaxError> {
     parser.advance()?;
     while parser.token != Token::CloseBrace {
         let position = parser.position;
-        let Token::Text(text) = parser.token.clone() else {
+        let Token::String(text) = parser.token.clone() else {
             return parser.expected("a key in quotes");
         };
         parser.advance()?;

@@ -1,14 +1,14 @@
 //! The tokens of HCL 1 and its JSON syntax.
 
-use super::escape::{Escapes, unescape};
+use super::escape::{EscapeStyle, unescape};
 use super::syntax_error::SyntaxError;
 use crate::failure::{Position, SourceText};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Token {
     End,
-    Word(String),
-    Text(String),
+    Identifier(String),
+    String(String),
     Number(String),
     Bool(bool),
     Null,
@@ -27,8 +27,8 @@ impl Token {
     pub(super) fn name(&self) -> &'static str {
         match self {
             Self::End => "the end of the file",
-            Self::Word(_) => "a word",
-            Self::Text(_) => "a string",
+            Self::Identifier(_) => "a word",
+            Self::String(_) => "a string",
             Self::Number(_) => "a number",
             Self::Bool(_) => "a boolean",
             Self::Null => "`null`",
@@ -45,7 +45,7 @@ impl Token {
 
 /// The syntax of a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Flavour {
+pub(super) enum Dialect {
     Native,
     Json,
 }
@@ -54,25 +54,25 @@ pub(super) enum Flavour {
 pub(super) struct Lexer<'t> {
     rest: &'t str,
     source: SourceText,
-    flavour: Flavour,
+    dialect: Dialect,
 }
 
 impl<'t> Lexer<'t> {
-    pub(super) fn new(text: &'t str, flavour: Flavour) -> Self {
-        Self { rest: text, source: SourceText::new(text), flavour }
+    pub(super) fn new(text: &'t str, dialect: Dialect) -> Self {
+        Self { rest: text, source: SourceText::new(text), dialect }
     }
 
     /// The next token and its position, after skipping whitespace and comments.
-    pub(super) fn next(&mut self) -> Result<(Token, Position), SyntaxError> {
-        self.skip_blanks()?;
+    pub(super) fn next_token(&mut self) -> Result<(Token, Position), SyntaxError> {
+        self.skip_whitespace()?;
         let start = self.position();
         let Some(first) = self.peek() else {
             return Ok((Token::End, start));
         };
         let token = match first {
             '"' => self.quoted()?,
-            '=' if self.flavour == Flavour::Native => self.single(Token::Assign),
-            ':' if self.flavour == Flavour::Json => self.single(Token::Colon),
+            '=' if self.dialect == Dialect::Native => self.single(Token::Assign),
+            ':' if self.dialect == Dialect::Json => self.single(Token::Colon),
             ',' => self.single(Token::Comma),
             '{' => self.single(Token::OpenBrace),
             '}' => self.single(Token::CloseBrace),
@@ -80,7 +80,7 @@ impl<'t> Lexer<'t> {
             ']' => self.single(Token::CloseBracket),
             '-' | '.' | '0'..='9' => self.number()?,
             letter if letter == '_' || letter.is_alphabetic() => self.word()?,
-            other => return Err(SyntaxError::new(start, unexpected(other))),
+            other => return Err(SyntaxError::new(start, unexpected_char_message(other))),
         };
         Ok((token, start))
     }
@@ -105,12 +105,12 @@ impl<'t> Lexer<'t> {
         taken
     }
 
-    fn skip_blanks(&mut self) -> Result<(), SyntaxError> {
+    fn skip_whitespace(&mut self) -> Result<(), SyntaxError> {
         loop {
-            let blanks =
+            let whitespace =
                 self.rest.len() - self.rest.trim_start_matches([' ', '\t', '\r', '\n']).len();
-            self.take(blanks);
-            if self.flavour == Flavour::Json || !self.skip_comment()? {
+            self.take(whitespace);
+            if self.dialect == Dialect::Json || !self.skip_comment()? {
                 return Ok(());
             }
         }
@@ -136,14 +136,14 @@ impl<'t> Lexer<'t> {
         let start = self.position();
         let end = self.rest.find(|c| !continues(c)).unwrap_or(self.rest.len());
         let word = self.take(end);
-        match (word, self.flavour) {
+        match (word, self.dialect) {
             ("true", _) => Ok(Token::Bool(true)),
             ("false", _) => Ok(Token::Bool(false)),
-            ("null", Flavour::Json) => Ok(Token::Null),
-            (_, Flavour::Json) => {
+            ("null", Dialect::Json) => Ok(Token::Null),
+            (_, Dialect::Json) => {
                 Err(SyntaxError::new(start, "a word without quotes is not a JSON value"))
             }
-            (word, Flavour::Native) => Ok(Token::Word(word.to_owned())),
+            (word, Dialect::Native) => Ok(Token::Identifier(word.to_owned())),
         }
     }
 
@@ -164,7 +164,7 @@ impl<'t> Lexer<'t> {
             })
             .unwrap_or(self.rest.len());
         let text = self.take(end);
-        if is_number(text, self.flavour) {
+        if is_number(text, self.dialect) {
             Ok(Token::Number(text.to_owned()))
         } else {
             Err(SyntaxError::new(start, "this is not a valid number"))
@@ -173,22 +173,22 @@ impl<'t> Lexer<'t> {
 
     fn quoted(&mut self) -> Result<Token, SyntaxError> {
         let start = self.position();
-        let Some(length) = quoted_length(self.rest, self.flavour) else {
+        let Some(length) = quoted_length(self.rest, self.dialect) else {
             return Err(SyntaxError::new(start, "this string is not closed on its line"));
         };
         let raw = self.take(length);
-        let escapes = match self.flavour {
-            Flavour::Native => Escapes::Go,
-            Flavour::Json => Escapes::Json,
+        let escapes = match self.dialect {
+            Dialect::Native => EscapeStyle::Go,
+            Dialect::Json => EscapeStyle::Json,
         };
         unescape(&raw[1..length - 1], escapes)
-            .map(Token::Text)
+            .map(Token::String)
             .map_err(|message| SyntaxError::new(start, message))
     }
 }
 
-fn unexpected(found: char) -> String {
-    match found {
+fn unexpected_char_message(character: char) -> String {
+    match character {
         '\u{feff}' => "a byte order mark is not allowed".to_owned(),
         '\'' => "strings must be in double quotes".to_owned(),
         '<' => "heredocs are not supported; write the string in double quotes".to_owned(),
@@ -201,15 +201,15 @@ fn unexpected(found: char) -> String {
 
 /// The length of the quoted string at the start of `text`, including its quotes. In native syntax,
 /// quotes and line breaks inside `${…}` do not end it.
-fn quoted_length(text: &str, flavour: Flavour) -> Option<usize> {
+fn quoted_length(text: &str, dialect: Dialect) -> Option<usize> {
     let mut braces = 0_usize;
     let mut characters = text.char_indices().skip(1).peekable();
-    while let Some((at, character)) = characters.next() {
+    while let Some((offset, character)) = characters.next() {
         match character {
             '\n' if braces == 0 => return None,
-            '"' if braces == 0 => return Some(at + 1),
+            '"' if braces == 0 => return Some(offset + 1),
             '$' if braces == 0
-                && flavour == Flavour::Native
+                && dialect == Dialect::Native
                 && characters.next_if(|(_, next)| *next == '{').is_some() =>
             {
                 braces = 1;
@@ -225,9 +225,9 @@ fn quoted_length(text: &str, flavour: Flavour) -> Option<usize> {
     None
 }
 
-fn is_number(text: &str, flavour: Flavour) -> bool {
+fn is_number(text: &str, dialect: Dialect) -> bool {
     let unsigned = text.strip_prefix('-').unwrap_or(text);
-    if flavour == Flavour::Json {
+    if dialect == Dialect::Json {
         // JSON integers must fit into 64 bits. Otherwise the tools refuse the whole file
         // (facts/login 4.3).
         let integer = !unsigned.contains(['.', 'e', 'E']);
@@ -241,11 +241,11 @@ fn is_number(text: &str, flavour: Flavour) -> bool {
 mod tests {
     use super::*;
 
-    fn tokens(text: &str, flavour: Flavour) -> Result<Vec<Token>, SyntaxError> {
-        let mut lexer = Lexer::new(text, flavour);
+    fn tokens(text: &str, dialect: Dialect) -> Result<Vec<Token>, SyntaxError> {
+        let mut lexer = Lexer::new(text, dialect);
         let mut tokens = Vec::new();
         loop {
-            let (token, _) = lexer.next()?;
+            let (token, _) = lexer.next_token()?;
             if token == Token::End {
                 return Ok(tokens);
             }
@@ -254,23 +254,23 @@ mod tests {
     }
 
     #[test]
-    fn words_numbers_and_strings_are_told_apart() {
-        let word = |text: &str| Token::Word(text.to_owned());
+    fn identifiers_numbers_and_strings_are_distinguished() {
+        let word = |text: &str| Token::Identifier(text.to_owned());
         let number = |text: &str| Token::Number(text.to_owned());
-        let text = |text: &str| Token::Text(text.to_owned());
-        for (given, expected) in [
+        let text = |text: &str| Token::String(text.to_owned());
+        for (input, expected) in [
             ("a-b.c é", vec![word("a-b.c"), word("é")]),
             ("1 -2.5 1e-3 .5", ["1", "-2.5", "1e-3", ".5"].map(number).to_vec()),
             ("\"${\"a\"}\" true", vec![text("${\"a\"}"), Token::Bool(true)]),
             ("# c\n// d\n/* e\n */ {}", vec![Token::OpenBrace, Token::CloseBrace]),
         ] {
-            assert_eq!(tokens(given, Flavour::Native), Ok(expected), "{given}");
+            assert_eq!(tokens(input, Dialect::Native), Ok(expected), "{input}");
         }
     }
 
     #[test]
-    fn refuses_what_is_no_token_and_says_where() {
-        for (given, line, column) in [
+    fn invalid_tokens_are_reported_with_their_position() {
+        for (input, line, column) in [
             ("a\n  'x'", 2, 3),
             ("\u{feff}a", 1, 1),
             ("é \0", 1, 3),
@@ -280,20 +280,20 @@ mod tests {
             ("a <<EOT\nb\nEOT\n", 1, 3),
             ("\"a\\qb\"", 1, 1),
         ] {
-            let error = tokens(given, Flavour::Native).unwrap_err();
-            assert_eq!(error.position, Position { line, column }, "{given:?}");
+            let error = tokens(input, Dialect::Native).unwrap_err();
+            assert_eq!(error.position, Position { line, column }, "{input:?}");
         }
     }
 
     #[test]
     fn json_integers_must_fit_64_bits() {
-        assert!(tokens("9223372036854775807 -1 1e99", Flavour::Json).is_ok());
-        assert!(tokens("9223372036854775808", Flavour::Json).is_err());
+        assert!(tokens("9223372036854775807 -1 1e99", Dialect::Json).is_ok());
+        assert!(tokens("9223372036854775808", Dialect::Json).is_err());
     }
 
     #[test]
     fn messages_show_no_value_of_the_file() {
-        let error = tokens("{\"t\": hunter2}", Flavour::Json).unwrap_err();
+        let error = tokens("{\"t\": hunter2}", Dialect::Json).unwrap_err();
         assert!(!error.message.contains("hunter2"), "{error}");
     }
 }

@@ -1,7 +1,7 @@
 //! Parses the tokens of native HCL 1, and chooses between the two syntaxes.
 
 use super::json;
-use super::lexer::{Flavour, Lexer, Token};
+use super::lexer::{Dialect, Lexer, Token};
 use super::syntax_error::SyntaxError;
 use super::tree::{Body, Item, Key, Value, ValueKind};
 use crate::failure::{Position, SourceText};
@@ -30,7 +30,7 @@ pub fn parse(bytes: &[u8]) -> Result<Body, SyntaxError> {
     if text.trim_start().starts_with('{') {
         return json::parse(text);
     }
-    Parser::new(text, Flavour::Native)?.file()
+    Parser::new(text, Dialect::Native)?.file()
 }
 
 /// A parser that looks one token ahead.
@@ -42,15 +42,15 @@ pub(super) struct Parser<'t> {
 }
 
 impl<'t> Parser<'t> {
-    pub(super) fn new(text: &'t str, flavour: Flavour) -> Result<Self, SyntaxError> {
-        let mut lexer = Lexer::new(text, flavour);
-        let (token, position) = lexer.next()?;
+    pub(super) fn new(text: &'t str, dialect: Dialect) -> Result<Self, SyntaxError> {
+        let mut lexer = Lexer::new(text, dialect);
+        let (token, position) = lexer.next_token()?;
         Ok(Self { lexer, token, position, depth: 0 })
     }
 
     /// Moves to the next token and returns the previous one.
     pub(super) fn advance(&mut self) -> Result<Token, SyntaxError> {
-        let (token, position) = self.lexer.next()?;
+        let (token, position) = self.lexer.next_token()?;
         self.position = position;
         Ok(std::mem::replace(&mut self.token, token))
     }
@@ -122,7 +122,7 @@ impl<'t> Parser<'t> {
         loop {
             let position = self.position;
             let text = match &self.token {
-                Token::Word(text) | Token::Text(text) => text.clone(),
+                Token::Identifier(text) | Token::String(text) => text.clone(),
                 // `true` and `false` are valid names too.
                 Token::Bool(value) => value.to_string(),
                 Token::End
@@ -147,9 +147,9 @@ impl<'t> Parser<'t> {
         let kind = match self.token {
             Token::OpenBrace => self.nested(Self::object)?,
             Token::OpenBracket => self.nested(Self::list)?,
-            Token::Text(_) | Token::Number(_) | Token::Bool(_) => self.scalar()?,
+            Token::String(_) | Token::Number(_) | Token::Bool(_) => self.scalar()?,
             Token::End
-            | Token::Word(_)
+            | Token::Identifier(_)
             | Token::Null
             | Token::Assign
             | Token::Colon
@@ -163,12 +163,12 @@ impl<'t> Parser<'t> {
     /// Parses a string, number, boolean or null.
     pub(super) fn scalar(&mut self) -> Result<ValueKind, SyntaxError> {
         let kind = match &self.token {
-            Token::Text(text) => ValueKind::Text(text.clone()),
+            Token::String(text) => ValueKind::String(text.clone()),
             Token::Number(text) => ValueKind::Number(text.clone()),
             Token::Bool(value) => ValueKind::Bool(*value),
             Token::Null => ValueKind::Null,
             Token::End
-            | Token::Word(_)
+            | Token::Identifier(_)
             | Token::Assign
             | Token::Colon
             | Token::Comma
@@ -212,30 +212,30 @@ mod tests {
     use super::*;
 
     /// The tree on a single line, for comparison.
-    fn shown(body: &Body) -> String {
+    fn render(body: &Body) -> String {
         let item = |item: &Item| {
             let keys: Vec<&str> = item.keys.iter().map(|key| key.text.as_str()).collect();
-            format!("{}={}", keys.join("/"), shown_value(&item.value))
+            format!("{}={}", keys.join("/"), render_value(&item.value))
         };
         body.items.iter().map(item).collect::<Vec<_>>().join(" ")
     }
 
-    fn shown_value(value: &Value) -> String {
+    fn render_value(value: &Value) -> String {
         match &value.kind {
             ValueKind::Null => "null".to_owned(),
             ValueKind::Bool(value) => value.to_string(),
             ValueKind::Number(text) => text.clone(),
-            ValueKind::Text(text) => format!("{text:?}"),
+            ValueKind::String(text) => format!("{text:?}"),
             ValueKind::List(values) => {
-                format!("[{}]", values.iter().map(shown_value).collect::<Vec<_>>().join(" "))
+                format!("[{}]", values.iter().map(render_value).collect::<Vec<_>>().join(" "))
             }
-            ValueKind::Object(body) => format!("{{{}}}", shown(body)),
+            ValueKind::Object(body) => format!("{{{}}}", render(body)),
         }
     }
 
     #[test]
-    fn both_flavours_give_a_tree() {
-        for (given, expected) in [
+    fn both_syntaxes_parse_to_the_same_tree() {
+        for (input, expected) in [
             ("", ""),
             ("a = 1\nb = \"x\"", "a=1 b=\"x\""),
             ("host \"h\" { services = {} }", "host/h={services={}}"),
@@ -248,16 +248,16 @@ mod tests {
             ("{} '", ""),
         ] {
             assert_eq!(
-                parse(given.as_bytes()).map(|body| shown(&body)).as_deref(),
+                parse(input.as_bytes()).map(|body| render(&body)).as_deref(),
                 Ok(expected),
-                "{given}"
+                "{input}"
             );
         }
     }
 
     #[test]
-    fn syntax_errors_say_where() {
-        for (given, line, column) in [
+    fn syntax_errors_have_a_position() {
+        for (input, line, column) in [
             ("a = b", 1, 5),
             ("a \"b\" = {}", 1, 7),
             ("a \"b\" {\n", 2, 1),
@@ -271,8 +271,8 @@ mod tests {
             ("{\"a\":{}", 1, 8),
             ("{,}", 1, 2),
         ] {
-            let error = parse(given.as_bytes()).unwrap_err();
-            assert_eq!(error.position, Position { line, column }, "{given:?}: {error}");
+            let error = parse(input.as_bytes()).unwrap_err();
+            assert_eq!(error.position, Position { line, column }, "{input:?}: {error}");
         }
     }
 
@@ -295,18 +295,18 @@ mod tests {
     }
 
     #[test]
-    fn refuses_bytes_that_are_no_text() {
+    fn rejects_bytes_that_are_not_text() {
         let error = parse(b"a = 1\nb = \"\xe9\"").unwrap_err();
         assert_eq!(error.position, Position { line: 2, column: 6 });
-        for given in ["\u{feff}a = 1", "a = 1\0", "{\"a\": \"\\ud800\"}"] {
-            assert!(parse(given.as_bytes()).is_err(), "{given:?}");
+        for input in ["\u{feff}a = 1", "a = 1\0", "{\"a\": \"\\ud800\"}"] {
+            assert!(parse(input.as_bytes()).is_err(), "{input:?}");
         }
     }
 
     #[test]
     fn refuses_text_that_ends_too_early() {
-        for given in ["a = \"x", "a = <<E\nx", "/* a", "a {", "a = [", "{\"a\"", "{\"a\":\"b"] {
-            assert!(parse(given.as_bytes()).is_err(), "{given:?}");
+        for input in ["a = \"x", "a = <<E\nx", "/* a", "a {", "a = [", "{\"a\"", "{\"a\":\"b"] {
+            assert!(parse(input.as_bytes()).is_err(), "{input:?}");
         }
     }
 }

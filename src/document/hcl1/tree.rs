@@ -45,7 +45,7 @@ pub enum ValueKind {
     /// A number as written.
     Number(String),
     /// A string or heredoc with its escapes replaced.
-    Text(String),
+    String(String),
     List(Vec<Value>),
     Object(Body),
 }
@@ -57,7 +57,7 @@ impl ValueKind {
             Self::Null => "null",
             Self::Bool(_) => "a boolean",
             Self::Number(_) => "a number",
-            Self::Text(_) => "a string",
+            Self::String(_) => "a string",
             Self::List(_) => "a list",
             Self::Object(_) => "an object",
         }
@@ -71,7 +71,7 @@ impl ValueKind {
         if let Self::Object(body) = self { Some(body) } else { None }
     }
 
-    pub fn as_text(&self) -> Option<&str> {
-        if let Self::Text(text) = self { Some(text) } else { None }
+    pub fn as_str(&self) -> Option<&str> {
+        if let Self::String(text) = self { Some(text) } else { None }
     }
 }

@@ -11,13 +11,13 @@ use serde::de::{DeserializeSeed, Error, IntoDeserializer, MapAccess, SeqAccess, 
 use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
 
 /// Wraps a deserializer, and each visitor, seed and access below it.
-pub(super) struct AnyCase<T> {
+pub(super) struct CaseInsensitive<T> {
     inner: T,
     /// The fields of the struct that is being read; empty for other values.
     fields: &'static [&'static str],
 }
 
-impl<T> AnyCase<T> {
+impl<T> CaseInsensitive<T> {
     pub(super) fn new(inner: T) -> Self {
         Self { inner, fields: &[] }
     }
@@ -33,15 +33,15 @@ fn is_same_name(key: &str, field: &str) -> bool {
     key.chars().map(fold).eq(field.chars().map(fold))
 }
 
-impl<'de, D: Deserializer<'de>> Deserializer<'de> for AnyCase<D> {
+impl<'de, D: Deserializer<'de>> Deserializer<'de> for CaseInsensitive<D> {
     type Error = D::Error;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
-        self.inner.deserialize_any(AnyCase::new(visitor))
+        self.inner.deserialize_any(CaseInsensitive::new(visitor))
     }
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
-        self.inner.deserialize_option(AnyCase::new(visitor))
+        self.inner.deserialize_option(CaseInsensitive::new(visitor))
     }
 
     fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
@@ -55,7 +55,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for AnyCase<D> {
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, D::Error> {
-        self.inner.deserialize_map(AnyCase { inner: visitor, fields })
+        self.inner.deserialize_map(CaseInsensitive { inner: visitor, fields })
     }
 
     fn deserialize_enum<V: Visitor<'de>>(
@@ -89,7 +89,7 @@ macro_rules! forward_visits {
     )*};
 }
 
-impl<'de, V: Visitor<'de>> Visitor<'de> for AnyCase<V> {
+impl<'de, V: Visitor<'de>> Visitor<'de> for CaseInsensitive<V> {
     type Value = V::Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -102,34 +102,34 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for AnyCase<V> {
     }
 
     fn visit_some<D: Deserializer<'de>>(self, value: D) -> Result<V::Value, D::Error> {
-        self.inner.visit_some(AnyCase::new(value))
+        self.inner.visit_some(CaseInsensitive::new(value))
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, elements: A) -> Result<V::Value, A::Error> {
-        self.inner.visit_seq(AnyCase::new(elements))
+        self.inner.visit_seq(CaseInsensitive::new(elements))
     }
 
     fn visit_map<A: MapAccess<'de>>(self, members: A) -> Result<V::Value, A::Error> {
-        self.inner.visit_map(AnyCase { inner: members, fields: self.fields })
+        self.inner.visit_map(CaseInsensitive { inner: members, fields: self.fields })
     }
 }
 
-impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for AnyCase<S> {
+impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for CaseInsensitive<S> {
     type Value = S::Value;
 
     fn deserialize<D: Deserializer<'de>>(self, value: D) -> Result<S::Value, D::Error> {
-        self.inner.deserialize(AnyCase::new(value))
+        self.inner.deserialize(CaseInsensitive::new(value))
     }
 }
 
-impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for AnyCase<A> {
+impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for CaseInsensitive<A> {
     type Error = A::Error;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(
         &mut self,
         seed: S,
     ) -> Result<Option<S::Value>, A::Error> {
-        self.inner.next_element_seed(AnyCase::new(seed))
+        self.inner.next_element_seed(CaseInsensitive::new(seed))
     }
 }
 
@@ -137,7 +137,7 @@ impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for AnyCase<A> {
 #[derive(Deserialize)]
 struct Key<'k>(#[serde(borrow)] Cow<'k, str>);
 
-impl<'de, A: MapAccess<'de>> MapAccess<'de> for AnyCase<A> {
+impl<'de, A: MapAccess<'de>> MapAccess<'de> for CaseInsensitive<A> {
     type Error = A::Error;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(
@@ -152,6 +152,6 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for AnyCase<A> {
     }
 
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, A::Error> {
-        self.inner.next_value_seed(AnyCase::new(seed))
+        self.inner.next_value_seed(CaseInsensitive::new(seed))
     }
 }

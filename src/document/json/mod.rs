@@ -13,7 +13,7 @@ use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
-use self::any_case::AnyCase;
+use self::any_case::CaseInsensitive;
 use crate::address::Platform;
 use crate::document::{CommitId, ServicePath};
 use crate::failure::{Classification, Classify, ExitCode};
@@ -39,23 +39,23 @@ fn read<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<(T, Parser<'de>
         return Err(JsonError::Empty);
     }
     let mut parser = Parser::from_slice(document);
-    let error = match T::deserialize(AnyCase::new(&mut parser)) {
+    let error = match T::deserialize(CaseInsensitive::new(&mut parser)) {
         Ok(value) => return Ok((value, parser)),
         Err(error) if error.is_data() => error,
         Err(error) => return Err(JsonError::Syntax(error)),
     };
     // Tracking the path allocates for each key, so only a failure pays for it.
     let mut parser = Parser::from_slice(document);
-    let tracked = serde_path_to_error::deserialize::<_, T>(AnyCase::new(&mut parser)).err();
-    let reason = without_value(&error.to_string());
+    let tracked = serde_path_to_error::deserialize::<_, T>(CaseInsensitive::new(&mut parser)).err();
+    let reason = redact_value(&error.to_string());
     Err(match tracked.filter(|it| it.path().iter().len() > 0) {
         Some(tracked) => JsonError::invalid(&tracked.path().to_string(), &reason),
-        None => JsonError::Unexpected { source: shortened(&reason).into() },
+        None => JsonError::Unexpected { source: truncate(&reason).into() },
     })
 }
 
 /// Removes the value from a message such as `invalid type: string "x", expected an object`.
-fn without_value(message: &str) -> String {
+fn redact_value(message: &str) -> String {
     let mismatch =
         message.strip_prefix("invalid type: ").and_then(|it| it.rsplit_once(", expected "));
     let Some((found, expected)) = mismatch else {
@@ -66,7 +66,7 @@ fn without_value(message: &str) -> String {
 }
 
 /// Errors quote keys and values, and a run may keep an error for each file of a mirror.
-pub(super) fn shortened(text: &impl ToString) -> String {
+pub(super) fn truncate(text: &impl ToString) -> String {
     text.to_string().chars().take(300).collect()
 }
 
@@ -150,7 +150,7 @@ pub enum JsonError {
     #[error(
         "the text differs from what `provender` writes, so other programs may read it differently"
     )]
-    OtherText,
+    NotCanonical,
     #[error("the document has format version `{found}`, but this program only supports version 1")]
     FormatVersion { found: String },
 }
@@ -158,7 +158,7 @@ pub enum JsonError {
 impl JsonError {
     /// The error for the value at `path`. Long texts are cut.
     pub fn invalid(path: &str, reason: &impl ToString) -> Self {
-        Self::Invalid { path: shortened(&path), source: shortened(reason).into() }
+        Self::Invalid { path: truncate(&path), source: truncate(reason).into() }
     }
 }
 
@@ -172,7 +172,7 @@ impl Classify for JsonError {
             | Self::Unexpected { .. }
             | Self::Invalid { .. }
             | Self::TooManyValues
-            | Self::OtherText => ExitCode::Local.into(),
+            | Self::NotCanonical => ExitCode::Local.into(),
         }
     }
 }
@@ -199,8 +199,8 @@ mod tests {
 
     #[test]
     fn fields_match_in_any_case_and_keys_of_maps_do_not() {
-        let odd = r#"{"\u212aindſ": [{"Named": {"A": {"SIZE": 1, "kinds": null}}}]}"#;
-        let read = parse(odd).unwrap();
+        let mixed_case = r#"{"\u212aindſ": [{"Named": {"A": {"SIZE": 1, "kinds": null}}}]}"#;
+        let read = parse(mixed_case).unwrap();
         assert_eq!(read.kinds[0].named["A"], Some(Example { size: 1, ..Example::default() }));
     }
 

@@ -8,7 +8,7 @@ use crate::address::{ProviderAddr, Tool};
 const NAMESPACE: &str = "hashicorp";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct AdoptedLock {
+pub struct MigratedLock {
     /// The provider on Terraform's default host, which stays locked.
     pub from: ProviderAddr,
     /// Its counterpart on OpenTofu's default host, which is now locked too.
@@ -22,17 +22,20 @@ impl Locks {
     ///
     /// Returns the added locks for a warning. The old locks stay until the installer removes them
     /// as unused.
-    pub fn adopt_terraform_locks(&mut self) -> Vec<AdoptedLock> {
-        let adopted: Vec<AdoptedLock> = self
+    pub fn migrate_terraform_locks(&mut self) -> Vec<MigratedLock> {
+        let migrated: Vec<MigratedLock> = self
             .providers
             .keys()
             .filter(|addr| addr.namespace() == NAMESPACE)
             .filter_map(|from| {
-                Some(AdoptedLock { from: from.clone(), to: from.on_registry_of(Tool::Tofu)? })
+                Some(MigratedLock {
+                    from: from.clone(),
+                    to: from.with_default_registry(Tool::Tofu)?,
+                })
             })
             .filter(|lock| !self.providers.contains_key(&lock.to))
             .collect();
-        for lock in &adopted {
+        for lock in &migrated {
             let old = &self.providers[&lock.from];
             let new = ProviderLock {
                 version: old.version.clone(),
@@ -41,7 +44,7 @@ impl Locks {
             };
             self.providers.insert(lock.to.clone(), Arc::new(new));
         }
-        adopted
+        migrated
     }
 }
 
@@ -51,11 +54,11 @@ mod tests {
     use crate::address::Tool;
 
     #[test]
-    fn second_adoption_finds_nothing_left_to_do() {
+    fn migration_is_idempotent() {
         let text = "provider \"registry.terraform.io/hashicorp/a\" {\n  version = \"1.0.0\"\n}\n";
         let mut locks = Locks::parse(text, Tool::Tofu).unwrap();
-        assert_eq!(locks.adopt_terraform_locks().len(), 1);
+        assert_eq!(locks.migrate_terraform_locks().len(), 1);
         assert_eq!(locks.providers.len(), 2);
-        assert_eq!(locks.adopt_terraform_locks(), []);
+        assert_eq!(locks.migrate_terraform_locks(), []);
     }
 }

@@ -10,7 +10,7 @@ mod read;
 mod render;
 
 pub use locks::{LOCK_FILE_NAME, Locks, OtherBlocks, ProviderLock};
-pub use migrate::AdoptedLock;
-pub use read::OddConstraints;
-pub(in crate::document) use render::Quoted;
-pub use render::tool_of_header;
+pub use migrate::MigratedLock;
+pub use read::NonCanonicalConstraints;
+pub(in crate::document) use render::HclString;
+pub use render::parse_header_tool;

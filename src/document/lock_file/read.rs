@@ -15,7 +15,7 @@ use std::sync::Arc;
 use super::{Locks, ProviderLock};
 use crate::address::{ProviderAddr, Tool};
 use crate::document::hcl::{Attribute, Block, Expression};
-use crate::document::hcl_file::{HclFileError, Refusal, Refusals, read_hcl_file};
+use crate::document::hcl_file::{HclFileError, HclMessage, HclProblems, read_hcl_file};
 use crate::failure::{Classify, Hint, hint};
 use crate::hash::PackageHash;
 use crate::version::{Version, VersionConstraints};
@@ -30,9 +30,9 @@ fn conflict_hint() -> Hint {
 
 /// How to read `constraints` that are invalid or not in canonical form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum OddConstraints {
+pub enum NonCanonicalConstraints {
     /// As the tools do.
-    Refuse,
+    Reject,
     /// For a caller that writes the constraints anew.
     Accept,
 }
@@ -42,15 +42,19 @@ impl Locks {
     ///
     /// Invalid UTF-8 is only allowed in comments, and the caller may replace it beforehand.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, HclFileError> {
-        Self::parse_with(text, tool, OddConstraints::Refuse)
+        Self::parse_with(text, tool, NonCanonicalConstraints::Reject)
     }
 
     /// Like [`Self::parse`], with a choice about `constraints`.
-    pub fn parse_with(text: &str, tool: Tool, odd: OddConstraints) -> Result<Self, HclFileError> {
-        read_hcl_file(text, conflict_hint(), |body, refusals| {
-            let mut reader = Reader { tool, odd, locks: Self::default(), refusals };
+    pub fn parse_with(
+        text: &str,
+        tool: Tool,
+        non_canonical: NonCanonicalConstraints,
+    ) -> Result<Self, HclFileError> {
+        read_hcl_file(text, conflict_hint(), |body, problems| {
+            let mut reader = Reader { tool, non_canonical, locks: Self::default(), problems };
             for attribute in &body.attributes {
-                reader.refuse_argument(attribute);
+                reader.reject_argument(attribute);
             }
             for block in &body.blocks {
                 match block.kind {
@@ -65,16 +69,16 @@ impl Locks {
 
 struct Reader<'r> {
     tool: Tool,
-    odd: OddConstraints,
+    non_canonical: NonCanonicalConstraints,
     locks: Locks,
-    refusals: &'r mut Refusals,
+    problems: &'r mut HclProblems,
 }
 
 const NO_VERSION: &str = "`version` is missing";
 
 /// The valid arguments of one block.
 #[derive(Default)]
-struct Found {
+struct ProviderArguments {
     version: Option<Version>,
     has_version: bool,
     constraints: VersionConstraints,
@@ -82,8 +86,8 @@ struct Found {
 }
 
 impl Reader<'_> {
-    fn refuse_argument(&mut self, attribute: &Attribute<'_>) {
-        self.refusals.add(attribute.at, format!("unexpected argument `{}`", attribute.name));
+    fn reject_argument(&mut self, attribute: &Attribute<'_>) {
+        self.problems.add(attribute.offset, format!("unexpected argument `{}`", attribute.name));
     }
 
     /// Newer releases may write blocks of unknown types.
@@ -98,8 +102,8 @@ impl Reader<'_> {
     fn read_provider(&mut self, block: &Block<'_>) {
         let [label] = &block.labels[..] else {
             let count = block.labels.len();
-            return self.refusals.add(
-                block.at,
+            return self.problems.add(
+                block.offset,
                 format!(
                     "a `provider` block must have one label, the provider's address, not {count}"
                 ),
@@ -107,61 +111,66 @@ impl Reader<'_> {
         };
         let addr = match ProviderAddr::parse_canonical_for(label, self.tool) {
             Ok(addr) => addr,
-            Err(error) => return self.refusals.add(block.labels_at, Refusal::of(&error)),
+            Err(error) => {
+                return self.problems.add(block.labels_offset, HclMessage::from_error(&error));
+            }
         };
         if self.locks.providers.contains_key(&addr) {
             return self
-                .refusals
-                .add(block.labels_at, format!("provider `{addr}` is locked twice"));
+                .problems
+                .add(block.labels_offset, format!("provider `{addr}` is locked twice"));
         }
-        let found = self.read_arguments(block);
-        if !found.has_version {
-            self.refusals.add(block.at, NO_VERSION);
+        let arguments = self.read_arguments(block);
+        if !arguments.has_version {
+            self.problems.add(block.offset, NO_VERSION);
         }
         // A placeholder for a missing or invalid version, so that a second block is still detected.
         // The file is refused anyway.
-        let version = found.version.unwrap_or_else(|| Version::new(0, 0, 0));
-        if let Entry::Vacant(place) = self.locks.providers.entry(addr) {
-            let Found { constraints, hashes, .. } = found;
-            place.insert(Arc::new(ProviderLock { version, constraints, hashes }));
+        let version = arguments.version.unwrap_or_else(|| Version::new(0, 0, 0));
+        if let Entry::Vacant(entry) = self.locks.providers.entry(addr) {
+            let ProviderArguments { constraints, hashes, .. } = arguments;
+            entry.insert(Arc::new(ProviderLock { version, constraints, hashes }));
         }
     }
 
-    fn read_arguments(&mut self, block: &Block<'_>) -> Found {
-        let mut found = Found::default();
+    fn read_arguments(&mut self, block: &Block<'_>) -> ProviderArguments {
+        let mut arguments = ProviderArguments::default();
         for inner in &block.body.blocks {
             // It would be lost when the file is written.
-            self.refusals.add(inner.at, format!("unexpected block `{}`", inner.kind));
+            self.problems.add(inner.offset, format!("unexpected block `{}`", inner.kind));
         }
         for attribute in &block.body.attributes {
             match attribute.name {
                 "version" => {
-                    found.has_version = true;
-                    found.version = self.read_version(attribute);
+                    arguments.has_version = true;
+                    arguments.version = self.read_version(attribute);
                 }
-                "constraints" => found.constraints = self.read_constraints(attribute),
-                "hashes" => found.hashes = self.read_hashes(attribute),
-                _ => self.refuse_argument(attribute),
+                "constraints" => arguments.constraints = self.read_constraints(attribute),
+                "hashes" => arguments.hashes = self.read_hashes(attribute),
+                _ => self.reject_argument(attribute),
             }
         }
-        found
+        arguments
     }
 
     fn read_version(&mut self, attribute: &Attribute<'_>) -> Option<Version> {
-        let (value, at) = (self.refusals.expression(attribute)?, attribute.expression_at);
+        let (value, offset) =
+            (self.problems.parse_expression(attribute)?, attribute.expression_offset);
         if value == Expression::Null {
-            self.refusals.add(at, NO_VERSION);
+            self.problems.add(offset, NO_VERSION);
             return None;
         }
-        self.read_canonical("version", &value, at)
+        self.read_canonical("version", &value, offset)
     }
 
     fn read_constraints(&mut self, attribute: &Attribute<'_>) -> VersionConstraints {
-        let value = self.refusals.expression(attribute);
-        let at = attribute.expression_at;
-        let read = |value| match self.odd {
-            OddConstraints::Refuse => self.read_canonical("constraints", &value, at),
-            OddConstraints::Accept => self.refusals.text("constraints", &value, at)?.parse().ok(),
+        let value = self.problems.parse_expression(attribute);
+        let offset = attribute.expression_offset;
+        let read = |value| match self.non_canonical {
+            NonCanonicalConstraints::Reject => self.read_canonical("constraints", &value, offset),
+            NonCanonicalConstraints::Accept => {
+                self.problems.decode_string("constraints", &value, offset)?.parse().ok()
+            }
         };
         value.and_then(read).unwrap_or_default()
     }
@@ -171,36 +180,38 @@ impl Reader<'_> {
         &mut self,
         argument: &str,
         value: &Expression,
-        at: usize,
+        offset: usize,
     ) -> Option<T> {
-        let text = self.refusals.text(argument, value, at)?;
-        let read = text.parse::<T>().map_err(|error| self.refusals.add(at, Refusal::of(&error)));
+        let text = self.problems.decode_string(argument, value, offset)?;
+        let read = text
+            .parse::<T>()
+            .map_err(|error| self.problems.add(offset, HclMessage::from_error(&error)));
         let canonical = read.as_ref().ok()?.to_string();
         if text != canonical {
-            let refusal = format!("`{argument}` has `{text}`, which is not in canonical form");
+            let message = format!("`{argument}` has `{text}`, which is not in canonical form");
             let mut hint = hint!("write it as `{canonical}`");
             if argument == "constraints" {
                 hint = hint.or(hint!("run ", ["lock"]));
             }
-            self.refusals.add(at, Refusal::from(refusal).with_hint(hint));
+            self.problems.add(offset, HclMessage::from(message).with_hint(hint));
         }
         read.ok()
     }
 
     fn read_hashes(&mut self, attribute: &Attribute<'_>) -> Vec<PackageHash> {
-        let items = self.refusals.items(attribute);
+        let items = self.problems.decode_list(attribute);
         if items.as_ref().is_some_and(Vec::is_empty) {
-            let refusal = Refusal::from("`hashes` cannot be an empty list");
-            let refusal = refusal.with_hint("remove the argument `hashes`");
-            self.refusals.add(attribute.expression_at, refusal);
+            let message = HclMessage::from("`hashes` cannot be an empty list");
+            let message = message.with_hint("remove the argument `hashes`");
+            self.problems.add(attribute.expression_offset, message);
         }
         let items = items.unwrap_or_default();
-        items.iter().filter_map(|(item, at)| self.read_hash(item, *at)).collect()
+        items.iter().filter_map(|(item, offset)| self.read_hash(item, *offset)).collect()
     }
 
-    fn read_hash(&mut self, element: &Expression, at: usize) -> Option<PackageHash> {
-        let hash = self.refusals.text("hashes", element, at)?.parse();
-        hash.map_err(|error| self.refusals.add(at, Refusal::of(&error))).ok()
+    fn read_hash(&mut self, element: &Expression, offset: usize) -> Option<PackageHash> {
+        let hash = self.problems.decode_string("hashes", element, offset)?.parse();
+        hash.map_err(|error| self.problems.add(offset, HclMessage::from_error(&error))).ok()
     }
 }
 

@@ -22,7 +22,7 @@ fn header(tool: Tool) -> String {
 }
 
 /// The tool that wrote `text` according to its first line, or `None` if it was neither.
-pub fn tool_of_header(text: &str) -> Option<Tool> {
+pub fn parse_header_tool(text: &str) -> Option<Tool> {
     let first = text.lines().next()?;
     [Tool::Terraform, Tool::Tofu].into_iter().find(|tool| header(*tool) == first)
 }
@@ -36,19 +36,19 @@ struct Block<'l> {
 
 impl Display for Block<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let version = Quoted(self.lock.version.to_string());
-        writeln!(f, "\nprovider {} {{", Quoted(self.addr.to_string()))?;
+        let version = HclString(self.lock.version.to_string());
+        writeln!(f, "\nprovider {} {{", HclString(self.addr.to_string()))?;
         if self.lock.constraints.is_empty() {
             writeln!(f, "  version = {version}")?;
         } else {
-            let constraints = Quoted(self.lock.constraints.to_string());
+            let constraints = HclString(self.lock.constraints.to_string());
             writeln!(f, "  version     = {version}\n  constraints = {constraints}")?;
         }
         let hashes = self.lock.sorted_hashes();
         if !hashes.is_empty() {
             writeln!(f, "  hashes = [")?;
             for hash in hashes {
-                writeln!(f, "    {},", Quoted(hash.as_str()))?;
+                writeln!(f, "    {},", HclString(hash.as_str()))?;
             }
             writeln!(f, "  ]")?;
         }
@@ -57,9 +57,9 @@ impl Display for Block<'_> {
 }
 
 /// A string in HCL quotes.
-pub(in crate::document) struct Quoted<T>(pub(in crate::document) T);
+pub(in crate::document) struct HclString<T>(pub(in crate::document) T);
 
-impl<T: AsRef<str>> Display for Quoted<T> {
+impl<T: AsRef<str>> Display for HclString<T> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         f.write_char('"')?;
         let mut chars = self.0.as_ref().chars().peekable();
@@ -99,18 +99,18 @@ mod tests {
             ("\n\r\t\u{1}\u{a0}é", "\"\\n\\r\\t\\u0001\\u00a0é\""),
         ];
         for (text, quoted) in cases {
-            assert_eq!(Quoted(text).to_string(), quoted);
+            assert_eq!(HclString(text).to_string(), quoted);
             let expression = parse_expression(quoted).unwrap();
-            assert_eq!(Constant::evaluate(&expression), Constant::Text(text.to_owned()));
+            assert_eq!(Constant::evaluate(&expression), Constant::String(text.to_owned()));
         }
     }
 
     #[test]
-    fn header_tells_the_tool() {
+    fn header_identifies_the_tool() {
         for tool in [Tool::Terraform, Tool::Tofu] {
-            assert_eq!(tool_of_header(&Locks::default().render(tool)), Some(tool));
+            assert_eq!(parse_header_tool(&Locks::default().render(tool)), Some(tool));
         }
-        assert_eq!(tool_of_header("# by hand\n"), None);
-        assert_eq!(tool_of_header(""), None);
+        assert_eq!(parse_header_tool("# by hand\n"), None);
+        assert_eq!(parse_header_tool(""), None);
     }
 }

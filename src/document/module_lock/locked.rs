@@ -44,12 +44,12 @@ pub struct ModuleHash {
 
 impl ModuleHash {
     /// Whether `copy` has the same files, or only lacks the hidden ones.
-    pub fn is_of_copy(&self, copy: &Self) -> bool {
+    pub fn matches_copy(&self, copy: &Self) -> bool {
         copy == self || (copy.visible == self.visible && copy.all == copy.visible)
     }
 
     /// The hashes in which two packages differ, for messages.
-    pub fn against<'h>(&'h self, other: &'h Self) -> (&'h PackageHash, &'h PackageHash) {
+    pub fn differing_hashes<'h>(&'h self, other: &'h Self) -> (&'h PackageHash, &'h PackageHash) {
         if self.visible == other.visible {
             (&self.all, &other.all)
         } else {
@@ -63,11 +63,11 @@ impl ModuleLock {
     /// if another call has the same package.
     pub fn accepts(&self, locked: &LockedModule, installed: &ModuleHash) -> bool {
         let mut uses = self.calls.values().filter(|it| it.hash == locked.hash);
-        *installed == locked.hash || (locked.hash.is_of_copy(installed) && uses.nth(1).is_some())
+        *installed == locked.hash || (locked.hash.matches_copy(installed) && uses.nth(1).is_some())
     }
 
     /// The locked modules below the call `key`, without the call itself.
-    pub fn below(&self, key: &str) -> impl Iterator<Item = (&CallKey, &LockedModule)> {
+    pub fn descendants(&self, key: &str) -> impl Iterator<Item = (&CallKey, &LockedModule)> {
         let prefix = format!("{key}.");
         let all = self.calls.iter();
         all.filter(move |(key, _)| key.starts_with(&prefix))

@@ -16,9 +16,9 @@
 use std::collections::btree_map::Entry;
 
 use super::{LockedModule, ModuleHash, ModuleLock};
-use crate::address::{CallKey, OutsidePackage, PackageDir};
+use crate::address::{CallKey, OutsidePackageError, PackageDir};
 use crate::document::hcl::{Attribute, Block};
-use crate::document::hcl_file::{HclFileError, Refusal, Refusals, read_hcl_file};
+use crate::document::hcl_file::{HclFileError, HclMessage, HclProblems, read_hcl_file};
 use crate::document::{CommitIdError, PackageIdentity};
 use crate::failure::{Hint, hint};
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
@@ -34,15 +34,15 @@ fn conflict_hint() -> Hint {
 
 impl ModuleLock {
     pub fn parse(text: &str) -> Result<Self, HclFileError> {
-        read_hcl_file(text, conflict_hint(), |body, refusals| {
-            let mut reader = Reader { lock: Self::default(), refusals };
+        read_hcl_file(text, conflict_hint(), |body, problems| {
+            let mut reader = Reader { lock: Self::default(), problems };
             for attribute in &body.attributes {
-                reader.refuse_unknown("argument", attribute.name, attribute.at);
+                reader.reject_unknown("argument", attribute.name, attribute.offset);
             }
             for block in &body.blocks {
                 match block.kind {
                     "module" => reader.read_module(block),
-                    _ => reader.refuse_unknown("block", block.kind, block.at),
+                    _ => reader.reject_unknown("block", block.kind, block.offset),
                 }
             }
             reader.lock
@@ -52,12 +52,12 @@ impl ModuleLock {
 
 struct Reader<'r> {
     lock: ModuleLock,
-    refusals: &'r mut Refusals,
+    problems: &'r mut HclProblems,
 }
 
 /// The valid arguments of one block.
 #[derive(Default)]
-struct Found {
+struct ModuleArguments {
     source: Option<String>,
     version: Option<ModuleVersion>,
     commit: Option<PackageIdentity>,
@@ -68,11 +68,11 @@ struct Found {
 }
 
 impl Reader<'_> {
-    fn refuse_unknown(&mut self, what: &str, name: &str, at: usize) {
-        let refusal = Refusal::from(format!("unknown {what} `{}`", name.escape_debug()));
-        self.refusals.add(
-            at,
-            refusal.with_hint(
+    fn reject_unknown(&mut self, what: &str, name: &str, offset: usize) {
+        let message = HclMessage::from(format!("unknown {what} `{}`", name.escape_debug()));
+        self.problems.add(
+            offset,
+            message.with_hint(
                 "if the file was written by a newer version of `provender`, use that version",
             ),
         );
@@ -81,56 +81,59 @@ impl Reader<'_> {
     fn read_module(&mut self, block: &Block<'_>) {
         let [label] = &block.labels[..] else {
             let count = block.labels.len();
-            return self.refusals.add(
-                block.at,
+            return self.problems.add(
+                block.offset,
                 format!("a `module` block must have one label, the names of the calls joined with `.`, not {count}"),
             );
         };
         let Ok(key) = label.parse::<CallKey>() else {
-            let refusal = format!("`{}` is not the key of a module call", label.escape_debug());
-            return self.refusals.add(block.labels_at, refusal);
+            let message = format!("`{}` is not the key of a module call", label.escape_debug());
+            return self.problems.add(block.labels_offset, message);
         };
-        let problems = self.refusals.len();
-        let found = self.read_arguments(block);
+        let problem_count = self.problems.len();
+        let arguments = self.read_arguments(block);
         // Missing arguments are only reported if all others are valid.
-        let found =
-            if self.refusals.len() == problems { self.complete(block, found) } else { None };
+        let arguments = if self.problems.len() == problem_count {
+            self.build_module(block, arguments)
+        } else {
+            None
+        };
         match self.lock.calls.entry(key) {
             Entry::Occupied(entry) => {
-                let refusal = format!("module `{}` is locked twice", entry.key());
-                self.refusals.add(block.labels_at, refusal);
+                let message = format!("module `{}` is locked twice", entry.key());
+                self.problems.add(block.labels_offset, message);
             }
-            Entry::Vacant(place) => {
+            Entry::Vacant(entry) => {
                 // If the block is invalid, a placeholder is stored so that a second block is still
                 // detected. The file is refused anyway.
-                place.insert(found.unwrap_or_else(stand_in));
+                entry.insert(arguments.unwrap_or_else(placeholder));
             }
         }
     }
 
-    fn read_arguments(&mut self, block: &Block<'_>) -> Found {
-        let mut found = Found::default();
+    fn read_arguments(&mut self, block: &Block<'_>) -> ModuleArguments {
+        let mut arguments = ModuleArguments::default();
         for inner in &block.body.blocks {
-            self.refuse_unknown("block", inner.kind, inner.at);
+            self.reject_unknown("block", inner.kind, inner.offset);
         }
         for attribute in &block.body.attributes {
-            self.read_argument(attribute, &mut found);
+            self.read_argument(attribute, &mut arguments);
         }
-        found
+        arguments
     }
 
-    fn read_argument(&mut self, argument: &Attribute<'_>, found: &mut Found) {
+    fn read_argument(&mut self, argument: &Attribute<'_>, arguments: &mut ModuleArguments) {
         match argument.name {
-            "source" => found.source = self.read(argument, read_source),
-            "version" => found.version = self.read(argument, read_version),
-            "commit" => found.commit = self.read(argument, read_commit),
-            "archive" => found.archive = self.read(argument, read_archive),
-            "hash" => found.hash = self.read(argument, read_hash),
+            "source" => arguments.source = self.read(argument, read_source),
+            "version" => arguments.version = self.read(argument, read_version),
+            "commit" => arguments.commit = self.read(argument, read_commit),
+            "archive" => arguments.archive = self.read(argument, read_archive),
+            "hash" => arguments.hash = self.read(argument, read_hash),
             "hash_with_hidden" => {
-                found.with_hidden = self.read(argument, read_hash);
+                arguments.with_hidden = self.read(argument, read_hash);
             }
-            "directory" => found.directory = self.read(argument, read_directory),
-            name => self.refuse_unknown("argument", name, argument.at),
+            "directory" => arguments.directory = self.read(argument, read_directory),
+            name => self.reject_unknown("argument", name, argument.offset),
         }
     }
 
@@ -139,7 +142,7 @@ impl Reader<'_> {
         argument: &Attribute<'_>,
         read: impl FnOnce(&str) -> Result<T, String>,
     ) -> Option<T> {
-        self.refusals.value(argument, |text| {
+        self.problems.decode_value(argument, |text| {
             if text.contains(char::is_control) {
                 let name = argument.name;
                 return Err(format!("expected a string in `{name}`, found control characters"));
@@ -148,49 +151,57 @@ impl Reader<'_> {
         })
     }
 
-    fn complete(&mut self, block: &Block<'_>, found: Found) -> Option<LockedModule> {
-        if found.source.is_none() {
-            self.refusals.add(block.at, "`source` is missing");
+    fn build_module(
+        &mut self,
+        block: &Block<'_>,
+        arguments: ModuleArguments,
+    ) -> Option<LockedModule> {
+        if arguments.source.is_none() {
+            self.problems.add(block.offset, "`source` is missing");
         }
-        if found.hash.is_none() {
-            self.refusals.add(block.at, "`hash` is missing");
+        if arguments.hash.is_none() {
+            self.problems.add(block.offset, "`hash` is missing");
         }
-        let identity = match (found.commit, found.archive) {
+        let identity = match (arguments.commit, arguments.archive) {
             (Some(identity), None) | (None, Some(identity)) => identity,
             (None, None) => PackageIdentity::Directory,
             (Some(_), Some(_)) => {
-                let refusal = "a package cannot have both a `commit` and an `archive`";
-                self.refusals.add(block.at, refusal);
+                let message = "a package cannot have both a `commit` and an `archive`";
+                self.problems.add(block.offset, message);
                 return None;
             }
         };
-        let (source, visible) = (found.source?, found.hash?);
-        let directory = match found.directory.map_or_else(|| PackageDir::of_source(&source), Ok) {
-            Ok(directory) => directory,
-            Err(OutsidePackage(text)) => {
-                self.refusals.add(block.at, not_a_directory(&text));
-                return None;
-            }
-        };
+        let (source, visible) = (arguments.source?, arguments.hash?);
+        let directory =
+            match arguments.directory.map_or_else(|| PackageDir::from_source(&source), Ok) {
+                Ok(directory) => directory,
+                Err(OutsidePackageError(text)) => {
+                    self.problems.add(block.offset, invalid_directory_message(&text));
+                    return None;
+                }
+            };
         Some(LockedModule {
             source,
-            version: found.version,
+            version: arguments.version,
             identity,
-            hash: ModuleHash { all: found.with_hidden.unwrap_or_else(|| visible.clone()), visible },
+            hash: ModuleHash {
+                all: arguments.with_hidden.unwrap_or_else(|| visible.clone()),
+                visible,
+            },
             directory,
         })
     }
 }
 
 /// The placeholder for an invalid block, in a file that is refused because of it.
-fn stand_in() -> LockedModule {
+fn placeholder() -> LockedModule {
     let hash = PackageHash::h1(Sha256Digest([0; 32]));
     LockedModule {
         source: String::new(),
         version: None,
         identity: PackageIdentity::Directory,
         hash: ModuleHash { visible: hash.clone(), all: hash },
-        directory: PackageDir::whole(),
+        directory: PackageDir::root(),
     }
 }
 
@@ -225,16 +236,16 @@ fn read_archive(text: &str) -> Result<PackageIdentity, String> {
 fn read_directory(text: &str) -> Result<PackageDir, String> {
     let directory = text.parse().ok();
     let is_relative = !text.is_empty() && !text.starts_with('/');
-    directory.filter(|_| is_relative).ok_or_else(|| not_a_directory(text))
+    directory.filter(|_| is_relative).ok_or_else(|| invalid_directory_message(text))
 }
 
-fn not_a_directory(text: &str) -> String {
+fn invalid_directory_message(text: &str) -> String {
     format!("`directory` has `{}`, which is not a directory in a package", text.escape_debug())
 }
 
 fn read_hash(text: &str) -> Result<PackageHash, String> {
     match text.parse::<PackageHash>() {
-        Ok(hash) if hash.scheme() == HashScheme::H1 && hash.is_possible() => Ok(hash),
+        Ok(hash) if hash.scheme() == HashScheme::H1 && hash.is_well_formed() => Ok(hash),
         Ok(_) | Err(_) => Err(format!(
             "`hash` has `{}`; expected `h1:` and the base64 of 32 bytes",
             text.escape_debug()

@@ -5,7 +5,7 @@ use std::fmt::{self, Display, Formatter};
 use super::{LockedModule, ModuleHash, ModuleLock};
 use crate::address::PackageDir;
 use crate::document::PackageIdentity;
-use crate::document::lock_file::Quoted;
+use crate::document::lock_file::HclString;
 
 /// The first lines of the file.
 const HEADER: &str = "\
@@ -32,9 +32,9 @@ impl Display for Block<'_> {
         let arguments = arguments(self.module);
         let width = arguments.iter().map(|(name, _)| name.len()).max();
         let width = width.unwrap_or_default();
-        writeln!(f, "\nmodule {} {{", Quoted(self.key))?;
+        writeln!(f, "\nmodule {} {{", HclString(self.key))?;
         for (name, value) in arguments {
-            writeln!(f, "  {name:width$} = {}", Quoted(value))?;
+            writeln!(f, "  {name:width$} = {}", HclString(value))?;
         }
         writeln!(f, "}}")
     }
@@ -54,7 +54,7 @@ fn arguments(module: &LockedModule) -> Vec<(&'static str, String)> {
     if all != visible {
         arguments.push(("hash_with_hidden", all.to_string()));
     }
-    if PackageDir::of_source(&module.source).as_ref() != Ok(&module.directory) {
+    if PackageDir::from_source(&module.source).as_ref() != Ok(&module.directory) {
         arguments.push(("directory", module.directory.to_string()));
     }
     arguments

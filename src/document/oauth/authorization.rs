@@ -16,7 +16,7 @@ pub fn redirect_uri(port: u16) -> String {
 pub struct AuthorizationRequest<'a> {
     /// The authorization endpoint. Its query is kept.
     pub authz: &'a Url,
-    pub client: &'a str,
+    pub client_id: &'a str,
     /// If empty, no `scope` is sent.
     pub scopes: &'a [String],
     /// The port of the callback.
@@ -32,7 +32,7 @@ impl AuthorizationRequest<'_> {
     pub fn url(&self) -> Url {
         let mut parameters = Serializer::new(String::new());
         parameters
-            .append_pair("client_id", self.client)
+            .append_pair("client_id", self.client_id)
             .append_pair("code_challenge", self.challenge)
             .append_pair("code_challenge_method", "S256")
             .append_pair("redirect_uri", &redirect_uri(self.port))
@@ -41,11 +41,13 @@ impl AuthorizationRequest<'_> {
             parameters.append_pair("scope", &self.scopes.join(" "));
         }
         parameters.append_pair("state", self.state);
-        let ours = parameters.finish();
+        let request_query = parameters.finish();
         let mut url = self.authz.clone();
         let query = match url.query() {
-            Some(theirs) if !theirs.is_empty() => format!("{theirs}&{ours}"),
-            Some(_) | None => ours,
+            Some(endpoint_query) if !endpoint_query.is_empty() => {
+                format!("{endpoint_query}&{request_query}")
+            }
+            Some(_) | None => request_query,
         };
         url.set_query(Some(&query));
         url

@@ -18,16 +18,16 @@ use std::borrow::Cow;
 use subtle::ConstantTimeEq;
 use url::{Host, Url, form_urlencoded};
 
-use crate::document::oauth::{CALLBACK_PATH, Refusal, random_text};
+use crate::document::oauth::{CALLBACK_PATH, OAuthErrorResponse, encode_random_bytes};
 use crate::secret::Secret;
 
 /// The state of one login: 256 random bits that only its callback knows.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct State(Secret);
+pub struct OAuthState(Secret);
 
-impl State {
+impl OAuthState {
     pub fn from_random(bytes: [u8; 32]) -> Self {
-        Self(Secret::new(random_text(bytes)))
+        Self(Secret::new(encode_random_bytes(bytes)))
     }
 
     /// The text for the authorization request.
@@ -35,7 +35,7 @@ impl State {
         self.0.expose()
     }
 
-    fn is(&self, other: &str) -> bool {
+    fn matches(&self, other: &str) -> bool {
         self.expose().as_bytes().ct_eq(other.as_bytes()).into()
     }
 }
@@ -48,7 +48,7 @@ pub enum Callback {
         /// The issuers (`iss`) in the callback.
         issuers: Vec<String>,
     },
-    Refused(Refusal),
+    Error(OAuthErrorResponse),
 }
 
 /// Why a request is not the callback of this login.
@@ -56,30 +56,30 @@ pub enum Callback {
 pub enum CallbackError {
     /// The state is missing or different.
     #[error("its `state` does not belong to this login")]
-    State,
+    StateMismatch,
     #[error("it has neither a `code` nor an `error`")]
     Empty,
     /// The pasted text is not a callback URL.
     #[error(
         "it is not a URL with the host `localhost`, the port of this login and the path `{CALLBACK_PATH}`"
     )]
-    Place,
+    WrongUrl,
 }
 
 impl Callback {
     /// Reads the query of a request to the callback's path. If a parameter is repeated, the first
     /// one counts.
-    pub fn parse(query: &str, state: &State) -> Result<Self, CallbackError> {
+    pub fn parse(query: &str, state: &OAuthState) -> Result<Self, CallbackError> {
         let first = |name: &str| -> Option<Cow<'_, str>> {
             let mut pairs = form_urlencoded::parse(query.as_bytes());
             pairs.find(|(key, _)| key == name).map(|(_, value)| value)
         };
-        if !first("state").is_some_and(|given| state.is(&given)) {
-            return Err(CallbackError::State);
+        if !first("state").is_some_and(|received| state.matches(&received)) {
+            return Err(CallbackError::StateMismatch);
         }
         if let Some(error) = first("error") {
             let description = first("error_description");
-            return Ok(Self::Refused(Refusal::new(&error, description.as_deref())));
+            return Ok(Self::Error(OAuthErrorResponse::new(&error, description.as_deref())));
         }
         match first("code") {
             Some(code) if !code.is_empty() => {
@@ -96,17 +96,21 @@ impl Callback {
 }
 
 /// Reads a URL that the user pasted from the address bar of a browser.
-pub fn pasted_callback(text: &str, port: u16, state: &State) -> Result<Callback, CallbackError> {
-    let url = Url::parse(text.trim()).map_err(|_| CallbackError::Place)?;
-    let is_here = match url.host() {
+pub fn parse_pasted_callback(
+    text: &str,
+    port: u16,
+    state: &OAuthState,
+) -> Result<Callback, CallbackError> {
+    let url = Url::parse(text.trim()).map_err(|_| CallbackError::WrongUrl)?;
+    let is_loopback = match url.host() {
         Some(Host::Domain(name)) => name == "localhost",
         Some(Host::Ipv4(address)) => address.is_loopback(),
         Some(Host::Ipv6(address)) => address.is_loopback(),
         None => false,
     };
     let port = url.port_or_known_default() == Some(port);
-    if url.scheme() != "http" || !is_here || !port || url.path() != CALLBACK_PATH {
-        return Err(CallbackError::Place);
+    if url.scheme() != "http" || !is_loopback || !port || url.path() != CALLBACK_PATH {
+        return Err(CallbackError::WrongUrl);
     }
     Callback::parse(url.query().unwrap_or_default(), state)
 }
@@ -115,23 +119,27 @@ pub fn pasted_callback(text: &str, port: u16, state: &State) -> Result<Callback,
 mod tests {
     use super::*;
 
-    fn state() -> State {
-        State::from_random([7; 32])
+    fn state() -> OAuthState {
+        OAuthState::from_random([7; 32])
     }
 
     #[test]
-    fn stranger_without_the_state_neither_gives_a_code_nor_ends_the_login() {
-        let right = state().expose().to_owned();
+    fn callback_with_a_wrong_state_is_rejected() {
+        let valid_state = state().expose().to_owned();
         for query in [
             String::new(),
             "code=c".to_owned(),
             "code=c&state=".to_owned(),
-            format!("code=c&state={}", &right[1..]),
-            format!("code=c&state={right}x"),
-            format!("error=access_denied&state={}", right.to_ascii_lowercase()),
-            format!("code=c&state=x&state={right}"),
+            format!("code=c&state={}", &valid_state[1..]),
+            format!("code=c&state={valid_state}x"),
+            format!("error=access_denied&state={}", valid_state.to_ascii_lowercase()),
+            format!("code=c&state=x&state={valid_state}"),
         ] {
-            assert_eq!(Callback::parse(&query, &state()), Err(CallbackError::State), "{query}");
+            assert_eq!(
+                Callback::parse(&query, &state()),
+                Err(CallbackError::StateMismatch),
+                "{query}"
+            );
         }
     }
 
@@ -143,39 +151,39 @@ mod tests {
     }
 
     #[test]
-    fn right_state_brings_a_code_or_an_error() {
-        let right = state().expose().to_owned();
-        let parse = |rest: &str| Callback::parse(&format!("state={right}{rest}"), &state());
+    fn callback_with_the_right_state_has_a_code_or_an_error() {
+        let valid_state = state().expose().to_owned();
+        let parse = |rest: &str| Callback::parse(&format!("state={valid_state}{rest}"), &state());
         assert_eq!(parse("&code=a%2Bb+c"), Ok(code("a+b c", &[])));
         assert_eq!(parse("&iss=a&code=c&iss=b"), Ok(code("c", &["a", "b"])));
         assert_eq!(parse("&code="), Err(CallbackError::Empty));
-        let refused = Callback::Refused(Refusal::new("access_denied", Some("no")));
-        assert_eq!(parse("&error=access_denied&error_description=no"), Ok(refused.clone()));
-        assert_eq!(parse("&code=c&error=access_denied&error_description=no"), Ok(refused));
+        let error = Callback::Error(OAuthErrorResponse::new("access_denied", Some("no")));
+        assert_eq!(parse("&error=access_denied&error_description=no"), Ok(error.clone()));
+        assert_eq!(parse("&code=c&error=access_denied&error_description=no"), Ok(error));
     }
 
     #[test]
     fn pasted_url_must_be_the_callback() {
-        let right = state().expose().to_owned();
-        let paste = |place: &str| {
-            pasted_callback(&format!(" {place}?code=c&state={right}\n"), 10_001, &state())
+        let valid_state = state().expose().to_owned();
+        let paste = |url: &str| {
+            parse_pasted_callback(&format!(" {url}?code=c&state={valid_state}\n"), 10_001, &state())
         };
         assert!(paste("http://localhost:10001/login").is_ok());
         assert!(paste("http://127.0.0.1:10001/login").is_ok());
-        for place in [
+        for url in [
             "http://localhost:10002/login",
             "http://example.com:10001/login",
             "https://localhost:10001/login",
             "http://localhost:10001/other",
             "code",
         ] {
-            assert_eq!(paste(place), Err(CallbackError::Place), "{place}");
+            assert_eq!(paste(url), Err(CallbackError::WrongUrl), "{url}");
         }
     }
 
     #[test]
     fn debug_output_shows_neither_state_nor_code() {
-        let shown = format!("{:?} {:?}", state(), code("hunter2", &[]));
-        assert!(!shown.contains(state().expose()) && !shown.contains("hunter2"), "{shown}");
+        let output = format!("{:?} {:?}", state(), code("hunter2", &[]));
+        assert!(!output.contains(state().expose()) && !output.contains("hunter2"), "{output}");
     }
 }

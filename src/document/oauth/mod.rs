@@ -8,8 +8,8 @@ mod token_request;
 mod token_response;
 
 pub use authorization::{AuthorizationRequest, CALLBACK_PATH, redirect_uri};
-pub use callback::{Callback, CallbackError, State, pasted_callback};
-pub use pkce::{Verifier, VerifierError, random_text};
-pub use server_text::{Refusal, clean};
-pub use token_request::{code_fields, password_fields};
+pub use callback::{Callback, CallbackError, OAuthState, parse_pasted_callback};
+pub use pkce::{PkceVerifier, PkceVerifierError, encode_random_bytes};
+pub use server_text::{OAuthErrorResponse, sanitize_server_text};
+pub use token_request::{authorization_code_form, password_form};
 pub use token_response::{TokenResponse, TokenResponseError};

@@ -8,24 +8,24 @@ use crate::secret::Secret;
 
 /// The code verifier of one login. `Debug` prints a mask.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Verifier(Secret);
+pub struct PkceVerifier(Secret);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a code verifier must have 43 to 128 characters from letters, digits and `-._~`")]
-pub struct VerifierError;
+pub struct PkceVerifierError;
 
-impl Verifier {
+impl PkceVerifier {
     /// A verifier from 256 random bits, as recommended in section 7.1.
     pub fn from_random(bytes: [u8; 32]) -> Self {
-        Self(Secret::new(random_text(bytes)))
+        Self(Secret::new(encode_random_bytes(bytes)))
     }
 
     /// Parses a verifier by the rules of section 4.1.
-    pub fn parse(text: &str) -> Result<Self, VerifierError> {
+    pub fn parse(text: &str) -> Result<Self, PkceVerifierError> {
         let is_unreserved =
             |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_' | b'~');
         if !(43..=128).contains(&text.len()) || !text.bytes().all(is_unreserved) {
-            return Err(VerifierError);
+            return Err(PkceVerifierError);
         }
         Ok(Self(Secret::new(text)))
     }
@@ -42,6 +42,6 @@ impl Verifier {
 }
 
 /// Random bytes as 43 characters that do not have to be escaped in URLs.
-pub fn random_text(bytes: [u8; 32]) -> String {
+pub fn encode_random_bytes(bytes: [u8; 32]) -> String {
     URL_SAFE_NO_PAD.encode(bytes)
 }

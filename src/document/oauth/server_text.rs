@@ -6,31 +6,31 @@
 use std::fmt;
 
 /// The maximum number of characters shown of one text.
-const LONGEST: usize = 300;
+const MAX_LEN: usize = 300;
 
 /// Removes control characters from an untrusted text and shortens it.
-pub fn clean(text: &str) -> String {
-    let harmless = text.chars().filter(|c| !c.is_control());
-    let mut shown: String = harmless.take(LONGEST + 1).collect();
-    if let Some((end, _)) = shown.char_indices().nth(LONGEST) {
-        shown.truncate(end);
-        shown.push('…');
+pub fn sanitize_server_text(text: &str) -> String {
+    let printable = text.chars().filter(|c| !c.is_control());
+    let mut sanitized: String = printable.take(MAX_LEN + 1).collect();
+    if let Some((end, _)) = sanitized.char_indices().nth(MAX_LEN) {
+        sanitized.truncate(end);
+        sanitized.push('…');
     }
-    shown
+    sanitized
 }
 
 /// An OAuth error: its code and the server's description.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Refusal {
+pub struct OAuthErrorResponse {
     error: String,
     description: Option<String>,
 }
 
-impl Refusal {
+impl OAuthErrorResponse {
     /// Takes `error`, and `error_description` unless it is empty.
     pub fn new(error: &str, description: Option<&str>) -> Self {
-        let description = description.map(clean).filter(|text| !text.is_empty());
-        Self { error: clean(error), description }
+        let description = description.map(sanitize_server_text).filter(|text| !text.is_empty());
+        Self { error: sanitize_server_text(error), description }
     }
 
     /// The error code, e.g. `access_denied`.
@@ -39,7 +39,7 @@ impl Refusal {
     }
 }
 
-impl fmt::Display for Refusal {
+impl fmt::Display for OAuthErrorResponse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "`{}`", self.error)?;
         match &self.description {
@@ -54,10 +54,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn control_characters_and_floods_are_dropped() {
-        let refusal = Refusal::new("a\u{1b}[2Jb", Some("x\r\ny"));
-        assert_eq!(refusal.to_string(), "`a[2Jb` (server message: xy)");
-        assert_eq!(Refusal::new("e", Some("\n")).to_string(), "`e`");
-        assert_eq!(clean(&"é".repeat(9999)).chars().count(), LONGEST + 1);
+    fn control_characters_are_removed_and_long_texts_truncated() {
+        let response = OAuthErrorResponse::new("a\u{1b}[2Jb", Some("x\r\ny"));
+        assert_eq!(response.to_string(), "`a[2Jb` (server message: xy)");
+        assert_eq!(OAuthErrorResponse::new("e", Some("\n")).to_string(), "`e`");
+        assert_eq!(sanitize_server_text(&"é".repeat(9999)).chars().count(), MAX_LEN + 1);
     }
 }

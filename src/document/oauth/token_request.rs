@@ -1,16 +1,16 @@
 //! The form fields that are sent to a token endpoint, in the same order as in the tools
 //! (facts/login 2.6, 3).
 
-use crate::document::oauth::Verifier;
+use crate::document::oauth::PkceVerifier;
 
 /// The fields to exchange a code. An empty client id is left out.
-pub fn code_fields<'a>(
-    client: &'a str,
+pub fn authorization_code_form<'a>(
+    client_id: &'a str,
     code: &'a str,
-    verifier: &'a Verifier,
+    verifier: &'a PkceVerifier,
     redirect_uri: &'a str,
 ) -> Vec<(&'a str, &'a str)> {
-    let mut fields = of_client(client);
+    let mut fields = client_id_field(client_id);
     fields.extend([
         ("code", code),
         ("code_verifier", verifier.expose()),
@@ -22,13 +22,13 @@ pub fn code_fields<'a>(
 
 /// The fields of the resource owner password grant. `scope` contains the scopes separated by
 /// spaces.
-pub fn password_fields<'a>(
-    client: &'a str,
+pub fn password_form<'a>(
+    client_id: &'a str,
     username: &'a str,
     password: &'a str,
     scope: &'a str,
 ) -> Vec<(&'a str, &'a str)> {
-    let mut fields = of_client(client);
+    let mut fields = client_id_field(client_id);
     fields.extend([("grant_type", "password"), ("password", password)]);
     if !scope.is_empty() {
         fields.push(("scope", scope));
@@ -37,9 +37,9 @@ pub fn password_fields<'a>(
     fields
 }
 
-fn of_client(client: &str) -> Vec<(&str, &str)> {
-    if client.is_empty() {
+fn client_id_field(client_id: &str) -> Vec<(&str, &str)> {
+    if client_id.is_empty() {
         return Vec::new();
     }
-    vec![("client_id", client)]
+    vec![("client_id", client_id)]
 }

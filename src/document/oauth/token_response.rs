@@ -10,7 +10,7 @@
 //! form, and the caller limits its size |
 //! | a token that breaks every later request or adds a header | tokens with control characters are
 //! refused |
-//! | text that forges lines in the terminal | [`clean`](super::clean) |
+//! | text that forges lines in the terminal | [`sanitize_server_text`](super::sanitize_server_text) |
 //!
 //! The body itself is never shown, because it may contain a token.
 
@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use url::{Url, form_urlencoded};
 
 use crate::document::json::{self, JsonError};
-use crate::document::oauth::Refusal;
+use crate::document::oauth::OAuthErrorResponse;
 use crate::secret::Secret;
 
 /// The contents of a successful response.
@@ -33,17 +33,17 @@ pub struct TokenResponse {
 #[derive(Debug, thiserror::Error)]
 pub enum TokenResponseError {
     #[error("the server refused the request: {0}")]
-    Refused(Refusal),
+    Rejected(OAuthErrorResponse),
     /// Redirects must not be followed.
-    #[error("the token endpoint sent a redirect instead of a token{}", with_refusal(refusal.as_ref()))]
+    #[error("the token endpoint sent a redirect instead of a token{}", oauth_error_suffix(oauth_error.as_ref()))]
     Redirected {
         /// The error in the query of the redirect's target.
-        refusal: Option<Refusal>,
+        oauth_error: Option<OAuthErrorResponse>,
     },
     /// The response has no error code.
     #[error("the token endpoint responded with status {status}")]
     Status { status: u16 },
-    #[error("the token endpoint did not send a token response{}", of_type(content_type.as_deref()))]
+    #[error("the token endpoint did not send a token response{}", content_type_suffix(content_type.as_deref()))]
     Malformed {
         /// The declared content type.
         content_type: Option<String>,
@@ -56,16 +56,17 @@ pub enum TokenResponseError {
     #[error("the token endpoint sent an `access_token` with control characters")]
     UnusableToken,
     #[error("the token endpoint sent an `expires_in` that is not a number")]
-    Expiry,
+    InvalidExpiry,
 }
 
-fn with_refusal(refusal: Option<&Refusal>) -> String {
-    refusal.map_or_else(String::new, |refusal| format!(", with the error {refusal}"))
+fn oauth_error_suffix(oauth_error: Option<&OAuthErrorResponse>) -> String {
+    oauth_error.map_or_else(String::new, |oauth_error| format!(", with the error {oauth_error}"))
 }
 
-fn of_type(content_type: Option<&str>) -> String {
-    content_type
-        .map_or_else(String::new, |text| format!(" (content type `{}`)", super::clean(text)))
+fn content_type_suffix(content_type: Option<&str>) -> String {
+    content_type.map_or_else(String::new, |text| {
+        format!(" (content type `{}`)", super::sanitize_server_text(text))
+    })
 }
 
 impl TokenResponse {
@@ -77,14 +78,14 @@ impl TokenResponse {
         body: &[u8],
     ) -> Result<Self, TokenResponseError> {
         if (300..400).contains(&status) {
-            let refusal = location.and_then(refusal_in_query);
-            return Err(TokenResponseError::Redirected { refusal });
+            let oauth_error = location.and_then(parse_redirect_error);
+            return Err(TokenResponseError::Redirected { oauth_error });
         }
-        let fields = fields(content_type, body);
+        let fields = parse_fields(content_type, body);
         if !(200..300).contains(&status) {
-            let refusal = fields.ok().and_then(|fields| fields.refusal());
-            return Err(match refusal {
-                Some(refusal) => TokenResponseError::Refused(refusal),
+            let oauth_error = fields.ok().and_then(|fields| fields.oauth_error());
+            return Err(match oauth_error {
+                Some(oauth_error) => TokenResponseError::Rejected(oauth_error),
                 None => TokenResponseError::Status { status },
             });
         }
@@ -93,13 +94,16 @@ impl TokenResponse {
 }
 
 /// OTF reports errors with a redirect to the callback (facts/login 2.6).
-fn refusal_in_query(location: &str) -> Option<Refusal> {
+fn parse_redirect_error(location: &str) -> Option<OAuthErrorResponse> {
     let base = Url::parse("http://localhost/").ok()?;
     let target = base.join(location).ok()?;
-    TokenFields::from_form(target.query().unwrap_or_default().as_bytes()).refusal()
+    TokenFields::from_form(target.query().unwrap_or_default().as_bytes()).oauth_error()
 }
 
-fn fields(content_type: Option<&str>, body: &[u8]) -> Result<TokenFields, TokenResponseError> {
+fn parse_fields(
+    content_type: Option<&str>,
+    body: &[u8],
+) -> Result<TokenFields, TokenResponseError> {
     let media_type = content_type.and_then(|value| value.split(';').next());
     let media_type = media_type.unwrap_or_default().trim().to_ascii_lowercase();
     match media_type.as_str() {
@@ -136,8 +140,8 @@ impl TokenFields {
     /// If a name is repeated, the first one counts.
     fn from_form(body: &[u8]) -> Self {
         let field = |name: &str| {
-            let found = form_urlencoded::parse(body).find(|(key, _)| key == name);
-            found.map(|(_, text)| text.into_owned())
+            let pair = form_urlencoded::parse(body).find(|(key, _)| key == name);
+            pair.map(|(_, text)| text.into_owned())
         };
         Self {
             access_token: field("access_token"),
@@ -147,15 +151,18 @@ impl TokenFields {
         }
     }
 
-    fn refusal(&self) -> Option<Refusal> {
+    fn oauth_error(&self) -> Option<OAuthErrorResponse> {
         let error = self.error.as_deref().filter(|it| !it.is_empty())?;
-        Some(Refusal::new(error, self.error_description.as_deref().filter(|it| !it.is_empty())))
+        Some(OAuthErrorResponse::new(
+            error,
+            self.error_description.as_deref().filter(|it| !it.is_empty()),
+        ))
     }
 
     /// An error counts even if there is also a token.
     fn token_response(&self) -> Result<TokenResponse, TokenResponseError> {
-        if let Some(refusal) = self.refusal() {
-            return Err(TokenResponseError::Refused(refusal));
+        if let Some(oauth_error) = self.oauth_error() {
+            return Err(TokenResponseError::Rejected(oauth_error));
         }
         let token = self.access_token.as_deref().map(str::trim).filter(|token| !token.is_empty());
         let token = token.ok_or(TokenResponseError::MissingToken)?;
@@ -172,12 +179,12 @@ impl TokenFields {
             Some(Seconds::Number(number)) => number.to_string(),
             Some(Seconds::Text(text)) => text.trim().to_owned(),
         };
-        let seconds: f64 = text.parse().map_err(|_| TokenResponseError::Expiry)?;
+        let seconds: f64 = text.parse().map_err(|_| TokenResponseError::InvalidExpiry)?;
         if !seconds.is_finite() {
-            return Err(TokenResponseError::Expiry);
+            return Err(TokenResponseError::InvalidExpiry);
         }
-        let whole = format!("{:.0}", seconds.trunc()).parse();
-        Ok(whole.ok().filter(|&seconds: &u64| seconds > 0))
+        let integer = format!("{:.0}", seconds.trunc()).parse();
+        Ok(integer.ok().filter(|&seconds: &u64| seconds > 0))
     }
 }
 
@@ -207,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_token_that_breaks_headers_and_page_instead_of_answer() {
+    fn rejects_control_characters_in_tokens_and_html_responses() {
         assert!(matches!(
             json(r#"{"access_token":"a\nb"}"#),
             Err(TokenResponseError::UnusableToken)
@@ -219,12 +226,12 @@ mod tests {
     }
 
     #[test]
-    fn redirect_is_not_followed_but_its_error_told() {
+    fn redirect_is_not_followed_but_its_error_is_reported() {
         let location = "http://localhost:1/login?error=invalid_grant&error_description=used";
         let error = TokenResponse::parse(302, None, Some(location), b"").unwrap_err();
         let text = error.to_string();
         assert!(text.contains("`invalid_grant` (server message: used)"), "{text}");
         let error = TokenResponse::parse(307, None, Some("https://evil.example/"), b"");
-        assert!(matches!(error, Err(TokenResponseError::Redirected { refusal: None })));
+        assert!(matches!(error, Err(TokenResponseError::Redirected { oauth_error: None })));
     }
 }

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::{Refusal, ReleasePattern};
+use super::{BlockReason, ReleasePattern};
 
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct AgeRules {
     pub min_age: Option<Duration>,
     /// For some packages, in the order of the file. The last one that matches counts.
-    pub min_age_of: Vec<(ReleasePattern, Duration)>,
+    pub min_age_overrides: Vec<(ReleasePattern, Duration)>,
     /// Later releases are too new.
     pub not_after: Option<Timestamp>,
 }
@@ -33,13 +33,13 @@ pub enum AgeScope {
 
 impl AgeRules {
     pub(super) const fn none() -> Self {
-        Self { min_age: None, min_age_of: Vec::new(), not_after: None }
+        Self { min_age: None, min_age_overrides: Vec::new(), not_after: None }
     }
 
     /// The limit for a release; `None` if it may have any age.
     pub(super) fn limit(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<AgeLimit> {
-        let exception = self.min_age_of.iter().rfind(|(releases, _)| is_match(releases));
-        let (min_age, scope) = match exception {
+        let matching = self.min_age_overrides.iter().rfind(|(releases, _)| is_match(releases));
+        let (min_age, scope) = match matching {
             Some((_, min_age)) => (*min_age, AgeScope::SomePackages),
             None => (self.min_age.unwrap_or_default(), AgeScope::All),
         };
@@ -50,11 +50,11 @@ impl AgeRules {
 
 impl AgeLimit {
     /// Why a release of this date is too new; `None` if it is not.
-    pub fn refusal(self, released: Timestamp, now: Timestamp) -> Option<Refusal> {
+    pub fn block_reason(self, released: Timestamp, now: Timestamp) -> Option<BlockReason> {
         if let Some(not_after) = self.not_after.filter(|not_after| released > *not_after) {
-            return Some(Refusal::After { released, not_after });
+            return Some(BlockReason::AfterCutoff { released, not_after });
         }
         let until = released.saturating_add(self.min_age).unwrap_or(Timestamp::MAX);
-        (until > now).then_some(Refusal::TooNew { until, scope: self.scope })
+        (until > now).then_some(BlockReason::TooNew { until, scope: self.scope })
     }
 }

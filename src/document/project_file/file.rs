@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::ReleaseRules;
 use crate::address::{DirPattern, ModuleAddr, PerTool, Platform, ProviderAddr, Tool};
-use crate::version::{Latest, ModuleConstraints, VersionConstraints};
+use crate::version::{LatestVersions, ModuleConstraints, VersionConstraints};
 
 pub const PROJECT_FILE_NAME: &str = "provender.hcl";
 
@@ -17,21 +17,21 @@ pub struct ProjectFile {
     /// Directories that `--recursive` skips, relative to that of the file.
     pub exclude: Vec<DirPattern>,
     pub rules: ReleaseRules,
-    pub(super) providers: Vec<PackageWish<ProviderAddr, VersionConstraints>>,
-    pub(super) modules: Vec<PackageWish<ModuleAddr, ModuleConstraints>>,
+    pub(super) providers: Vec<MirrorEntry<ProviderAddr, VersionConstraints>>,
+    pub(super) modules: Vec<MirrorEntry<ModuleAddr, ModuleConstraints>>,
 }
 
 /// What a mirror has of a package besides the needs of root modules.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PackageWish<A, C> {
+pub struct MirrorEntry<A, C> {
     pub addr: PerTool<A>,
     pub constraints: C,
-    pub latest: Latest,
+    pub latest: LatestVersions,
 }
 
 impl ProjectFile {
     /// Whether the file names packages to mirror.
-    pub fn has_wishes(&self) -> bool {
+    pub fn has_mirror_entries(&self) -> bool {
         !(self.providers.is_empty() && self.modules.is_empty())
     }
 
@@ -39,7 +39,7 @@ impl ProjectFile {
     pub fn providers(
         &self,
         tool: Tool,
-    ) -> BTreeMap<&ProviderAddr, &PackageWish<ProviderAddr, VersionConstraints>> {
+    ) -> BTreeMap<&ProviderAddr, &MirrorEntry<ProviderAddr, VersionConstraints>> {
         by_addr(&self.providers, tool)
     }
 
@@ -47,15 +47,15 @@ impl ProjectFile {
     pub fn modules(
         &self,
         tool: Tool,
-    ) -> BTreeMap<&ModuleAddr, &PackageWish<ModuleAddr, ModuleConstraints>> {
+    ) -> BTreeMap<&ModuleAddr, &MirrorEntry<ModuleAddr, ModuleConstraints>> {
         by_addr(&self.modules, tool)
     }
 }
 
 /// Of several wishes for one address, the last one counts.
 fn by_addr<A: Ord, C>(
-    wishes: &[PackageWish<A, C>],
+    entries: &[MirrorEntry<A, C>],
     tool: Tool,
-) -> BTreeMap<&A, &PackageWish<A, C>> {
-    wishes.iter().filter_map(|wish| Some((wish.addr.of(tool)?, wish))).collect()
+) -> BTreeMap<&A, &MirrorEntry<A, C>> {
+    entries.iter().filter_map(|entry| Some((entry.addr.get(tool)?, entry))).collect()
 }

@@ -8,7 +8,7 @@ mod release_rules;
 mod similar;
 
 pub use age_rules::{AgeLimit, AgeRules, AgeScope};
-pub use file::{PROJECT_FILE_NAME, PackageWish, ProjectFile};
-pub(in crate::document) use refused_release::minute;
-pub use refused_release::{Refusal, RefusedRelease};
-pub use release_rules::{KnownProviders, Permission, ReleasePattern, ReleaseRules, Ruling};
+pub use file::{MirrorEntry, PROJECT_FILE_NAME, ProjectFile};
+pub(in crate::document) use refused_release::format_utc_minute;
+pub use refused_release::{BlockReason, BlockedRelease};
+pub use release_rules::{KnownProviders, ReleasePattern, ReleaseRules, Rule, RuleAction};

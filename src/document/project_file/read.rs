@@ -14,33 +14,33 @@ use jiff::Timestamp;
 use jiff::civil::{Date, time};
 use jiff::tz::Offset;
 
-use super::similar::unknown;
-use super::{PackageWish, Permission, ProjectFile, ReleasePattern, ReleaseRules, Ruling};
+use super::similar::unknown_name_message;
+use super::{MirrorEntry, ProjectFile, ReleasePattern, ReleaseRules, Rule, RuleAction};
 use crate::address::{
     DirPattern, ModuleAddr, ModulePattern, PerTool, ProviderAddr, ProviderPattern, Tool,
 };
 use crate::document::hcl::{Attribute, Block};
-use crate::document::hcl_file::{HclFileError, Refusal, Refusals, read_hcl_file};
+use crate::document::hcl_file::{HclFileError, HclMessage, HclProblems, read_hcl_file};
 use crate::document::parse_age;
 use crate::failure::Classify;
-use crate::version::{Latest, Series};
+use crate::version::{LatestVersions, VersionGrouping};
 
 /// Each directory of the repository is compared with all.
-const MOST_EXCLUSIONS: usize = 1000;
+const MAX_EXCLUSIONS: usize = 1000;
 
 const ARGUMENTS: [&str; 5] = ["tool", "platforms", "exclude", "min_age", "not_after"];
 const BLOCKS: [&str; 4] = ["provider", "module", "allow", "deny"];
 const PACKAGE_ARGUMENTS: [&str; 4] = ["versions", "latest", "per", "min_age"];
 
-const RULES_ONLY: &str =
+const WILDCARD_MESSAGE: &str =
     "an address with `*` can only have `min_age`, because registries do not list what it matches";
 
 impl ProjectFile {
     /// Reads the text of the project file at `path`.
     pub fn parse(text: &str, path: &str) -> Result<Self, HclFileError> {
-        read_hcl_file(text, "keep one side, or both".into(), |body, refusals| {
+        read_hcl_file(text, "keep one side, or both".into(), |body, problems| {
             let rules = ReleaseRules { file: path.to_owned(), ..ReleaseRules::none() };
-            let mut reader = Reader { file: Self::default(), rules, refusals };
+            let mut reader = Reader { file: Self::default(), rules, problems };
             for argument in &body.attributes {
                 reader.read_argument(argument);
             }
@@ -55,28 +55,28 @@ impl ProjectFile {
 struct Reader<'r> {
     file: ProjectFile,
     rules: ReleaseRules,
-    refusals: &'r mut Refusals,
+    problems: &'r mut HclProblems,
 }
 
 /// The valid arguments of a `provider` or `module` block.
-struct Settings<C> {
+struct PackageArguments<C> {
     constraints: Option<C>,
     count: Option<NonZeroUsize>,
-    per: Option<Series>,
+    per: Option<VersionGrouping>,
     min_age: Option<Duration>,
 }
 
-impl<C: Default> Settings<C> {
-    fn wish<A>(self, addr: PerTool<A>) -> PackageWish<A, C> {
-        let latest = Latest {
+impl<C: Default> PackageArguments<C> {
+    fn into_mirror_entry<A>(self, addr: PerTool<A>) -> MirrorEntry<A, C> {
+        let latest = LatestVersions {
             count: self.count.unwrap_or(NonZeroUsize::MIN),
             per: self.per.unwrap_or_default(),
         };
-        PackageWish { addr, constraints: self.constraints.unwrap_or_default(), latest }
+        MirrorEntry { addr, constraints: self.constraints.unwrap_or_default(), latest }
     }
 
     /// Whether the block says what to mirror, rather than only how old it has to be.
-    fn is_wish(&self) -> bool {
+    fn is_mirror_entry(&self) -> bool {
         let has_choice = self.constraints.is_some() || self.count.is_some() || self.per.is_some();
         has_choice || self.min_age.is_none()
     }
@@ -84,40 +84,44 @@ impl<C: Default> Settings<C> {
 
 impl Reader<'_> {
     fn read_argument(&mut self, argument: &Attribute<'_>) {
-        let Self { file, rules, refusals, .. } = self;
+        let Self { file, rules, problems, .. } = self;
         match argument.name {
-            "tool" => file.tool = refusals.value(argument, parse::<Tool>),
+            "tool" => file.tool = problems.decode_value(argument, parse::<Tool>),
             "platforms" => {
-                file.platforms = refusals.values(argument, parse).into_iter().collect();
+                file.platforms = problems.decode_values(argument, parse).into_iter().collect();
             }
             "exclude" => {
-                file.exclude = refusals.values(argument, read_exclusion);
-                if file.exclude.len() > MOST_EXCLUSIONS {
-                    let text = format!("`exclude` has more than {MOST_EXCLUSIONS} patterns");
-                    refusals.add(argument.at, text);
+                file.exclude = problems.decode_values(argument, read_exclusion);
+                if file.exclude.len() > MAX_EXCLUSIONS {
+                    let text = format!("`exclude` has more than {MAX_EXCLUSIONS} patterns");
+                    problems.add(argument.offset, text);
                 }
             }
-            "min_age" => rules.age.min_age = refusals.value(argument, parse_age),
-            "not_after" => rules.age.not_after = refusals.value(argument, read_moment),
-            name => refusals.add(argument.at, unknown("argument", name, &ARGUMENTS)),
+            "min_age" => rules.age.min_age = problems.decode_value(argument, parse_age),
+            "not_after" => rules.age.not_after = problems.decode_value(argument, read_timestamp),
+            name => {
+                problems.add(argument.offset, unknown_name_message("argument", name, &ARGUMENTS))
+            }
         }
     }
 
     fn read_block(&mut self, block: &Block<'_>) {
         match block.kind {
             "provider" => {
-                let (pattern, addr) = (read(ProviderPattern::parse), read(ProviderAddr::parse));
-                let wish = self.read_package(block, pattern, addr, ReleasePattern::Provider);
-                self.file.providers.extend(wish);
+                let (pattern, addr) =
+                    (with_hcl_errors(ProviderPattern::parse), with_hcl_errors(ProviderAddr::parse));
+                let entry = self.read_package(block, pattern, addr, ReleasePattern::Provider);
+                self.file.providers.extend(entry);
             }
             "module" => {
-                let (pattern, addr) = (read(ModulePattern::parse), read(ModuleAddr::parse));
-                let wish = self.read_package(block, pattern, addr, ReleasePattern::Module);
-                self.file.modules.extend(wish);
+                let (pattern, addr) =
+                    (with_hcl_errors(ModulePattern::parse), with_hcl_errors(ModuleAddr::parse));
+                let entry = self.read_package(block, pattern, addr, ReleasePattern::Module);
+                self.file.modules.extend(entry);
             }
-            "allow" => self.read_ruling(block, Permission::Allow),
-            "deny" => self.read_ruling(block, Permission::Deny),
-            kind => self.refusals.add(block.at, unknown("block", kind, &BLOCKS)),
+            "allow" => self.read_rule(block, RuleAction::Allow),
+            "deny" => self.read_rule(block, RuleAction::Deny),
+            kind => self.problems.add(block.offset, unknown_name_message("block", kind, &BLOCKS)),
         }
     }
 
@@ -126,99 +130,108 @@ impl Reader<'_> {
     fn read_package<A, P, C>(
         &mut self,
         block: &Block<'_>,
-        pattern: impl Fn(&str, Tool) -> Result<P, Refusal>,
-        addr: impl Fn(&str, Tool) -> Result<A, Refusal>,
+        pattern: impl Fn(&str, Tool) -> Result<P, HclMessage>,
+        addr: impl Fn(&str, Tool) -> Result<A, HclMessage>,
         releases: impl Fn(PerTool<P>, C) -> ReleasePattern,
-    ) -> Option<PackageWish<A, C>>
+    ) -> Option<MirrorEntry<A, C>>
     where
         C: FromStr<Err: Classify> + Default,
     {
-        let settings = self.read_settings(block);
+        let arguments = self.read_package_arguments(block);
         let pattern = self.label(block, |text| PerTool::read(|tool| pattern(text, tool)))?;
-        if let Some(age) = settings.min_age {
-            self.rules.age.min_age_of.push((releases(pattern, C::default()), age));
+        if let Some(age) = arguments.min_age {
+            self.rules.age.min_age_overrides.push((releases(pattern, C::default()), age));
         }
-        if !settings.is_wish() {
+        if !arguments.is_mirror_entry() {
             return None;
         }
         let addr = self.label(block, |text| {
             if text.contains('*') {
-                return Err(RULES_ONLY.into());
+                return Err(WILDCARD_MESSAGE.into());
             }
             PerTool::read(|tool| addr(text, tool))
         })?;
-        Some(settings.wish(addr))
+        Some(arguments.into_mirror_entry(addr))
     }
 
     /// The only label of a block, as `read` accepts it.
     fn label<T>(
         &mut self,
         block: &Block<'_>,
-        read: impl FnOnce(&str) -> Result<T, Refusal>,
+        read: impl FnOnce(&str) -> Result<T, HclMessage>,
     ) -> Option<T> {
         let [label] = &block.labels[..] else {
             let (kind, count) = (block.kind, block.labels.len());
-            let refusal = format!("a `{kind}` block must have one label, an address, not {count}");
-            self.refusals.add(block.at, refusal);
+            let message = format!("a `{kind}` block must have one label, an address, not {count}");
+            self.problems.add(block.offset, message);
             return None;
         };
-        read(label).map_err(|refusal| self.refusals.add(block.labels_at, refusal)).ok()
+        read(label).map_err(|message| self.problems.add(block.labels_offset, message)).ok()
     }
 
-    fn read_settings<C: FromStr<Err: Classify>>(&mut self, block: &Block<'_>) -> Settings<C> {
-        self.refuse_blocks(block);
-        let refusals = &mut *self.refusals;
-        let mut found = Settings { constraints: None, count: None, per: None, min_age: None };
+    fn read_package_arguments<C: FromStr<Err: Classify>>(
+        &mut self,
+        block: &Block<'_>,
+    ) -> PackageArguments<C> {
+        self.reject_nested_blocks(block);
+        let problems = &mut *self.problems;
+        let mut arguments =
+            PackageArguments { constraints: None, count: None, per: None, min_age: None };
         for argument in &block.body.attributes {
             match argument.name {
-                "versions" => found.constraints = refusals.value(argument, parse),
-                "latest" => found.count = refusals.value(argument, read_count),
-                "per" => found.per = refusals.value(argument, read_series),
-                "min_age" => found.min_age = refusals.value(argument, parse_age),
-                name => refusals.add(argument.at, unknown("argument", name, &PACKAGE_ARGUMENTS)),
+                "versions" => arguments.constraints = problems.decode_value(argument, parse),
+                "latest" => arguments.count = problems.decode_value(argument, read_count),
+                "per" => arguments.per = problems.decode_value(argument, read_series),
+                "min_age" => arguments.min_age = problems.decode_value(argument, parse_age),
+                name => problems.add(
+                    argument.offset,
+                    unknown_name_message("argument", name, &PACKAGE_ARGUMENTS),
+                ),
             }
         }
-        found
+        arguments
     }
 
     /// Reads an `allow` or `deny` block.
-    fn read_ruling(&mut self, block: &Block<'_>, permission: Permission) {
-        self.refuse_blocks(block);
+    fn read_rule(&mut self, block: &Block<'_>, action: RuleAction) {
+        self.reject_nested_blocks(block);
         let mut reason = None;
         for argument in &block.body.attributes {
             match argument.name {
-                "reason" => reason = self.refusals.value(argument, read_reason),
-                name => self.refusals.add(argument.at, unknown("argument", name, &["reason"])),
+                "reason" => reason = self.problems.decode_value(argument, read_reason),
+                name => self
+                    .problems
+                    .add(argument.offset, unknown_name_message("argument", name, &["reason"])),
             }
         }
         if let Some(releases) = self.label(block, read_releases) {
             let text = block.labels.first().map(ToString::to_string).unwrap_or_default();
-            let line = self.refusals.line(block.at);
-            self.rules.rulings.push(Ruling { permission, releases, reason, text, line });
+            let line = self.problems.line(block.offset);
+            self.rules.rules.push(Rule { action, releases, reason, label: text, line });
         }
     }
 
-    fn refuse_blocks(&mut self, block: &Block<'_>) {
+    fn reject_nested_blocks(&mut self, block: &Block<'_>) {
         for inner in &block.body.blocks {
-            let refusal = format!("unexpected block `{}` in `{}`", inner.kind, block.kind);
-            self.refusals.add(inner.at, refusal);
+            let message = format!("unexpected block `{}` in `{}`", inner.kind, block.kind);
+            self.problems.add(inner.offset, message);
         }
     }
 }
 
-fn parse<T: FromStr<Err: Classify>>(text: &str) -> Result<T, Refusal> {
-    text.parse().map_err(|error| Refusal::of(&error))
+fn parse<T: FromStr<Err: Classify>>(text: &str) -> Result<T, HclMessage> {
+    text.parse().map_err(|error| HclMessage::from_error(&error))
 }
 
 /// `parse`, with its errors as refusals.
-fn read<T, E: Classify>(
+fn with_hcl_errors<T, E: Classify>(
     parse: fn(&str, Tool) -> Result<T, E>,
-) -> impl Fn(&str, Tool) -> Result<T, Refusal> {
-    move |text, tool| parse(text, tool).map_err(|error| Refusal::of(&error))
+) -> impl Fn(&str, Tool) -> Result<T, HclMessage> {
+    move |text, tool| parse(text, tool).map_err(|error| HclMessage::from_error(&error))
 }
 
 /// Reads `ADDRESS[@CONSTRAINT]`, in which parts of the address may be `*`.
-fn read_releases(text: &str) -> Result<ReleasePattern, Refusal> {
+fn read_releases(text: &str) -> Result<ReleasePattern, HclMessage> {
     let (address, constraints) = match text.split_once('@') {
         Some((address, constraints)) => (address, Some(constraints)),
         None => (text, None),
@@ -226,50 +239,50 @@ fn read_releases(text: &str) -> Result<ReleasePattern, Refusal> {
     if constraints.is_some_and(|constraints| constraints.trim().is_empty()) {
         return Err(format!("`{text}` has nothing after the `@`").into());
     }
-    Ok(if ModuleAddr::is_meant(address) {
-        let pattern = PerTool::read(|tool| read(ModulePattern::parse)(address, tool))?;
+    Ok(if ModuleAddr::resembles(address) {
+        let pattern = PerTool::read(|tool| with_hcl_errors(ModulePattern::parse)(address, tool))?;
         let constraints = constraints.map(parse).transpose()?;
         ReleasePattern::Module(pattern, constraints.unwrap_or_default())
     } else {
-        let pattern = PerTool::read(|tool| read(ProviderPattern::parse)(address, tool))?;
+        let pattern = PerTool::read(|tool| with_hcl_errors(ProviderPattern::parse)(address, tool))?;
         let constraints = constraints.map(parse).transpose()?;
         ReleasePattern::Provider(pattern, constraints.unwrap_or_default())
     })
 }
 
 /// Each denied version keeps the reason.
-fn read_reason(text: &str) -> Result<String, Refusal> {
-    const LONGEST: usize = 1000;
-    if text.len() > LONGEST {
-        return Err(format!("the reason has more than {LONGEST} bytes").into());
+fn read_reason(text: &str) -> Result<String, HclMessage> {
+    const MAX_LEN: usize = 1000;
+    if text.len() > MAX_LEN {
+        return Err(format!("the reason has more than {MAX_LEN} bytes").into());
     }
     Ok(text.to_owned())
 }
 
-fn read_exclusion(text: &str) -> Result<DirPattern, Refusal> {
+fn read_exclusion(text: &str) -> Result<DirPattern, HclMessage> {
     DirPattern::parse(text)
         .map_err(|problem| format!("`{text}` is not a pattern: {problem}").into())
 }
 
-fn read_count(text: &str) -> Result<NonZeroUsize, Refusal> {
+fn read_count(text: &str) -> Result<NonZeroUsize, HclMessage> {
     text.parse().map_err(|_| "expected a whole number of at least 1 in `latest`".into())
 }
 
-fn read_series(text: &str) -> Result<Series, Refusal> {
+fn read_series(text: &str) -> Result<VersionGrouping, HclMessage> {
     match text {
-        "major" => Ok(Series::Major),
-        "minor" => Ok(Series::Minor),
+        "major" => Ok(VersionGrouping::Major),
+        "minor" => Ok(VersionGrouping::Minor),
         _ => Err("expected `major` or `minor` in `per`".into()),
     }
 }
 
 /// Reads a time, or a day, which ends at midnight UTC.
-fn read_moment(text: &str) -> Result<Timestamp, Refusal> {
-    let of_day =
+fn read_timestamp(text: &str) -> Result<Timestamp, HclMessage> {
+    let end_of_day =
         |day: Date| Offset::UTC.to_timestamp(day.to_datetime(time(23, 59, 59, 999_999_999)));
     let is_day = text.len() == "2026-12-01".len();
-    let moment = if is_day { text.parse().and_then(of_day) } else { text.parse() };
-    moment.map_err(|_| {
+    let timestamp = if is_day { text.parse().and_then(end_of_day) } else { text.parse() };
+    timestamp.map_err(|_| {
         "expected a day or a time in `not_after`, e.g. `2026-12-01` or `2026-12-01T12:00:00Z`"
             .into()
     })

@@ -11,16 +11,16 @@ use crate::failure::{Classification, Classify, ExitCode, hint};
 
 /// A release that must not be chosen.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct RefusedRelease {
+pub struct BlockedRelease {
     pub addr: String,
     pub version: String,
-    pub refusal: Refusal,
+    pub reason: BlockReason,
     /// The root modules and files that need it, as far as they are known.
     pub needed_by: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Refusal {
+pub enum BlockReason {
     Denied {
         reason: Option<String>,
         /// The path of the project file.
@@ -29,71 +29,75 @@ pub enum Refusal {
     /// Younger than the minimum age.
     TooNew { until: Timestamp, scope: AgeScope },
     /// Released after `not_after`.
-    After { released: Timestamp, not_after: Timestamp },
+    AfterCutoff { released: Timestamp, not_after: Timestamp },
 }
 
-impl RefusedRelease {
-    pub fn new(addr: &dyn fmt::Display, version: &dyn fmt::Display, refusal: Refusal) -> Box<Self> {
+impl BlockedRelease {
+    pub fn new(
+        addr: &dyn fmt::Display,
+        version: &dyn fmt::Display,
+        reason: BlockReason,
+    ) -> Box<Self> {
         let (addr, version) = (addr.to_string(), version.to_string());
-        Box::new(Self { addr, version, refusal, needed_by: BTreeSet::new() })
+        Box::new(Self { addr, version, reason, needed_by: BTreeSet::new() })
     }
 
     /// Whether `other` refuses the same release for the same reason.
     pub fn is_same(&self, other: &Self) -> bool {
-        (&self.addr, &self.version, &self.refusal) == (&other.addr, &other.version, &other.refusal)
+        (&self.addr, &self.version, &self.reason) == (&other.addr, &other.version, &other.reason)
     }
 
     /// Whether it is refused whatever its age.
     pub fn is_denied(&self) -> bool {
-        matches!(self.refusal, Refusal::Denied { .. })
+        matches!(self.reason, BlockReason::Denied { .. })
     }
 
     /// When it may be used; `None` if age does not change that.
     pub fn until(&self) -> Option<Timestamp> {
-        match self.refusal {
-            Refusal::TooNew { until, .. } => Some(until),
-            Refusal::Denied { .. } | Refusal::After { .. } => None,
+        match self.reason {
+            BlockReason::TooNew { until, .. } => Some(until),
+            BlockReason::Denied { .. } | BlockReason::AfterCutoff { .. } => None,
         }
     }
 }
 
 /// A time in UTC, to the minute.
-pub(in crate::document) fn minute(time: Timestamp) -> String {
+pub(in crate::document) fn format_utc_minute(time: Timestamp) -> String {
     let time = Offset::UTC.to_datetime(time);
     format!("{} {:02}:{:02} UTC", time.date(), time.hour(), time.minute())
 }
 
-impl fmt::Display for RefusedRelease {
+impl fmt::Display for BlockedRelease {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "`{}` {} is ", self.addr, self.version)?;
-        match &self.refusal {
-            Refusal::Denied { reason: Some(reason), file } => {
-                write!(f, "denied: {reason} ({file})")
+        match &self.reason {
+            BlockReason::Denied { reason: Some(explanation), file } => {
+                write!(f, "denied: {explanation} ({file})")
             }
-            Refusal::Denied { reason: None, file } => write!(f, "denied ({file})"),
-            Refusal::TooNew { until, .. } => {
-                write!(f, "held back until {}, because it is too new", minute(*until))
+            BlockReason::Denied { reason: None, file } => write!(f, "denied ({file})"),
+            BlockReason::TooNew { until, .. } => {
+                write!(f, "held back until {}, because it is too new", format_utc_minute(*until))
             }
-            Refusal::After { released, not_after } => write!(
+            BlockReason::AfterCutoff { released, not_after } => write!(
                 f,
                 "held back, because it was released on {}, after {} (`not_after`)",
-                minute(*released),
-                minute(*not_after)
+                format_utc_minute(*released),
+                format_utc_minute(*not_after)
             ),
         }
     }
 }
 
-impl std::error::Error for RefusedRelease {}
+impl std::error::Error for BlockedRelease {}
 
-impl Classify for RefusedRelease {
+impl Classify for BlockedRelease {
     fn classify(&self) -> Classification {
         let allow = format!("`allow \"{}@{}\" {{}}`", self.addr, self.version);
         let needed_by: Vec<String> = self.needed_by.iter().map(|it| format!("`{it}`")).collect();
         let needed_by = needed_by.join(", ");
         let needed = (!needed_by.is_empty()).then(|| hint!("it is needed by {needed_by}"));
-        let hints = match &self.refusal {
-            Refusal::Denied { .. } => vec![
+        let hints = match &self.reason {
+            BlockReason::Denied { .. } => vec![
                 hint!(
                     "run ",
                     ["lock", "--upgrade"],
@@ -101,10 +105,11 @@ impl Classify for RefusedRelease {
                 ),
                 hint!("to use it anyway, add {allow} to the end of the project file"),
             ],
-            Refusal::TooNew { scope: AgeScope::All, .. } => vec![hint!(
+            BlockReason::TooNew { scope: AgeScope::All, .. } => vec![hint!(
                 "to use it now, add {allow} to the project file, or pass `--min-age 0d`"
             )],
-            Refusal::TooNew { scope: AgeScope::SomePackages, .. } | Refusal::After { .. } => {
+            BlockReason::TooNew { scope: AgeScope::SomePackages, .. }
+            | BlockReason::AfterCutoff { .. } => {
                 vec![hint!("to use it now, add {allow} to the project file")]
             }
         };

@@ -3,22 +3,22 @@
 use crate::address::ProviderAddr;
 
 /// How alike two names must be, from 0 to 1. The same as for options on the command line.
-const LIKENESS: f64 = 0.7;
+const MIN_SIMILARITY: f64 = 0.7;
 
 /// The message about an unknown name, with the most similar known one or all of them.
-pub(super) fn unknown(what: &str, name: &str, known: &[&str]) -> String {
-    let likeness = |known: &&&str| strsim::jaro(name, known);
-    let likely = known.iter().filter(|known| likeness(known) > LIKENESS);
-    let meant = likely.max_by(|a, b| likeness(a).total_cmp(&likeness(b)));
+pub(super) fn unknown_name_message(what: &str, name: &str, known: &[&str]) -> String {
+    let similarity = |known: &&&str| strsim::jaro(name, known);
+    let likely = known.iter().filter(|known| similarity(known) > MIN_SIMILARITY);
+    let suggestion = likely.max_by(|a, b| similarity(a).total_cmp(&similarity(b)));
     let name = name.escape_debug();
-    match meant {
-        Some(meant) => format!("unknown {what} `{name}`; did you mean `{meant}`?"),
+    match suggestion {
+        Some(suggestion) => format!("unknown {what} `{name}`; did you mean `{suggestion}`?"),
         None => format!("unknown {what} `{name}`; expected `{}`", known.join("`, `")),
     }
 }
 
 /// The provider that differs in one letter, or two exchanged ones, from the address in `text`.
-pub(super) fn similar_provider<'p>(
+pub(super) fn find_similar_provider<'p>(
     text: &str,
     mut known: impl Iterator<Item = &'p ProviderAddr>,
 ) -> Option<&'p ProviderAddr> {
@@ -39,7 +39,7 @@ mod tests {
     #[test]
     fn the_most_similar_name_is_suggested() {
         let known = ["min_age", "platforms", "tool"];
-        let message = |name| unknown("argument", name, &known);
+        let message = |name| unknown_name_message("argument", name, &known);
         assert_eq!(message("platfroms"), "unknown argument `platfroms`; did you mean `platforms`?");
         assert_eq!(message("minage"), "unknown argument `minage`; did you mean `min_age`?");
         let all = "unknown argument `x`; expected `min_age`, `platforms`, `tool`";

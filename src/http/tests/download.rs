@@ -5,13 +5,13 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 
-use super::server::{Reaction, Server, client, gzip, hasty, options};
+use super::server::{ScriptedResponse, Server, client, fast_retries, gzip, options};
 use crate::disk::{RootedPath, TempFile};
 use crate::failure::{Classify, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::http::{
-    Client, ClientOptions, DownloadRequest, Downloaded, HttpError, NoProgress, Progress,
-    TransportKind,
+    Client, ClientOptions, DownloadProgress, DownloadRequest, DownloadedFile, HttpError,
+    NoProgress, TransportErrorKind,
 };
 
 const BODY: &[u8] = b"0123456789";
@@ -23,17 +23,17 @@ fn request(server: &Server, retries: u32) -> DownloadRequest {
         digest: None,
         expected_size: None,
         bearer: None,
-        cap: 100,
+        max_size: 100,
         max_redirects: 3,
-        retry: hasty(retries),
+        retry: fast_retries(retries),
     }
 }
 
 async fn run_with(
     client: &Client,
     request: &DownloadRequest,
-    progress: &dyn Progress,
-) -> Result<(Downloaded, Vec<u8>), HttpError> {
+    progress: &dyn DownloadProgress,
+) -> Result<(DownloadedFile, Vec<u8>), HttpError> {
     let root = tempfile::tempdir().unwrap();
     let target =
         TempFile::create_beside(&RootedPath::new(root.path()).join("package.zip")).unwrap();
@@ -41,11 +41,11 @@ async fn run_with(
     Ok((downloaded, std::fs::read(target.path()).unwrap()))
 }
 
-async fn run(request: &DownloadRequest) -> Result<(Downloaded, Vec<u8>), HttpError> {
+async fn run(request: &DownloadRequest) -> Result<(DownloadedFile, Vec<u8>), HttpError> {
     run_with(&client(), request, &NoProgress).await
 }
 
-async fn assert_arrives(request: &DownloadRequest, body: &[u8]) {
+async fn assert_downloads(request: &DownloadRequest, body: &[u8]) {
     let (downloaded, bytes) = run(request).await.unwrap();
     assert!(bytes == body, "{} bytes on disk", bytes.len());
     assert_eq!(downloaded.size, body.len() as u64);
@@ -57,15 +57,15 @@ async fn assert_arrives(request: &DownloadRequest, body: &[u8]) {
 struct Recorder {
     /// The number of bytes received, or `None` for a restart.
     events: Mutex<Vec<Option<u64>>>,
-    announced: Mutex<Vec<u64>>,
+    totals: Mutex<Vec<u64>>,
 }
 
-impl Progress for Recorder {
-    fn announce(&self, bytes: u64) {
-        self.announced.lock().push(bytes);
+impl DownloadProgress for Recorder {
+    fn set_total(&self, bytes: u64) {
+        self.totals.lock().push(bytes);
     }
 
-    fn add(&self, bytes: u64) {
+    fn advance(&self, bytes: u64) {
         self.events.lock().push(Some(bytes));
     }
 
@@ -85,8 +85,8 @@ impl Recorder {
 #[tokio::test]
 async fn whole_package_arrives_hashed_after_redirects() {
     let server = Server::start(|number, _| match number {
-        0 => Reaction::redirect("/real"),
-        _ => Reaction::answer(200, &["Content-Type: application/zip"], BODY),
+        0 => ScriptedResponse::redirect("/real"),
+        _ => ScriptedResponse::complete(200, &["Content-Type: application/zip"], BODY),
     })
     .await;
     let (downloaded, bytes) = run(&request(&server, 0)).await.unwrap();
@@ -96,12 +96,14 @@ async fn whole_package_arrives_hashed_after_redirects() {
 }
 
 #[tokio::test]
-async fn cut_package_is_continued_where_it_ended() {
+async fn truncated_download_is_resumed() {
     let server = Server::start(|number, _| match number {
-        0 => Reaction::cut(200, &[TAG], &BODY[..4], 10),
-        1 => Reaction::answer(503, &["Retry-After: 0"], ""),
-        2 => Reaction::cut(206, &[TAG, "Content-Range: bytes 4-9/10"], &BODY[4..6], 6),
-        _ => Reaction::answer(206, &[TAG, "Content-Range: bytes 6-9/10"], &BODY[6..]),
+        0 => ScriptedResponse::truncated(200, &[TAG], &BODY[..4], 10),
+        1 => ScriptedResponse::complete(503, &["Retry-After: 0"], ""),
+        2 => {
+            ScriptedResponse::truncated(206, &[TAG, "Content-Range: bytes 4-9/10"], &BODY[4..6], 6)
+        }
+        _ => ScriptedResponse::complete(206, &[TAG, "Content-Range: bytes 6-9/10"], &BODY[6..]),
     })
     .await;
     let progress = Recorder::default();
@@ -119,8 +121,8 @@ async fn cut_package_is_continued_where_it_ended() {
 #[tokio::test]
 async fn changed_package_starts_over() {
     let server = Server::start(|number, _| match number {
-        0 => Reaction::cut(200, &[TAG], b"older", 10),
-        _ => Reaction::answer(200, &["ETag: \"two\""], BODY),
+        0 => ScriptedResponse::truncated(200, &[TAG], b"older", 10),
+        _ => ScriptedResponse::complete(200, &["ETag: \"two\""], BODY),
     })
     .await;
     let progress = Recorder::default();
@@ -128,7 +130,7 @@ async fn changed_package_starts_over() {
     assert_eq!(bytes, BODY);
     assert_eq!(downloaded.digest.0, <[u8; 32]>::from(Sha256::digest(BODY)));
     assert_eq!(progress.sums(), [5, 10]);
-    assert_eq!(*progress.announced.lock(), [10, 10]);
+    assert_eq!(*progress.totals.lock(), [10, 10]);
 }
 
 #[tokio::test]
@@ -140,12 +142,12 @@ async fn package_is_not_stitched_from_a_wrong_range() {
         "X-Nothing: here",
     ] {
         let server = Server::start(move |number, _| match number {
-            0 => Reaction::cut(200, &[TAG], &BODY[..4], 10),
-            1 => Reaction::answer(206, &[head], "xxxxxx"),
-            _ => Reaction::answer(200, &[], BODY),
+            0 => ScriptedResponse::truncated(200, &[TAG], &BODY[..4], 10),
+            1 => ScriptedResponse::complete(206, &[head], "xxxxxx"),
+            _ => ScriptedResponse::complete(200, &[], BODY),
         })
         .await;
-        assert_arrives(&request(&server, 2), BODY).await;
+        assert_downloads(&request(&server, 2), BODY).await;
         assert!(!server.requests()[2].contains("\r\nrange:"), "{head}");
     }
 }
@@ -153,116 +155,129 @@ async fn package_is_not_stitched_from_a_wrong_range() {
 #[tokio::test]
 async fn package_is_not_stitched_from_another_tag() {
     let server = Server::start(|number, _| match number {
-        0 => Reaction::cut(200, &[TAG], &BODY[..4], 10),
-        1 => Reaction::answer(206, &["ETag: \"two\"", "Content-Range: bytes 4-9/10"], "xxxxxx"),
-        _ => Reaction::answer(200, &[], BODY),
+        0 => ScriptedResponse::truncated(200, &[TAG], &BODY[..4], 10),
+        1 => ScriptedResponse::complete(
+            206,
+            &["ETag: \"two\"", "Content-Range: bytes 4-9/10"],
+            "xxxxxx",
+        ),
+        _ => ScriptedResponse::complete(200, &[], BODY),
     })
     .await;
-    assert_arrives(&request(&server, 2), BODY).await;
+    assert_downloads(&request(&server, 2), BODY).await;
 }
 
 #[tokio::test]
 async fn unsatisfiable_range_starts_over() {
     let server = Server::start(|number, _| match number {
-        0 => Reaction::cut(200, &[TAG], &BODY[..4], 10),
-        1 => Reaction::answer(416, &[], ""),
-        _ => Reaction::answer(200, &[], BODY),
+        0 => ScriptedResponse::truncated(200, &[TAG], &BODY[..4], 10),
+        1 => ScriptedResponse::complete(416, &[], ""),
+        _ => ScriptedResponse::complete(200, &[], BODY),
     })
     .await;
-    assert_arrives(&request(&server, 2), BODY).await;
+    assert_downloads(&request(&server, 2), BODY).await;
 }
 
 #[tokio::test]
 async fn package_without_strong_validator_starts_over() {
     for head in ["ETag: W/\"one\"", "X-Nothing: here"] {
         let server = Server::start(move |number, _| match number {
-            0 => Reaction::cut(200, &[head], &BODY[..4], 10),
-            _ => Reaction::answer(200, &[head], BODY),
+            0 => ScriptedResponse::truncated(200, &[head], &BODY[..4], 10),
+            _ => ScriptedResponse::complete(200, &[head], BODY),
         })
         .await;
-        assert_arrives(&request(&server, 1), BODY).await;
+        assert_downloads(&request(&server, 1), BODY).await;
         assert!(!server.requests()[1].contains("\r\nrange:"), "{head}");
     }
 }
 
 #[tokio::test]
-async fn package_that_is_always_cut_is_given_up() {
-    let server = Server::start(|_, _| Reaction::cut(200, &[], &BODY[..4], 10)).await;
+async fn download_that_is_always_truncated_fails() {
+    let server = Server::start(|_, _| ScriptedResponse::truncated(200, &[], &BODY[..4], 10)).await;
     let error = run(&request(&server, 2)).await.unwrap_err();
     assert!(
-        matches!(&error, HttpError::Transport { tries: 3, source, .. } if source.kind() == TransportKind::Cut),
+        matches!(&error, HttpError::Transport { attempts: 3, source, .. } if source.kind() == TransportErrorKind::Truncated),
         "{error:?}"
     );
     assert_eq!((server.requests().len(), error.exit_code()), (3, ExitCode::Remote));
 }
 
 #[tokio::test]
-async fn tries_that_come_further_do_not_count() {
+async fn attempts_that_make_progress_do_not_count() {
     const STEP: usize = 3 << 19;
     let body: Vec<u8> = (0..=250).cycle().take(4 * STEP).collect();
     let sent = body.clone();
     let server = Server::start(move |number, _| {
         let (first, last) = (number * STEP, sent.len() - 1);
-        let piece = &sent[first..first + STEP];
+        let chunk = &sent[first..first + STEP];
         let range = format!("Content-Range: bytes {first}-{last}/{}", sent.len());
         let status = if number == 0 { 200 } else { 206 };
-        Reaction::cut(status, &[TAG, &range], piece, sent.len() - first)
+        ScriptedResponse::truncated(status, &[TAG, &range], chunk, sent.len() - first)
     })
     .await;
-    let long = DownloadRequest { cap: 1 << 30, ..request(&server, 1) };
-    assert_arrives(&long, &body).await;
+    let long = DownloadRequest { max_size: 1 << 30, ..request(&server, 1) };
+    assert_downloads(&long, &body).await;
     assert_eq!(server.requests().len(), 4);
 }
 
 #[tokio::test]
-async fn starting_over_to_the_same_point_is_no_step_forward() {
+async fn restarting_to_the_same_offset_is_not_progress() {
     let server = Server::start(|number, _| match number {
-        0..5 => Reaction::cut(200, &[], &vec![0; 3 << 19], 1 << 21),
-        _ => Reaction::answer(404, &[], ""),
+        0..5 => ScriptedResponse::truncated(200, &[], &vec![0; 3 << 19], 1 << 21),
+        _ => ScriptedResponse::complete(404, &[], ""),
     })
     .await;
-    let long = DownloadRequest { cap: 1 << 30, ..request(&server, 1) };
+    let long = DownloadRequest { max_size: 1 << 30, ..request(&server, 1) };
     let error = run(&long).await.unwrap_err();
-    assert_eq!(error.transport_kind(), Some(TransportKind::Cut));
+    assert_eq!(error.transport_kind(), Some(TransportErrorKind::Truncated));
     assert_eq!(server.requests().len(), 2);
 }
 
 #[tokio::test]
-async fn coming_further_after_starting_over_is_no_step_forward() {
+async fn getting_further_after_a_restart_is_not_progress() {
     const STEP: usize = 3 << 19;
     const TOTAL: usize = 20 * STEP;
     // The server does not support ranges, or sends a different package every other time.
     for (resumes, requests) in [(false, 3), (true, 5)] {
         let server = Server::start(move |number, _| {
-            let come = number * STEP;
+            let received = number * STEP;
             if resumes && number % 2 == 1 {
                 let tag = format!("ETag: \"{}\"", number - 1);
-                let range = format!("Content-Range: bytes {come}-{}/{TOTAL}", TOTAL - 1);
-                return Reaction::cut(206, &[&tag, &range], &vec![0; STEP], TOTAL - come);
+                let range = format!("Content-Range: bytes {received}-{}/{TOTAL}", TOTAL - 1);
+                return ScriptedResponse::truncated(
+                    206,
+                    &[&tag, &range],
+                    &vec![0; STEP],
+                    TOTAL - received,
+                );
             }
             let tag = format!("ETag: \"{number}\"");
             let head = if resumes { &*tag } else { "X-Nothing: here" };
             match number {
-                0..10 => Reaction::cut(200, &[head], &vec![0; come + STEP], TOTAL),
-                _ => Reaction::answer(404, &[], ""),
+                0..10 => {
+                    ScriptedResponse::truncated(200, &[head], &vec![0; received + STEP], TOTAL)
+                }
+                _ => ScriptedResponse::complete(404, &[], ""),
             }
         })
         .await;
-        let long = DownloadRequest { cap: 1 << 30, ..request(&server, 2) };
+        let long = DownloadRequest { max_size: 1 << 30, ..request(&server, 2) };
         let error = run(&long).await.unwrap_err();
-        assert_eq!(error.transport_kind(), Some(TransportKind::Cut));
+        assert_eq!(error.transport_kind(), Some(TransportErrorKind::Truncated));
         assert_eq!(server.requests().len(), requests);
     }
 }
 
 #[tokio::test]
-async fn silent_server_is_left_after_the_stall_time_out() {
-    let server = Server::start(|_, _| Reaction::cut(200, &[], &BODY[..4], 10).then_hang()).await;
-    let limits = ClientOptions { stall_timeout: Duration::from_millis(50), ..options() };
-    let client = Client::new(limits).unwrap();
+async fn stalled_download_times_out() {
+    let server =
+        Server::start(|_, _| ScriptedResponse::truncated(200, &[], &BODY[..4], 10).then_hang())
+            .await;
+    let options = ClientOptions { stall_timeout: Duration::from_millis(50), ..options() };
+    let client = Client::new(options).unwrap();
     let error = run_with(&client, &request(&server, 1), &NoProgress).await.unwrap_err();
     assert!(
-        matches!(&error, HttpError::Transport { source, .. } if source.kind() == TransportKind::Stalled),
+        matches!(&error, HttpError::Transport { source, .. } if source.kind() == TransportErrorKind::Stalled),
         "{error:?}"
     );
     assert_eq!(server.requests().len(), 2);
@@ -271,22 +286,22 @@ async fn silent_server_is_left_after_the_stall_time_out() {
 #[tokio::test]
 async fn refuses_package_beyond_the_cap_announced_or_not() {
     let server = Server::start(|number, _| match number {
-        0 => Reaction::cut(200, &[], b"", 101).then_hang(),
-        _ => Reaction::endless(&[], &[0; 9999]).then_hang(),
+        0 => ScriptedResponse::truncated(200, &[], b"", 101).then_hang(),
+        _ => ScriptedResponse::without_length(&[], &[0; 9999]).then_hang(),
     })
     .await;
     for _ in 0..2 {
         let error = run(&request(&server, 0)).await.unwrap_err();
-        assert!(matches!(error, HttpError::TooLarge { cap: 100, .. }), "{error}");
+        assert!(matches!(error, HttpError::TooLarge { max_size: 100, .. }), "{error}");
     }
 }
 
 #[tokio::test]
 async fn refuses_package_of_another_size_than_expected() {
     let server = Server::start(|number, _| match number {
-        0 => Reaction::cut(200, &[], b"", 11).then_hang(),
-        1 => Reaction::answer(200, &[], &BODY[..9]),
-        _ => Reaction::endless(&[], b"0123456789a").then_hang(),
+        0 => ScriptedResponse::truncated(200, &[], b"", 11).then_hang(),
+        1 => ScriptedResponse::complete(200, &[], &BODY[..9]),
+        _ => ScriptedResponse::without_length(&[], b"0123456789a").then_hang(),
     })
     .await;
     let mut request = request(&server, 0);
@@ -294,7 +309,7 @@ async fn refuses_package_of_another_size_than_expected() {
     for got in [11, 9, 11] {
         let error = run(&request).await.unwrap_err();
         assert!(
-            matches!(error, HttpError::SizeMismatch { expected: 10, got: seen, .. } if seen == got),
+            matches!(error, HttpError::SizeMismatch { expected: 10, got: actual, .. } if actual == got),
             "{error}"
         );
         assert_eq!(error.exit_code(), ExitCode::Verification);
@@ -302,45 +317,49 @@ async fn refuses_package_of_another_size_than_expected() {
 }
 
 #[tokio::test]
-async fn short_package_without_announced_length_is_tried_again() {
+async fn short_package_without_content_length_is_retried() {
     let server = Server::start(|number, _| match number {
-        0 => Reaction::endless(&[], &BODY[..4]),
-        _ => Reaction::endless(&[], BODY),
+        0 => ScriptedResponse::without_length(&[], &BODY[..4]),
+        _ => ScriptedResponse::without_length(&[], BODY),
     })
     .await;
     let mut request = request(&server, 1);
     request.expected_size = Some(10);
-    assert_arrives(&request, BODY).await;
+    assert_downloads(&request, BODY).await;
 }
 
 #[tokio::test]
 async fn package_that_the_server_compresses_is_decoded_within_the_cap() {
     let body: Vec<u8> = (0..200_000u32).flat_map(u32::to_le_bytes).collect();
     let sent = gzip(&body);
-    let server =
-        Server::start(move |_, _| Reaction::answer(200, &["Content-Encoding: gzip"], &sent)).await;
+    let server = Server::start(move |_, _| {
+        ScriptedResponse::complete(200, &["Content-Encoding: gzip"], &sent)
+    })
+    .await;
     let size = body.len() as u64;
-    let fitting = DownloadRequest { cap: size, expected_size: Some(size), ..request(&server, 0) };
-    assert_arrives(&fitting, &body).await;
-    let error = run(&DownloadRequest { cap: size - 1, ..request(&server, 0) }).await.unwrap_err();
+    let within_limit =
+        DownloadRequest { max_size: size, expected_size: Some(size), ..request(&server, 0) };
+    assert_downloads(&within_limit, &body).await;
+    let error =
+        run(&DownloadRequest { max_size: size - 1, ..request(&server, 0) }).await.unwrap_err();
     assert!(matches!(error, HttpError::TooLarge { .. }), "{error}");
 }
 
 #[tokio::test]
 async fn other_statuses_are_errors_at_once() {
     for status in [204, 206, 304, 403, 404, 416, 501] {
-        let server = Server::start(move |_, _| Reaction::answer(status, &[], "")).await;
+        let server = Server::start(move |_, _| ScriptedResponse::complete(status, &[], "")).await;
         let error = run(&request(&server, 3)).await.unwrap_err();
         assert!(
-            matches!(error, HttpError::UnexpectedStatus { status: seen, tries: 1, .. } if seen == status),
+            matches!(error, HttpError::UnexpectedStatus { status: actual, attempts: 1, .. } if actual == status),
             "{error}"
         );
     }
 }
 
 #[tokio::test]
-async fn lasting_server_error_tells_status_and_tries() {
-    let server = Server::start(|_, _| Reaction::answer(503, &[], "")).await;
+async fn persistent_server_error_reports_status_and_attempts() {
+    let server = Server::start(|_, _| ScriptedResponse::complete(503, &[], "")).await;
     let error = run(&request(&server, 1)).await.unwrap_err();
     let url = server.url("/package.zip");
     assert_eq!(error.to_string(), format!("`{url}` responded with status 503 after 2 tries"));

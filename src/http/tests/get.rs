@@ -5,31 +5,35 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use super::server::{Reaction, Server, client, gzip, options};
+use super::server::{ScriptedResponse, Server, client, gzip, options};
 use crate::failure::{Classify, ExitCode};
 use crate::http::{
-    Client, ClientOptions, GetRequest, HttpError, Overflow, PostRequest, Proxies, ProxyUrl,
-    TransportKind,
+    Client, ClientOptions, GetRequest, HttpError, OverflowPolicy, PostRequest, Proxies, ProxyUrl,
+    TransportErrorKind,
 };
 
-const CAP: u64 = 10;
+const MAX_SIZE: u64 = 10;
 
 #[tokio::test]
-async fn answer_has_status_headers_and_body() {
+async fn response_has_status_headers_and_body() {
     let server = Server::start(|_, _| {
-        Reaction::answer(404, &["Content-Type: text/plain", "X-Terraform-Get: ./a"], "none")
+        ScriptedResponse::complete(
+            404,
+            &["Content-Type: text/plain", "X-Terraform-Get: ./a"],
+            "none",
+        )
     })
     .await;
-    let mut request = GetRequest::new(server.url("/a?b=c"), CAP);
+    let mut request = GetRequest::new(server.url("/a?b=c"), MAX_SIZE);
     request.accept = Some("application/json");
     request.headers = vec![("X-Terraform-Version", "1.2.3".to_owned())];
-    let answer = client().get(&request).await.unwrap();
-    assert_eq!((answer.status, answer.is_success(), answer.tries), (404, false, 1));
-    assert_eq!(answer.final_url, server.url("/a?b=c"));
-    assert_eq!(answer.content_type.as_deref(), Some("text/plain"));
-    assert_eq!(answer.content_length, Some(4));
-    assert_eq!(answer.header("x-terraform-get"), Some("./a"));
-    assert_eq!((answer.body.as_slice(), answer.token_sent), (&b"none"[..], false));
+    let response = client().get(&request).await.unwrap();
+    assert_eq!((response.status, response.is_success(), response.attempts), (404, false, 1));
+    assert_eq!(response.final_url, server.url("/a?b=c"));
+    assert_eq!(response.content_type.as_deref(), Some("text/plain"));
+    assert_eq!(response.content_length, Some(4));
+    assert_eq!(response.header("x-terraform-get"), Some("./a"));
+    assert_eq!((response.body.as_slice(), response.token_sent), (&b"none"[..], false));
     let sent = &server.requests()[0];
     for line in [
         "get /a?b=c http/1.1\r\n",
@@ -44,53 +48,55 @@ async fn answer_has_status_headers_and_body() {
 }
 
 #[tokio::test]
-async fn url_that_is_too_long_is_not_tried_again() {
-    let server = Server::start(|_, _| Reaction::answer(200, &[], "")).await;
-    let mut request = GetRequest::new(server.url(&format!("/{}", "a".repeat(70_000))), CAP);
-    request.retry = super::server::hasty(3);
+async fn url_that_is_too_long_is_not_retried() {
+    let server = Server::start(|_, _| ScriptedResponse::complete(200, &[], "")).await;
+    let mut request = GetRequest::new(server.url(&format!("/{}", "a".repeat(70_000))), MAX_SIZE);
+    request.retry = super::server::fast_retries(3);
     let error = client().get(&request).await.unwrap_err();
-    assert!(matches!(error, HttpError::Transport { tries: 1, .. }), "{error:?}");
+    assert!(matches!(error, HttpError::Transport { attempts: 1, .. }), "{error:?}");
 }
 
 #[tokio::test]
 async fn body_of_exactly_the_cap_is_fine() {
-    let server = Server::start(|_, _| Reaction::answer(200, &[], "0123456789")).await;
-    let answer = client().get(&GetRequest::new(server.url("/"), CAP)).await.unwrap();
-    assert_eq!(answer.body, b"0123456789");
+    let server = Server::start(|_, _| ScriptedResponse::complete(200, &[], "0123456789")).await;
+    let response = client().get(&GetRequest::new(server.url("/"), MAX_SIZE)).await.unwrap();
+    assert_eq!(response.body, b"0123456789");
 }
 
 #[tokio::test]
 async fn refuses_body_that_announces_more_than_the_cap() {
-    let server = Server::start(|_, _| Reaction::cut(200, &[], b"", 11).then_hang()).await;
-    for overflow in [Overflow::Refuse, Overflow::Cut] {
-        let request = GetRequest { overflow, ..GetRequest::new(server.url("/"), CAP) };
+    let server =
+        Server::start(|_, _| ScriptedResponse::truncated(200, &[], b"", 11).then_hang()).await;
+    for overflow in [OverflowPolicy::Fail, OverflowPolicy::Truncate] {
+        let request = GetRequest { overflow, ..GetRequest::new(server.url("/"), MAX_SIZE) };
         let error = client().get(&request).await.unwrap_err();
-        assert!(matches!(error, HttpError::TooLarge { cap: CAP, .. }), "{error}");
+        assert!(matches!(error, HttpError::TooLarge { max_size: MAX_SIZE, .. }), "{error}");
         assert_eq!(error.exit_code(), ExitCode::Remote);
     }
 }
 
 #[tokio::test]
-async fn body_that_never_ends_is_refused_or_cut() {
-    let server = Server::start(|_, _| Reaction::endless(&[], &[b'x'; 999]).then_hang()).await;
-    let mut request = GetRequest::new(server.url("/"), CAP);
+async fn endless_body_is_refused_or_truncated() {
+    let server =
+        Server::start(|_, _| ScriptedResponse::without_length(&[], &[b'x'; 999]).then_hang()).await;
+    let mut request = GetRequest::new(server.url("/"), MAX_SIZE);
     let error = client().get(&request).await.unwrap_err();
     assert!(matches!(error, HttpError::TooLarge { .. }), "{error}");
-    request.overflow = Overflow::Cut;
+    request.overflow = OverflowPolicy::Truncate;
     assert_eq!(client().get(&request).await.unwrap().body, [b'x'; 10]);
 }
 
 #[tokio::test]
 async fn error_status_is_not_hidden_by_its_body() {
     let server = Server::start(|number, _| match number {
-        0 => Reaction::answer(404, &[], [b'x'; 99]),
-        1 => Reaction::answer(404, &["Content-Encoding: gzip"], "??"),
-        _ => Reaction::cut(404, &[], b"", 5),
+        0 => ScriptedResponse::complete(404, &[], [b'x'; 99]),
+        1 => ScriptedResponse::complete(404, &["Content-Encoding: gzip"], "??"),
+        _ => ScriptedResponse::truncated(404, &[], b"", 5),
     })
     .await;
     for body in [&b"xxxxxxxxxx"[..], b"", b""] {
-        let answer = client().get(&GetRequest::new(server.url("/"), CAP)).await.unwrap();
-        assert_eq!((answer.status, answer.body.as_slice()), (404, body));
+        let response = client().get(&GetRequest::new(server.url("/"), MAX_SIZE)).await.unwrap();
+        assert_eq!((response.status, response.body.as_slice()), (404, body));
     }
 }
 
@@ -104,9 +110,10 @@ async fn gzip_is_decoded_and_other_encodings_are_ignored() {
         ("aws-chunked", b"plain".to_vec(), "plain"),
     ] {
         let header = format!("Content-Encoding: {encoding}");
-        let server = Server::start(move |_, _| Reaction::answer(200, &[&header], &sent)).await;
-        let answer = client().get(&GetRequest::new(server.url("/"), CAP)).await.unwrap();
-        assert_eq!(answer.body, body.as_bytes(), "{encoding}");
+        let server =
+            Server::start(move |_, _| ScriptedResponse::complete(200, &[&header], &sent)).await;
+        let response = client().get(&GetRequest::new(server.url("/"), MAX_SIZE)).await.unwrap();
+        assert_eq!(response.body, body.as_bytes(), "{encoding}");
     }
 }
 
@@ -114,7 +121,7 @@ async fn gzip_is_decoded_and_other_encodings_are_ignored() {
 async fn refuses_gzip_that_is_incomplete_or_expands_beyond_the_cap() {
     let server = Server::start(|number, _| {
         let body = if number == 0 { gzip(b"plain")[..15].to_vec() } else { gzip(&[0; 9999]) };
-        Reaction::answer(200, &["Content-Encoding: gzip"], body)
+        ScriptedResponse::complete(200, &["Content-Encoding: gzip"], body)
     })
     .await;
     let request = GetRequest::new(server.url("/"), 999);
@@ -125,10 +132,10 @@ async fn refuses_gzip_that_is_incomplete_or_expands_beyond_the_cap() {
 }
 
 #[tokio::test]
-async fn silent_server_is_left_after_the_stall_time_out() {
+async fn stalled_request_times_out() {
     let server = Server::start(|number, _| match number {
-        0 => Reaction::raw("").then_hang(),
-        _ => Reaction::cut(200, &[], b"half", 8).then_hang(),
+        0 => ScriptedResponse::raw("").then_hang(),
+        _ => ScriptedResponse::truncated(200, &[], b"half", 8).then_hang(),
     })
     .await;
     let limits = ClientOptions {
@@ -138,18 +145,18 @@ async fn silent_server_is_left_after_the_stall_time_out() {
     };
     let client = Client::new(limits).unwrap();
     for _ in 0..2 {
-        let error = client.get(&GetRequest::new(server.url("/"), CAP)).await.unwrap_err();
-        assert_eq!(error.transport_kind(), Some(TransportKind::Stalled));
+        let error = client.get(&GetRequest::new(server.url("/"), MAX_SIZE)).await.unwrap_err();
+        assert_eq!(error.transport_kind(), Some(TransportErrorKind::Stalled));
     }
 }
 
 #[tokio::test]
 async fn document_as_a_whole_has_a_time_limit() {
-    let server = Server::start(|_, _| Reaction::raw("").then_hang()).await;
+    let server = Server::start(|_, _| ScriptedResponse::raw("").then_hang()).await;
     let limits = ClientOptions { request_timeout: Some(Duration::from_millis(50)), ..options() };
-    let request = GetRequest::new(server.url("/"), CAP);
+    let request = GetRequest::new(server.url("/"), MAX_SIZE);
     let error = Client::new(limits).unwrap().get(&request).await.unwrap_err();
-    assert_eq!(error.transport_kind(), Some(TransportKind::TimedOut));
+    assert_eq!(error.transport_kind(), Some(TransportErrorKind::TimedOut));
     assert!(error.hints()[0].to_string().contains("TF_REGISTRY_CLIENT_TIMEOUT"));
 }
 
@@ -158,32 +165,32 @@ async fn refused_connection_says_so_without_repeating_the_url() {
     // A port that was free a moment ago, so nothing is listening.
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let url = format!("http://{free}/a?signature=secret").parse().unwrap();
-    let error = client().get(&GetRequest::new(url, CAP)).await.unwrap_err();
+    let error = client().get(&GetRequest::new(url, MAX_SIZE)).await.unwrap_err();
     assert_eq!(
         error.to_string(),
         format!("no complete response from `http://{free}/a?signature=***`")
     );
     let cause = std::error::Error::source(&error).unwrap();
     assert_eq!(cause.to_string(), "the connection was refused");
-    let words = cause.source().unwrap().to_string();
-    assert!(!words.contains("http") && words.contains("refused"), "{words}");
+    let detail = cause.source().unwrap().to_string();
+    assert!(!detail.contains("http") && detail.contains("refused"), "{detail}");
     assert_eq!(error.exit_code(), ExitCode::Remote);
 }
 
 #[tokio::test]
-async fn unknown_host_is_told_as_such() {
+async fn unknown_host_is_a_dns_error() {
     // A label of 64 letters is invalid, so the resolver refuses it without sending a query.
     let url = format!("http://{}/", "a".repeat(64)).parse().unwrap();
-    let error = client().get(&GetRequest::new(url, CAP)).await.unwrap_err();
-    assert_eq!(error.transport_kind(), Some(TransportKind::Dns));
+    let error = client().get(&GetRequest::new(url, MAX_SIZE)).await.unwrap_err();
+    assert_eq!(error.transport_kind(), Some(TransportErrorKind::Dns));
 }
 
 #[tokio::test]
 async fn refuses_other_schemes_and_header_injection() {
-    let ftp = GetRequest::new("ftp://example.com/".parse().unwrap(), CAP);
+    let ftp = GetRequest::new("ftp://example.com/".parse().unwrap(), MAX_SIZE);
     let error = client().get(&ftp).await.unwrap_err();
     assert!(matches!(error, HttpError::UnsupportedScheme { .. }));
-    let mut split = GetRequest::new("http://127.0.0.1/".parse().unwrap(), CAP);
+    let mut split = GetRequest::new("http://127.0.0.1/".parse().unwrap(), MAX_SIZE);
     split.headers = vec![("x-a", "b\r\nx-c: d".to_owned())];
     let error = client().get(&split).await.unwrap_err();
     assert!(matches!(error, HttpError::BadHeader { name } if name == "x-a"));
@@ -191,22 +198,23 @@ async fn refuses_other_schemes_and_header_injection() {
 
 #[tokio::test]
 async fn user_information_becomes_basic_authentication() {
-    let server = Server::start(|_, _| Reaction::answer(200, &[], "")).await;
+    let server = Server::start(|_, _| ScriptedResponse::complete(200, &[], "")).await;
     let mut url = server.url("/");
     url.set_username("user").unwrap();
     url.set_password(Some("pw")).unwrap();
-    client().get(&GetRequest::new(url, CAP)).await.unwrap();
+    client().get(&GetRequest::new(url, MAX_SIZE)).await.unwrap();
     assert!(server.requests()[0].contains("\r\nauthorization: basic dxnlcjpwdw==\r\n"));
 }
 
 #[tokio::test]
-async fn posted_form_is_sent_once_and_redirects_are_answers() {
-    let server = Server::start(|_, _| Reaction::redirect("/elsewhere?error=denied")).await;
+async fn posted_form_is_sent_once_and_redirects_are_not_followed() {
+    let server = Server::start(|_, _| ScriptedResponse::redirect("/elsewhere?error=denied")).await;
     let fields = [("code", "a b&c"), ("code_verifier", "v")];
-    let request = PostRequest { url: server.url("/token?x=1"), fields: &fields, cap: CAP };
-    let answer = client().post_form(&request).await.unwrap();
-    assert_eq!(answer.status, 302);
-    assert_eq!(answer.header("location"), Some("/elsewhere?error=denied"));
+    let request =
+        PostRequest { url: server.url("/token?x=1"), fields: &fields, max_size: MAX_SIZE };
+    let response = client().post_form(&request).await.unwrap();
+    assert_eq!(response.status, 302);
+    assert_eq!(response.header("location"), Some("/elsewhere?error=denied"));
     let requests = server.requests();
     assert_eq!(requests.len(), 1);
     assert!(requests[0].starts_with("post /token?x=1 http/1.1\r\n"), "{requests:?}");
@@ -216,20 +224,21 @@ async fn posted_form_is_sent_once_and_redirects_are_answers() {
 #[tokio::test]
 async fn error_that_repeats_a_password_does_not_show_it() {
     let server =
-        Server::start(|_, _| Reaction::answer(400, &[], "bad p@w in Basic dTpwQHc=")).await;
+        Server::start(|_, _| ScriptedResponse::complete(400, &[], "bad p@w in Basic dTpwQHc="))
+            .await;
     let mut url = server.url("/");
-    crate::http::set_login(&mut url, "u", &crate::secret::Secret::new("p@w"));
-    let answer = client().get(&GetRequest::new(url, 100)).await.unwrap();
-    assert_eq!(String::from_utf8_lossy(&answer.body), "bad *** in Basic ***");
+    crate::http::set_userinfo(&mut url, "u", &crate::secret::Secret::new("p@w"));
+    let response = client().get(&GetRequest::new(url, 100)).await.unwrap();
+    assert_eq!(String::from_utf8_lossy(&response.body), "bad *** in Basic ***");
 }
 
 #[tokio::test]
 async fn proxy_gets_the_request_and_its_login_as_written() {
-    let proxy = Server::start(|_, _| Reaction::answer(200, &[], "ok")).await;
+    let proxy = Server::start(|_, _| ScriptedResponse::complete(200, &[], "ok")).await;
     let address = format!("jo:p@ss/w%41@127.0.0.1:{}", proxy.url("").port().unwrap());
     let proxies = Proxies { http: ProxyUrl::parse(&address), ..Proxies::default() };
     let client = Client::new(ClientOptions { proxies, ..options() }).unwrap();
-    client.get(&GetRequest::new("http://a.invalid/x".parse().unwrap(), CAP)).await.unwrap();
+    client.get(&GetRequest::new("http://a.invalid/x".parse().unwrap(), MAX_SIZE)).await.unwrap();
     let sent = &proxy.requests()[0];
     let login = format!("proxy-authorization: basic {}", STANDARD.encode("jo:p@ss/wA"));
     assert!(sent.starts_with("get http://a.invalid/x ") && sent.contains(&login.to_lowercase()));

@@ -1,89 +1,90 @@
 //! What is retried, how often, and what is returned in the end.
 
-use super::server::{Reaction, Server, client, hasty};
-use crate::http::{GetRequest, HttpError, TransportKind};
+use super::server::{ScriptedResponse, Server, client, fast_retries};
+use crate::http::{GetRequest, HttpError, TransportErrorKind};
 
 #[tokio::test]
-async fn passing_statuses_are_tried_again() {
+async fn transient_statuses_are_retried() {
     for status in [429, 500, 502, 503, 504] {
         let server = Server::start(move |number, _| match number {
-            0 => Reaction::answer(status, &["Retry-After: 0"], ""),
-            _ => Reaction::answer(200, &[], "ok"),
+            0 => ScriptedResponse::complete(status, &["Retry-After: 0"], ""),
+            _ => ScriptedResponse::complete(200, &[], "ok"),
         })
         .await;
-        let request = GetRequest { retry: hasty(1), ..GetRequest::new(server.url("/"), 10) };
-        let answer = client().get(&request).await.unwrap();
-        assert_eq!((answer.status, answer.tries), (200, 2), "{status}");
+        let request = GetRequest { retry: fast_retries(1), ..GetRequest::new(server.url("/"), 10) };
+        let response = client().get(&request).await.unwrap();
+        assert_eq!((response.status, response.attempts), (200, 2), "{status}");
     }
 }
 
 #[tokio::test]
-async fn wait_of_a_year_is_not_waited_for() {
-    let server = Server::start(|_, _| Reaction::answer(429, &["Retry-After: 31536000"], "")).await;
-    let request = GetRequest { retry: hasty(3), ..GetRequest::new(server.url("/"), 10) };
-    let answer = client().get(&request).await.unwrap();
-    assert_eq!((answer.status, answer.tries), (429, 1));
+async fn excessive_retry_after_is_not_retried() {
+    let server =
+        Server::start(|_, _| ScriptedResponse::complete(429, &["Retry-After: 31536000"], "")).await;
+    let request = GetRequest { retry: fast_retries(3), ..GetRequest::new(server.url("/"), 10) };
+    let response = client().get(&request).await.unwrap();
+    assert_eq!((response.status, response.attempts), (429, 1));
 }
 
 #[tokio::test]
-async fn lasting_statuses_are_answers_at_once() {
+async fn permanent_statuses_are_not_retried() {
     for status in [204, 400, 401, 403, 404, 410, 501] {
-        let server = Server::start(move |_, _| Reaction::answer(status, &[], "")).await;
-        let request = GetRequest { retry: hasty(3), ..GetRequest::new(server.url("/"), 10) };
-        let answer = client().get(&request).await.unwrap();
-        assert_eq!((answer.status, answer.tries), (status, 1));
+        let server = Server::start(move |_, _| ScriptedResponse::complete(status, &[], "")).await;
+        let request = GetRequest { retry: fast_retries(3), ..GetRequest::new(server.url("/"), 10) };
+        let response = client().get(&request).await.unwrap();
+        assert_eq!((response.status, response.attempts), (status, 1));
         assert_eq!(server.requests().len(), 1);
     }
 }
 
 #[tokio::test]
-async fn status_after_the_last_try_is_the_answer() {
-    let server = Server::start(|_, _| Reaction::answer(503, &[], "busy")).await;
-    let request = GetRequest { retry: hasty(2), ..GetRequest::new(server.url("/"), 10) };
-    let answer = client().get(&request).await.unwrap();
-    assert_eq!((answer.status, answer.tries, answer.body), (503, 3, b"busy".to_vec()));
+async fn status_of_the_last_attempt_is_returned() {
+    let server = Server::start(|_, _| ScriptedResponse::complete(503, &[], "busy")).await;
+    let request = GetRequest { retry: fast_retries(2), ..GetRequest::new(server.url("/"), 10) };
+    let response = client().get(&request).await.unwrap();
+    assert_eq!((response.status, response.attempts, response.body), (503, 3, b"busy".to_vec()));
     assert_eq!(server.requests().len(), 3);
 }
 
 #[tokio::test]
-async fn cut_body_is_tried_again() {
+async fn truncated_body_is_retried() {
     let server = Server::start(|number, _| match number {
-        0 => Reaction::cut(200, &[], b"ha", 5),
-        _ => Reaction::answer(200, &[], "whole"),
+        0 => ScriptedResponse::truncated(200, &[], b"ha", 5),
+        _ => ScriptedResponse::complete(200, &[], "whole"),
     })
     .await;
-    let request = GetRequest { retry: hasty(1), ..GetRequest::new(server.url("/"), 10) };
+    let request = GetRequest { retry: fast_retries(1), ..GetRequest::new(server.url("/"), 10) };
     assert_eq!(client().get(&request).await.unwrap().body, b"whole");
 }
 
 #[tokio::test]
-async fn giving_up_tells_the_number_of_tries_and_the_last_cause() {
-    let server = Server::start(|_, _| Reaction::cut(200, &[], b"ha", 5)).await;
-    let request = GetRequest { retry: hasty(2), ..GetRequest::new(server.url("/"), 10) };
+async fn error_reports_the_number_of_attempts_and_the_last_cause() {
+    let server = Server::start(|_, _| ScriptedResponse::truncated(200, &[], b"ha", 5)).await;
+    let request = GetRequest { retry: fast_retries(2), ..GetRequest::new(server.url("/"), 10) };
     let error = client().get(&request).await.unwrap_err();
     let expected = format!("no complete response from `{}` after 3 tries", server.url("/"));
     assert_eq!(error.to_string(), expected);
     assert!(
-        matches!(&error, HttpError::Transport { source, .. } if source.kind() == TransportKind::Cut),
+        matches!(&error, HttpError::Transport { source, .. } if source.kind() == TransportErrorKind::Truncated),
         "{error:?}"
     );
 }
 
 #[tokio::test]
-async fn connection_closed_without_an_answer_is_tried_again() {
+async fn connection_closed_without_a_response_is_retried() {
     let server = Server::start(|number, _| match number {
-        0 => Reaction::raw(""),
-        _ => Reaction::answer(200, &[], "ok"),
+        0 => ScriptedResponse::raw(""),
+        _ => ScriptedResponse::complete(200, &[], "ok"),
     })
     .await;
-    let request = GetRequest { retry: hasty(1), ..GetRequest::new(server.url("/"), 10) };
+    let request = GetRequest { retry: fast_retries(1), ..GetRequest::new(server.url("/"), 10) };
     assert_eq!(client().get(&request).await.unwrap().body, b"ok");
 }
 
 #[tokio::test]
-async fn too_large_body_is_not_tried_again() {
-    let server = Server::start(|_, _| Reaction::answer(200, &[], [b'x'; 11])).await;
-    let request = GetRequest { retry: hasty(3), ..GetRequest::new(server.url("/"), 10) };
+async fn too_large_body_is_not_retried() {
+    let server = Server::start(|_, _| ScriptedResponse::complete(200, &[], [b'x'; 11])).await;
+    let request = GetRequest { retry: fast_retries(3), ..GetRequest::new(server.url("/"), 10) };
     client().get(&request).await.unwrap_err();
     assert_eq!(server.requests().len(), 1);
 }

@@ -14,27 +14,27 @@ use url::Url;
 use crate::http::{Client, ClientOptions, RetryPolicy};
 
 /// The response to one request. The connection is closed afterwards.
-pub(super) struct Reaction {
+pub(super) struct ScriptedResponse {
     bytes: Vec<u8>,
     hangs: bool,
     /// Sent once so many other connections have ended.
-    late: Option<(u32, Vec<u8>)>,
+    delayed: Option<(u32, Vec<u8>)>,
 }
 
-impl Reaction {
+impl ScriptedResponse {
     /// Exactly these bytes.
     pub(super) fn raw(bytes: impl Into<Vec<u8>>) -> Self {
-        Self { bytes: bytes.into(), hangs: false, late: None }
+        Self { bytes: bytes.into(), hangs: false, delayed: None }
     }
 
     /// A complete response. `headers` are lines without line endings.
-    pub(super) fn answer(status: u16, headers: &[&str], body: impl AsRef<[u8]>) -> Self {
+    pub(super) fn complete(status: u16, headers: &[&str], body: impl AsRef<[u8]>) -> Self {
         let body = body.as_ref();
-        Self::cut(status, headers, body, body.len())
+        Self::truncated(status, headers, body, body.len())
     }
 
     /// A response that announces `length` bytes, whatever the length of the body.
-    pub(super) fn cut(status: u16, headers: &[&str], body: &[u8], length: usize) -> Self {
+    pub(super) fn truncated(status: u16, headers: &[&str], body: &[u8], length: usize) -> Self {
         let mut head = format!("HTTP/1.1 {status} Status\r\nContent-Length: {length}\r\n");
         for header in headers {
             head.extend([*header, "\r\n"]);
@@ -43,7 +43,7 @@ impl Reaction {
     }
 
     /// A response that ends only when the connection does.
-    pub(super) fn endless(headers: &[&str], body: &[u8]) -> Self {
+    pub(super) fn without_length(headers: &[&str], body: &[u8]) -> Self {
         let mut head = "HTTP/1.1 200 OK\r\nConnection: close\r\n".to_owned();
         for header in headers {
             head.extend([*header, "\r\n"]);
@@ -52,7 +52,7 @@ impl Reaction {
     }
 
     pub(super) fn redirect(location: &str) -> Self {
-        Self::answer(302, &[&format!("Location: {location}")], "moved")
+        Self::complete(302, &[&format!("Location: {location}")], "moved")
     }
 
     /// Sends nothing more until the client closes the connection.
@@ -61,8 +61,8 @@ impl Reaction {
     }
 
     /// Sends the rest of the body once the client has closed `count` other connections.
-    pub(super) fn then_after(self, count: u32, rest: &[u8]) -> Self {
-        Self { late: Some((count, rest.to_vec())), ..self }
+    pub(super) fn then_send_after(self, count: u32, rest: &[u8]) -> Self {
+        Self { delayed: Some((count, rest.to_vec())), ..self }
     }
 }
 
@@ -77,40 +77,40 @@ pub(super) struct Server {
 struct Log {
     requests: Mutex<Vec<String>>,
     /// One permit for each connection that the client has closed.
-    ended: Semaphore,
+    closed: Semaphore,
 }
 
-type React = dyn Fn(usize, &str) -> Reaction + Send + Sync;
+type Responder = dyn Fn(usize, &str) -> ScriptedResponse + Send + Sync;
 
 impl Server {
-    /// Serves plain http. `react` receives the number of the request, starting from 0, and its
+    /// Serves plain http. `respond` receives the number of the request, starting from 0, and its
     /// text.
     pub(super) async fn start(
-        react: impl Fn(usize, &str) -> Reaction + Send + Sync + 'static,
+        respond: impl Fn(usize, &str) -> ScriptedResponse + Send + Sync + 'static,
     ) -> Self {
-        Self::listen(None, Arc::new(react)).await
+        Self::listen(None, Arc::new(respond)).await
     }
 
     /// Serves https.
     pub(super) async fn start_tls(
         acceptor: TlsAcceptor,
-        react: impl Fn(usize, &str) -> Reaction + Send + Sync + 'static,
+        respond: impl Fn(usize, &str) -> ScriptedResponse + Send + Sync + 'static,
     ) -> Self {
-        Self::listen(Some(acceptor), Arc::new(react)).await
+        Self::listen(Some(acceptor), Arc::new(respond)).await
     }
 
-    async fn listen(acceptor: Option<TlsAcceptor>, react: Arc<React>) -> Self {
+    async fn listen(acceptor: Option<TlsAcceptor>, respond: Arc<Responder>) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let scheme = if acceptor.is_some() { "https" } else { "http" };
-        let log = Arc::new(Log { requests: Mutex::default(), ended: Semaphore::new(0) });
+        let log = Arc::new(Log { requests: Mutex::default(), closed: Semaphore::new(0) });
         let writer = Arc::clone(&log);
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                tokio::spawn(connection(
+                tokio::spawn(accept_connection(
                     stream,
                     acceptor.clone(),
-                    Arc::clone(&react),
+                    Arc::clone(&respond),
                     Arc::clone(&writer),
                 ));
             }
@@ -128,24 +128,28 @@ impl Server {
     }
 }
 
-async fn connection(
+async fn accept_connection(
     stream: TcpStream,
     acceptor: Option<TlsAcceptor>,
-    react: Arc<React>,
+    respond: Arc<Responder>,
     log: Arc<Log>,
 ) {
     match acceptor {
-        None => serve(stream, react, log).await,
+        None => serve(stream, respond, log).await,
         Some(acceptor) => {
             // Clients that do not trust the certificate abort the handshake.
             if let Ok(stream) = acceptor.accept(stream).await {
-                serve(stream, react, log).await;
+                serve(stream, respond, log).await;
             }
         }
     }
 }
 
-async fn serve(mut stream: impl AsyncRead + AsyncWrite + Unpin, react: Arc<React>, log: Arc<Log>) {
+async fn serve(
+    mut stream: impl AsyncRead + AsyncWrite + Unpin,
+    respond: Arc<Responder>,
+    log: Arc<Log>,
+) {
     let Some(request) = read_request(&mut stream).await else {
         return;
     };
@@ -154,20 +158,20 @@ async fn serve(mut stream: impl AsyncRead + AsyncWrite + Unpin, react: Arc<React
         seen.push(request.to_lowercase());
         seen.len() - 1
     };
-    let reaction = react(number, &request);
+    let response = respond(number, &request);
     // The client may disconnect early, which is often what is tested.
-    let _ = stream.write_all(&reaction.bytes).await;
+    let _ = stream.write_all(&response.bytes).await;
     let _ = stream.flush().await;
-    if let Some((count, rest)) = reaction.late {
-        drop(log.ended.acquire_many(count).await);
+    if let Some((count, rest)) = response.delayed {
+        drop(log.closed.acquire_many(count).await);
         let _ = stream.write_all(&rest).await;
     }
-    if reaction.hangs {
+    if response.hangs {
         let _ = stream.read(&mut [0]).await;
     }
     let _ = stream.shutdown().await;
     let _ = stream.read(&mut [0]).await;
-    log.ended.add_permits(1);
+    log.closed.add_permits(1);
 }
 
 /// Reads the head, and the body if its length is announced.
@@ -202,9 +206,9 @@ pub(super) fn client() -> Client {
 }
 
 /// Retries without noticeable waits.
-pub(super) fn hasty(retries: u32) -> RetryPolicy {
+pub(super) fn fast_retries(retries: u32) -> RetryPolicy {
     let short = Duration::from_millis(1);
-    RetryPolicy { retries, base: short, cap: short, patience: short }
+    RetryPolicy { retries, base_delay: short, max_delay: short, max_retry_after: short }
 }
 
 pub(super) fn gzip(bytes: &[u8]) -> Vec<u8> {

@@ -9,73 +9,77 @@ use rustls_pki_types::PrivateKeyDer;
 use tempfile::TempDir;
 use tokio_rustls::TlsAcceptor;
 
-use super::server::{Reaction, Server, hasty, options};
+use super::server::{ScriptedResponse, Server, fast_retries, options};
 use crate::failure::Classify;
 use crate::http::{
-    Client, ClientIdentity, ClientOptions, GetRequest, HttpError, SpecifiedBy, TransportKind,
+    Client, ClientIdentity, ClientOptions, GetRequest, HttpError, SpecifiedBy, TransportErrorKind,
 };
 
 /// A self-signed certificate for `name`: the server's side, and the file to trust it with.
-fn authority(name: &str) -> (TlsAcceptor, TempDir, PathBuf) {
-    let made = rcgen::generate_simple_self_signed(vec![name.to_owned()]).unwrap();
-    let key = PrivateKeyDer::try_from(made.signing_key.serialize_der()).unwrap();
+fn self_signed_acceptor(name: &str) -> (TlsAcceptor, TempDir, PathBuf) {
+    let generated = rcgen::generate_simple_self_signed(vec![name.to_owned()]).unwrap();
+    let key = PrivateKeyDer::try_from(generated.signing_key.serialize_der()).unwrap();
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let config = ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_no_client_auth()
-        .with_single_cert(vec![made.cert.der().clone()], key)
+        .with_single_cert(vec![generated.cert.der().clone()], key)
         .unwrap();
     let root = tempfile::tempdir().unwrap();
     let path = root.path().join("ca.pem");
-    std::fs::write(&path, made.cert.pem()).unwrap();
+    std::fs::write(&path, generated.cert.pem()).unwrap();
     (TlsAcceptor::from(Arc::new(config)), root, path)
 }
 
-fn trusting(path: PathBuf) -> Client {
+fn client_trusting(path: PathBuf) -> Client {
     Client::new(ClientOptions { ca_files: vec![path], ..options() }).unwrap()
 }
 
 #[tokio::test]
 async fn ca_file_makes_a_private_authority_trusted() {
-    let (acceptor, _root, ca) = authority("127.0.0.1");
-    let server = Server::start_tls(acceptor, |_, _| Reaction::answer(200, &[], "ok")).await;
+    let (acceptor, _root, ca) = self_signed_acceptor("127.0.0.1");
+    let server =
+        Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
     let request = GetRequest::new(server.url("/"), 10);
-    assert_eq!(trusting(ca).get(&request).await.unwrap().body, b"ok");
+    assert_eq!(client_trusting(ca).get(&request).await.unwrap().body, b"ok");
 }
 
 #[tokio::test]
-async fn unknown_authority_is_not_tried_again_and_has_a_hint() {
-    let (acceptor, _root, _) = authority("127.0.0.1");
-    let server = Server::start_tls(acceptor, |_, _| Reaction::answer(200, &[], "ok")).await;
-    let request = GetRequest { retry: hasty(3), ..GetRequest::new(server.url("/"), 10) };
+async fn unknown_authority_is_not_retried_and_has_a_hint() {
+    let (acceptor, _root, _) = self_signed_acceptor("127.0.0.1");
+    let server =
+        Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
+    let request = GetRequest { retry: fast_retries(3), ..GetRequest::new(server.url("/"), 10) };
     let error = Client::new(options()).unwrap().get(&request).await.unwrap_err();
-    assert_eq!(error.transport_kind(), Some(TransportKind::UnknownIssuer));
+    assert_eq!(error.transport_kind(), Some(TransportErrorKind::UnknownIssuer));
     assert!(!error.to_string().contains("tries"), "{error}");
     assert!(error.hints()[0].to_string().contains("--ca-file"));
 }
 
 #[tokio::test]
 async fn certificate_for_another_name_is_refused() {
-    let (acceptor, _root, ca) = authority("other.test");
-    let server = Server::start_tls(acceptor, |_, _| Reaction::answer(200, &[], "ok")).await;
-    let error = trusting(ca).get(&GetRequest::new(server.url("/"), 10)).await.unwrap_err();
-    assert_eq!(error.transport_kind(), Some(TransportKind::Certificate));
+    let (acceptor, _root, ca) = self_signed_acceptor("other.test");
+    let server =
+        Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
+    let error = client_trusting(ca).get(&GetRequest::new(server.url("/"), 10)).await.unwrap_err();
+    assert_eq!(error.transport_kind(), Some(TransportErrorKind::Certificate));
 }
 
 #[tokio::test]
 async fn refuses_redirect_from_https_to_http_on_another_host() {
-    let plain = Server::start(|_, _| Reaction::answer(200, &[], "ok")).await;
-    let (acceptor, _root, ca) = authority("127.0.0.1");
+    let plain = Server::start(|_, _| ScriptedResponse::complete(200, &[], "ok")).await;
+    let (acceptor, _root, ca) = self_signed_acceptor("127.0.0.1");
     let location = plain.url("/").as_str().replace("127.0.0.1", "localhost");
-    let server = Server::start_tls(acceptor, move |_, _| Reaction::redirect(&location)).await;
-    let error = trusting(ca).get(&GetRequest::new(server.url("/"), 10)).await.unwrap_err();
+    let server =
+        Server::start_tls(acceptor, move |_, _| ScriptedResponse::redirect(&location)).await;
+    let error = client_trusting(ca).get(&GetRequest::new(server.url("/"), 10)).await.unwrap_err();
     assert!(matches!(error, HttpError::InsecureRedirect { .. }), "{error}");
     assert!(plain.requests().is_empty());
 }
 
 /// A server that requires a client certificate, with the user's files for it.
-fn picky() -> (TlsAcceptor, TempDir, PathBuf, ClientIdentity) {
+fn client_auth_acceptor() -> (TlsAcceptor, TempDir, PathBuf, ClientIdentity) {
     let server = rcgen::generate_simple_self_signed(vec!["127.0.0.1".to_owned()]).unwrap();
     let user = rcgen::generate_simple_self_signed(vec!["user.test".to_owned()]).unwrap();
     let key = PrivateKeyDer::try_from(server.signing_key.serialize_der()).unwrap();
@@ -106,39 +110,41 @@ fn picky() -> (TlsAcceptor, TempDir, PathBuf, ClientIdentity) {
 
 #[tokio::test]
 async fn server_that_asks_for_a_certificate_gets_the_users_one() {
-    let (acceptor, _root, ca, identity) = picky();
-    let server = Server::start_tls(acceptor, |_, _| Reaction::answer(200, &[], "ok")).await;
+    let (acceptor, _root, ca, identity) = client_auth_acceptor();
+    let server =
+        Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
     let request = GetRequest::new(server.url("/"), 10);
-    let refused = trusting(ca.clone()).get(&request).await.unwrap_err();
-    assert!(refused.transport_kind().is_some(), "{refused}");
+    let error = client_trusting(ca.clone()).get(&request).await.unwrap_err();
+    assert!(error.transport_kind().is_some(), "{error}");
     let client = Client::new(ClientOptions {
         ca_files: vec![ca],
         client_identity: Some(identity),
         ..options()
     });
     let client = client.unwrap();
-    let answer = client.get(&request).await.unwrap();
-    assert_eq!(answer.body, b"ok");
-    let of_others = client.specified_by(SpecifiedBy::Others).get(&request).await;
-    assert!(of_others.unwrap_err().transport_kind().is_some());
+    let response = client.get(&request).await.unwrap();
+    assert_eq!(response.body, b"ok");
+    let third_party_result = client.with_specified_by(SpecifiedBy::ThirdParty).get(&request).await;
+    assert!(third_party_result.unwrap_err().transport_kind().is_some());
 }
 
 #[tokio::test]
 async fn server_that_only_offers_p521_for_the_key_exchange_is_reached() {
-    let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-    let key = PrivateKeyDer::try_from(made.signing_key.serialize_der()).unwrap();
-    let mut provider = crate::http::algorithms::provider();
+    let generated = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+    let key = PrivateKeyDer::try_from(generated.signing_key.serialize_der()).unwrap();
+    let mut provider = crate::http::algorithms::crypto_provider();
     provider.kx_groups.retain(|group| group.name() == rustls::NamedGroup::secp521r1);
     let config = ServerConfig::builder_with_provider(Arc::new(provider))
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_no_client_auth()
-        .with_single_cert(vec![made.cert.der().clone()], key)
+        .with_single_cert(vec![generated.cert.der().clone()], key)
         .unwrap();
     let acceptor = TlsAcceptor::from(Arc::new(config));
-    let server = Server::start_tls(acceptor, |_, _| Reaction::answer(200, &[], "ok")).await;
+    let server =
+        Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
     let ca = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&ca, made.cert.pem()).unwrap();
+    std::fs::write(&ca, generated.cert.pem()).unwrap();
     let request = GetRequest::new(server.url("/"), 10);
-    assert_eq!(trusting(ca.path().to_owned()).get(&request).await.unwrap().body, b"ok");
+    assert_eq!(client_trusting(ca.path().to_owned()).get(&request).await.unwrap().body, b"ok");
 }

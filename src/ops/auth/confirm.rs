@@ -13,20 +13,20 @@ use url::{Position, Url};
 use crate::address::Hostname;
 use crate::auth::{ConfirmedHosts, LoginOrigins};
 use crate::failure::{Diagnostic, ExitCode, hint};
-use crate::ops::auth::dialog::asked;
-use crate::ops::auth::token::input;
-use crate::ops::auth::way::by_hand;
-use crate::ops::{LoginDialog, LoginWay};
+use crate::ops::auth::dialog::spawn_prompt;
+use crate::ops::auth::token::input_error;
+use crate::ops::auth::way::manual_token_hint;
+use crate::ops::{LoginDialog, LoginMethod};
 
-impl LoginWay {
+impl LoginMethod {
     /// The URLs that the login uses.
-    fn places(&self) -> Vec<(&'static str, &Url)> {
+    fn endpoints(&self) -> Vec<(&'static str, &Url)> {
         match self {
             Self::Browser { authz, token, .. } => {
                 vec![("login page", authz), ("token endpoint", token)]
             }
             Self::Password { token, .. } => vec![("token endpoint", token)],
-            Self::Paste { tfe } => vec![("page for tokens", tfe)],
+            Self::PasteToken { tfe } => vec![("page for tokens", tfe)],
         }
     }
 }
@@ -34,49 +34,49 @@ impl LoginWay {
 /// Makes sure that the user has confirmed all other hosts that the login uses.
 pub(in crate::ops) async fn confirm_hosts(
     host: &Hostname,
-    way: &LoginWay,
+    method: &LoginMethod,
     confirmed: Option<&ConfirmedHosts>,
     dialog: &Arc<dyn LoginDialog>,
 ) -> Result<(), Diagnostic> {
-    let places = way.places();
-    let own = host.url("/").origin();
-    let mut others: Vec<String> = places
+    let endpoints = method.endpoints();
+    let own_origin = host.url("/").origin();
+    let mut others: Vec<String> = endpoints
         .iter()
-        .filter(|(_, url)| url.origin() != own)
+        .filter(|(_, url)| url.origin() != own_origin)
         .map(|(_, url)| url[Position::BeforeHost..Position::AfterPort].to_owned())
         .collect();
     others.dedup();
-    let origins: LoginOrigins = places
+    let origins: LoginOrigins = endpoints
         .iter()
-        .map(|(part, url)| ((*part).to_owned(), url.origin().ascii_serialization()))
+        .map(|(role, url)| ((*role).to_owned(), url.origin().ascii_serialization()))
         .collect();
-    if others.is_empty() || confirmed.is_some_and(|known| known.has(host, &origins)) {
+    if others.is_empty() || confirmed.is_some_and(|known| known.contains(host, &origins)) {
         return Ok(());
     }
     tracing::warn!("`{host}` sends its users to another host to log in");
-    for (part, origin) in &origins {
-        dialog.note(&format!("{part}: {origin}"));
+    for (role, origin) in &origins {
+        dialog.note(&format!("{role}: {origin}"));
     }
-    let refused = || {
+    let not_confirmed = || {
         let others = others.join("` and `");
         let error = format!(
             "a login to `{host}` uses your account on `{others}`, which you have not confirmed"
         );
         let hint = hint!("if you trust `{host}` with that account, run ", retry["login", host], " in a terminal and type the name of the other host when asked"
         );
-        ExitCode::Authentication.error(error).hint(hint).hint(by_hand(host))
+        ExitCode::Authentication.error(error).hint(hint).hint(manual_token_hint(host))
     };
     if !dialog.is_interactive() {
-        return Err(refused());
+        return Err(not_confirmed());
     }
     for other in &others {
         let question = format!("type `{other}` if `{host}` may use your account there: ");
-        let answer = asked(dialog, move |dialog| dialog.ask(&question)).await;
-        if answer.map_err(|error| input(&error))?.trim() != other {
-            return Err(refused());
+        let answer = spawn_prompt(dialog, move |dialog| dialog.prompt(&question)).await;
+        if answer.map_err(|error| input_error(&error))?.trim() != other {
+            return Err(not_confirmed());
         }
     }
-    if let Some(Err(error)) = confirmed.map(|known| known.add(host, origins)) {
+    if let Some(Err(error)) = confirmed.map(|known| known.insert(host, origins)) {
         tracing::warn!("cannot save your answer, so you will be asked again: {error}");
     }
     Ok(())
@@ -93,55 +93,66 @@ mod tests {
     use crate::secret::Secret;
 
     /// A user who gives the same answer to every question.
-    struct User {
-        types: &'static str,
-        is_there: bool,
+    struct FakeUser {
+        input: &'static str,
+        is_interactive: bool,
         questions: Mutex<Vec<String>>,
     }
 
-    impl LoginDialog for User {
+    impl LoginDialog for FakeUser {
         fn note(&self, _: &str) {}
-        fn url(&self, _: &Url) {}
+        fn show_url(&self, _: &Url) {}
         fn is_interactive(&self) -> bool {
-            self.is_there
+            self.is_interactive
         }
-        fn ask(&self, question: &str) -> io::Result<String> {
+        fn prompt(&self, question: &str) -> io::Result<String> {
             self.questions.lock().push(question.to_owned());
-            Ok(self.types.to_owned())
+            Ok(self.input.to_owned())
         }
-        fn ask_hidden(&self, _: &str) -> io::Result<Secret> {
+        fn prompt_secret(&self, _: &str) -> io::Result<Secret> {
             Err(io::ErrorKind::Unsupported.into())
         }
-        fn lines(&self) -> mpsc::Receiver<Secret> {
+        fn stdin_lines(&self) -> mpsc::Receiver<Secret> {
             mpsc::channel(1).1
         }
     }
 
     /// Whether the login continues, and how often the user was asked.
-    fn outcome(way: &LoginWay, record: &ConfirmedHosts, types: &'static str) -> (bool, usize) {
-        let user =
-            Arc::new(User { types, is_there: !types.is_empty(), questions: Mutex::default() });
+    fn run_confirmation(
+        method: &LoginMethod,
+        confirmed_hosts: &ConfirmedHosts,
+        input: &'static str,
+    ) -> (bool, usize) {
+        let user = Arc::new(FakeUser {
+            input,
+            is_interactive: !input.is_empty(),
+            questions: Mutex::default(),
+        });
         let dialog: Arc<dyn LoginDialog> = user.clone();
         let host = "evil.example".parse().unwrap();
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-        let confirmed = runtime.block_on(confirm_hosts(&host, way, Some(record), &dialog));
+        let confirmed =
+            runtime.block_on(confirm_hosts(&host, method, Some(confirmed_hosts), &dialog));
         (confirmed.is_ok(), user.questions.lock().len())
     }
 
     #[test]
-    fn other_hosts_are_typed_once_and_remembered() {
+    fn other_hosts_are_confirmed_once_and_remembered() {
         let dir = tempfile::tempdir().unwrap();
-        let record = ConfirmedHosts::in_dir(dir.path());
-        let page = |url: &str| LoginWay::Paste { tfe: url.parse().unwrap() };
-        let own = page("https://EVIL.example:443/api/");
-        assert_eq!(outcome(&own, &record, ""), (true, 0));
+        let confirmed_hosts = ConfirmedHosts::in_dir(dir.path());
+        let page = |url: &str| LoginMethod::PasteToken { tfe: url.parse().unwrap() };
+        let own_origin = page("https://EVIL.example:443/api/");
+        assert_eq!(run_confirmation(&own_origin, &confirmed_hosts, ""), (true, 0));
         let good = page("https://good.example/api/v2/");
-        assert_eq!(outcome(&good, &record, ""), (false, 0));
-        assert_eq!(outcome(&good, &record, "y"), (false, 1));
-        assert_eq!(outcome(&good, &record, "good.example "), (true, 1));
-        assert_eq!(outcome(&good, &record, ""), (true, 0));
+        assert_eq!(run_confirmation(&good, &confirmed_hosts, ""), (false, 0));
+        assert_eq!(run_confirmation(&good, &confirmed_hosts, "y"), (false, 1));
+        assert_eq!(run_confirmation(&good, &confirmed_hosts, "good.example "), (true, 1));
+        assert_eq!(run_confirmation(&good, &confirmed_hosts, ""), (true, 0));
         for other in ["https://good.example:8443/", "https://x.good.example/"] {
-            assert_eq!(outcome(&page(other), &record, "good.example"), (false, 1));
+            assert_eq!(
+                run_confirmation(&page(other), &confirmed_hosts, "good.example"),
+                (false, 1)
+            );
         }
     }
 }

@@ -14,27 +14,27 @@ pub trait LoginDialog: Send + Sync {
     fn note(&self, text: &str);
     /// Prints a URL to open, alone on its line so that people and scripts can copy it. It is shown
     /// in any case.
-    fn url(&self, url: &Url);
+    fn show_url(&self, show_url: &Url);
     /// Whether a person answers the questions, not a script.
     fn is_interactive(&self) -> bool;
     /// Asks for a line that is shown while it is typed.
-    fn ask(&self, question: &str) -> io::Result<String>;
+    fn prompt(&self, question: &str) -> io::Result<String>;
     /// Asks for a line that must not be shown.
-    fn ask_hidden(&self, question: &str) -> io::Result<Secret>;
+    fn prompt_secret(&self, question: &str) -> io::Result<Secret>;
     /// The lines of standard input from now on. The channel closes at the end of the input.
-    fn lines(&self) -> mpsc::Receiver<Secret>;
+    fn stdin_lines(&self) -> mpsc::Receiver<Secret>;
 }
 
 /// Runs a question on its own thread. If the command is interrupted, nothing waits for that thread.
-pub(in crate::ops) async fn asked<T: Send + 'static>(
+pub(in crate::ops) async fn spawn_prompt<T: Send + 'static>(
     dialog: &Arc<dyn LoginDialog>,
     question: impl FnOnce(&dyn LoginDialog) -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
     let dialog = Arc::clone(dialog);
-    let (sender, answer) = tokio::sync::oneshot::channel();
+    let (sender, receiver) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || {
         // Fails if the command was interrupted and no longer waits for the answer.
         let _ = sender.send(question(dialog.as_ref()));
     });
-    answer.await.unwrap_or_else(|_| Err(io::ErrorKind::UnexpectedEof.into()))
+    receiver.await.unwrap_or_else(|_| Err(io::ErrorKind::UnexpectedEof.into()))
 }

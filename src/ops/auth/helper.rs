@@ -3,8 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::auth::Storage;
-use crate::config::cli_config::HelperPlace;
+use crate::auth::TokenStorage;
+use crate::config::cli_config::HelperInstallDir;
 use crate::disk::{self, DiskError};
 use crate::failure::{Diagnostic, ExitCode};
 
@@ -12,54 +12,58 @@ use crate::failure::{Diagnostic, ExitCode};
 pub const HELPER_PROGRAM: &str = "terraform-credentials-provender";
 
 /// Installs `program` as a symbolic link on Unix and as a copy elsewhere, and returns the path.
-pub fn install_helper(program: &Path, place: Option<HelperPlace>) -> Result<PathBuf, Diagnostic> {
-    let HelperPlace { dir, hides } = place.ok_or_else(Storage::no_home)?;
-    if let Some(hidden) = hides {
-        let (dir, hidden) = (dir.display(), hidden.display());
+pub fn install_helper(
+    program: &Path,
+    location: Option<HelperInstallDir>,
+) -> Result<PathBuf, Diagnostic> {
+    let HelperInstallDir { dir, shadowed_dir: shadows } =
+        location.ok_or_else(TokenStorage::no_home)?;
+    if let Some(shadowed) = shadows {
+        let (dir, shadowed) = (dir.display(), shadowed.display());
         let error = format!(
-            "if the directory `{dir}` existed, `tofu` would no longer read its tokens and settings in `{hidden}`"
+            "if the directory `{dir}` existed, `tofu` would no longer read its tokens and settings in `{shadowed}`"
         );
         let error = ExitCode::Local.error(error).hint(
             "set `XDG_DATA_HOME` wherever `tofu` runs, and install the helper with `--tool tofu`",
         );
-        return Err(error.hint(format!("or move the `*.tfrc` and `*.tfrc.json` files from `{hidden}` to `~/.terraform.d`, which both tools read")));
+        return Err(error.hint(format!("or move the `*.tfrc` and `*.tfrc.json` files from `{shadowed}` to `~/.terraform.d`, which both tools read")));
     }
     disk::create_private_dir_all(&dir)?;
-    let place = dir.join(format!("{HELPER_PROGRAM}{}", std::env::consts::EXE_SUFFIX));
-    if place.symlink_metadata().is_ok() && !is_ours(&place, program) {
-        let place = place.display();
-        let error = format!("`{place}` already exists and is not this program");
-        return Err(ExitCode::Local.error(error).hint(format!("move `{place}` away")));
+    let helper_path = dir.join(format!("{HELPER_PROGRAM}{}", std::env::consts::EXE_SUFFIX));
+    if helper_path.symlink_metadata().is_ok() && !is_this_program(&helper_path, program) {
+        let helper_path = helper_path.display();
+        let error = format!("`{helper_path}` already exists and is not this program");
+        return Err(ExitCode::Local.error(error).hint(format!("move `{helper_path}` away")));
     }
-    put(program, &place).map_err(|source| DiskError {
+    link_or_copy(program, &helper_path).map_err(|source| DiskError {
         action: "install the helper as",
-        path: place.clone(),
+        path: helper_path.clone(),
         source,
     })?;
-    Ok(place)
+    Ok(helper_path)
 }
 
 /// Whether `place` is a link from an earlier run, even if it is broken now, or a copy of `program`.
-fn is_ours(place: &Path, program: &Path) -> bool {
-    if place.is_symlink() {
-        let target = std::fs::read_link(place).unwrap_or_default();
+fn is_this_program(helper_path: &Path, program: &Path) -> bool {
+    if helper_path.is_symlink() {
+        let target = std::fs::read_link(helper_path).unwrap_or_default();
         return target.file_stem() == program.file_stem();
     }
-    let digest = |path: &Path| disk::sha256(path).ok();
-    digest(place).is_some() && digest(place) == digest(program)
+    let digest = |path: &Path| disk::sha256_file(path).ok();
+    digest(helper_path).is_some() && digest(helper_path) == digest(program)
 }
 
 #[cfg(unix)]
-fn put(program: &Path, place: &Path) -> io::Result<()> {
-    match std::fs::remove_file(place) {
+fn link_or_copy(program: &Path, helper_path: &Path) -> io::Result<()> {
+    match std::fs::remove_file(helper_path) {
         Ok(()) => {}
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(error),
     }
-    std::os::unix::fs::symlink(program, place)
+    std::os::unix::fs::symlink(program, helper_path)
 }
 
 #[cfg(not(unix))]
-fn put(program: &Path, place: &Path) -> io::Result<()> {
+fn link_or_copy(program: &Path, place: &Path) -> io::Result<()> {
     std::fs::copy(program, place).map(drop)
 }

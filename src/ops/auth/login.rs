@@ -7,32 +7,34 @@ use std::time::Duration;
 use url::Url;
 
 use crate::address::Hostname;
-use crate::auth::login::Page;
-use crate::auth::{ConfirmedHosts, CredentialsHelper, Edited, Storage, variable_for};
+use crate::auth::login::ResultPage;
+use crate::auth::{
+    ConfirmedHosts, CredentialsHelper, EditOutcome, TokenStorage, token_variable_name,
+};
 use crate::config::cli_config::tofu_xdg_config_dir;
 use crate::config::{CliConfig, Environment, environment, home_dir};
 use crate::document::oauth::TokenResponse;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::http::Client;
-use crate::ops::auth::browser::{BrowserLogin, ask_for_code, exchange, no_response};
+use crate::ops::auth::browser::{BrowserLogin, authorize, exchange_code, no_response_error};
 use crate::ops::auth::confirm::confirm_hosts;
-use crate::ops::auth::token::{ask_for_password, ask_for_token, check_token, read_token};
-use crate::ops::auth::way::{TFE, discovery_error};
-use crate::ops::{BrowserUse, LoginDialog, LoginWay, login_way};
+use crate::ops::auth::token::{password_grant, prompt_for_token, read_token, validate_token};
+use crate::ops::auth::way::{TFE_V2, discovery_error};
+use crate::ops::{BrowserMode, LoginDialog, LoginMethod, select_login_method};
 use crate::registry::DiscoveryClient;
 use crate::secret::Secret;
 
 #[derive(Debug, Clone)]
 pub struct LoginRequest {
     pub host: Hostname,
-    pub from: TokenFrom,
+    pub token_source: TokenSource,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TokenFrom {
+pub enum TokenSource {
     /// From the login that the host supports.
     Host {
-        browser: BrowserUse,
+        browser: BrowserMode,
         /// How long to wait for the browser.
         timeout: Duration,
     },
@@ -41,7 +43,7 @@ pub enum TokenFrom {
 }
 
 /// The clients and settings that a login uses.
-pub struct LoginParts<'a> {
+pub struct LoginContext<'a> {
     /// For requests to token endpoints and account APIs.
     pub http: &'a Client,
     /// Finds the services. Does not send the host's old token, which may have expired.
@@ -49,7 +51,7 @@ pub struct LoginParts<'a> {
     pub config: &'a CliConfig,
     pub environment: &'a Environment,
     /// The tool's credentials file.
-    pub file: Option<PathBuf>,
+    pub credentials_file: Option<PathBuf>,
     /// `false` under `--offline`.
     pub is_online: bool,
     /// The directory for this program's own data.
@@ -60,7 +62,7 @@ pub struct LoginParts<'a> {
 pub struct LoginOutcome {
     pub host: Hostname,
     /// Where the token is stored.
-    pub storage: Storage,
+    pub storage: TokenStorage,
     /// The user name, if the host returns it.
     pub account: Option<String>,
     /// The lifetime of the token in seconds, if the host returns it.
@@ -70,123 +72,125 @@ pub struct LoginOutcome {
 /// Logs in and stores the token.
 pub async fn log_in(
     request: &LoginRequest,
-    parts: &LoginParts<'_>,
+    context: &LoginContext<'_>,
     helper: Option<Result<CredentialsHelper, Diagnostic>>,
     dialog: Arc<dyn LoginDialog>,
 ) -> Result<LoginOutcome, Diagnostic> {
     let host = &request.host;
-    let storage = Storage::of(host, parts.config, parts.file.as_deref(), helper)?;
-    let hidden = hidden_by(&storage, parts.environment);
-    storage.prepare(host).await?;
+    let storage =
+        TokenStorage::for_host(host, context.config, context.credentials_file.as_deref(), helper)?;
+    let shadowed = shadowed_tofu_dir(&storage, context.environment);
+    storage.check_writable(host).await?;
     dialog.note(&format!("the token for `{host}` will be stored in {storage}"));
-    warn_of_hiding(host, &storage, hidden.as_deref(), parts);
-    let login = Login { host, parts, storage, dialog };
-    match request.from {
-        TokenFrom::StandardInput => login.with_given_token().await,
-        TokenFrom::Host { .. } if !parts.is_online => {
+    warn_about_shadowing(host, &storage, shadowed.as_deref(), context);
+    let login = Login { host, context, storage, dialog };
+    match request.token_source {
+        TokenSource::StandardInput => login.run_stdin_login().await,
+        TokenSource::Host { .. } if !context.is_online => {
             Err(ExitCode::Usage.error("cannot log in with `--offline`"))
         }
-        TokenFrom::Host { browser, timeout } => login.by_host(browser, timeout).await,
+        TokenSource::Host { browser, timeout } => login.run_host_login(browser, timeout).await,
     }
 }
 
 struct Login<'a> {
     host: &'a Hostname,
-    parts: &'a LoginParts<'a>,
-    storage: Storage,
+    context: &'a LoginContext<'a>,
+    storage: TokenStorage,
     dialog: Arc<dyn LoginDialog>,
 }
 
 impl Login<'_> {
-    async fn by_host(
+    async fn run_host_login(
         &self,
-        browser: BrowserUse,
+        browser: BrowserMode,
         timeout: Duration,
     ) -> Result<LoginOutcome, Diagnostic> {
-        let (host, parts, dialog) = (self.host, self.parts, &self.dialog);
-        let services = parts.discovery.services(host).await;
+        let (host, context, dialog) = (self.host, self.context, &self.dialog);
+        let services = context.discovery.services(host).await;
         let services = services.map_err(|source| discovery_error(host, source))?;
-        let way = login_way(host, &services)?;
+        let method = select_login_method(host, &services)?;
         // The services of a `host` block need no confirmation, because the user has written them.
-        if !services.hops().is_empty() {
-            let confirmed = parts.data_dir.as_deref().map(ConfirmedHosts::in_dir);
-            confirm_hosts(host, &way, confirmed.as_ref(), dialog).await?;
+        if !services.redirect_chain().is_empty() {
+            let confirmed = context.data_dir.as_deref().map(ConfirmedHosts::in_dir);
+            confirm_hosts(host, &method, confirmed.as_ref(), dialog).await?;
         }
-        match way {
-            LoginWay::Browser { service, authz, token } => {
+        match method {
+            LoginMethod::Browser { service, authz, token } => {
                 let login = BrowserLogin {
                     host,
                     service: &service,
                     authz: &authz,
                     browser,
                     timeout,
-                    environment: parts.environment,
+                    environment: context.environment,
                 };
-                self.by_browser(&login, &token).await
+                self.run_browser_login(&login, &token).await
             }
-            LoginWay::Password { service, token } => {
-                let response = ask_for_password(host, &service, &token, parts.http, dialog).await?;
-                self.keep(response, None).await
+            LoginMethod::Password { service, token } => {
+                let response = password_grant(host, &service, &token, context.http, dialog).await?;
+                self.store_token(response, None).await
             }
-            LoginWay::Paste { tfe } => {
-                let token = ask_for_token(host, &tfe, browser, parts, dialog).await?;
-                let account = check_token(host, &tfe, &token, parts.http).await?;
-                self.keep(bare(token), account).await
+            LoginMethod::PasteToken { tfe } => {
+                let token = prompt_for_token(host, &tfe, browser, context, dialog).await?;
+                let account = validate_token(host, &tfe, &token, context.http).await?;
+                self.store_token(token_without_expiry(token), account).await
             }
         }
     }
 
     /// The browser gets its last page after the token has been stored or the login has failed.
-    async fn by_browser(
+    async fn run_browser_login(
         &self,
         login: &BrowserLogin<'_>,
         token_endpoint: &Url,
     ) -> Result<LoginOutcome, Diagnostic> {
-        let mut given = ask_for_code(login, &self.dialog).await?;
-        let arrival = given.arrival.take();
-        let code = std::mem::replace(&mut given.code, Err(no_response()));
+        let mut authorization = authorize(login, &self.dialog).await?;
+        let callback_request = authorization.callback_request.take();
+        let code = std::mem::replace(&mut authorization.code, Err(no_response_error()));
         let outcome = match code {
             Ok(code) => {
                 let response =
-                    exchange(self.parts.http, login, token_endpoint, &given, &code).await;
+                    exchange_code(self.context.http, login, token_endpoint, &authorization, &code)
+                        .await;
                 match response {
-                    Ok(response) => self.keep(response, None).await,
+                    Ok(response) => self.store_token(response, None).await,
                     Err(error) => Err(error),
                 }
             }
             Err(error) => Err(error),
         };
-        if let Some(arrival) = arrival {
-            arrival.show(self.page(&outcome)).await;
+        if let Some(callback_request) = callback_request {
+            callback_request.respond(self.result_page(&outcome)).await;
         }
         outcome
     }
 
-    fn page(&self, outcome: &Result<LoginOutcome, Diagnostic>) -> Page {
+    fn result_page(&self, outcome: &Result<LoginOutcome, Diagnostic>) -> ResultPage {
         match outcome {
-            Ok(_) => Page::success(format!(
+            Ok(_) => ResultPage::success(format!(
                 "The token for {} is stored on this machine. You can close this page.",
                 self.host
             )),
             Err(error) => {
                 let cause = std::error::Error::source(error);
                 let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
-                Page::failure(format!("{error}{cause}. See the terminal for details."))
+                ResultPage::failure(format!("{error}{cause}. See the terminal for details."))
             }
         }
     }
 
     /// `--token-stdin`: checks the token if the host has an API for that, and stores it unless the
     /// host refuses it.
-    async fn with_given_token(&self) -> Result<LoginOutcome, Diagnostic> {
+    async fn run_stdin_login(&self) -> Result<LoginOutcome, Diagnostic> {
         let host = self.host;
         let token = read_token(host, &self.dialog).await?;
         let mut account = None;
-        if self.parts.is_online {
-            match self.parts.discovery.services(host).await {
+        if self.context.is_online {
+            match self.context.discovery.services(host).await {
                 Ok(services) => {
-                    if let Ok(tfe) = services.url(TFE) {
-                        account = check_token(host, &tfe, &token, self.parts.http).await?;
+                    if let Ok(tfe) = services.url(TFE_V2) {
+                        account = validate_token(host, &tfe, &token, self.context.http).await?;
                     }
                 }
                 Err(error) => {
@@ -194,16 +198,16 @@ impl Login<'_> {
                 }
             }
         }
-        self.keep(bare(token), account).await
+        self.store_token(token_without_expiry(token), account).await
     }
 
-    async fn keep(
+    async fn store_token(
         &self,
         response: TokenResponse,
         account: Option<String>,
     ) -> Result<LoginOutcome, Diagnostic> {
         let edited = self.storage.store(self.host, &response.access_token).await?;
-        self.tell_of_edit(&edited);
+        self.warn_about_edit(&edited);
         Ok(LoginOutcome {
             host: self.host.clone(),
             storage: self.storage.clone(),
@@ -212,8 +216,8 @@ impl Login<'_> {
         })
     }
 
-    fn tell_of_edit(&self, edited: &Edited) {
-        if let Some(reason) = &edited.unreadable {
+    fn warn_about_edit(&self, edited: &EditOutcome) {
+        if let Some(reason) = &edited.unreadable_reason {
             tracing::warn!(
                 "`terraform` and `tofu` cannot read {} or any token in it: {reason}",
                 self.storage
@@ -225,14 +229,14 @@ impl Login<'_> {
     }
 }
 
-fn bare(access_token: Secret) -> TokenResponse {
+fn token_without_expiry(access_token: Secret) -> TokenResponse {
     TokenResponse { access_token, expires_in: None }
 }
 
 /// The directory with tokens that `tofu` will no longer read, because the login creates another
 /// directory.
-fn hidden_by(storage: &Storage, environment: &Environment) -> Option<PathBuf> {
-    let Storage::File(path) = storage else {
+fn shadowed_tofu_dir(storage: &TokenStorage, environment: &Environment) -> Option<PathBuf> {
+    let TokenStorage::File(path) = storage else {
         return None;
     };
     let dir = tofu_xdg_config_dir(environment, home_dir(environment).as_deref())?;
@@ -241,42 +245,43 @@ fn hidden_by(storage: &Storage, environment: &Environment) -> Option<PathBuf> {
 }
 
 /// Warns about everything that will hide the new token, or other tokens, from the tools.
-fn warn_of_hiding(
+fn warn_about_shadowing(
     host: &Hostname,
-    storage: &Storage,
-    hidden: Option<&Path>,
-    parts: &LoginParts<'_>,
+    storage: &TokenStorage,
+    shadowed: Option<&Path>,
+    context: &LoginContext<'_>,
 ) {
-    let credentials = crate::auth::Credentials::new(parts.environment, &CliConfig::default());
-    let hides = credentials
-        .configured(host)
-        .map(|found| found.source)
-        .or_else(|| credentials.without_token(host).cloned());
-    if let Some(source) = hides {
+    let credentials = crate::auth::Credentials::new(context.environment, &CliConfig::default());
+    let overriding_source = credentials
+        .configured_token(host)
+        .map(|credential| credential.source)
+        .or_else(|| credentials.empty_source(host).cloned());
+    if let Some(source) = overriding_source {
         tracing::warn!("{source} is set and hides the new token from all tools");
     }
-    let Storage::File(path) = storage else {
+    let TokenStorage::File(path) = storage else {
         return;
     };
     let variables = [environment::TF_CLI_CONFIG_FILE, environment::TERRAFORM_CONFIG];
-    let named = variables.into_iter().find(|name| parts.environment.non_empty(name).is_some());
-    if let Some(name) = named
-        && !parts.config.files.contains(path)
+    let set_variable =
+        variables.into_iter().find(|name| context.environment.non_empty(name).is_some());
+    if let Some(name) = set_variable
+        && !context.config.files.contains(path)
     {
-        let instead = variable_for(host);
+        let instead = token_variable_name(host);
         let instead = instead.map_or_else(String::new, |it| format!(", or set `{it}` instead"));
         tracing::warn!("`{name}` is set, so the tools do not read {storage}; unset it{instead}");
     }
-    if let Some(entry) = parts.config.credentials.get(host)
-        && entry.place.file != *path
+    if let Some(entry) = context.config.credentials.get(host)
+        && entry.location.file != *path
     {
-        tracing::warn!("`{}` hides the new token", entry.place);
+        tracing::warn!("`{}` hides the new token", entry.location);
     }
-    if let Some(hidden) = hidden {
+    if let Some(shadowed) = shadowed {
         tracing::warn!(
             "the login creates `{}`, so `tofu` will no longer read `{}`",
             path.parent().unwrap_or(path).display(),
-            hidden.display()
+            shadowed.display()
         );
     }
 }

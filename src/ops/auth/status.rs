@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::address::Hostname;
 use crate::auth::{Credentials, CredentialsSource};
 use crate::failure::{Diagnostic, ExitCode, hint};
-use crate::ops::auth::way::by_hand;
+use crate::ops::auth::way::manual_token_hint;
 use crate::secret::Secret;
 
 /// Describes a host's credentials, but never contains the token.
@@ -27,49 +27,49 @@ pub async fn auth_status(
     credentials: &Credentials,
     in_keyring: BTreeSet<Hostname>,
 ) -> Vec<HostStatus> {
-    let named: BTreeSet<Hostname> = if hosts.is_empty() {
+    let selected: BTreeSet<Hostname> = if hosts.is_empty() {
         credentials.hosts().cloned().chain(in_keyring).collect()
     } else {
         hosts.iter().cloned().collect()
     };
-    let mut found = Vec::new();
-    for host in named {
-        found.push(of_host(host, credentials).await);
+    let mut statuses = Vec::new();
+    for host in selected {
+        statuses.push(host_status(host, credentials).await);
     }
-    found
+    statuses
 }
 
-async fn of_host(host: Hostname, credentials: &Credentials) -> HostStatus {
-    let unusable = credentials.without_token(&host).cloned();
+async fn host_status(host: Hostname, credentials: &Credentials) -> HostStatus {
+    let unusable = credentials.empty_source(&host).cloned();
     let mut failure = None;
-    let mut found = credentials.configured(&host);
-    if found.is_none() && unusable.is_none() {
-        match credentials.from_helper(&host).await {
-            Ok(answer) => found = answer,
+    let mut credential = credentials.configured_token(&host);
+    if credential.is_none() && unusable.is_none() {
+        match credentials.query_helper(&host).await {
+            Ok(response) => credential = response,
             Err(error) => failure = Some(error),
         }
     }
     HostStatus {
-        has_token: found.is_some(),
-        source: found.map(|found| found.source).or(unusable),
+        has_token: credential.is_some(),
+        source: credential.map(|credential| credential.source).or(unusable),
         failure,
         host,
     }
 }
 
 pub async fn auth_token(host: &Hostname, credentials: &Credentials) -> Result<Secret, Diagnostic> {
-    if let Some(found) = credentials.configured(host) {
-        return Ok(found.token);
+    if let Some(credential) = credentials.configured_token(host) {
+        return Ok(credential.token);
     }
-    if let Some(source) = credentials.without_token(host) {
+    if let Some(source) = credentials.empty_source(host) {
         let error = ExitCode::Authentication.error(format!("{source} has no usable token"));
         let hint = "fix the token there; it must be text without control characters";
         return Err(error.hint(hint));
     }
-    if let Some(found) = credentials.from_helper(host).await? {
-        return Ok(found.token);
+    if let Some(credential) = credentials.query_helper(host).await? {
+        return Ok(credential.token);
     }
-    credentials.warn_of_unread(host);
+    credentials.warn_if_token_ignored(host);
     let error = ExitCode::Authentication.error(format!("there is no token for `{host}`"));
-    Err(error.hint(hint!("log in with ", ["login", host])).hint(by_hand(host)))
+    Err(error.hint(hint!("log in with ", ["login", host])).hint(manual_token_hint(host)))
 }

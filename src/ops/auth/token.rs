@@ -9,20 +9,20 @@ use url::Url;
 
 use crate::address::Hostname;
 use crate::auth::login::Browser;
-use crate::auth::{request_token, usable};
+use crate::auth::{request_token, sanitize_token};
 use crate::document::LoginService;
-use crate::document::oauth::{TokenResponse, clean, password_fields};
+use crate::document::oauth::{TokenResponse, password_form, sanitize_server_text};
 use crate::failure::{Diagnostic, ExitCode, ResultExt};
 use crate::http::{Client, GetRequest};
-use crate::ops::auth::dialog::asked;
-use crate::ops::{BrowserUse, LoginDialog, LoginParts};
+use crate::ops::auth::dialog::spawn_prompt;
+use crate::ops::{BrowserMode, LoginContext, LoginDialog};
 use crate::secret::Secret;
 
 /// No account document is larger.
-const ACCOUNT_CAP: u64 = 1 << 20;
+const MAX_ACCOUNT_BYTES: u64 = 1 << 20;
 
 /// The page where users of this API create tokens. Unlike the tools, this keeps the port.
-pub(in crate::ops) fn token_page(tfe: &Url) -> Option<Url> {
+pub(in crate::ops) fn token_page_url(tfe: &Url) -> Option<Url> {
     let mut page = tfe.join("/app/settings/tokens").ok()?;
     page.set_query(Some("source=terraform-login"));
     page.set_fragment(None);
@@ -30,26 +30,26 @@ pub(in crate::ops) fn token_page(tfe: &Url) -> Option<Url> {
 }
 
 /// Shows the page for tokens, and asks for the token that the user creates there.
-pub(in crate::ops) async fn ask_for_token(
+pub(in crate::ops) async fn prompt_for_token(
     host: &Hostname,
     tfe: &Url,
-    browser: BrowserUse,
-    parts: &LoginParts<'_>,
+    browser: BrowserMode,
+    context: &LoginContext<'_>,
     dialog: &Arc<dyn LoginDialog>,
 ) -> Result<Secret, Diagnostic> {
     dialog.note(&format!("create a token for `{host}` on this page:"));
-    if let Some(page) = token_page(tfe) {
-        dialog.url(&page);
-        if browser == BrowserUse::Open
-            && let Some(mut program) = Browser::find(parts.environment, &page)
+    if let Some(page) = token_page_url(tfe) {
+        dialog.show_url(&page);
+        if browser == BrowserMode::Open
+            && let Some(mut program) = Browser::find(context.environment, &page)
             && let Err(error) = program.open()
         {
             tracing::warn!("cannot start the browser: {error}; open the page yourself");
         }
     }
     let question = format!("token for {host} (not shown): ");
-    let answer = asked(dialog, move |dialog| dialog.ask_hidden(&question)).await;
-    given_token(host, answer)
+    let entered = spawn_prompt(dialog, move |dialog| dialog.prompt_secret(&question)).await;
+    parse_token_input(host, entered)
 }
 
 /// Reads the token from the first line of standard input. A terminal does not show it.
@@ -58,33 +58,35 @@ pub(in crate::ops) async fn read_token(
     dialog: &Arc<dyn LoginDialog>,
 ) -> Result<Secret, Diagnostic> {
     let question = format!("token for {host} (not shown): ");
-    let answer = asked(dialog, move |dialog| dialog.ask_hidden(&question)).await;
-    given_token(host, answer)
+    let entered = spawn_prompt(dialog, move |dialog| dialog.prompt_secret(&question)).await;
+    parse_token_input(host, entered)
 }
 
 /// Empty input, and input that is not text, is not a token.
-fn given_token(host: &Hostname, answer: io::Result<Secret>) -> Result<Secret, Diagnostic> {
+fn parse_token_input(host: &Hostname, entered: io::Result<Secret>) -> Result<Secret, Diagnostic> {
     use io::ErrorKind::{InvalidData, UnexpectedEof};
 
-    match answer {
-        Ok(token) => clean_token(host, &token),
-        Err(error) if [UnexpectedEof, InvalidData].contains(&error.kind()) => Err(no_token(host)),
-        Err(error) => Err(input(&error)),
+    match entered {
+        Ok(token) => trim_token(host, &token),
+        Err(error) if [UnexpectedEof, InvalidData].contains(&error.kind()) => {
+            Err(invalid_token_error(host))
+        }
+        Err(error) => Err(input_error(&error)),
     }
 }
 
 /// Removes white space around a pasted token. White space within it is part of the token.
-fn clean_token(host: &Hostname, given: &Secret) -> Result<Secret, Diagnostic> {
-    let token = usable(given);
-    token.ok_or_else(|| no_token(host))
+fn trim_token(host: &Hostname, raw: &Secret) -> Result<Secret, Diagnostic> {
+    let token = sanitize_token(raw);
+    token.ok_or_else(|| invalid_token_error(host))
 }
 
-fn no_token(host: &Hostname) -> Diagnostic {
+fn invalid_token_error(host: &Hostname) -> Diagnostic {
     let error = ExitCode::Authentication.error(format!("the input for `{host}` is not a token"));
     error.hint("enter only the token, on one line")
 }
 
-pub(in crate::ops) fn input(error: &io::Error) -> Diagnostic {
+pub(in crate::ops) fn input_error(error: &io::Error) -> Diagnostic {
     if error.kind() == io::ErrorKind::Interrupted {
         return ExitCode::Interrupted.error("interrupted");
     }
@@ -92,7 +94,7 @@ pub(in crate::ops) fn input(error: &io::Error) -> Diagnostic {
 }
 
 /// Checks the token with the API. Returns the user name, if the answer contains one.
-pub(in crate::ops) async fn check_token(
+pub(in crate::ops) async fn validate_token(
     host: &Hostname,
     tfe: &Url,
     token: &Secret,
@@ -109,23 +111,23 @@ pub(in crate::ops) async fn check_token(
         accept: Some("application/vnd.api+json"),
         bearer: Some(token),
         max_redirects: 0,
-        ..GetRequest::new(url, ACCOUNT_CAP)
+        ..GetRequest::new(url, MAX_ACCOUNT_BYTES)
     };
-    let answer = http.get(&request).await;
-    let answer = answer.with_context(|| format!("cannot check the token with `{host}`"))?;
-    if answer.status != 200 || !answer.token_sent {
-        let error = format!("`{host}` does not accept the token ({})", answer.status);
+    let response = http.get(&request).await;
+    let response = response.with_context(|| format!("cannot check the token with `{host}`"))?;
+    if response.status != 200 || !response.token_sent {
+        let error = format!("`{host}` does not accept the token ({})", response.status);
         let hint = "create a new token on the host's settings page and try again";
         return Err(ExitCode::Authentication.error(error).hint(hint));
     }
-    let account: Option<Value> = serde_json::from_slice(&answer.body).ok();
+    let account: Option<Value> = serde_json::from_slice(&response.body).ok();
     let name =
         account.as_ref().and_then(|account| account["data"]["attributes"]["username"].as_str());
-    Ok(name.map(clean).filter(|name| !name.is_empty()))
+    Ok(name.map(sanitize_server_text).filter(|name| !name.is_empty()))
 }
 
 /// Logs in with the resource owner password grant.
-pub(in crate::ops) async fn ask_for_password(
+pub(in crate::ops) async fn password_grant(
     host: &Hostname,
     service: &LoginService,
     token_endpoint: &Url,
@@ -133,13 +135,13 @@ pub(in crate::ops) async fn ask_for_password(
     dialog: &Arc<dyn LoginDialog>,
 ) -> Result<TokenResponse, Diagnostic> {
     let question = format!("user name for {host}: ");
-    let username = asked(dialog, move |dialog| dialog.ask(&question)).await;
-    let username = username.map_err(|error| input(&error))?;
+    let username = spawn_prompt(dialog, move |dialog| dialog.prompt(&question)).await;
+    let username = username.map_err(|error| input_error(&error))?;
     let question = format!("password for {host} (not shown): ");
-    let password = asked(dialog, move |dialog| dialog.ask_hidden(&question)).await;
-    let password = password.map_err(|error| input(&error))?;
+    let password = spawn_prompt(dialog, move |dialog| dialog.prompt_secret(&question)).await;
+    let password = password.map_err(|error| input_error(&error))?;
     let scope = service.scopes.join(" ");
-    let fields = password_fields(&service.client, username.trim(), password.expose(), &scope);
-    let answer = request_token(http, token_endpoint, &fields).await;
-    answer.with_context(|| format!("cannot get a token for `{host}`"))
+    let fields = password_form(&service.client, username.trim(), password.expose(), &scope);
+    let response = request_token(http, token_endpoint, &fields).await;
+    response.with_context(|| format!("cannot get a token for `{host}`"))
 }

@@ -4,45 +4,45 @@
 use std::time::{Duration, SystemTime};
 
 use crate::failure::Diagnostic;
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::{Action, Effect, Summary};
-use crate::store::{CacheContents, CacheError, CachedFacts, CachedModule, PackageCache};
+use crate::ops::blocking::run_blocking;
+use crate::ops::{Action, Summary, WriteMode};
+use crate::store::{CacheContents, CacheError, CachedModule, CachedProvider, PackageCache};
 
 /// The size limit of the cache in bytes: enough for several months of providers.
-const USUAL_SIZE: u64 = 20 << 30;
+const DEFAULT_MAX_BYTES: u64 = 20 << 30;
 /// The size limit for modules alone. They are small unless they are made to fill the disk.
-const USUAL_SIZE_OF_MODULES: u64 = 1 << 30;
+const DEFAULT_MAX_MODULE_BYTES: u64 = 1 << 30;
 
 #[derive(Debug, Clone, Copy)]
 pub struct CacheGcRequest {
     /// Size limit in bytes. The least recently used entries are deleted first.
     pub max_size: Option<u64>,
     /// Size limit for modules, in bytes.
-    pub max_modules: Option<u64>,
+    pub max_module_size: Option<u64>,
     /// Deletes entries that have not been used for this long.
     pub unused_for: Option<Duration>,
     /// The time that `unused_for` is counted from.
     pub now: SystemTime,
-    pub effect: Effect,
+    pub write_mode: WriteMode,
 }
 
 #[derive(Debug, Default)]
 pub struct CacheGcOutcome {
     /// The deleted packages, for reports.
-    pub summary: Summary,
+    pub summarize: Summary,
     pub removed: CacheContents,
     pub kept: CacheContents,
 }
 
 enum Entry {
-    Archive(CachedFacts),
+    Archive(CachedProvider),
     Module(CachedModule),
 }
 
 impl Entry {
     fn bytes(&self) -> u64 {
         match self {
-            Self::Archive(facts) => facts.bytes(),
+            Self::Archive(archive) => archive.bytes(),
             Self::Module(module) => module.bytes,
         }
     }
@@ -56,21 +56,21 @@ impl Entry {
 
     /// The time of the last use. If it is unknown, that counts as long ago.
     fn last_used(&self) -> SystemTime {
-        let known = match self {
-            Self::Archive(facts) => facts.last_used,
+        let last_used = match self {
+            Self::Archive(archive) => archive.last_used,
             Self::Module(module) => module.last_used,
         };
-        known.unwrap_or(SystemTime::UNIX_EPOCH)
+        last_used.unwrap_or(SystemTime::UNIX_EPOCH)
     }
 
     /// Deletes the entry, unless this is a dry run. Returns `false` if another process is using the
     /// entry.
-    fn remove(&self, cache: &PackageCache, effect: Effect) -> Result<bool, CacheError> {
-        if effect == Effect::Preview {
+    fn remove(&self, cache: &PackageCache, write_mode: WriteMode) -> Result<bool, CacheError> {
+        if write_mode == WriteMode::DryRun {
             return Ok(true);
         }
         match self {
-            Self::Archive(facts) => match cache.try_entry(facts.digest)? {
+            Self::Archive(archive) => match cache.try_lock_entry(archive.digest)? {
                 Some(entry) => entry.remove().map(|()| true),
                 None => Ok(false),
             },
@@ -81,9 +81,9 @@ impl Entry {
         }
     }
 
-    fn enter(self, contents: &mut CacheContents) {
+    fn add_to(self, contents: &mut CacheContents) {
         match self {
-            Self::Archive(facts) => contents.archives.push(facts),
+            Self::Archive(archive) => contents.archives.push(archive),
             Self::Module(module) => contents.modules.push(module),
         }
     }
@@ -93,16 +93,16 @@ impl Entry {
 /// limits, the least recently used entries first.
 pub async fn trim_cache(cache: PackageCache) -> Result<(), CacheError> {
     let request = CacheGcRequest {
-        max_size: Some(USUAL_SIZE),
-        max_modules: Some(USUAL_SIZE_OF_MODULES),
+        max_size: Some(DEFAULT_MAX_BYTES),
+        max_module_size: Some(DEFAULT_MAX_MODULE_BYTES),
         unused_for: None,
         now: SystemTime::now(),
-        effect: Effect::Write,
+        write_mode: WriteMode::Write,
     };
-    on_blocking_pool(move || {
-        cache.remove_temporaries()?;
+    run_blocking(move || {
+        cache.remove_stale_temps()?;
         if cache.has_grown() {
-            delete(&cache, &request)?;
+            evict(&cache, &request)?;
         }
         Ok(())
     })
@@ -116,17 +116,17 @@ pub async fn collect_cache_garbage(
 ) -> Result<CacheGcOutcome, Diagnostic> {
     let cache = cache.clone();
     let work = move || {
-        let mut outcome = delete(&cache, &request)?;
-        if request.effect == Effect::Write {
-            cache.remove_leftovers()?;
+        let mut outcome = evict(&cache, &request)?;
+        if request.write_mode == WriteMode::Write {
+            cache.remove_stale_files()?;
         }
-        outcome.summary = summary(&outcome.removed, request.effect);
+        outcome.summarize = summarize(&outcome.removed, request.write_mode);
         Ok(outcome)
     };
-    on_blocking_pool(work).await
+    run_blocking(work).await
 }
 
-fn delete(cache: &PackageCache, request: &CacheGcRequest) -> Result<CacheGcOutcome, CacheError> {
+fn evict(cache: &PackageCache, request: &CacheGcRequest) -> Result<CacheGcOutcome, CacheError> {
     let contents = cache.contents()?;
     let archives = contents.archives.into_iter().map(Entry::Archive);
     let modules = contents.modules.into_iter().map(Entry::Module);
@@ -142,25 +142,25 @@ fn delete(cache: &PackageCache, request: &CacheGcRequest) -> Result<CacheGcOutco
             age.is_ok_and(|age| age >= limit)
         });
         let is_module = matches!(entry, Entry::Module(_));
-        let is_too_much = request.max_size.is_some_and(|limit| bytes > limit)
-            || (is_module && request.max_modules.is_some_and(|limit| module_bytes > limit));
-        if (is_old || is_too_much) && entry.remove(cache, request.effect)? {
+        let is_over_limit = request.max_size.is_some_and(|limit| bytes > limit)
+            || (is_module && request.max_module_size.is_some_and(|limit| module_bytes > limit));
+        if (is_old || is_over_limit) && entry.remove(cache, request.write_mode)? {
             bytes -= entry.bytes();
             module_bytes -= entry.module_bytes();
-            entry.enter(&mut outcome.removed);
+            entry.add_to(&mut outcome.removed);
         } else {
-            entry.enter(&mut outcome.kept);
+            entry.add_to(&mut outcome.kept);
         }
     }
     Ok(outcome)
 }
 
-fn summary(removed: &CacheContents, effect: Effect) -> Summary {
-    let action = match effect {
-        Effect::Write => Action::Removed,
-        Effect::Preview => Action::WouldRemove,
+fn summarize(removed: &CacheContents, write_mode: WriteMode) -> Summary {
+    let action = match write_mode {
+        WriteMode::Write => Action::Removed,
+        WriteMode::DryRun => Action::WouldRemove,
     };
-    Summary::of_cached(removed, action)
+    Summary::from_cache_contents(removed, action)
 }
 
 #[cfg(test)]
@@ -168,10 +168,10 @@ mod tests {
     use super::*;
     use crate::document::PackageIdentity;
     use crate::hash::Sha256Digest;
-    use crate::store::ModuleKey;
+    use crate::store::ModuleCacheKey;
 
     #[test]
-    fn modules_have_a_bound_of_their_own() {
+    fn modules_have_their_own_size_limit() {
         let root = tempfile::tempdir().unwrap();
         let cache = PackageCache::open(root.path().join("cache")).unwrap();
         assert!(!cache.has_grown());
@@ -179,22 +179,22 @@ mod tests {
         std::fs::create_dir(&tree).unwrap();
         std::fs::write(tree.join("main.tf"), "text").unwrap();
         for name in ["a", "b", "c"] {
-            let identity = PackageIdentity::Archive(Sha256Digest::of(name.as_bytes()));
-            let key = ModuleKey::of(name);
-            cache.modules().put(key, name, &identity, &tree).unwrap();
+            let identity = PackageIdentity::Archive(Sha256Digest::compute(name.as_bytes()));
+            let key = ModuleCacheKey::from_source(name);
+            cache.modules().insert(key, name, &identity, &tree).unwrap();
         }
         assert!(cache.has_grown());
-        let request = |max_size, max_modules| CacheGcRequest {
+        let request = |max_size, max_module_size| CacheGcRequest {
             max_size,
-            max_modules,
+            max_module_size,
             unused_for: None,
             now: SystemTime::now(),
-            effect: Effect::Preview,
+            write_mode: WriteMode::DryRun,
         };
-        for (max_size, max_modules, removed) in
+        for (max_size, max_module_size, removed) in
             [(None, None, 0), (Some(12), Some(12), 0), (None, Some(9), 1), (Some(4), Some(9), 2)]
         {
-            let outcome = delete(&cache, &request(max_size, max_modules)).unwrap();
+            let outcome = evict(&cache, &request(max_size, max_module_size)).unwrap();
             assert_eq!(outcome.removed.modules.len(), removed);
         }
     }

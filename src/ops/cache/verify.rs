@@ -6,9 +6,10 @@ use futures_util::{FutureExt, StreamExt};
 
 use crate::document::PackageId;
 use crate::failure::{Diagnostic, ExitCode};
-use crate::ops::blocking::on_blocking_pool;
+use crate::ops::blocking::run_blocking;
 use crate::store::{
-    CacheContents, CacheDamage, CacheError, CachedFacts, CachedModule, ModuleCache, PackageCache,
+    CacheContents, CacheCorruption, CacheError, CachedModule, CachedProvider, ModuleCache,
+    PackageCache,
 };
 
 /// A problem in the cache, and the packages that it affects.
@@ -18,13 +19,13 @@ pub struct CacheFinding {
     pub packages: Vec<PackageId>,
     /// The source of a module package, without secrets.
     pub module: Option<String>,
-    pub damage: CacheDamage,
+    pub corruption: CacheCorruption,
 }
 
 impl CacheFinding {
     /// The name of the problem's kind in reports.
     pub fn kind(&self) -> &'static str {
-        match self.damage.got {
+        match self.corruption.actual {
             Some(_) => "mismatch",
             None => "missing",
         }
@@ -32,18 +33,18 @@ impl CacheFinding {
 }
 
 #[derive(Debug)]
-pub struct VerifiedCache {
+pub struct CacheVerification {
     /// Everything that was in the cache.
     pub contents: CacheContents,
     /// The problems of archives, sorted by digest, then those of modules.
     pub findings: Vec<CacheFinding>,
 }
 
-impl VerifiedCache {
+impl CacheVerification {
     /// The error that the findings lead to; `None` if there are none.
     pub fn failure(&self) -> Option<Diagnostic> {
-        let differs = self.findings.iter().any(|it| it.damage.got.is_some());
-        let exit_code = if differs { ExitCode::Verification } else { ExitCode::Difference };
+        let has_mismatch = self.findings.iter().any(|it| it.corruption.actual.is_some());
+        let exit_code = if has_mismatch { ExitCode::Verification } else { ExitCode::Difference };
         let places = match self.findings.len() {
             0 => return None,
             1 => "1 place".to_owned(),
@@ -55,42 +56,55 @@ impl VerifiedCache {
 }
 
 /// Reads everything in the cache, `jobs` entries at once, and deletes what is damaged.
-pub async fn verify_cache(cache: &PackageCache, jobs: usize) -> Result<VerifiedCache, Diagnostic> {
-    let ask = cache.clone();
-    let contents = on_blocking_pool(move || ask.contents()).await?;
-    let archives = contents.archives.iter().cloned().map(|facts| {
+pub async fn verify_cache(
+    cache: &PackageCache,
+    jobs: usize,
+) -> Result<CacheVerification, Diagnostic> {
+    let cache_handle = cache.clone();
+    let contents = run_blocking(move || cache_handle.contents()).await?;
+    let archives = contents.archives.iter().cloned().map(|archive| {
         let cache = cache.clone();
-        on_blocking_pool(move || findings(&cache, facts)).boxed()
+        run_blocking(move || verify_archive(&cache, archive)).boxed()
     });
     let modules = contents.modules.iter().cloned().map(|module| {
         let cache = cache.modules();
-        on_blocking_pool(move || module_findings(&cache, module)).boxed()
+        run_blocking(move || verify_module(&cache, module)).boxed()
     });
     let checks = stream::iter(archives.chain(modules));
     let checked: Vec<_> = checks.buffered(jobs).collect().await;
     let findings = checked.into_iter().collect::<Result<Vec<_>, _>>()?;
     let modules = cache.modules();
-    let notes = on_blocking_pool(move || modules.drop_damaged_notes()).await?;
-    let notes =
-        notes.into_iter().map(|damage| CacheFinding { packages: Vec::new(), module: None, damage });
-    Ok(VerifiedCache { contents, findings: findings.into_iter().flatten().chain(notes).collect() })
+    let latest_files = run_blocking(move || modules.remove_corrupted_latest_files()).await?;
+    let latest_files = latest_files.into_iter().map(|corruption| CacheFinding {
+        packages: Vec::new(),
+        module: None,
+        corruption,
+    });
+    Ok(CacheVerification {
+        contents,
+        findings: findings.into_iter().flatten().chain(latest_files).collect(),
+    })
 }
 
-fn module_findings(
+fn verify_module(
     cache: &ModuleCache,
     module: CachedModule,
 ) -> Result<Vec<CacheFinding>, CacheError> {
-    let damage = cache.drop_damaged(module.key, &module.identity)?;
+    let corruption = cache.remove_if_corrupted(module.key, &module.identity)?;
     let finding =
-        |damage| CacheFinding { packages: Vec::new(), module: Some(module.source), damage };
-    Ok(damage.map(finding).into_iter().collect())
+        |corruption| CacheFinding { packages: Vec::new(), module: Some(module.source), corruption };
+    Ok(corruption.map(finding).into_iter().collect())
 }
 
-fn findings(cache: &PackageCache, facts: CachedFacts) -> Result<Vec<CacheFinding>, CacheError> {
-    let entry = cache.entry(facts.digest)?;
-    let damages = entry.damages()?;
-    entry.drop_damaged(&damages)?;
-    let packages: Vec<PackageId> = facts.packages.into_iter().map(|(id, _)| id).collect();
-    let finding = |damage| CacheFinding { packages: packages.clone(), module: None, damage };
-    Ok(damages.into_iter().map(finding).collect())
+fn verify_archive(
+    cache: &PackageCache,
+    archive: CachedProvider,
+) -> Result<Vec<CacheFinding>, CacheError> {
+    let entry = cache.lock_entry(archive.digest)?;
+    let corruptions = entry.find_corruptions()?;
+    entry.remove_corrupted(&corruptions)?;
+    let packages: Vec<PackageId> = archive.packages.into_iter().map(|(id, _)| id).collect();
+    let finding =
+        |corruption| CacheFinding { packages: packages.clone(), module: None, corruption };
+    Ok(corruptions.into_iter().map(finding).collect())
 }

@@ -8,19 +8,21 @@ use crate::config::ProviderRequest;
 use crate::disk::RootedPath;
 use crate::document::PackageId;
 use crate::http::SpecifiedBy;
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::install::one::{Installer, Order, Placed};
-use crate::ops::mirror::plan::wanted;
-use crate::ops::packages::ahead::Contents;
-use crate::ops::packages::obtain::Obtainer;
-use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
-use crate::ops::packages::prior::Prior;
+use crate::ops::blocking::run_blocking;
+use crate::ops::install::one::{InstallJob, InstalledProvider, ProviderInstaller};
+use crate::ops::mirror::plan::resolve;
+use crate::ops::packages::ahead::UnpackMode;
+use crate::ops::packages::obtain::CachedFetcher;
+use crate::ops::packages::pipeline::{Prepared, WorkerSlot, run_largest_first};
+use crate::ops::packages::prior::LockedHashes;
 use crate::ops::spans::package_span;
-use crate::ops::{Action, Choice, Fetcher, PackageFailure, PackageOutcome, PlatformChoice};
-use crate::ops::{Summary, Wish};
-use crate::source::Source;
-use crate::store::InstallStore;
-use crate::version::{Latest, Prereleases};
+use crate::ops::{
+    Action, PackageError, PackageOutcome, PlatformChoice, ProviderFetcher, VersionChoice,
+};
+use crate::ops::{MirrorRequirement, Summary};
+use crate::source::PackageSource;
+use crate::store::ProvidersDir;
+use crate::version::{LatestVersions, Prereleases};
 
 #[derive(Debug, Clone)]
 pub struct InstallDirRequest {
@@ -35,33 +37,33 @@ pub struct InstallDirRequest {
 /// kept if the package cache knows its files. Anything else in its place is replaced, whatever a
 /// note beside it says, because the directory may be hostile.
 pub async fn install_into_directory(
-    source: &dyn Source,
-    fetcher: &Fetcher<'_>,
+    source: &dyn PackageSource,
+    fetcher: &ProviderFetcher<'_>,
     request: &InstallDirRequest,
 ) -> Summary {
-    let wish = |request: &ProviderRequest| Wish {
+    let requirement = |request: &ProviderRequest| MirrorRequirement {
         addr: request.addr.clone(),
         constraints: request.constraints.clone(),
-        choice: Choice::Newest(Latest::ONE),
+        choice: VersionChoice::Newest(LatestVersions::ONE),
         previous: None,
         locked: Vec::new(),
         by: None,
         host_by: SpecifiedBy::User,
     };
-    let wishes: Vec<Wish> = request.requests.iter().map(wish).collect();
+    let requirements: Vec<MirrorRequirement> = request.requests.iter().map(requirement).collect();
     let platforms = PlatformChoice::Listed(request.platforms.clone());
     let prereleases = Prereleases::ExactOnly;
-    let wanted = wanted(source, &wishes, &platforms, prereleases, request.jobs).await;
-    let store = InstallStore::of_mirror(RootedPath::new(&request.dir));
-    let installer = Installer {
-        obtainer: Obtainer { source, fetcher, contents: Contents::Files },
+    let resolution = resolve(source, &requirements, &platforms, prereleases, request.jobs).await;
+    let store = ProvidersDir::for_mirror(RootedPath::new(&request.dir));
+    let installer = ProviderInstaller {
+        cached_fetcher: CachedFetcher { source, fetcher, unpack_mode: UnpackMode::Files },
         store: &store,
         // A mirror must not depend on a directory that its user can empty at any time.
         plugin_cache: None,
     };
-    fetcher.reporter.planned(wanted.packages.len());
+    fetcher.reporter.on_plan(resolution.packages.len());
     let finished = |outcome: PackageOutcome| {
-        fetcher.reporter.finished(&outcome);
+        fetcher.reporter.on_finish(&outcome);
         outcome
     };
     let failed = |id, failure| finished(PackageOutcome::failed("install", id, failure));
@@ -73,54 +75,58 @@ pub async fn install_into_directory(
             Err(failure) => Prepared::Done(failed(id, failure)),
         }
     };
-    let work = |order: Order, slot: Slot| async move {
-        let id = order.id.clone();
-        match installer.install(order, Prior::Free, &slot).await {
-            Ok(placed) => finished(installed(id, placed)),
+    let work = |job: InstallJob, slot: WorkerSlot| async move {
+        let id = job.id.clone();
+        match installer.install(job, LockedHashes::Unlocked, &slot).await {
+            Ok(package) => finished(installed_outcome(id, package)),
             Err(failure) => failed(id, failure),
         }
     };
-    let packages = heaviest_first(wanted.packages, request.jobs, package_span, prepare, work).await;
-    let mut summary = Summary { packages, failures: wanted.failures, ..Summary::default() };
+    let packages =
+        run_largest_first(resolution.packages, request.jobs, package_span, prepare, work).await;
+    let mut summary = Summary { packages, failures: resolution.failures, ..Summary::default() };
     summary.sort();
     summary
 }
 
 async fn prepare(
-    installer: &Installer<'_>,
+    installer: &ProviderInstaller<'_>,
     id: &PackageId,
-) -> Result<Prepared<Order, PackageOutcome>, PackageFailure> {
-    if is_proved(installer, id).await? {
-        let kept = PackageOutcome::done(id.clone(), Action::Kept, None, None);
+) -> Result<Prepared<InstallJob, PackageOutcome>, PackageError> {
+    if is_verified(installer, id).await? {
+        let kept = PackageOutcome::new(id.clone(), Action::Kept, None, None);
         return Ok(Prepared::Done(kept));
     }
-    let order = installer.prepare(id.clone(), Prior::Free).await?;
-    let weight = order.meta.as_ref();
+    let job = installer.prepare(id.clone(), LockedHashes::Unlocked).await?;
+    let weight = job.meta.as_ref();
     Ok(Prepared::Work {
-        weight: weight.map_or(0, |meta| installer.obtainer.fetcher.weight(meta)),
-        work: order,
+        size: weight.map_or(0, |meta| installer.cached_fetcher.fetcher.estimated_size(meta)),
+        work: job,
     })
 }
 
 /// Whether the installed files are those of an archive that was verified as the package.
-async fn is_proved(installer: &Installer<'_>, id: &PackageId) -> Result<bool, PackageFailure> {
-    let Some(cache) = installer.obtainer.fetcher.cache.cloned() else {
+async fn is_verified(
+    installer: &ProviderInstaller<'_>,
+    id: &PackageId,
+) -> Result<bool, PackageError> {
+    let Some(cache) = installer.cached_fetcher.fetcher.cache.cloned() else {
         return Ok(false);
     };
     let dir = installer.store.dir(id);
-    let h1 = on_blocking_pool(move || {
+    let h1 = run_blocking(move || {
         // A mirror must not depend on the target of a link.
-        let is_own = dir.is_there().unwrap_or(false);
-        is_own.then(|| cache.h1_of_installed(dir.unchecked())).flatten()
+        let is_real_dir = dir.checked_exists().unwrap_or(false);
+        is_real_dir.then(|| cache.hash_installed_dir(dir.unchecked())).flatten()
     });
     let Some(h1) = h1.await else {
         return Ok(false);
     };
-    let prior = Prior::Locked(std::slice::from_ref(&h1));
-    let recalled = installer.obtainer.recalled(id, prior).await?;
-    Ok(recalled.is_some())
+    let locked_hashes = LockedHashes::Locked(std::slice::from_ref(&h1));
+    let cached = installer.cached_fetcher.lookup(id, locked_hashes).await?;
+    Ok(cached.is_some())
 }
 
-fn installed(id: PackageId, placed: Placed) -> PackageOutcome {
-    PackageOutcome::done(id, Action::Installed, Some(placed.verdict), placed.size)
+fn installed_outcome(id: PackageId, package: InstalledProvider) -> PackageOutcome {
+    PackageOutcome::new(id, Action::Installed, Some(package.verdict), package.size)
 }

@@ -5,120 +5,125 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::disk::TempFile;
-use crate::document::{PackageId, Published, Verdict};
+use crate::document::{PackageId, PublishedHashes, Verdict};
 use crate::hash::PackageHash;
-use crate::ops::blocking::{on_blocking_pool, prove};
+use crate::ops::blocking::{run_blocking, run_cpu_bound};
 use crate::ops::install::plugin_cache;
-use crate::ops::packages::cached::usable;
-use crate::ops::packages::obtain::{Obtained, Obtainer};
-use crate::ops::packages::pipeline::Slot;
-use crate::ops::packages::prior::Prior;
-use crate::ops::{PackageFailure, Stage};
+use crate::ops::packages::cached::tolerate_cache_error;
+use crate::ops::packages::obtain::{AcquiredPackage, CachedFetcher};
+use crate::ops::packages::pipeline::WorkerSlot;
+use crate::ops::packages::prior::LockedHashes;
+use crate::ops::{PackageError, Stage};
 use crate::package::{UnpackedPackage, VerifiedPackage};
-use crate::source::{Owner, PackageLocation, PackageMeta};
-use crate::store::{CacheEntry, CacheError, InstallStore, InstalledPackage, PluginCache};
+use crate::source::{PackageLocation, PackageMeta, SourceTrust};
+use crate::store::{CacheEntry, CacheError, PluginCache, ProvidersDir, StagedPackage};
 
 /// Installs packages into one directory.
-pub(in crate::ops) struct Installer<'a> {
-    pub(in crate::ops) obtainer: Obtainer<'a>,
-    pub(in crate::ops) store: &'a InstallStore,
+pub(in crate::ops) struct ProviderInstaller<'a> {
+    pub(in crate::ops) cached_fetcher: CachedFetcher<'a>,
+    pub(in crate::ops) store: &'a ProvidersDir,
     /// Where the packages themselves are stored, if the user shares them between root modules.
     pub(in crate::ops) plugin_cache: Option<&'a PluginCache>,
 }
 
 /// An installed package.
-pub(in crate::ops) struct Placed {
+pub(in crate::ops) struct InstalledProvider {
     pub(in crate::ops) verdict: Verdict,
     /// The size of its archive, if there was one.
     pub(in crate::ops) size: Option<u64>,
     /// The known hashes of its archive.
     pub(in crate::ops) archive_hashes: Vec<PackageHash>,
     /// The hashes that were published with it.
-    pub(in crate::ops) published: Published,
+    pub(in crate::ops) published: PublishedHashes,
     pub(in crate::ops) h1: PackageHash,
 }
 
 /// What is known about a package before it is installed.
-pub(in crate::ops) struct Order {
+pub(in crate::ops) struct InstallJob {
     pub(in crate::ops) id: PackageId,
     /// `None` if the source was not asked, because the cache may know enough.
     pub(in crate::ops) meta: Option<PackageMeta>,
 }
 
-impl Installer<'_> {
+impl ProviderInstaller<'_> {
     /// Collects what is needed to install package `id`. The source is not asked if the cache may
     /// have the package and a locked hash can prove it.
     pub(in crate::ops) async fn prepare(
         &self,
         id: PackageId,
-        prior: Prior<'_>,
-    ) -> Result<Order, PackageFailure> {
-        if !self.obtainer.candidates(&id, prior).await?.is_empty() {
-            return Ok(Order { id, meta: None });
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<InstallJob, PackageError> {
+        if !self.cached_fetcher.cached_digests(&id, locked_hashes).await?.is_empty() {
+            return Ok(InstallJob { id, meta: None });
         }
-        let meta = Some(self.obtainer.source.package_meta(&id).await?);
-        Ok(Order { id, meta })
+        let meta = Some(self.cached_fetcher.source.package_meta(&id).await?);
+        Ok(InstallJob { id, meta })
     }
 
     /// Installs a package, replacing what is in its place. Makes no request if the cache has the
     /// package and a locked hash proves it.
     pub(in crate::ops) async fn install(
         &self,
-        order: Order,
-        prior: Prior<'_>,
-        slot: &Slot,
-    ) -> Result<Placed, PackageFailure> {
-        let recalled = match order.meta {
+        job: InstallJob,
+        locked_hashes: LockedHashes<'_>,
+        slot: &WorkerSlot,
+    ) -> Result<InstalledProvider, PackageError> {
+        let cached = match job.meta {
             Some(_) => None,
-            None => self.obtainer.recalled(&order.id, prior).await?,
+            None => self.cached_fetcher.lookup(&job.id, locked_hashes).await?,
         };
-        if let Some(obtained) = recalled {
-            return self.place(obtained, prior).await;
+        if let Some(acquired) = cached {
+            return self.install_archive(acquired, locked_hashes).await;
         }
-        let meta = match order.meta {
+        let meta = match job.meta {
             Some(meta) => meta,
-            None => self.obtainer.source.package_meta(&order.id).await?,
+            None => self.cached_fetcher.source.package_meta(&job.id).await?,
         };
         if let PackageLocation::Directory(dir) = meta.location.clone() {
-            return self.place_unpacked(meta, dir, prior).await;
+            return self.install_unpacked(meta, dir, locked_hashes).await;
         }
         let target = self.store.dir(&meta.id);
-        let obtained = self.obtainer.obtain(&meta, &target, slot).await?;
-        self.place(obtained, prior).await
+        let acquired = self.cached_fetcher.fetch(&meta, &target, slot).await?;
+        self.install_archive(acquired, locked_hashes).await
     }
 
     /// Installs package `id` without any request, if the cache has it and a locked hash proves it.
-    pub(in crate::ops) async fn install_recalled(
+    pub(in crate::ops) async fn install_from_cache(
         &self,
         id: &PackageId,
-        prior: Prior<'_>,
-    ) -> Result<Option<Placed>, PackageFailure> {
-        match self.obtainer.recalled(id, prior).await? {
-            Some(obtained) => self.place(obtained, prior).await.map(Some),
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<Option<InstalledProvider>, PackageError> {
+        match self.cached_fetcher.lookup(id, locked_hashes).await? {
+            Some(acquired) => self.install_archive(acquired, locked_hashes).await.map(Some),
             None => Ok(None),
         }
     }
 
-    async fn place(&self, obtained: Obtained, prior: Prior<'_>) -> Result<Placed, PackageFailure> {
-        let reporter = self.obtainer.fetcher.reporter;
-        reporter.stage(obtained.package.id(), Stage::Unpacking);
+    async fn install_archive(
+        &self,
+        acquired: AcquiredPackage,
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<InstalledProvider, PackageError> {
+        let reporter = self.cached_fetcher.fetcher.reporter;
+        reporter.stage(acquired.package.id(), Stage::Unpacking);
         let store = self.store.clone();
-        let shared = self.plugin_cache.filter(|_| obtained.owner == Owner::Chosen);
-        let published = obtained.published.clone();
-        let (package, staged, trouble) = prove(move || stage(&store, obtained)).await?;
-        if let Some(trouble) = trouble {
-            usable::<()>(Err(trouble))?;
+        let plugin_cache = self.plugin_cache.filter(|_| acquired.owner == SourceTrust::Trusted);
+        let published = acquired.published.clone();
+        let (package, staged, cache_error) = run_cpu_bound(move || stage(&store, acquired)).await?;
+        if let Some(cache_error) = cache_error {
+            tolerate_cache_error::<()>(Err(cache_error))?;
         }
-        prior.check(
-            package.matches_any(prior.locked().unwrap_or_default())?,
+        locked_hashes.check(
+            package.matches_any(locked_hashes.hashes().unwrap_or_default())?,
             &package.hashes(),
             &staged,
         )?;
         let h1 = staged.h1().clone();
         let id = package.id();
-        plugin_cache::place(shared, self.store, id, staged, self.obtainer.fetcher).await?;
-        let published = self.obtainer.fetcher.lockable(id, published);
-        Ok(Placed {
+        plugin_cache::install(plugin_cache, self.store, id, staged, self.cached_fetcher.fetcher)
+            .await?;
+        let published = self.cached_fetcher.fetcher.lockable_hashes(id, published);
+        Ok(InstalledProvider {
             verdict: package.verdict().clone(),
             size: Some(package.size()),
             archive_hashes: package.hashes(),
@@ -128,26 +133,26 @@ impl Installer<'_> {
     }
 
     /// Installs a package that a filesystem mirror has unpacked.
-    async fn place_unpacked(
+    async fn install_unpacked(
         &self,
         meta: PackageMeta,
         dir: PathBuf,
-        prior: Prior<'_>,
-    ) -> Result<Placed, PackageFailure> {
-        let published = meta.published();
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<InstalledProvider, PackageError> {
+        let published = meta.published_hashes();
         let (id, store) = (meta.id, self.store.clone());
-        let package = on_blocking_pool(move || UnpackedPackage::examine(id, dir)).await;
-        let package = package.map_err(PackageFailure::Unpacked)?;
-        let (package, staged) = on_blocking_pool(move || {
+        let package = run_blocking(move || UnpackedPackage::open(id, dir)).await;
+        let package = package.map_err(PackageError::Unpacked)?;
+        let (package, staged) = run_blocking(move || {
             let staged = store.stage_unpacked(&package);
             staged.map(|staged| (package, staged))
         })
         .await?;
         let h1 = package.h1().clone();
-        let found = package.matches_any(prior.locked().unwrap_or_default());
-        prior.check(found, std::slice::from_ref(&h1), &staged)?;
-        on_blocking_pool(move || staged.place()).await?;
-        Ok(Placed {
+        let lock_match = package.matches_any(locked_hashes.hashes().unwrap_or_default());
+        locked_hashes.check(lock_match, std::slice::from_ref(&h1), &staged)?;
+        run_blocking(move || staged.install()).await?;
+        Ok(InstalledProvider {
             verdict: Verdict::Unauthenticated,
             size: None,
             archive_hashes: Vec::new(),
@@ -160,34 +165,34 @@ impl Installer<'_> {
 /// Adds the package to the cache, if there is one, and stages it from there. If the cache's disk
 /// fails, this stages the package from the archive and also returns the error.
 fn stage(
-    store: &InstallStore,
-    obtained: Obtained,
-) -> Result<(VerifiedPackage, InstalledPackage, Option<CacheError>), CacheError> {
-    let mut file = obtained.file;
-    let staged = match &obtained.entry {
-        None => store.stage(&obtained.package).map(|staged| (staged, None)),
+    store: &ProvidersDir,
+    acquired: AcquiredPackage,
+) -> Result<(VerifiedPackage, StagedPackage, Option<CacheError>), CacheError> {
+    let mut file = acquired.file;
+    let staged = match &acquired.entry {
+        None => store.stage(&acquired.package).map(|staged| (staged, None)),
         Some(entry) => {
-            let (package, published) = (&obtained.package, &obtained.published);
-            stage_by_cache(store, entry, package, published, &mut file)
+            let (package, published) = (&acquired.package, &acquired.published);
+            stage_via_cache(store, entry, package, published, &mut file)
         }
     };
     // In any case: what the cache did not take is no longer needed.
     if let Some(file) = file {
         file.discard();
     }
-    let (staged, trouble) = staged?;
-    Ok((obtained.package, staged, trouble))
+    let (staged, cache_error) = staged?;
+    Ok((acquired.package, staged, cache_error))
 }
 
-fn stage_by_cache(
-    store: &InstallStore,
+fn stage_via_cache(
+    store: &ProvidersDir,
     entry: &Arc<CacheEntry>,
     package: &VerifiedPackage,
-    published: &Published,
+    published: &PublishedHashes,
     file: &mut Option<TempFile>,
-) -> Result<(InstalledPackage, Option<CacheError>), CacheError> {
+) -> Result<(StagedPackage, Option<CacheError>), CacheError> {
     let had_file = file.is_some();
-    match entry.put(package, published, file) {
+    match entry.insert(package, published, file) {
         Ok(cached) => Ok((store.stage_cached(package, cached, Arc::clone(entry))?, None)),
         Err(error) if error.is_about_disk() && had_file == file.is_some() => {
             Ok((store.stage(package)?, Some(error)))

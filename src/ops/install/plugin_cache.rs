@@ -2,23 +2,23 @@
 //! adds packages that it had to download. If the cache cannot be written, packages are installed as
 //! if there were none.
 
-use crate::disk::when_free;
+use crate::disk::poll_until_ready;
 use crate::document::{PackageId, Verdict};
 use crate::hash::{HashScheme, PackageHash};
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::packages::cached::warn;
-use crate::ops::packages::prior::Prior;
-use crate::ops::{Fetcher, PackageFailure};
+use crate::ops::blocking::run_blocking;
+use crate::ops::packages::cached::warn_cache_unusable;
+use crate::ops::packages::prior::LockedHashes;
+use crate::ops::{PackageError, ProviderFetcher};
 use crate::store::{
-    CacheError, EntryLock, InstallStore, InstalledPackage, PackageCache, PluginCache,
-    UnlockedEntries,
+    CacheError, PackageCache, PluginCache, PluginCacheLock, ProvidersDir, StagedPackage,
+    UnlockedEntryPolicy,
 };
 
 /// The name of the cache in warnings.
-const NAME: &str = "plugin cache";
+const CACHE_NAME: &str = "plugin cache";
 
 /// A package that is installed as a link into the plugin cache.
-pub(in crate::ops) struct Linked {
+pub(in crate::ops) struct LinkedPackage {
     /// Hash of its files.
     pub(in crate::ops) h1: PackageHash,
     /// `None` if the lock file proves the package.
@@ -28,38 +28,38 @@ pub(in crate::ops) struct Linked {
 /// Links package `id` in `store` to its entry in `cache`, if the tools would use that entry: either
 /// the lock file has the hash of its files, or it has no hashes and the user accepts any entry
 /// (facts/providers 9.8). Makes no requests.
-pub(in crate::ops) async fn link_usable(
+pub(in crate::ops) async fn link_if_usable(
     cache: Option<&PluginCache>,
-    store: &InstallStore,
+    store: &ProvidersDir,
     id: &PackageId,
-    prior: Prior<'_>,
-    fetcher: &Fetcher<'_>,
-) -> Result<Option<Linked>, PackageFailure> {
+    locked_hashes: LockedHashes<'_>,
+    fetcher: &ProviderFetcher<'_>,
+) -> Result<Option<LinkedPackage>, PackageError> {
     let Some(cache) = cache else {
         return Ok(None);
     };
-    let Some(wanted) = Wanted::of(prior, cache) else {
+    let Some(filter) = EntryFilter::for_locked_hashes(locked_hashes, cache) else {
         return Ok(None);
     };
     // A matching hash proves that the entry is complete. Otherwise the lock does.
-    let lock = match wanted {
-        Wanted::OneOf(_) => None,
-        Wanted::Any => match locked(cache, id).await {
+    let lock = match filter {
+        EntryFilter::OneOf(_) => None,
+        EntryFilter::Any => match lock_entry(cache, id).await {
             Ok(lock) => Some(lock),
             Err(error) => {
-                warn(NAME, &error);
+                warn_cache_unusable(CACHE_NAME, &error);
                 return Ok(None);
             }
         },
     };
     let (cache, store, package) = (cache.clone(), store.clone(), id.clone());
-    let packages = fetcher.cache.cloned();
-    let linked = on_blocking_pool(move || {
+    let package_cache = fetcher.cache.cloned();
+    let linked = run_blocking(move || {
         let _lock = lock;
-        wanted.linked(&cache, &store, &package, packages.as_ref())
+        filter.link_if_match(&cache, &store, &package, package_cache.as_ref())
     })
     .await?;
-    if let Some(Linked { verdict: Some(_), .. }) = linked {
+    if let Some(LinkedPackage { verdict: Some(_), .. }) = linked {
         tracing::warn!(
             "{id} is used from the plugin cache without verification, as \
              `plugin_cache_may_break_dependency_lock_file` allows; the lock file gets no hashes for other \
@@ -71,88 +71,90 @@ pub(in crate::ops) async fn link_usable(
 
 /// Installs a package: into `cache`, with a link to it in `store`, or directly into `store` if
 /// there is no plugin cache.
-pub(in crate::ops) async fn place(
+pub(in crate::ops) async fn install(
     cache: Option<&PluginCache>,
-    store: &InstallStore,
+    store: &ProvidersDir,
     id: &PackageId,
-    package: InstalledPackage,
-    fetcher: &Fetcher<'_>,
-) -> Result<(), PackageFailure> {
+    package: StagedPackage,
+    fetcher: &ProviderFetcher<'_>,
+) -> Result<(), PackageError> {
     let Some(cache) = cache else {
-        on_blocking_pool(move || package.place()).await?;
+        run_blocking(move || package.install()).await?;
         return Ok(());
     };
-    let lock = locked(cache, id).await;
+    let lock = lock_entry(cache, id).await;
     let (cache, store, id) = (cache.clone(), store.clone(), id.clone());
-    let packages = fetcher.cache.cloned();
-    let trouble = on_blocking_pool(move || {
-        let filled =
-            lock.and_then(|lock| cache.fill(&id, &package, packages.as_ref()).map(|()| lock));
-        match filled {
+    let package_cache = fetcher.cache.cloned();
+    let cache_error = run_blocking(move || {
+        let inserted = lock
+            .and_then(|lock| cache.insert(&id, &package, package_cache.as_ref()).map(|()| lock));
+        match inserted {
             Ok(_lock) => cache.link(&id, package.h1(), &store).map(|()| None),
-            Err(trouble) => package.place().map(|()| Some(trouble)),
+            Err(cache_error) => package.install().map(|()| Some(cache_error)),
         }
     })
     .await?;
-    if let Some(trouble) = trouble {
-        warn(NAME, &trouble);
+    if let Some(cache_error) = cache_error {
+        warn_cache_unusable(CACHE_NAME, &cache_error);
     }
     Ok(())
 }
 
 /// Which entries can be used.
-enum Wanted {
+enum EntryFilter {
     /// Those whose files have one of these hashes.
     OneOf(Vec<PackageHash>),
     /// All that contain a plugin.
     Any,
 }
 
-impl Wanted {
-    fn of(prior: Prior<'_>, cache: &PluginCache) -> Option<Self> {
+impl EntryFilter {
+    fn for_locked_hashes(locked_hashes: LockedHashes<'_>, cache: &PluginCache) -> Option<Self> {
         let is_known = |hash: &PackageHash| hash.scheme() != HashScheme::Other;
-        let may_be_any = cache.unlocked_entries() == UnlockedEntries::Accepted;
-        match prior {
-            Prior::Locked(locked) | Prior::Required(locked) if locked.iter().any(is_known) => {
+        let accepts_any = cache.unlocked_policy() == UnlockedEntryPolicy::Accept;
+        match locked_hashes {
+            LockedHashes::Locked(locked) | LockedHashes::Required(locked)
+                if locked.iter().any(is_known) =>
+            {
                 Some(Self::OneOf(locked.to_vec()))
             }
-            Prior::Free | Prior::Locked(_) => may_be_any.then_some(Self::Any),
+            LockedHashes::Unlocked | LockedHashes::Locked(_) => accepts_any.then_some(Self::Any),
             // With `--locked`, a locked hash has to match.
-            Prior::Required(_) => None,
+            LockedHashes::Required(_) => None,
         }
     }
 
     /// Links to the entry of package `id` if it can be used.
-    fn linked(
+    fn link_if_match(
         &self,
         cache: &PluginCache,
-        store: &InstallStore,
+        store: &ProvidersDir,
         id: &PackageId,
-        packages: Option<&PackageCache>,
-    ) -> Result<Option<Linked>, CacheError> {
-        let Some(h1) = cache.hash(id, packages) else {
+        package_cache: Option<&PackageCache>,
+    ) -> Result<Option<LinkedPackage>, CacheError> {
+        let Some(h1) = cache.hash(id, package_cache) else {
             return Ok(None);
         };
-        let (will_do, verdict) = match self {
+        let (is_usable, verdict) = match self {
             Self::OneOf(locked) => (locked.contains(&h1), None),
             Self::Any => (cache.has_plugin(id), Some(Verdict::Unauthenticated)),
         };
-        if !will_do {
+        if !is_usable {
             return Ok(None);
         }
         cache.link(id, &h1, store)?;
         tracing::info!("linked {id} to the plugin cache");
-        Ok(Some(Linked { h1, verdict }))
+        Ok(Some(LinkedPackage { h1, verdict }))
     }
 }
 
 /// Locks the entry of package `id`, and waits while another process fills it.
-async fn locked(cache: &PluginCache, id: &PackageId) -> Result<EntryLock, CacheError> {
-    let look = || {
+async fn lock_entry(cache: &PluginCache, id: &PackageId) -> Result<PluginCacheLock, CacheError> {
+    let try_lock = || {
         let (cache, id) = (cache.clone(), id.clone());
         move || cache.try_lock(&id)
     };
-    let tell =
+    let on_wait =
         || tracing::warn!("waiting for another process that is adding {id} to the plugin cache");
-    when_free(look, tell).await
+    poll_until_ready(try_lock, on_wait).await
 }

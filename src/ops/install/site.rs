@@ -4,234 +4,240 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::address::{ProviderAddr, Tool};
-use crate::config::{OpenCall, RootModule};
+use crate::config::{RootModule, UnresolvedCall};
 use crate::document::{LOCK_FILE_NAME, PackageId, ProviderLock};
 use crate::failure::{CommandLine, Diagnostic, ExitCode, Hint, hint};
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::install::one::{Installer, Order, Placed};
-use crate::ops::install::plugin_cache::link_usable;
+use crate::ops::blocking::run_blocking;
+use crate::ops::install::one::{InstallJob, InstalledProvider, ProviderInstaller};
+use crate::ops::install::plugin_cache::link_if_usable;
 use crate::ops::modules::install::InstalledModules;
-use crate::ops::packages::ahead::Contents;
-use crate::ops::packages::obtain::Obtainer;
-use crate::ops::packages::pipeline::Slot;
-use crate::ops::packages::prior::Prior;
-use crate::ops::roots::account::{RootAccount, Terms};
-use crate::ops::roots::lock_file::settle;
-use crate::ops::roots::lock_hashes::{hashes_after_install, hashes_after_link, necessary_changes};
-use crate::ops::roots::requirements::{Completeness, requirements_of_tree, root_requirements};
+use crate::ops::packages::ahead::UnpackMode;
+use crate::ops::packages::obtain::CachedFetcher;
+use crate::ops::packages::pipeline::WorkerSlot;
+use crate::ops::packages::prior::LockedHashes;
+use crate::ops::roots::account::{RootOptions, RootState};
+use crate::ops::roots::lock_file::write_if_changed;
+use crate::ops::roots::lock_hashes::{hashes_after_install, hashes_after_link, required_changes};
+use crate::ops::roots::requirements::{Completeness, requirements_with_state, root_requirements};
 use crate::ops::{
-    Action, Effect, Fetcher, InstallTreeRequest, Kinds, LockMode, LockedVersions, PackageFailure,
-    PackageOutcome, Reporter, RootRequirements, SourcedRoot, Summary, Warnings,
+    Action, DependencyScope, InstallRequest, LockMode, PackageError, PackageOutcome,
+    ProviderFetcher, Reporter, RootContext, RootRequirements, Summary, UpgradePolicy, Warnings,
+    WriteMode,
 };
-use crate::store::{InstallStore, PackageCache, Siblings};
+use crate::store::{HardlinkPool, PackageCache, ProvidersDir};
 
 /// The verb for error messages.
 pub(in crate::ops) const VERB: &str = "install";
 
 /// A root module whose packages are being installed.
-pub(in crate::ops) struct Site<'a> {
-    pub(in crate::ops) account: RootAccount<'a>,
+pub(in crate::ops) struct RootInstall<'a> {
+    pub(in crate::ops) state: RootState<'a>,
     lock_mode: LockMode,
-    store: InstallStore,
+    store: ProvidersDir,
 }
 
 /// The result for a package, and its new lock.
-pub(in crate::ops) type Done = (PackageOutcome, Arc<ProviderLock>);
+pub(in crate::ops) type PackageResult = (PackageOutcome, Arc<ProviderLock>);
 
-impl<'a> Site<'a> {
+impl<'a> RootInstall<'a> {
     /// Reads the requirements and locks of `root`. `modules` are those that were installed for it.
     pub(in crate::ops) fn prepare(
-        root: &'a SourcedRoot<'a>,
-        request: &InstallTreeRequest<'_>,
+        root: &'a RootContext<'a>,
+        request: &InstallRequest<'_>,
         modules: Option<InstalledModules>,
-        siblings: Siblings,
+        hardlink_pool: HardlinkPool,
         reporter: &'a dyn Reporter,
     ) -> Result<Self, Diagnostic> {
         let module = &root.module;
         let mut results = Summary::default();
         let required = match modules {
-            None => requirements_of_installed(module)?,
+            None => read_installed_requirements(module)?,
             Some(InstalledModules { walk, outcomes }) => {
                 let has_failed = outcomes.iter().any(|outcome| outcome.error.is_some());
                 let completeness =
-                    if has_failed { Completeness::ModulesMissing } else { Completeness::Whole };
+                    if has_failed { Completeness::ModulesMissing } else { Completeness::Complete };
                 results.modules = outcomes;
-                requirements_of_tree(walk, completeness, module, Warnings::Show)?
+                requirements_with_state(walk, completeness, module, Warnings::Show)?
             }
         };
         let versions = match request.lock_mode {
-            LockMode::Upgrade => LockedVersions::Newest,
-            LockMode::Keep | LockMode::Locked => LockedVersions::Stay,
+            LockMode::Upgrade => UpgradePolicy::Upgrade,
+            LockMode::Keep | LockMode::Locked => UpgradePolicy::KeepLocked,
         };
-        let terms = Terms { verb: VERB, kinds: request.kinds, versions, reporter };
-        let mut account = RootAccount::open(root, terms, required, results)?;
-        let store = InstallStore::new(module.data_dir.join("providers")).with_siblings(siblings);
-        require_leftovers(&mut account, &store);
-        let overridden = leave_out_overridden(&mut account.required, root);
+        let options = RootOptions { verb: VERB, scope: request.scope, versions, reporter };
+        let mut state = RootState::open(root, options, required, results)?;
+        let store =
+            ProvidersDir::new(module.data_dir.join("providers")).with_hardlink_pool(hardlink_pool);
+        require_installed_providers(&mut state, &store);
+        let overridden = exclude_dev_overrides(&mut state.required, root);
         if request.lock_mode == LockMode::Locked {
-            refuse_changes(&account, &overridden)?;
+            ensure_lock_file_current(&state, &overridden)?;
         }
-        drop_unused_locks(&account, &overridden);
-        Ok(Self { account, lock_mode: request.lock_mode, store })
+        remove_unused_locks(&state, &overridden);
+        Ok(Self { state, lock_mode: request.lock_mode, store })
     }
 
     pub(in crate::ops) fn tool(&self) -> Tool {
-        self.account.tool()
+        self.state.tool()
     }
 
     /// The package, if the files that the lock file requires are installed, or if the tools' plugin
     /// cache has them.
-    pub(in crate::ops) async fn at_hand(
+    pub(in crate::ops) async fn find_installed(
         &self,
         id: &PackageId,
-        fetcher: &Fetcher<'_>,
-    ) -> Result<Option<Done>, PackageFailure> {
-        if let Some(lock) = self.kept_lock(id, fetcher.cache).await
+        fetcher: &ProviderFetcher<'_>,
+    ) -> Result<Option<PackageResult>, PackageError> {
+        if let Some(lock) = self.matching_lock(id, fetcher.cache).await
             && self.make_executable(id).await.is_ok()
         {
-            let outcome = PackageOutcome::done(id.clone(), Action::Kept, None, None);
+            let outcome = PackageOutcome::new(id.clone(), Action::Kept, None, None);
             return Ok(Some((outcome, lock)));
         }
-        let (cache, prior) = (self.account.root.plugin_cache, self.prior(id));
-        let Some(linked) = link_usable(cache, &self.store, id, prior, fetcher).await? else {
+        let (cache, locked_hashes) = (self.state.root.plugin_cache, self.locked_hashes(id));
+        let Some(linked) = link_if_usable(cache, &self.store, id, locked_hashes, fetcher).await?
+        else {
             return Ok(None);
         };
         self.make_executable(id).await?;
-        let hashes = hashes_after_link(self.account.prior_hashes(id), linked.h1);
-        let outcome = PackageOutcome::done(id.clone(), Action::Installed, linked.verdict, None);
-        Ok(Some((outcome, self.account.lock(id, hashes))))
+        let hashes = hashes_after_link(self.state.existing_hashes(id), linked.h1);
+        let outcome = PackageOutcome::new(id.clone(), Action::Installed, linked.verdict, None);
+        Ok(Some((outcome, self.state.new_lock(id, hashes))))
     }
 
     /// The lock of a package, if it has the hash of the installed files.
-    async fn kept_lock(
+    async fn matching_lock(
         &self,
         id: &PackageId,
         cache: Option<&PackageCache>,
     ) -> Option<Arc<ProviderLock>> {
-        let prior = self.account.prior_lock(id)?;
+        let existing = self.state.existing_lock(id)?;
         let (store, id, cache) = (self.store.clone(), id.clone(), cache.cloned());
         // An unreadable or broken directory is installed again, as if it were missing.
-        let hash =
-            on_blocking_pool(move || store.hash(&id, cache.as_ref()).unwrap_or(None)).await?;
-        prior.hashes.contains(&hash).then(|| prior.clone())
+        let hash = run_blocking(move || store.hash(&id, cache.as_ref()).unwrap_or(None)).await?;
+        existing.hashes.contains(&hash).then(|| existing.clone())
     }
 
     /// Files that did not come from an archive may lack the executable bit.
-    async fn make_executable(&self, id: &PackageId) -> Result<(), PackageFailure> {
+    async fn make_executable(&self, id: &PackageId) -> Result<(), PackageError> {
         let (store, id) = (self.store.clone(), id.clone());
-        Ok(on_blocking_pool(move || store.make_executable(&id)).await?)
+        Ok(run_blocking(move || store.make_executable(&id)).await?)
     }
 
     /// Collects what is needed to install a package.
-    pub(in crate::ops) async fn order(
+    pub(in crate::ops) async fn prepare_job(
         &self,
-        fetcher: &Fetcher<'_>,
+        fetcher: &ProviderFetcher<'_>,
         id: &PackageId,
-    ) -> Result<Order, PackageFailure> {
+    ) -> Result<InstallJob, PackageError> {
         let installer = self.installer(fetcher);
-        installer.prepare(id.clone(), self.prior(id)).await
+        installer.prepare(id.clone(), self.locked_hashes(id)).await
     }
 
     /// Installs a package, replacing what is in its place.
     pub(in crate::ops) async fn install(
         &self,
-        fetcher: &Fetcher<'_>,
-        order: Order,
-        slot: &Slot,
-    ) -> Result<Done, PackageFailure> {
-        let id = order.id.clone();
+        fetcher: &ProviderFetcher<'_>,
+        job: InstallJob,
+        slot: &WorkerSlot,
+    ) -> Result<PackageResult, PackageError> {
+        let id = job.id.clone();
         let installer = self.installer(fetcher);
-        let placed = installer.install(order, self.prior(&id), slot).await?;
+        let installed = installer.install(job, self.locked_hashes(&id), slot).await?;
         self.make_executable(&id).await?;
-        Ok(self.done(id, placed))
+        Ok(self.package_result(id, installed))
     }
 
     /// Installs a package without any request, if the lock file and the cache prove it.
-    pub(in crate::ops) async fn install_recalled(
+    pub(in crate::ops) async fn install_from_cache(
         &self,
-        fetcher: &Fetcher<'_>,
+        fetcher: &ProviderFetcher<'_>,
         id: &PackageId,
-    ) -> Result<Option<Done>, PackageFailure> {
+    ) -> Result<Option<PackageResult>, PackageError> {
         let installer = self.installer(fetcher);
-        let placed = installer.install_recalled(id, self.prior(id)).await?;
-        Ok(placed.map(|placed| self.done(id.clone(), placed)))
+        let installed = installer.install_from_cache(id, self.locked_hashes(id)).await?;
+        Ok(installed.map(|installed| self.package_result(id.clone(), installed)))
     }
 
-    fn installer<'i>(&'i self, fetcher: &'i Fetcher<'i>) -> Installer<'i> {
-        Installer {
-            obtainer: Obtainer {
-                source: self.account.root.source,
+    fn installer<'i>(&'i self, fetcher: &'i ProviderFetcher<'i>) -> ProviderInstaller<'i> {
+        ProviderInstaller {
+            cached_fetcher: CachedFetcher {
+                source: self.state.root.source,
                 fetcher,
-                contents: Contents::Files,
+                unpack_mode: UnpackMode::Files,
             },
             store: &self.store,
-            plugin_cache: self.account.root.plugin_cache,
+            plugin_cache: self.state.root.plugin_cache,
         }
     }
 
-    fn prior(&self, id: &PackageId) -> Prior<'_> {
-        let hashes = self.account.prior_hashes(id);
-        match (self.lock_mode, self.account.prior_lock(id)) {
-            (LockMode::Locked, _) => Prior::Required(hashes),
-            (LockMode::Keep | LockMode::Upgrade, Some(_)) => Prior::Locked(hashes),
-            (LockMode::Keep | LockMode::Upgrade, None) => Prior::Free,
+    fn locked_hashes(&self, id: &PackageId) -> LockedHashes<'_> {
+        let hashes = self.state.existing_hashes(id);
+        match (self.lock_mode, self.state.existing_lock(id)) {
+            (LockMode::Locked, _) => LockedHashes::Required(hashes),
+            (LockMode::Keep | LockMode::Upgrade, Some(_)) => LockedHashes::Locked(hashes),
+            (LockMode::Keep | LockMode::Upgrade, None) => LockedHashes::Unlocked,
         }
     }
 
-    fn done(&self, id: PackageId, placed: Placed) -> Done {
+    fn package_result(&self, id: PackageId, installed: InstalledProvider) -> PackageResult {
         let hashes = hashes_after_install(
             self.tool(),
-            self.account.prior_hashes(&id),
-            placed.h1,
-            &placed.published,
-            &placed.archive_hashes,
+            self.state.existing_hashes(&id),
+            installed.h1,
+            &installed.published,
+            &installed.archive_hashes,
         );
-        let lock = self.account.lock(&id, hashes);
-        let (verdict, size) = (Some(placed.verdict), placed.size);
-        let outcome = PackageOutcome::done(id, Action::Installed, verdict, size);
+        let lock = self.state.new_lock(&id, hashes);
+        let (verdict, size) = (Some(installed.verdict), installed.size);
+        let outcome = PackageOutcome::new(id, Action::Installed, verdict, size);
         (outcome, lock)
     }
 
     /// Records the result for an expected package, and writes the lock file after the last one.
-    pub(in crate::ops) async fn enter(&self, id: &PackageId, result: Result<Done, Diagnostic>) {
+    pub(in crate::ops) async fn record(
+        &self,
+        id: &PackageId,
+        result: Result<PackageResult, Diagnostic>,
+    ) {
         match result {
-            Ok((outcome, lock)) => self.account.enter(outcome, Some(lock)),
-            Err(error) => self.account.enter_failure(id, error),
+            Ok((outcome, lock)) => self.state.record(outcome, Some(lock)),
+            Err(error) => self.state.record_failure(id, error),
         }
-        self.close_if_complete().await;
+        self.finish_if_complete().await;
     }
 
     /// Writes the lock file if all packages are installed and a selection changed.
-    pub(in crate::ops) async fn close_if_complete(&self) {
-        let Some(new) = self.account.take_locks() else {
+    pub(in crate::ops) async fn finish_if_complete(&self) {
+        let Some(new) = self.state.take_locks() else {
             return;
         };
-        let is_left_alone =
-            self.lock_mode == LockMode::Locked || self.account.terms.kinds == Kinds::Modules;
-        let is_outdated = !is_left_alone && self.account.on_disk.is_outdated_by(&new);
+        let is_read_only = self.lock_mode == LockMode::Locked
+            || self.state.options.scope == DependencyScope::Modules;
+        let is_outdated = !is_read_only && self.state.locks_on_disk.is_outdated_by(&new);
         let text = is_outdated.then(|| new.render(self.tool()));
-        let (store, path) = (self.store.clone(), self.account.required.lock_path.clone());
+        let (store, path) = (self.store.clone(), self.state.required.lock_path.clone());
         let write = move || {
-            store.remove_doubles()?;
-            text.map(|text| settle(&path, &text, Effect::Write)).transpose()
+            store.remove_ambiguous_dirs()?;
+            text.map(|text| write_if_changed(&path, &text, WriteMode::Write)).transpose()
         };
-        match on_blocking_pool(write).await {
+        match run_blocking(write).await {
             Ok(None) => {}
-            Ok(Some(_)) => self.account.compare_platforms(&new),
-            Err(error) => self.account.fail(error.into()),
+            Ok(Some(_)) => self.state.detect_lost_platforms(&new),
+            Err(error) => self.state.fail(error.into()),
         }
     }
 }
 
 /// A state or module that was not read can require any locked provider. So those that may be
 /// installed are checked like required ones.
-fn require_leftovers(account: &mut RootAccount<'_>, store: &InstallStore) {
-    if account.required.is_complete || account.terms.kinds == Kinds::Modules {
+fn require_installed_providers(state: &mut RootState<'_>, store: &ProvidersDir) {
+    if state.required.is_complete || state.options.scope == DependencyScope::Modules {
         return;
     }
-    for (addr, lock) in &account.old.providers {
-        if store.may_hold(addr) {
-            let required = account.required.requirements.entry(addr.clone());
+    for (addr, lock) in &state.old_locks.providers {
+        if store.may_contain(addr) {
+            let required = state.required.requirements.entry(addr.clone());
             required.or_insert_with(|| lock.constraints.clone());
         }
     }
@@ -239,12 +245,12 @@ fn require_leftovers(account: &mut RootAccount<'_>, store: &InstallStore) {
 
 /// Removes providers under development from the requirements (facts/providers 9.6), with a warning
 /// for each.
-fn leave_out_overridden(
+fn exclude_dev_overrides(
     required: &mut RootRequirements,
-    root: &SourcedRoot<'_>,
+    root: &RootContext<'_>,
 ) -> BTreeSet<ProviderAddr> {
     let mut overridden = BTreeSet::new();
-    for (addr, dir) in root.overridden {
+    for (addr, dir) in root.dev_overrides {
         if required.requirements.remove(addr).is_some() {
             tracing::warn!(
                 "`{addr}` is not installed: `dev_overrides` in the CLI configuration points to `{}`",
@@ -258,21 +264,21 @@ fn leave_out_overridden(
 
 /// Under `--locked`, only the lock file selects versions, so a mismatch is found without any
 /// request.
-fn refuse_changes(
-    account: &RootAccount<'_>,
+fn ensure_lock_file_current(
+    state: &RootState<'_>,
     overridden: &BTreeSet<ProviderAddr>,
 ) -> Result<(), Diagnostic> {
-    let mut on_disk = account.on_disk.clone();
+    let mut on_disk = state.locks_on_disk.clone();
     on_disk.providers.retain(|addr, _| !overridden.contains(addr));
-    let (changes, outdated) = necessary_changes(&on_disk, &account.required);
+    let (changes, outdated) = required_changes(&on_disk, &state.required);
     if changes.is_empty() {
         return Ok(());
     }
     let outdated: Vec<String> =
-        outdated.into_iter().map(|addr| addr.for_display(account.tool())).collect();
-    let mut of_state = account.required.of_state.iter();
+        outdated.into_iter().map(|addr| addr.for_display(state.tool())).collect();
+    let mut state_only = state.required.state_only.iter();
     let is_for_state =
-        of_state.any(|addr| !on_disk.providers.contains_key(addr) && !overridden.contains(addr));
+        state_only.any(|addr| !on_disk.providers.contains_key(addr) && !overridden.contains(addr));
     let changes = changes.join("; ");
     let message =
         format!("the lock file `{LOCK_FILE_NAME}` does not match the configuration: {changes}");
@@ -298,9 +304,9 @@ fn lock_hint(outdated: Vec<String>, is_for_state: bool) -> Hint {
 }
 
 /// The requirements of `root` and its installed modules, with a warning for each other module.
-fn requirements_of_installed(root: &RootModule) -> Result<RootRequirements, Diagnostic> {
+fn read_installed_requirements(root: &RootModule) -> Result<RootRequirements, Diagnostic> {
     let required = root_requirements(root, Warnings::Show)?;
-    for OpenCall { key, source, place, .. } in &required.not_installed {
+    for UnresolvedCall { key, source, location: place, .. } in &required.not_installed {
         tracing::warn!(
             "module `{key}` from `{}` is not installed, so providers that only it requires are left out ({place})",
             source.redacted()
@@ -311,9 +317,9 @@ fn requirements_of_installed(root: &RootModule) -> Result<RootRequirements, Diag
 
 /// Removes the locks that this run replaces, and those of providers that are not required. Keeps
 /// those of providers under development, and those that an unread module may require.
-fn drop_unused_locks(account: &RootAccount<'_>, overridden: &BTreeSet<ProviderAddr>) {
-    let RootRequirements { requirements, is_complete, .. } = &account.required;
-    account.retain_locks(|addr| {
+fn remove_unused_locks(state: &RootState<'_>, overridden: &BTreeSet<ProviderAddr>) {
+    let RootRequirements { requirements, is_complete, .. } = &state.required;
+    state.retain_locks(|addr| {
         overridden.contains(addr) || !(*is_complete || requirements.contains_key(addr))
     });
 }

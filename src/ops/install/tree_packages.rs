@@ -15,59 +15,59 @@ use tokio::sync::{OnceCell, Semaphore};
 use crate::address::Tool;
 use crate::document::PackageId;
 use crate::failure::Diagnostic;
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::install::one::Order;
-use crate::ops::install::site::{Done, Site, VERB};
-use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
+use crate::ops::blocking::run_blocking;
+use crate::ops::install::one::InstallJob;
+use crate::ops::install::site::{PackageResult, RootInstall, VERB};
+use crate::ops::packages::pipeline::{Prepared, WorkerSlot, run_largest_first};
 use crate::ops::results::outcome::package_error;
 use crate::ops::spans::package_span;
-use crate::ops::{Fetcher, PackageFailure};
+use crate::ops::{PackageError, ProviderFetcher};
 use crate::store::PackageCache;
 
 /// The packages, each with the root modules that need it, in their order.
-pub(in crate::ops) type Needs<'a> = BTreeMap<PackageId, Vec<&'a Site<'a>>>;
+pub(in crate::ops) type InstallResolution<'a> = BTreeMap<PackageId, Vec<&'a RootInstall<'a>>>;
 
-/// Installs all packages in the root modules `sites`, `jobs` at a time.
+/// Installs all packages in the root modules `roots`, `jobs` at a time.
 pub(in crate::ops) async fn install_packages<'a>(
-    sites: &[&'a Site<'a>],
-    needs: Needs<'a>,
-    fetcher: &Fetcher<'_>,
+    roots: &[&'a RootInstall<'a>],
+    resolution: InstallResolution<'a>,
+    fetcher: &ProviderFetcher<'_>,
     jobs: usize,
 ) {
-    fetcher.reporter.planned(needs.values().map(Vec::len).sum());
-    let with_packages = sites.iter().filter(|site| site.account.expects_packages());
+    fetcher.reporter.on_plan(resolution.values().map(Vec::len).sum());
+    let with_packages = roots.iter().filter(|root| root.state.has_pending_packages());
     let data_dirs =
-        with_packages.map(|site| site.account.root.module.data_dir.unchecked().to_owned());
-    let work = Work {
+        with_packages.map(|root| root.state.root.module.data_dir.unchecked().to_owned());
+    let run = InstallRun {
         fetcher,
-        checks: Semaphore::new(jobs),
-        own_cache: OnceCell::new(),
-        own_cache_dirs: data_dirs.collect(),
+        check_permits: Semaphore::new(jobs),
+        temp_cache: OnceCell::new(),
+        temp_cache_dirs: data_dirs.collect(),
     };
-    let prepare = |(id, sites)| work.prepare(id, sites);
-    let install = |needed, slot| work.install(needed, slot);
-    heaviest_first(needs, jobs, |(id, _)| package_span(id), prepare, install).await;
+    let prepare = |(id, roots)| run.prepare(id, roots);
+    let install = |package, slot| run.install(package, slot);
+    run_largest_first(resolution, jobs, |(id, _)| package_span(id), prepare, install).await;
 }
 
 /// A package that is missing in some root modules.
-struct Needed<'a> {
+struct MissingPackage<'a> {
     id: PackageId,
-    missing: Vec<&'a Site<'a>>,
+    missing: Vec<&'a RootInstall<'a>>,
     /// What is known about the package, for the first of them.
-    order: Result<Order, PackageFailure>,
+    job: Result<InstallJob, PackageError>,
 }
 
 /// Why a package could not be obtained, by tool. It may still succeed for a root module of another
 /// tool.
 #[derive(Default)]
-struct Failures(BTreeMap<Tool, Diagnostic>);
+struct FailuresByTool(BTreeMap<Tool, Diagnostic>);
 
-impl Failures {
+impl FailuresByTool {
     /// Returns the error for a failure, and records it if the other root modules would fail, too.
-    fn note(&mut self, tool: Tool, id: &PackageId, failure: PackageFailure) -> Diagnostic {
-        let is_about_package = failure.is_about_package();
+    fn record(&mut self, tool: Tool, id: &PackageId, failure: PackageError) -> Diagnostic {
+        let is_package_error = failure.is_package_error();
         let error = package_error(VERB, id, failure);
-        if is_about_package {
+        if is_package_error {
             self.0.insert(tool, error.clone());
         }
         error
@@ -75,119 +75,120 @@ impl Failures {
 }
 
 /// What the work on all packages shares.
-struct Work<'a> {
-    fetcher: &'a Fetcher<'a>,
+struct InstallRun<'a> {
+    fetcher: &'a ProviderFetcher<'a>,
     /// Limits how many installed packages are checked at once.
-    checks: Semaphore,
+    check_permits: Semaphore,
     /// A cache for this run only.
-    own_cache: OnceCell<Option<PackageCache>>,
+    temp_cache: OnceCell<Option<PackageCache>>,
     /// Directories where it can be created.
-    own_cache_dirs: Vec<PathBuf>,
+    temp_cache_dirs: Vec<PathBuf>,
 }
 
-impl Work<'_> {
+impl InstallRun<'_> {
     /// Checks where the package is already installed, and asks the source about it if it is missing
     /// anywhere.
     async fn prepare<'s>(
         &self,
         id: PackageId,
-        sites: Vec<&'s Site<'s>>,
-    ) -> Prepared<Needed<'s>, ()> {
-        let checks = sites.into_iter().map(|site| self.at_hand(site, &id));
+        roots: Vec<&'s RootInstall<'s>>,
+    ) -> Prepared<MissingPackage<'s>, ()> {
+        let checks = roots.into_iter().map(|root| self.find_installed(root, &id));
         let mut missing = Vec::new();
-        for (site, found) in join_all(checks).await {
-            match found.map_err(|failure| package_error(VERB, &id, failure)) {
-                Ok(None) => missing.push(site),
-                Ok(Some(done)) => site.enter(&id, Ok(done)).await,
-                Err(error) => site.enter(&id, Err(error)).await,
+        for (root, installed) in join_all(checks).await {
+            match installed.map_err(|failure| package_error(VERB, &id, failure)) {
+                Ok(None) => missing.push(root),
+                Ok(Some(done)) => root.record(&id, Ok(done)).await,
+                Err(error) => root.record(&id, Err(error)).await,
             }
         }
         let Some(first) = missing.first() else {
             return Prepared::Done(());
         };
-        let order = first.order(self.fetcher, &id).await;
-        let meta = order.as_ref().ok().and_then(|order| order.meta.as_ref());
+        let job = first.prepare_job(self.fetcher, &id).await;
+        let meta = job.as_ref().ok().and_then(|job| job.meta.as_ref());
         Prepared::Work {
-            weight: meta.map_or(0, |meta| self.fetcher.weight(meta)),
-            work: Needed { id, missing, order },
+            size: meta.map_or(0, |meta| self.fetcher.estimated_size(meta)),
+            work: MissingPackage { id, missing, job },
         }
     }
 
     /// The root module, and the package if it is already installed or available without a download.
-    async fn at_hand<'s>(
+    async fn find_installed<'s>(
         &self,
-        site: &'s Site<'s>,
+        root: &'s RootInstall<'s>,
         id: &PackageId,
-    ) -> (&'s Site<'s>, Result<Option<Done>, PackageFailure>) {
-        let _permit = self.checks.acquire().await;
-        (site, site.at_hand(id, self.fetcher).await)
+    ) -> (&'s RootInstall<'s>, Result<Option<PackageResult>, PackageError>) {
+        let _permit = self.check_permits.acquire().await;
+        (root, root.find_installed(id, self.fetcher).await)
     }
 
     /// Obtains the package and installs it wherever it is missing.
-    async fn install(&self, needed: Needed<'_>, slot: Slot) {
-        let fetcher = Fetcher {
-            cache: self.cache_for(needed.missing.len()).await,
+    async fn install(&self, package: MissingPackage<'_>, slot: WorkerSlot) {
+        let fetcher = ProviderFetcher {
+            cache: self.cache_for(package.missing.len()).await,
             sizes: self.fetcher.sizes.clone(),
             signers: self.fetcher.signers.clone(),
             ..*self.fetcher
         };
-        let id = needed.id;
-        let mut order = Some(needed.order);
-        let mut failures = Failures::default();
-        for site in needed.missing {
-            let result = if let Some(earlier) = failures.0.get(&site.tool()) {
-                recall(site, &fetcher, &id, earlier).await
+        let id = package.id;
+        let mut job = Some(package.job);
+        let mut failures = FailuresByTool::default();
+        for root in package.missing {
+            let result = if let Some(earlier_error) = failures.0.get(&root.tool()) {
+                install_from_cache(root, &fetcher, &id, earlier_error).await
             } else {
-                let installed = install(site, &fetcher, &id, order.take(), &slot).await;
-                installed.map_err(|failure| failures.note(site.tool(), &id, failure))
+                let installed = install_in_root(root, &fetcher, &id, job.take(), &slot).await;
+                installed.map_err(|failure| failures.record(root.tool(), &id, failure))
             };
-            site.enter(&id, result).await;
+            root.record(&id, result).await;
         }
     }
 
-    /// The cache for a package that is missing in `places` root modules.
-    async fn cache_for(&self, places: usize) -> Option<&PackageCache> {
-        if self.fetcher.cache.is_some() || places < 2 {
+    /// The cache for a package that is missing in `root_count` root modules.
+    async fn cache_for(&self, root_count: usize) -> Option<&PackageCache> {
+        if self.fetcher.cache.is_some() || root_count < 2 {
             return self.fetcher.cache;
         }
-        let dirs = self.own_cache_dirs.clone();
-        let make = || on_blocking_pool(move || cache_in_one_of(&dirs));
-        self.own_cache.get_or_init(make).await.as_ref()
+        let dirs = self.temp_cache_dirs.clone();
+        let make = || run_blocking(move || create_temp_cache(&dirs));
+        self.temp_cache.get_or_init(make).await.as_ref()
     }
 }
 
 /// Creates a cache in the first directory where that is possible. From there, files can be linked
 /// to their places. The next run looks for partial downloads in the same order.
-fn cache_in_one_of(dirs: &[PathBuf]) -> Option<PackageCache> {
+fn create_temp_cache(dirs: &[PathBuf]) -> Option<PackageCache> {
     dirs.iter().find_map(|dir| {
-        let made = PackageCache::temporary_in(dir);
-        made.inspect_err(|error| tracing::info!("cannot create a temporary package cache: {error}"))
+        let created = PackageCache::temporary_in(dir);
+        created
+            .inspect_err(|error| tracing::info!("cannot create a temporary package cache: {error}"))
             .ok()
     })
 }
 
-async fn install(
-    site: &Site<'_>,
-    fetcher: &Fetcher<'_>,
+async fn install_in_root(
+    root: &RootInstall<'_>,
+    fetcher: &ProviderFetcher<'_>,
     id: &PackageId,
-    order: Option<Result<Order, PackageFailure>>,
-    slot: &Slot,
-) -> Result<Done, PackageFailure> {
-    let order = match order {
-        Some(order) => order?,
-        None => site.order(fetcher, id).await?,
+    job: Option<Result<InstallJob, PackageError>>,
+    slot: &WorkerSlot,
+) -> Result<PackageResult, PackageError> {
+    let job = match job {
+        Some(job) => job?,
+        None => root.prepare_job(fetcher, id).await?,
     };
-    site.install(fetcher, order, slot).await
+    root.install(fetcher, job, slot).await
 }
 
 /// Uses what the lock file and the cache prove, without repeating a request that failed before.
-async fn recall(
-    site: &Site<'_>,
-    fetcher: &Fetcher<'_>,
+async fn install_from_cache(
+    root: &RootInstall<'_>,
+    fetcher: &ProviderFetcher<'_>,
     id: &PackageId,
-    earlier: &Diagnostic,
-) -> Result<Done, Diagnostic> {
-    let recalled = site.install_recalled(fetcher, id).await;
-    let recalled = recalled.map_err(|failure| package_error(VERB, id, failure))?;
-    recalled.ok_or_else(|| earlier.clone())
+    earlier_error: &Diagnostic,
+) -> Result<PackageResult, Diagnostic> {
+    let cached = root.install_from_cache(fetcher, id).await;
+    let cached = cached.map_err(|failure| package_error(VERB, id, failure))?;
+    cached.ok_or_else(|| earlier_error.clone())
 }

@@ -4,24 +4,26 @@ use std::path::Path;
 
 use crate::address::Tool;
 use crate::disk::{RootedPath, TempDir};
-use crate::document::{PackageId, Published, Verdict};
+use crate::document::{PackageId, PublishedHashes, Verdict};
 use crate::hash::PackageHash;
-use crate::ops::blocking::{on_blocking_pool, prove};
-use crate::ops::packages::cached::usable;
-use crate::ops::packages::obtain::{Obtained, Obtainer};
-use crate::ops::packages::pipeline::Slot;
-use crate::ops::packages::prior::Prior;
-use crate::ops::{PackageFailure, Stage};
-use crate::package::{Enforcement, Expectation, KnownContents, UnpackedPackage, VerifiedPackage};
+use crate::ops::blocking::{run_blocking, run_cpu_bound};
+use crate::ops::packages::cached::tolerate_cache_error;
+use crate::ops::packages::obtain::{AcquiredPackage, CachedFetcher};
+use crate::ops::packages::pipeline::WorkerSlot;
+use crate::ops::packages::prior::LockedHashes;
+use crate::ops::{PackageError, Stage};
+use crate::package::{
+    ContentHashes, GpgEnforcement, PackageExpectation, UnpackedPackage, VerifiedPackage,
+};
 use crate::source::{PackageLocation, PackageMeta};
 use crate::store::CacheError;
 
 /// Determines the hashes of packages.
 #[derive(Clone, Copy)]
-pub(in crate::ops) struct Hasher<'a> {
-    pub(in crate::ops) obtainer: Obtainer<'a>,
+pub(in crate::ops) struct PackageHasher<'a> {
+    pub(in crate::ops) cached_fetcher: CachedFetcher<'a>,
     /// Directory for packages that no cache stores.
-    pub(in crate::ops) temporary: &'a Path,
+    pub(in crate::ops) temp_dir: &'a Path,
 }
 
 /// What a lock file may contain for a package.
@@ -34,7 +36,7 @@ pub(in crate::ops) struct HashedPackage {
     /// The known hashes of its archive.
     pub(in crate::ops) archive: Vec<PackageHash>,
     /// The hashes that were published with it.
-    pub(in crate::ops) published: Published,
+    pub(in crate::ops) published: PublishedHashes,
 }
 
 impl HashedPackage {
@@ -45,105 +47,105 @@ impl HashedPackage {
 }
 
 /// What is known about a package before it is downloaded.
-pub(in crate::ops) enum LookedUp {
+pub(in crate::ops) enum HashLookup {
     /// Everything that a lock file needs.
     Known(HashedPackage),
     Unknown(PackageMeta),
 }
 
-impl Hasher<'_> {
+impl PackageHasher<'_> {
     /// Takes the hashes from the cache, if a `locked` hash proves the cached package. Otherwise
     /// asks the source.
-    pub(in crate::ops) async fn look_up(
+    pub(in crate::ops) async fn lookup(
         &self,
         tool: Tool,
         id: &PackageId,
         locked: &[PackageHash],
-    ) -> Result<LookedUp, PackageFailure> {
-        if let Some(hashed) = self.cached(id, locked).await? {
-            return Ok(LookedUp::Known(hashed));
+    ) -> Result<HashLookup, PackageError> {
+        if let Some(hashed) = self.lookup_cached(id, locked).await? {
+            return Ok(HashLookup::Known(hashed));
         }
-        let meta = self.obtainer.source.package_meta(id).await?;
-        match self.vouched(tool, &meta)? {
-            Some(hashed) => self.if_old_enough(&meta, hashed).map(LookedUp::Known),
-            None => Ok(LookedUp::Unknown(meta)),
+        let meta = self.cached_fetcher.source.package_meta(id).await?;
+        match self.trusted_registry_hashes(tool, &meta)? {
+            Some(hashed) => self.check_min_age(&meta, hashed).map(HashLookup::Known),
+            None => Ok(HashLookup::Unknown(meta)),
         }
     }
 
     /// The hashes of the cached package that a `locked` hash matches. Makes no requests.
-    pub(in crate::ops) async fn cached(
+    pub(in crate::ops) async fn lookup_cached(
         &self,
         id: &PackageId,
         locked: &[PackageHash],
-    ) -> Result<Option<HashedPackage>, PackageFailure> {
-        match self.obtainer.recalled(id, Prior::Locked(locked)).await? {
-            Some(obtained) => self.of_archive(obtained).await.map(Some),
+    ) -> Result<Option<HashedPackage>, PackageError> {
+        match self.cached_fetcher.lookup(id, LockedHashes::Locked(locked)).await? {
+            Some(acquired) => self.hash_archive(acquired).await.map(Some),
             None => Ok(None),
         }
     }
 
-    /// Like [`Self::hash_of_any_age`], but an archive must have the minimum age.
+    /// Like [`Self::hash_ignoring_age`], but an archive must have the minimum age.
     pub(in crate::ops) async fn hash(
         &self,
         meta: PackageMeta,
-        slot: &Slot,
-    ) -> Result<HashedPackage, PackageFailure> {
-        let hashed = self.hash_of_any_age(&meta, slot).await?;
-        if hashed.archive.is_empty() { Ok(hashed) } else { self.if_old_enough(&meta, hashed) }
+        slot: &WorkerSlot,
+    ) -> Result<HashedPackage, PackageError> {
+        let hashed = self.hash_ignoring_age(&meta, slot).await?;
+        if hashed.archive.is_empty() { Ok(hashed) } else { self.check_min_age(&meta, hashed) }
     }
 
     /// Hashes a package from the cache, or downloads it.
-    pub(in crate::ops) async fn hash_of_any_age(
+    pub(in crate::ops) async fn hash_ignoring_age(
         &self,
         meta: &PackageMeta,
-        slot: &Slot,
-    ) -> Result<HashedPackage, PackageFailure> {
+        slot: &WorkerSlot,
+    ) -> Result<HashedPackage, PackageError> {
         if let PackageLocation::Directory(dir) = &meta.location {
             let (id, dir) = (meta.id.clone(), dir.clone());
-            let package = on_blocking_pool(move || UnpackedPackage::examine(id, dir)).await;
-            let package = package.map_err(PackageFailure::Unpacked)?;
+            let package = run_blocking(move || UnpackedPackage::open(id, dir)).await;
+            let package = package.map_err(PackageError::Unpacked)?;
             return Ok(HashedPackage {
                 verdict: Verdict::Unauthenticated,
                 size: None,
                 h1: package.h1().clone(),
                 archive: Vec::new(),
-                published: meta.published(),
+                published: meta.published_hashes(),
             });
         }
         // For packages that no cache stores. They may be private.
-        let scratch = {
-            let temporary = RootedPath::new(self.temporary);
-            on_blocking_pool(move || TempDir::create_private_in(&temporary)).await?
+        let scratch_dir = {
+            let temp_dir = RootedPath::new(self.temp_dir);
+            run_blocking(move || TempDir::create_private_in(&temp_dir)).await?
         };
-        let target = scratch.path().join(meta.id.platform.to_string());
-        self.of_archive(self.obtainer.obtain(meta, &target, slot).await?).await
+        let target = scratch_dir.path().join(meta.id.platform.to_string());
+        self.hash_archive(self.cached_fetcher.fetch(meta, &target, slot).await?).await
     }
 
-    fn if_old_enough(
+    fn check_min_age(
         &self,
         meta: &PackageMeta,
         hashed: HashedPackage,
-    ) -> Result<HashedPackage, PackageFailure> {
+    ) -> Result<HashedPackage, PackageError> {
         let contents: Vec<_> = hashed.hashes().cloned().collect();
-        self.obtainer.source.policy().check_package(meta, &contents)?;
+        self.cached_fetcher.source.policy().check_package(meta, &contents)?;
         Ok(hashed)
     }
 
     /// Hashes that OpenTofu locks without comparing them, so that no download is needed: those that
     /// its own registry reports (facts/providers 3.11), if they agree with the signed document.
-    fn vouched(
+    fn trusted_registry_hashes(
         &self,
         tool: Tool,
         meta: &PackageMeta,
-    ) -> Result<Option<HashedPackage>, PackageFailure> {
-        let fetcher = self.obtainer.fetcher;
-        let (Tool::Tofu, Enforcement::Usual, Some(h1), Expectation::Registry(registry)) =
-            (tool, fetcher.enforcement, meta.vouched_h1(), meta.expectation())
+    ) -> Result<Option<HashedPackage>, PackageError> {
+        let fetcher = self.cached_fetcher.fetcher;
+        let (Tool::Tofu, GpgEnforcement::Lenient, Some(h1), PackageExpectation::Registry(registry)) =
+            (tool, fetcher.enforcement, meta.reported_h1(), meta.expectation())
         else {
             return Ok(None);
         };
         let verdict = registry.verdict()?;
-        fetcher.require_verdict(&meta.id, &verdict)?;
+        fetcher.enforce_verdict(&meta.id, &verdict)?;
         tracing::info!(
             "{} is not downloaded, because its registry vouches for its hashes",
             meta.id
@@ -153,47 +155,48 @@ impl Hasher<'_> {
             size: meta.size,
             h1: h1.clone(),
             archive: vec![PackageHash::zh(registry.announced)],
-            published: fetcher.lockable(&meta.id, meta.published()),
+            published: fetcher.lockable_hashes(&meta.id, meta.published_hashes()),
         }))
     }
 
-    async fn of_archive(&self, obtained: Obtained) -> Result<HashedPackage, PackageFailure> {
-        let fetcher = self.obtainer.fetcher;
+    async fn hash_archive(&self, acquired: AcquiredPackage) -> Result<HashedPackage, PackageError> {
+        let fetcher = self.cached_fetcher.fetcher;
         let reporter = fetcher.reporter;
-        reporter.stage(obtained.package.id(), Stage::Proving);
-        let published = obtained.published.clone();
-        let (package, contents, trouble) = prove(move || contents(obtained)).await?;
-        if let Some(trouble) = trouble {
-            usable::<()>(Err(trouble))?;
+        reporter.stage(acquired.package.id(), Stage::Verifying);
+        let published = acquired.published.clone();
+        let (package, contents, cache_error) =
+            run_cpu_bound(move || inspect_and_cache(acquired)).await?;
+        if let Some(cache_error) = cache_error {
+            tolerate_cache_error::<()>(Err(cache_error))?;
         }
         Ok(HashedPackage {
             verdict: package.verdict().clone(),
             size: Some(package.size()),
             h1: contents.h1_directory,
             archive: package.hashes(),
-            published: fetcher.lockable(package.id(), published),
+            published: fetcher.lockable_hashes(package.id(), published),
         })
     }
 }
 
 /// The hashes of an archive's contents, which the cache stores. If the cache's disk fails, this
 /// also returns that error.
-fn contents(
-    obtained: Obtained,
-) -> Result<(VerifiedPackage, KnownContents, Option<CacheError>), PackageFailure> {
-    let Obtained { package, published, mut file, entry, owner: _ } = obtained;
+fn inspect_and_cache(
+    acquired: AcquiredPackage,
+) -> Result<(VerifiedPackage, ContentHashes, Option<CacheError>), PackageError> {
+    let AcquiredPackage { package, published, mut file, entry, owner: _ } = acquired;
     let had_file = file.is_some();
-    let kept = entry.map(|entry| entry.keep(&package, &published, &mut file));
-    let (contents, trouble) = match kept {
+    let inserted = entry.map(|entry| entry.insert_archive(&package, &published, &mut file));
+    let (contents, cache_error) = match inserted {
         Some(Ok(contents)) => (contents, None),
         Some(Err(error)) if error.is_about_disk() && had_file == file.is_some() => {
-            (package.known_or_inspected()?, Some(error))
+            (package.content_hashes_or_inspect()?, Some(error))
         }
         Some(Err(error)) => return Err(error.into()),
-        None => (package.known_or_inspected()?, None),
+        None => (package.content_hashes_or_inspect()?, None),
     };
     if let Some(file) = file {
         file.discard();
     }
-    Ok((package, contents, trouble))
+    Ok((package, contents, cache_error))
 }

@@ -6,23 +6,24 @@ use crate::ops::ModuleOutcome;
 
 /// Which module calls `lock --upgrade` selects again.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ModuleName {
+pub enum ModuleSelector {
     /// The key of a call, e.g. `vpc.subnets`. Includes the modules that it calls.
     Call(String),
     /// The address of a module in a registry, with its host.
     Address(String),
 }
 
-impl ModuleName {
+impl ModuleSelector {
     /// Parses the address of a call as the tools print it, e.g. `module.vpc.module.subnets`.
-    pub fn of_call(text: &str) -> Option<Self> {
+    pub fn parse_call(text: &str) -> Option<Self> {
         let key = text.strip_prefix("module.")?;
         Some(Self::Call(key.replace(".module.", ".")))
     }
 
-    /// Whether `names` include one of the calls. Without names, all modules are meant.
-    pub(in crate::ops) fn concern(names: &[Self], calls: &[ModuleOutcome]) -> bool {
-        names.is_empty() || names.iter().any(|name| calls.iter().any(|it| name.matches_call(it)))
+    /// Whether `selectors` include one of the calls. Without names, all modules are meant.
+    pub(in crate::ops) fn any_matches(selectors: &[Self], calls: &[ModuleOutcome]) -> bool {
+        selectors.is_empty()
+            || selectors.iter().any(|name| calls.iter().any(|it| name.matches_call(it)))
     }
 
     pub(in crate::ops) fn matches_call(&self, call: &ModuleOutcome) -> bool {
@@ -40,7 +41,7 @@ impl ModuleName {
     }
 }
 
-impl fmt::Display for ModuleName {
+impl fmt::Display for ModuleSelector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Call(key) => write!(f, "module.{}", key.replace('.', ".module.")),
@@ -54,18 +55,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_cover_calls_and_what_is_below_them() {
+    fn selector_matches_a_call_and_its_descendants() {
         let source = "h.example/acme/vpc/aws//a";
         for (name, expected) in [
-            (ModuleName::of_call("module.vpc"), true),
-            (ModuleName::of_call("module.vpc.module.subnets"), true),
-            (ModuleName::of_call("module.vp"), false),
-            (ModuleName::of_call("module.subnets"), false),
-            (Some(ModuleName::Address("h.example/acme/vpc/aws".to_owned())), true),
-            (Some(ModuleName::Address("h.example/acme/vpc/aw".to_owned())), false),
+            (ModuleSelector::parse_call("module.vpc"), true),
+            (ModuleSelector::parse_call("module.vpc.module.subnets"), true),
+            (ModuleSelector::parse_call("module.vp"), false),
+            (ModuleSelector::parse_call("module.subnets"), false),
+            (Some(ModuleSelector::Address("h.example/acme/vpc/aws".to_owned())), true),
+            (Some(ModuleSelector::Address("h.example/acme/vpc/aw".to_owned())), false),
         ] {
             assert_eq!(name.as_ref().unwrap().matches("vpc.subnets", source), expected, "{name:?}");
         }
-        assert_eq!(ModuleName::of_call("acme/vpc/aws"), None);
+        assert_eq!(ModuleSelector::parse_call("acme/vpc/aws"), None);
     }
 }

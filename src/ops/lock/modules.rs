@@ -15,43 +15,45 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use crate::config::{ModuleFailure, ModuleWalk, OpenCall};
+use crate::config::{ModuleCallError, ModuleWalk, UnresolvedCall};
 use crate::disk;
 use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleLock};
 use crate::failure::{Diagnostic, hint};
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::lock::module_changes::changes;
-use crate::ops::lock::module_name::ModuleName;
-use crate::ops::lock::tree::{LockTreeRequest, VERB};
+use crate::ops::blocking::run_blocking;
+use crate::ops::lock::module_changes::diff_module_locks;
+use crate::ops::lock::module_name::ModuleSelector;
+use crate::ops::lock::tree::{LockRequest, VERB};
 use crate::ops::modules::binding::{
-    locked_for, module_lock_differs, read_module_lock, tells_package,
+    find_lock_entry, module_lock_differs, pins_package, read_module_lock,
 };
-use crate::ops::modules::follow::{Follower, Resolved, Wanted, follow, get_each};
+use crate::ops::modules::follow::{
+    ModuleJob, ModuleVisitor, ResolvedModuleJob, fetch_each, visit_modules,
+};
 use crate::ops::modules::install::start_walk;
-use crate::ops::modules::mismatch::{Received, check_directory, check_received};
-use crate::ops::modules::packages::{ModulePackages, Obtained};
-use crate::ops::modules::scratch::Scratch;
-use crate::ops::roots::lock_file::{Settled, settle};
+use crate::ops::modules::mismatch::{DownloadedModule, check_directory, check_downloaded};
+use crate::ops::modules::packages::{CachedModuleFetcher, FetchedModulePackage};
+use crate::ops::modules::scratch::ScratchDir;
+use crate::ops::roots::lock_file::{WriteOutcome, write_if_changed};
 use crate::ops::roots::requirements::Completeness;
 use crate::ops::{
-    Action, Effect, Fetcher, Kinds, LockedVersions, ModuleInstallError, ModuleOrigins,
-    ModuleOutcome, Reporter, SourcedRoot,
+    Action, DependencyScope, ModuleInstallError, ModuleOutcome, ModuleResolver, ProviderFetcher,
+    Reporter, RootContext, UpgradePolicy, WriteMode,
 };
 use crate::package::ModuleHashes;
 
 /// Locks the modules of all root modules in a run.
 pub(in crate::ops) struct ModuleLocker<'l> {
-    versions: LockedVersions,
+    versions: UpgradePolicy,
     /// With `--upgrade`, only these; all if empty.
-    only: &'l [ModuleName],
-    effect: Effect,
-    kinds: Kinds,
+    only: &'l [ModuleSelector],
+    write_mode: WriteMode,
+    scope: DependencyScope,
     /// Otherwise modules are only read.
     locks_modules: bool,
     jobs: usize,
     /// For each tool's origins.
-    packages: Vec<ModulePackages<'l>>,
-    scratch: Scratch,
+    fetchers: Vec<CachedModuleFetcher<'l>>,
+    scratch: ScratchDir,
     /// The verb for error messages.
     verb: &'static str,
     /// Whether a lock entry fails if its package is not available under `--offline`.
@@ -60,7 +62,7 @@ pub(in crate::ops) struct ModuleLocker<'l> {
 }
 
 /// The modules of a root module, as far as they were available.
-pub(in crate::ops) struct LockedTree {
+pub(in crate::ops) struct LockedModules {
     pub(in crate::ops) walk: ModuleWalk,
     pub(in crate::ops) completeness: Completeness,
     /// One entry for each call of a module that is not local.
@@ -74,7 +76,7 @@ pub(in crate::ops) struct LockedTree {
 }
 
 /// A package that was read.
-struct Read {
+struct HashedModule {
     /// The directory of the module, as the walk expects it.
     dir: String,
     package: PathBuf,
@@ -83,22 +85,25 @@ struct Read {
 }
 
 impl<'l> ModuleLocker<'l> {
-    pub(in crate::ops) fn new(request: &'l LockTreeRequest<'_>, fetcher: &'l Fetcher<'_>) -> Self {
-        let mut packages: Vec<ModulePackages<'l>> = Vec::new();
+    pub(in crate::ops) fn new(
+        request: &'l LockRequest<'_>,
+        fetcher: &'l ProviderFetcher<'_>,
+    ) -> Self {
+        let mut fetchers: Vec<CachedModuleFetcher<'l>> = Vec::new();
         for root in &request.roots {
-            if packages_of(&packages, root.modules).is_none() {
-                packages.push(ModulePackages::new(root.modules, fetcher.cache));
+            if find_fetcher(&fetchers, root.module_resolver).is_none() {
+                fetchers.push(CachedModuleFetcher::new(root.module_resolver, fetcher.cache));
             }
         }
         Self {
             versions: request.versions,
             only: &request.only_modules,
-            effect: request.effect,
-            kinds: request.kinds,
+            write_mode: request.write_mode,
+            scope: request.scope,
             locks_modules: request.locks_modules(),
             jobs: request.jobs,
-            packages,
-            scratch: Scratch::new(&request.temporary),
+            fetchers,
+            scratch: ScratchDir::new(&request.temp_dir),
             verb: VERB,
             is_strict: false,
             reporter: fetcher.reporter,
@@ -113,161 +118,170 @@ impl<'l> ModuleLocker<'l> {
     /// Locks the modules of `root`; `None` if only providers are locked.
     pub(in crate::ops) async fn lock(
         &self,
-        root: &SourcedRoot<'_>,
-    ) -> Result<Option<LockedTree>, Diagnostic> {
-        let Some(packages) = packages_of(&self.packages, root.modules) else {
+        root: &RootContext<'_>,
+    ) -> Result<Option<LockedModules>, Diagnostic> {
+        let Some(module_fetcher) = find_fetcher(&self.fetchers, root.module_resolver) else {
             return Ok(None);
         };
-        if self.kinds == Kinds::Providers {
+        if self.scope == DependencyScope::Providers {
             return Ok(None);
         }
         let module = &root.module;
         let old = read_module_lock(module)?;
         let had_lock = old.is_some();
-        let mut site = Site {
+        let mut root_locker = RootModuleLocker {
             locker: self,
-            packages,
+            module_fetcher,
             old: old.unwrap_or_default(),
             new: ModuleLock::default(),
-            tree: LockedTree {
+            tree: LockedModules {
                 walk: start_walk(module)?,
-                completeness: Completeness::Whole,
+                completeness: Completeness::Complete,
                 outcomes: Vec::new(),
                 mismatches: BTreeMap::new(),
                 failure: None,
                 is_written: false,
             },
         };
-        follow(&mut site, packages.origins(), packages.offline_versions(), self.jobs).await;
-        self.scratch.hide_in(&mut site.tree.walk);
-        if !self.locks_modules || !ModuleName::concern(self.only, &site.tree.outcomes) {
-            site.tree.outcomes.retain(|it| it.error.is_some());
-            return Ok(Some(site.tree));
+        visit_modules(
+            &mut root_locker,
+            module_fetcher.resolver(),
+            module_fetcher.offline_versions(),
+            self.jobs,
+        )
+        .await;
+        self.scratch.redact_paths(&mut root_locker.tree.walk);
+        if !self.locks_modules
+            || !ModuleSelector::any_matches(self.only, &root_locker.tree.outcomes)
+        {
+            root_locker.tree.outcomes.retain(|it| it.error.is_some());
+            return Ok(Some(root_locker.tree));
         }
-        Ok(Some(site.finish(module.dir.join(MODULE_LOCK_NAME), had_lock).await))
+        Ok(Some(root_locker.finish(module.dir.join(MODULE_LOCK_NAME), had_lock).await))
     }
 
     /// Writes or compares the module lock.
-    async fn settle(
+    async fn write_if_changed(
         &self,
         path: PathBuf,
         old: &ModuleLock,
         new: &ModuleLock,
-    ) -> Result<Settled, Diagnostic> {
-        let (text, effect) = (new.render(), self.effect);
-        match on_blocking_pool(move || settle(&path, &text, effect)).await? {
-            settled @ (Settled::Same | Settled::Written) => Ok(settled),
-            Settled::Differs => {
+    ) -> Result<WriteOutcome, Diagnostic> {
+        let (text, write_mode) = (new.render(), self.write_mode);
+        match run_blocking(move || write_if_changed(&path, &text, write_mode)).await? {
+            outcome @ (WriteOutcome::Unchanged | WriteOutcome::Written) => Ok(outcome),
+            WriteOutcome::WouldChange => {
                 let hint = hint!(
                     "run ",
                     retry["lock"],
                     " with the same arguments but without `--check`, then commit the file"
                 );
-                Err(module_lock_differs(&changes(old, new)).hint(hint))
+                Err(module_lock_differs(&diff_module_locks(old, new)).hint(hint))
             }
         }
     }
 
     /// Obtains the package of a call, the locked one if it is available, and hashes its files.
-    async fn package(
+    async fn fetch_and_hash(
         &self,
-        packages: &ModulePackages<'_>,
-        resolved: &Resolved,
-    ) -> Result<(Obtained, ModuleHashes), ModuleInstallError> {
-        let obtained = packages.obtain(resolved, &self.scratch.place().await?).await?;
-        let hash = obtained.received.hash().await?.clone();
-        Ok((obtained, hash))
+        module_fetcher: &CachedModuleFetcher<'_>,
+        resolved: &ResolvedModuleJob,
+    ) -> Result<(FetchedModulePackage, ModuleHashes), ModuleInstallError> {
+        let fetched = module_fetcher.fetch(resolved, &self.scratch.next_path().await?).await?;
+        let hash = fetched.downloaded.hash().await?.clone();
+        Ok((fetched, hash))
     }
 
     /// Whether the call keeps its lock entry if that still matches.
-    fn keeps_lock(&self, call: &OpenCall) -> bool {
-        let is_named =
+    fn keeps_lock(&self, call: &UnresolvedCall) -> bool {
+        let is_selected =
             || self.only.iter().any(|name| name.matches(&call.key, &call.source.redacted()));
         let is_restricted = !self.locks_modules || !self.only.is_empty();
-        self.versions == LockedVersions::Stay || (is_restricted && !is_named())
+        self.versions == UpgradePolicy::KeepLocked || (is_restricted && !is_selected())
     }
 }
 
 /// The packages from these origins.
-fn packages_of<'p, 'l>(
-    packages: &'p [ModulePackages<'l>],
-    origins: &ModuleOrigins,
-) -> Option<&'p ModulePackages<'l>> {
-    packages.iter().find(|it| std::ptr::eq(it.origins(), origins))
+fn find_fetcher<'p, 'l>(
+    fetchers: &'p [CachedModuleFetcher<'l>],
+    resolver: &ModuleResolver,
+) -> Option<&'p CachedModuleFetcher<'l>> {
+    fetchers.iter().find(|it| std::ptr::eq(it.resolver(), resolver))
 }
 
 /// A root module whose modules are being locked.
-struct Site<'s, 'l> {
+struct RootModuleLocker<'s, 'l> {
     locker: &'s ModuleLocker<'l>,
-    packages: &'s ModulePackages<'l>,
+    module_fetcher: &'s CachedModuleFetcher<'l>,
     old: ModuleLock,
     new: ModuleLock,
-    tree: LockedTree,
+    tree: LockedModules,
 }
 
-impl Follower for Site<'_, '_> {
-    type Module = Read;
+impl ModuleVisitor for RootModuleLocker<'_, '_> {
+    type Module = HashedModule;
     type Error = ModuleInstallError;
 
-    async fn advance(&mut self) -> Option<Vec<Wanted>> {
+    async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
         let open = self.tree.walk.advance();
-        let wanted = open.into_iter().map(|call| {
-            let locked = locked_for(&self.old, &call);
+        let job = open.into_iter().map(|call| {
+            let locked = find_lock_entry(&self.old, &call);
             let previous = locked.and_then(|locked| locked.version.clone());
             let locked = locked.filter(|_| self.locker.keeps_lock(&call));
-            Wanted { previous, ..Wanted::of(call, locked.cloned()) }
+            ModuleJob { previous, ..ModuleJob::new(call, locked.cloned()) }
         });
-        Some(wanted.collect()).filter(|wanted: &Vec<_>| !wanted.is_empty())
+        Some(job.collect()).filter(|job: &Vec<_>| !job.is_empty())
     }
 
-    async fn obtain(
+    async fn fetch(
         &self,
-        calls: Vec<Resolved>,
-    ) -> Vec<(Wanted, Result<Read, ModuleInstallError>)> {
-        get_each(calls, self.locker.jobs, async |resolved| self.read(resolved).await).await
+        calls: Vec<ResolvedModuleJob>,
+    ) -> Vec<(ModuleJob, Result<HashedModule, ModuleInstallError>)> {
+        fetch_each(calls, self.locker.jobs, async |resolved| self.fetch_module(resolved).await)
+            .await
     }
 
-    async fn enter(&mut self, wanted: Wanted, result: Result<Read, ModuleInstallError>) {
-        let Wanted { mut call, locked, .. } = wanted;
-        call.place.file = self.locker.scratch.shown(&call.place.file).into();
+    async fn record(&mut self, job: ModuleJob, result: Result<HashedModule, ModuleInstallError>) {
+        let ModuleJob { mut call, locked, .. } = job;
+        call.location.file = self.locker.scratch.display_path(&call.location.file).into();
         match (result, locked) {
-            (Ok(Read { dir, package, locked }), _) => {
-                self.tree.walk.place(&call.key, Some(package), dir, locked.version.clone());
-                self.enter_lock(call, locked);
+            (Ok(HashedModule { dir, package, locked }), _) => {
+                self.tree.walk.resolve_call(&call.key, Some(package), dir, locked.version.clone());
+                self.record_lock(call, locked);
             }
             // Without network, a lock entry stays even though its package cannot be checked.
             (Err(error), Some(_)) if error.is_offline() && !self.locker.is_strict => {
-                self.give_up(&call);
-                self.warn_of_unread(&call);
-                self.keep(&call.key);
+                self.skip_call(&call);
+                self.warn_about_uncached(&call);
+                self.keep_entries(&call.key);
             }
             (Err(error), _) => {
-                self.give_up(&call);
-                let outcome = ModuleOutcome::of_call(&call, None, Action::Failed);
+                self.skip_call(&call);
+                let outcome = ModuleOutcome::for_call(&call, None, Action::Failed);
                 if let Some(mismatch) = error.mismatch() {
                     self.tree.mismatches.insert(outcome.key.clone(), mismatch.to_string());
                 }
-                let error = error.of_call(self.locker.verb, &call, self.packages.origins());
+                let error = error.of_call(self.locker.verb, &call, self.module_fetcher.resolver());
                 self.tree.outcomes.push(outcome.failed(error));
             }
         }
     }
 }
 
-impl Site<'_, '_> {
+impl RootModuleLocker<'_, '_> {
     /// Writes or compares the module lock, unless a module failed.
-    async fn finish(mut self, path: PathBuf, had_lock: bool) -> LockedTree {
-        let has_no_value = |failure: &ModuleFailure| failure.problem.is_of_value();
-        let is_whole = self.tree.outcomes.iter().all(|it| it.error.is_none())
-            && self.tree.walk.failures.iter().all(has_no_value);
-        if is_whole {
-            self.keep_unknown();
+    async fn finish(mut self, path: PathBuf, had_lock: bool) -> LockedModules {
+        let is_unevaluated = |failure: &ModuleCallError| failure.problem.is_evaluation_error();
+        let is_complete = self.tree.outcomes.iter().all(|it| it.error.is_none())
+            && self.tree.walk.failures.iter().all(is_unevaluated);
+        if is_complete {
+            self.keep_unevaluated();
             self.remove_uncalled();
         }
         self.tree.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
-        if is_whole && (had_lock || !self.new.calls.is_empty()) {
-            match self.locker.settle(path, &self.old, &self.new).await {
-                Ok(settled) => self.tree.is_written = settled == Settled::Written,
+        if is_complete && (had_lock || !self.new.calls.is_empty()) {
+            match self.locker.write_if_changed(path, &self.old, &self.new).await {
+                Ok(outcome) => self.tree.is_written = outcome == WriteOutcome::Written,
                 Err(error) => self.tree.failure = Some(error),
             }
         }
@@ -303,16 +317,18 @@ impl Site<'_, '_> {
         }
     }
 
-    fn give_up(&mut self, call: &OpenCall) {
-        self.tree.walk.give_up(&call.key);
+    fn skip_call(&mut self, call: &UnresolvedCall) {
+        self.tree.walk.skip_call(&call.key);
         self.tree.completeness = Completeness::ModulesMissing;
     }
 
-    fn warn_of_unread(&self, call: &OpenCall) {
-        let (key, source, place) = (&call.key, call.source.redacted(), &call.place);
-        let providers = match self.locker.kinds {
-            Kinds::Modules => "",
-            Kinds::All | Kinds::Providers => ", and providers that only it requires are left out",
+    fn warn_about_uncached(&self, call: &UnresolvedCall) {
+        let (key, source, place) = (&call.key, call.source.redacted(), &call.location);
+        let providers = match self.locker.scope {
+            DependencyScope::Modules => "",
+            DependencyScope::All | DependencyScope::Providers => {
+                ", and providers that only it requires are left out"
+            }
         };
         tracing::warn!(
             "module `{key}` from `{source}` is not in the package cache, so the locks of the modules that it calls are kept{providers} ({place})"
@@ -320,23 +336,24 @@ impl Site<'_, '_> {
     }
 
     /// Keeps the entries of a call and below it. Returns whether there are any.
-    fn keep(&mut self, key: &str) -> bool {
+    fn keep_entries(&mut self, key: &str) -> bool {
         let own = self.old.calls.get_key_value(key).into_iter();
-        let kept = own.chain(self.old.below(key));
+        let kept = own.chain(self.old.descendants(key));
         let kept: Vec<_> = kept.map(|(key, locked)| (key.clone(), locked.clone())).collect();
         let has_any = !kept.is_empty();
-        let outcomes = kept.iter().map(|(key, locked)| outcome(key, locked, Action::Kept));
+        let outcomes = kept.iter().map(|(key, locked)| module_outcome(key, locked, Action::Kept));
         self.tree.outcomes.extend(outcomes);
         self.new.calls.extend(kept);
         has_any
     }
 
     /// Keeps the entries of calls whose source or version cannot be evaluated.
-    fn keep_unknown(&mut self) {
+    fn keep_unevaluated(&mut self) {
         let failures = self.tree.walk.failures.iter();
-        let unknown: Vec<_> = failures.map(|it| (it.key.clone(), it.place.clone())).collect();
-        for (key, place) in unknown {
-            if self.keep(&key) {
+        let unevaluated: Vec<_> =
+            failures.map(|it| (it.key.clone(), it.location.clone())).collect();
+        for (key, place) in unevaluated {
+            if self.keep_entries(&key) {
                 self.locker.reporter.note(&format!(
                     "the locks of module `{key}` and of the modules that it calls are kept ({place})"
                 ));
@@ -346,67 +363,70 @@ impl Site<'_, '_> {
 
     /// Adds the entries that are no longer called to the outcomes.
     fn remove_uncalled(&mut self) {
-        let action = match self.locker.effect {
-            Effect::Write => Action::Removed,
-            Effect::Preview => Action::WouldRemove,
+        let action = match self.locker.write_mode {
+            WriteMode::Write => Action::Removed,
+            WriteMode::DryRun => Action::WouldRemove,
         };
         let old = self.old.calls.iter();
         let uncalled = old.filter(|(key, _)| !self.new.calls.contains_key(*key));
-        let outcomes = uncalled.map(|(key, locked)| outcome(key, locked, action));
+        let outcomes = uncalled.map(|(key, locked)| module_outcome(key, locked, action));
         self.tree.outcomes.extend(outcomes);
     }
 
     /// Reads the package of a call. If the call is locked, this has to be the locked one.
-    async fn read(&self, resolved: &Resolved) -> Result<Read, ModuleInstallError> {
-        let Wanted { call, locked, version, .. } = &resolved.wanted;
-        let (package, hashes) = self.locker.package(self.packages, resolved).await?;
-        let Obtained { received, subdir } = package;
-        let told = resolved.wanted.locked_package();
+    async fn fetch_module(
+        &self,
+        resolved: &ResolvedModuleJob,
+    ) -> Result<HashedModule, ModuleInstallError> {
+        let ModuleJob { call, locked, version, .. } = &resolved.job;
+        let (package, hashes) = self.locker.fetch_and_hash(self.module_fetcher, resolved).await?;
+        let FetchedModulePackage { downloaded, subdir } = package;
+        let pinned = resolved.job.locked_package();
         let locked = locked.as_ref().map(|locked| LockedModule {
             // Without an identity, only the hash can be compared.
-            identity: told.map_or(&received.identity, |told| &told.identity).clone(),
+            identity: pinned.map_or(&downloaded.identity, |pinned| &pinned.identity).clone(),
             ..locked.clone()
         });
         if let Some(locked) = &locked {
-            check_received(&received, &hashes, locked)?;
+            check_downloaded(&downloaded, &hashes, locked)?;
         }
-        let package = received.whole.clone();
-        let directory = on_blocking_pool(move || subdir.find(&package)).await?;
-        let dir = disk::with_slashes(&directory.under(&received.whole));
-        let package = received.whole.clone();
+        let package = downloaded.root_dir.clone();
+        let directory = run_blocking(move || subdir.find(&package)).await?;
+        let dir = disk::to_slash_string(&directory.to_path(&downloaded.root_dir));
+        let package = downloaded.root_dir.clone();
         if let Some(locked) = locked {
             check_directory(&locked, &directory)?;
-            return Ok(Read { dir, package, locked });
+            return Ok(HashedModule { dir, package, locked });
         }
         let new = LockedModule {
             source: call.source.redacted(),
             version: version.clone(),
-            identity: received.identity.clone(),
-            hash: hashes.for_package(&received.identity).clone(),
+            identity: downloaded.identity.clone(),
+            hash: hashes.for_package(&downloaded.identity).clone(),
             directory,
         };
         let old = self.old.calls.get(&call.key);
-        let old = old.filter(|old| tells_package(old, &call.source));
-        Ok(Read { dir, package, locked: as_locked(&received, &hashes, new, old) })
+        let old = old.filter(|old| pins_package(old, &call.source));
+        Ok(HashedModule { dir, package, locked: choose_lock_entry(&downloaded, &hashes, new, old) })
     }
 
     /// Enters the lock entry of a call.
-    fn enter_lock(&mut self, call: OpenCall, locked: LockedModule) {
+    fn record_lock(&mut self, call: UnresolvedCall, locked: LockedModule) {
         let is_kept = self.old.calls.get(&call.key) == Some(&locked);
-        let action = match (is_kept, self.locker.effect) {
+        let action = match (is_kept, self.locker.write_mode) {
             (true, _) => Action::Kept,
-            (false, Effect::Write) => Action::Locked,
-            (false, Effect::Preview) => Action::WouldLock,
+            (false, WriteMode::Write) => Action::Locked,
+            (false, WriteMode::DryRun) => Action::WouldLock,
         };
-        self.tree.outcomes.push(outcome(&call.key, &locked, action));
+        self.tree.outcomes.push(module_outcome(&call.key, &locked, action));
         self.new.calls.insert(call.key, locked);
     }
 }
 
 /// The new lock entry of a package. Behind a mirror this is the old entry, so that the lock keeps
 /// the publisher's package.
-fn as_locked(
-    received: &Received,
+fn choose_lock_entry(
+    downloaded: &DownloadedModule,
     hashes: &ModuleHashes,
     new: LockedModule,
     old: Option<&LockedModule>,
@@ -416,13 +436,13 @@ fn as_locked(
             if (&old.source, &old.version, &old.directory)
                 == (&new.source, &new.version, &new.directory) =>
         {
-            let fits = check_received(received, hashes, old);
-            fits.map_or(new, |()| old.clone())
+            let checked = check_downloaded(downloaded, hashes, old);
+            checked.map_or(new, |()| old.clone())
         }
         Some(_) | None => new,
     }
 }
 
-fn outcome(key: &str, locked: &LockedModule, action: Action) -> ModuleOutcome {
+fn module_outcome(key: &str, locked: &LockedModule, action: Action) -> ModuleOutcome {
     ModuleOutcome::new(key, &locked.source, locked.version.as_ref(), action)
 }

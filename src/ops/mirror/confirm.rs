@@ -12,45 +12,45 @@ use parking_lot::MutexGuard;
 use crate::address::ProviderAddr;
 use crate::document::PackageId;
 use crate::failure::{Classify, ExitCode};
-use crate::ops::PackageFailure;
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::mirror::run::{Run, offer, registry_sums};
+use crate::ops::PackageError;
+use crate::ops::blocking::run_blocking;
+use crate::ops::mirror::run::{MirrorRun, registry_sums, release_metadata};
 use crate::store::{KeptPackage, MirrorError, MirrorStore};
 
-impl Run<'_> {
+impl MirrorRun<'_> {
     /// Whether the registry names the same signer as the record of a kept package. It is asked if the
     /// package is doubted, or if the user's list does not have the provider yet, and about each key
     /// only until it has named it.
-    pub(super) async fn is_confirmed(&self, id: &PackageId) -> Result<bool, PackageFailure> {
+    pub(super) async fn is_confirmed(&self, id: &PackageId) -> Result<bool, PackageError> {
         let signers = &self.request.signers;
-        let is_unlisted =
-            signers.named.is_some() && self.store.rules().named.of(&id.addr).is_empty();
+        let is_unlisted = signers.named.is_some()
+            && self.store.trust_policy().named.fingerprints(&id.addr).is_empty();
         if !is_unlisted && !self.doubted().contains(id) {
             return Ok(true);
         }
-        let (proofs, asked) = (self.key_trust.proofs(self.store, &id.addr).await?, id.clone());
-        let signer = on_blocking_pool(move || proofs.signer_of(&asked)).await;
-        let learnt = self.key_trust.learnt_of(&id.addr);
+        let (verifier, asked) = (self.key_trust.verifier(self.store, &id.addr).await?, id.clone());
+        let signer = run_blocking(move || verifier.package_signer(&asked)).await;
+        let learnt = self.key_trust.recorded_signers(&id.addr);
         if signer.as_ref().is_some_and(|it| learnt.contains(it)) {
             return Ok(true);
         }
-        let meta = match self.offered(id).await {
+        let meta = match self.fetch_metadata(id).await {
             // A mirror also keeps what its registry has withdrawn.
             Err(failure) if failure.exit_code() == ExitCode::NotFound => return Ok(true),
             offered => offered?,
         };
         self.check_signer(&meta).await?;
-        self.learn(&meta);
-        let of_registry = registry_sums(&meta).map(|it| it.sealed.signer());
+        self.record_signer(&meta);
+        let of_registry = registry_sums(&meta).map(|it| it.verified.signer());
         // Another mirror cannot confirm a signer.
         Ok(of_registry.is_none_or(|it| it.map(|it| &it.fingerprint) == signer.as_ref()))
     }
 
     /// Whether the record of a kept package has what its registry says now (`--check`). Nothing signs the protocols
     /// or all parts of a key and a signature, but a change to them can make clients refuse the package.
-    pub(super) async fn is_record_current(&self, id: &PackageId) -> Result<bool, PackageFailure> {
-        let may_ask = self.is_checked() && !self.silent().contains(&id.addr);
-        if !may_ask || self.source.meta_at_hand(id).await.is_some() {
+    pub(super) async fn is_entry_current(&self, id: &PackageId) -> Result<bool, PackageError> {
+        let may_ask = self.is_checked() && !self.unresponsive().contains(&id.addr);
+        if !may_ask || self.source.local_package_meta(id).await.is_some() {
             return Ok(true);
         }
         let meta = match self.source.package_meta(id).await {
@@ -58,13 +58,13 @@ impl Run<'_> {
             // A mirror also keeps what its registry has withdrawn, and can be checked without a network.
             Err(error) => {
                 tracing::info!("cannot compare the record of {id} with its registry: {error}");
-                self.note_silence(id, &error);
+                self.mark_unresponsive(id, &error);
                 return Ok(true);
             }
         };
-        let proofs = self.key_trust.proofs(self.store, &id.addr).await?;
-        let (id, offer) = (id.clone(), offer(&meta));
-        Ok(on_blocking_pool(move || !offer.corrects(&id, &proofs)).await)
+        let verifier = self.key_trust.verifier(self.store, &id.addr).await?;
+        let (id, offer) = (id.clone(), release_metadata(&meta));
+        Ok(run_blocking(move || !offer.corrects(&id, &verifier)).await)
     }
 
     /// Whether the mirror from which this one is filled has no other package than the kept one, and no
@@ -73,49 +73,50 @@ impl Run<'_> {
         &self,
         id: &PackageId,
         kept: &KeptPackage,
-    ) -> Result<bool, PackageFailure> {
-        let Some(theirs) = self.source.meta_at_hand(id).await else {
+    ) -> Result<bool, PackageError> {
+        let Some(theirs) = self.source.local_package_meta(id).await else {
             return Ok(true);
         };
         if !kept.has_release && theirs.shasums().is_some() {
             return Ok(false);
         }
-        let (proofs, asked) = (self.key_trust.proofs(self.store, &id.addr).await?, id.clone());
-        let own = on_blocking_pool(move || proofs.digest_of(&asked).ok().flatten()).await;
-        Ok(own.is_none() || theirs.announced().is_none_or(|it| Some(it) == own))
+        let (verifier, asked) = (self.key_trust.verifier(self.store, &id.addr).await?, id.clone());
+        let own = run_blocking(move || verifier.expected_digest(&asked).ok().flatten()).await;
+        Ok(own.is_none() || theirs.announced_digest().is_none_or(|it| Some(it) == own))
     }
 
     /// Learns who signs a provider that is new to this machine, if the run has not fetched any package of
     /// it. Otherwise, the records in the mirror would only confirm each other.
     async fn ask_for_signer(&self, addr: &ProviderAddr, kept: &BTreeSet<PackageId>) {
-        let is_known = !self.store.rules().signers_of(addr).is_empty()
-            || !self.key_trust.learnt_of(addr).is_empty();
+        let is_known = !self.store.trust_policy().allowed_signers(addr).is_empty()
+            || !self.key_trust.recorded_signers(addr).is_empty();
         let Some(id) = kept.iter().rfind(|id| id.addr == *addr && !is_known) else { return };
         match self.source.package_meta(id).await {
-            Ok(meta) => self.learn(&meta),
+            Ok(meta) => self.record_signer(&meta),
             Err(error) => tracing::info!("cannot find out who signs `{addr}`: {error}"),
         }
     }
 
     /// The mirror with the rules for hidden packages that come back: they need a key that this machine
     /// knows, or else the one with which the source signs the package `asked`.
-    pub(super) async fn store_for_release(
+    pub(super) async fn store_for_restore(
         &self,
         addr: &ProviderAddr,
         asked: Option<&PackageId>,
     ) -> MirrorStore {
         let mut rules = self.key_trust.rules(self.store, addr).strict();
-        if let Some(id) = asked.filter(|_| rules.signers_of(addr).is_empty())
+        if let Some(id) = asked.filter(|_| rules.allowed_signers(addr).is_empty())
             && let Ok(meta) = self.source.package_meta(id).await
         {
-            let signer = meta.shasums().and_then(|it| it.sealed.signer());
-            rules = rules.accepting(addr, signer.map(|it| it.fingerprint.clone()).into_iter());
+            let signer = meta.shasums().and_then(|it| it.verified.signer());
+            rules =
+                rules.with_accepted_keys(addr, signer.map(|it| it.fingerprint.clone()).into_iter());
         }
-        self.store.clone().judged_by(rules.into())
+        self.store.clone().with_trust_policy(rules.into())
     }
 
     /// Finds the doubted packages of these providers, of which the run has `kept` some.
-    pub(super) async fn doubt(
+    pub(super) async fn find_unconfirmed(
         &self,
         providers: &BTreeSet<ProviderAddr>,
         kept: &BTreeSet<PackageId>,
@@ -133,14 +134,14 @@ impl Run<'_> {
     /// The packages of a provider that is new to this machine, if their signer is not one that the run
     /// has learned.
     async fn doubted_of(&self, addr: &ProviderAddr) -> Result<Vec<PackageId>, MirrorError> {
-        if !self.key_trust.is_doubtful(self.store, addr).await? {
+        if !self.key_trust.has_unconfirmed_signers(self.store, addr).await? {
             return Ok(Vec::new());
         }
-        let (learnt, store) = (self.key_trust.learnt_of(addr), self.store.clone());
-        let proofs = self.key_trust.proofs(self.store, addr).await?;
+        let (learnt, store) = (self.key_trust.recorded_signers(addr), self.store.clone());
+        let verifier = self.key_trust.verifier(self.store, addr).await?;
         let is_there = move |id: &PackageId| store.has_archive(id);
-        on_blocking_pool(move || {
-            Ok(proofs.signed_by_others(&learnt).into_iter().filter(is_there).collect())
+        run_blocking(move || {
+            Ok(verifier.signed_by_others(&learnt).into_iter().filter(is_there).collect())
         })
         .await
     }

@@ -5,78 +5,78 @@ use std::fmt::Display;
 use std::path::Path;
 
 use crate::document::{
-    Permission, Refusal, RefusedRelease, Ruling, Withheld, withheld_before, withheld_from_now_on,
-    withheld_sentences,
+    BlockReason, BlockedRelease, Rule, RuleAction, Yanked, describe_newly_yanked,
+    describe_restored, describe_yanked,
 };
 use crate::failure::{Diagnostic, ExitCode, hint};
 
 /// What is known of the versions of a provider or module.
-pub(in crate::ops) struct Known<V> {
+pub(in crate::ops) struct KnownVersions<V> {
     /// Those in the mirror.
     pub(in crate::ops) versions: BTreeSet<V>,
-    pub(in crate::ops) withheld: BTreeMap<V, Withheld>,
-    /// Versions that are hidden according to `withheld`, but not for all clients.
+    pub(in crate::ops) yanked: BTreeMap<V, Yanked>,
+    /// Versions that are hidden according to `yanked`, but not for all clients.
     pub(in crate::ops) shown: BTreeSet<V>,
     /// Denied versions that this run has met.
     pub(in crate::ops) met: BTreeSet<V>,
     /// What is denied in the mirror from which this one is filled.
-    pub(in crate::ops) elsewhere: BTreeMap<V, Withheld>,
+    pub(in crate::ops) elsewhere: BTreeMap<V, Yanked>,
     /// Versions that the views leave out, because they are incomplete or nothing proves them.
     pub(in crate::ops) unlisted: BTreeSet<V>,
 }
 
 /// What has to change for a provider or module.
 #[derive(Debug)]
-pub(in crate::ops) struct Decision<V> {
+pub(in crate::ops) struct YankDecision<V> {
     /// The notes to write.
-    pub(in crate::ops) withhold: BTreeMap<V, Withheld>,
+    pub(in crate::ops) yank: BTreeMap<V, Yanked>,
     /// The versions to make available again, and why they were withheld.
-    pub(in crate::ops) release: BTreeMap<V, Withheld>,
+    pub(in crate::ops) release: BTreeMap<V, Yanked>,
     /// The versions that clients see no longer.
-    pub(in crate::ops) hidden: BTreeMap<V, Withheld>,
+    pub(in crate::ops) hidden: BTreeMap<V, Yanked>,
     /// How many versions they still see.
     pub(in crate::ops) left: usize,
     /// The denied versions that were wanted.
-    pub(in crate::ops) refused: BTreeMap<V, Withheld>,
+    pub(in crate::ops) refused: BTreeMap<V, Yanked>,
     /// Whether the other mirror denies all versions that clients see. Then nothing is taken over.
     pub(in crate::ops) is_spared: bool,
 }
 
-impl<V: Clone + Ord> Known<V> {
+impl<V: Clone + Ord> KnownVersions<V> {
     /// Decides on all versions. `ruling` finds the block of the project file about one. Somebody may have
     /// changed the other mirror on its way, so it cannot hide all versions.
     pub(in crate::ops) fn decide<'r>(
         mut self,
-        wanted: &BTreeSet<V>,
-        ruling: impl Fn(&V) -> Option<&'r Ruling>,
-    ) -> Decision<V> {
-        let decision = self.decide_all(wanted, &ruling);
+        resolution: &BTreeSet<V>,
+        ruling: impl Fn(&V) -> Option<&'r Rule>,
+    ) -> YankDecision<V> {
+        let decision = self.decide_all(resolution, &ruling);
         if decision.left > 0 || self.elsewhere.is_empty() {
             return decision;
         }
         self.elsewhere.clear();
-        let own = self.decide_all(wanted, &ruling);
+        let own = self.decide_all(resolution, &ruling);
         let is_spared = own.left > 0 || own.hidden.len() < decision.hidden.len();
-        if is_spared { Decision { is_spared, ..own } } else { decision }
+        if is_spared { YankDecision { is_spared, ..own } } else { decision }
     }
 
     fn decide_all<'r>(
         &self,
-        wanted: &BTreeSet<V>,
-        ruling: &impl Fn(&V) -> Option<&'r Ruling>,
-    ) -> Decision<V> {
-        let mut decision = Decision {
-            withhold: BTreeMap::new(),
+        resolution: &BTreeSet<V>,
+        ruling: &impl Fn(&V) -> Option<&'r Rule>,
+    ) -> YankDecision<V> {
+        let mut decision = YankDecision {
+            yank: BTreeMap::new(),
             release: BTreeMap::new(),
             hidden: BTreeMap::new(),
             left: 0,
             refused: BTreeMap::new(),
             is_spared: false,
         };
-        let noted = self.withheld.keys().chain(self.elsewhere.keys());
+        let noted = self.yanked.keys().chain(self.elsewhere.keys());
         let all: BTreeSet<&V> = self.versions.iter().chain(noted).chain(&self.met).collect();
         for version in all {
-            let is_wanted = wanted.contains(version);
+            let is_wanted = resolution.contains(version);
             let after = self.reason(version, ruling(version), is_wanted);
             decision.add(self, version.clone(), after, is_wanted);
         }
@@ -85,35 +85,41 @@ impl<V: Clone + Ord> Known<V> {
 
     /// Why a version is withheld from now on. The project file decides, then the mirror from which this
     /// one is filled, then earlier runs.
-    fn reason(&self, version: &V, ruling: Option<&Ruling>, is_wanted: bool) -> Option<Withheld> {
-        let is_allowed = ruling.is_some_and(|it| it.permission == Permission::Allow);
+    fn reason(&self, version: &V, ruling: Option<&Rule>, is_wanted: bool) -> Option<Yanked> {
+        let is_allowed = ruling.is_some_and(|it| it.action == RuleAction::Allow);
         if let Some(ruling) = ruling.filter(|_| !is_allowed) {
-            return Some(Withheld::denied(ruling.reason.as_deref()));
+            return Some(Yanked::denied(ruling.reason.as_deref()));
         }
-        let before = self.withheld.get(version);
+        let before = self.yanked.get(version);
         match (before, self.elsewhere.get(version)) {
-            (Some(Withheld::Denied { .. }), _) if is_allowed => None,
-            (Some(Withheld::Denied { .. }), _) => before.cloned(),
+            (Some(Yanked::Denied { .. }), _) if is_allowed => None,
+            (Some(Yanked::Denied { .. }), _) => before.cloned(),
             (_, Some(denied)) if !is_allowed => Some(denied.clone()),
-            (Some(Withheld::Pruned { .. }), _) if is_wanted => None,
+            (Some(Yanked::Pruned { .. }), _) if is_wanted => None,
             _ => before.cloned(),
         }
     }
 }
 
-impl<V: Clone + Ord> Decision<V> {
+impl<V: Clone + Ord> YankDecision<V> {
     /// Adds a version that is withheld for the reason `after` from now on.
-    fn add(&mut self, known: &Known<V>, version: V, after: Option<Withheld>, is_wanted: bool) {
-        let before = known.withheld.get(&version).cloned();
+    fn add(
+        &mut self,
+        known: &KnownVersions<V>,
+        version: V,
+        after: Option<Yanked>,
+        is_wanted: bool,
+    ) {
+        let before = known.yanked.get(&version).cloned();
         let is_there = known.versions.contains(&version);
-        let was_seen = is_there && !before.as_ref().is_some_and(Withheld::is_hidden);
+        let was_seen = is_there && !before.as_ref().is_some_and(Yanked::is_hidden);
         if before != after {
             match &after {
-                Some(reason) => _ = self.withhold.insert(version.clone(), reason.clone()),
+                Some(reason) => _ = self.yank.insert(version.clone(), reason.clone()),
                 None => self.release.extend(before.map(|reason| (version.clone(), reason))),
             }
         }
-        let Some(reason) = after.filter(Withheld::is_hidden) else {
+        let Some(reason) = after.filter(Yanked::is_hidden) else {
             self.left += usize::from(is_there && !known.unlisted.contains(&version));
             return;
         };
@@ -126,18 +132,22 @@ impl<V: Clone + Ord> Decision<V> {
     }
 
     pub(in crate::ops) fn is_change(&self) -> bool {
-        !(self.withhold.is_empty() && self.release.is_empty() && self.hidden.is_empty())
+        !(self.yank.is_empty() && self.release.is_empty() && self.hidden.is_empty())
     }
 
     /// How many versions disappear that no earlier run has hidden.
     pub(in crate::ops) fn newly_hidden(&self) -> usize {
-        self.hidden.keys().filter(|it| self.withhold.contains_key(it)).count()
+        self.hidden.keys().filter(|it| self.yank.contains_key(it)).count()
     }
 }
 
-impl<V: Clone + Ord + Display> Decision<V> {
+impl<V: Clone + Ord + Display> YankDecision<V> {
     /// The error if the other mirror denies all versions that clients of the mirror `root` see.
-    pub(in crate::ops) fn spared(&self, addr: &dyn Display, root: &Path) -> Option<Diagnostic> {
+    pub(in crate::ops) fn all_denied_error(
+        &self,
+        addr: &dyn Display,
+        root: &Path,
+    ) -> Option<Diagnostic> {
         self.is_spared.then(|| {
 let message = format!("the other mirror denies all versions of `{addr}` that clients of `{}` see, so they stay", root.display());
 let hint = hint!("to hide them here as well, run ", retry["mirror"], " with a project file that has `deny \"{addr}\" {{}}`");
@@ -145,47 +155,47 @@ ExitCode::Local.error(message).hint(hint)
 })
     }
 
-    /// What changes for all clients of the mirror `root`. Notes that are `taken_over` from another mirror
+    /// What changes for all clients of the mirror `root`. Notes that are `with_compromised_registry` from another mirror
     /// are named even if they are about versions that do not exist yet: somebody may have added them on the
-    /// way. Nothing proves the archives of `unproved` versions.
+    /// way. Nothing proves the archives of `unverified` versions.
     pub(in crate::ops) fn warnings(
         mut self,
         root: &Path,
         addr: &dyn Display,
-        taken_over: Option<&BTreeMap<V, Withheld>>,
-        unproved: &BTreeSet<V>,
+        taken_over: Option<&BTreeMap<V, Yanked>>,
+        unverified: &BTreeSet<V>,
     ) -> Vec<String> {
         // An interrupted run may have noted some of them.
-        self.withhold.extend(self.hidden.clone());
-        self.withhold
+        self.yank.extend(self.hidden.clone());
+        self.yank
             .retain(|version, reason| taken_over.and_then(|it| it.get(version)) == Some(reason));
-        self.hidden.retain(|version, _| !self.withhold.contains_key(version));
+        self.hidden.retain(|version, _| !self.yank.contains_key(version));
         self.release.retain(|_, reason| reason.is_denied());
-        let (unproved, released): (BTreeMap<V, _>, BTreeMap<V, _>) =
-            self.release.into_iter().partition(|(version, _)| unproved.contains(version));
+        let (unverified, released): (BTreeMap<V, _>, BTreeMap<V, _>) =
+            self.release.into_iter().partition(|(version, _)| unverified.contains(version));
         let hidden = self.hidden.len();
         let changes = [
             (
                 format!("no longer see {hidden} of the versions of `{addr}`"),
-                withheld_sentences(&self.hidden).join("; "),
+                describe_yanked(&self.hidden).join("; "),
             ),
             (
                 format!(
                     "cannot select these versions of `{addr}`, because the other mirror denies them"
                 ),
-                withheld_from_now_on(&self.withhold),
+                describe_newly_yanked(&self.yank),
             ),
             (
                 format!(
                     "can select these versions of `{addr}` again, because the project file allows them"
                 ),
-                withheld_before(&released),
+                describe_restored(&released),
             ),
             (
                 format!(
                     "will see these versions of `{addr}` once they are mirrored again, because nothing proves their archives"
                 ),
-                withheld_before(&unproved),
+                describe_restored(&unverified),
             ),
         ];
         let changes = changes.into_iter().filter(|(_, versions)| !versions.is_empty());
@@ -228,14 +238,14 @@ pub(in crate::ops) fn all_denied(kind: &str, root: &Path) -> Diagnostic {
 }
 
 /// The error for a denied version that was wanted; `None` if it is withheld for another reason.
-pub(in crate::ops) fn denied_here(
+pub(in crate::ops) fn denied_error(
     addr: &dyn Display,
     version: &dyn Display,
-    reason: Withheld,
-) -> Option<Box<RefusedRelease>> {
-    let Withheld::Denied { reason } = reason else {
+    reason: Yanked,
+) -> Option<Box<BlockedRelease>> {
+    let Yanked::Denied { reason } = reason else {
         return None;
     };
-    let refusal = Refusal::Denied { reason, file: "in this mirror".to_owned() };
-    Some(RefusedRelease::new(addr, version, refusal))
+    let refusal = BlockReason::Denied { reason, file: "in this mirror".to_owned() };
+    Some(BlockedRelease::new(addr, version, refusal))
 }

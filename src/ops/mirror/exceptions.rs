@@ -3,66 +3,66 @@
 use std::collections::BTreeSet;
 
 use crate::address::ProviderAddr;
-use crate::document::{PackageId, Receipt, WantedVersions, Withheld};
+use crate::document::{PackageId, Receipt, RetainedVersions, Yanked};
 use crate::failure::Diagnostic;
 use crate::ops::Reporter;
-use crate::ops::mirror::prune::versions_of;
+use crate::ops::mirror::prune::package_versions;
 use crate::store::MirrorStore;
 use crate::version::Version;
 
 /// The packages that the users of a mirror have, and the versions that they do not want.
 #[derive(Debug, Clone, Default)]
-pub struct Exceptions {
+pub struct AlreadyPresent {
     packages: BTreeSet<PackageId>,
-    unwanted: WantedVersions,
+    denied: RetainedVersions,
 }
 
-impl Exceptions {
+impl AlreadyPresent {
     /// Reads a receipt for a copy of the whole mirror `from`, or else for what the user names. A denied
     /// version is unwanted, and so is a pruned one until somebody asks for it again. Blocks.
-    pub fn of(receipt: &Receipt, from: Option<&MirrorStore>) -> Result<Self, Diagnostic> {
-        let wanted = from.map(MirrorStore::last_wanted).transpose()?;
-        let mut unwanted = WantedVersions::new();
-        for (key, reason) in &receipt.withheld {
-            let is_unwanted = match reason {
-                Withheld::Denied { .. } => true,
-                Withheld::Pruned { at } => {
-                    let last = wanted.as_ref().map(|dates| dates.get(key));
+    pub fn from_receipt(receipt: &Receipt, from: Option<&MirrorStore>) -> Result<Self, Diagnostic> {
+        let resolution = from.map(MirrorStore::last_requests).transpose()?;
+        let mut denied = RetainedVersions::new();
+        for (key, reason) in &receipt.yanked {
+            let is_denied = match reason {
+                Yanked::Denied { .. } => true,
+                Yanked::Pruned { at } => {
+                    let last = resolution.as_ref().map(|dates| dates.get(key));
                     last.is_some_and(|last| last.is_none_or(|last| last.date <= *at))
                 }
-                Withheld::HeldBack { .. } => false,
+                Yanked::HeldBack { .. } => false,
             };
-            if is_unwanted {
+            if is_denied {
                 let (addr, version) = key.clone();
-                unwanted.entry(addr).or_default().insert(version);
+                denied.entry(addr).or_default().insert(version);
             }
         }
-        Ok(Self { packages: receipt.providers.clone(), unwanted })
+        Ok(Self { packages: receipt.providers.clone(), denied })
     }
 
     /// Whether the other side has the package.
-    pub(in crate::ops) fn has(&self, id: &PackageId) -> bool {
+    pub(in crate::ops) fn contains(&self, id: &PackageId) -> bool {
         self.packages.contains(id)
     }
 
-    pub(in crate::ops) fn is_unwanted(&self, addr: &ProviderAddr, version: &Version) -> bool {
-        self.unwanted.get(addr).is_some_and(|versions| versions.contains(version))
+    pub(in crate::ops) fn is_denied(&self, addr: &ProviderAddr, version: &Version) -> bool {
+        self.denied.get(addr).is_some_and(|versions| versions.contains(version))
     }
 
     /// Leaves out unwanted versions, and names them.
-    pub(in crate::ops) fn leave_out_unwanted(
+    pub(in crate::ops) fn remove_denied(
         &self,
         packages: &mut BTreeSet<PackageId>,
         reporter: &dyn Reporter,
     ) {
-        let is_unwanted = |id: &PackageId| self.is_unwanted(&id.addr, &id.version);
-        for (addr, versions) in versions_of(packages.iter().filter(|id| is_unwanted(id))) {
+        let is_denied = |id: &PackageId| self.is_denied(&id.addr, &id.version);
+        for (addr, versions) in package_versions(packages.iter().filter(|id| is_denied(id))) {
             let versions: Vec<String> = versions.iter().map(ToString::to_string).collect();
             reporter.note(&format!(
                 "left out versions of `{addr}` that the other side has denied or pruned: {}",
                 versions.join(", ")
             ));
         }
-        packages.retain(|id| !is_unwanted(id));
+        packages.retain(|id| !is_denied(id));
     }
 }

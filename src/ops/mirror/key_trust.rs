@@ -41,18 +41,20 @@ use parking_lot::{Mutex, MutexGuard};
 use crate::address::ProviderAddr;
 use crate::document::{KnownSigners, PackageId};
 use crate::failure::{Diagnostic, ExitCode};
-use crate::http::Memo;
-use crate::ops::blocking::on_blocking_pool;
+use crate::http::SingleFlightCache;
+use crate::ops::blocking::run_blocking;
 use crate::ops::mirror::run::registry_sums;
-use crate::ops::packages::seen_signers::{add, add_first, today};
-use crate::ops::{PackageFailure, SignatureDemand};
+use crate::ops::packages::seen_signers::{add_for_new_providers, add_signers, today};
+use crate::ops::{PackageError, SignatureRequirement};
 use crate::package::fingerprints;
-use crate::source::{PackageMeta, ShasumsProof};
-use crate::store::{MirrorError, MirrorLock, MirrorStore, ProofRules, ProviderProofs, SignerFile};
+use crate::source::{PackageMeta, ReleaseChecksums};
+use crate::store::{
+    KnownSignersFile, MirrorError, MirrorLock, MirrorStore, ProviderVerifier, TrustPolicy,
+};
 
 /// What to do about a key that has not signed the provider before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum NewKeys {
+pub enum NewKeyPolicy {
     /// The package is rejected.
     Refuse,
     /// The package is accepted, and the key is remembered (`--accept-new-keys`).
@@ -63,15 +65,15 @@ pub enum NewKeys {
 #[derive(Debug, Clone, Default)]
 pub struct SignerFiles {
     /// This machine's list.
-    pub remembered: Option<SignerFile>,
+    pub remembered: Option<KnownSignersFile>,
     /// The user's list (`--keys`).
-    pub named: Option<SignerFile>,
+    pub named: Option<KnownSignersFile>,
 }
 
 /// What was known about each provider at the start of the run, and what the run has learned since.
 #[derive(Debug)]
 pub(in crate::ops) struct KeyTrust {
-    proofs: Memo<ProviderAddr, ProviderProofs>,
+    verifier: SingleFlightCache<ProviderAddr, ProviderVerifier>,
     learnt: Mutex<KnownSigners>,
     /// The providers of which this run has stored packages, with the key that signed them, if any.
     stored: Mutex<BTreeSet<(ProviderAddr, Option<String>)>>,
@@ -82,27 +84,27 @@ pub(in crate::ops) struct KeyTrust {
 impl Default for KeyTrust {
     fn default() -> Self {
         let (learnt, stored, refused) = Default::default();
-        Self { proofs: Memo::default(), learnt, stored, refused }
+        Self { verifier: SingleFlightCache::default(), learnt, stored, refused }
     }
 }
 
 impl KeyTrust {
     /// What the records of a provider proved before this run.
-    pub(in crate::ops) async fn proofs(
+    pub(in crate::ops) async fn verifier(
         &self,
         store: &MirrorStore,
         addr: &ProviderAddr,
-    ) -> Result<Arc<ProviderProofs>, MirrorError> {
+    ) -> Result<Arc<ProviderVerifier>, MirrorError> {
         let read = || {
             let (store, addr) = (store.clone(), addr.clone());
-            on_blocking_pool(move || store.proofs(&addr))
+            run_blocking(move || store.verifier(&addr))
         };
-        self.proofs.get_or_ask(addr.clone(), read).await
+        self.verifier.get_or_try_init(addr.clone(), read).await
     }
 
     /// Frees the memory of what was known at the start.
-    pub(in crate::ops) fn forget_proofs(&self) {
-        self.proofs.clear();
+    pub(in crate::ops) fn drop_verifier(&self) {
+        self.verifier.clear();
     }
 
     /// Rejects a package that lacks a required signature, or whose signer is not trusted for the
@@ -113,24 +115,24 @@ impl KeyTrust {
         &self,
         store: &MirrorStore,
         meta: &PackageMeta,
-        new_keys: NewKeys,
-    ) -> Result<(), PackageFailure> {
+        new_keys: NewKeyPolicy,
+    ) -> Result<(), PackageError> {
         let (addr, sums) = (&meta.id.addr, meta.shasums());
-        let proofs = self.proofs(store, addr).await?;
-        let known = proofs.signers();
-        let judged = judge(&proofs, &known, meta, new_keys).await;
-        let is_disputed = match &judged {
-            Err(PackageFailure::Unsigned(SignatureDemand::Record(_))) => sums.is_some(),
-            other => matches!(other, Err(PackageFailure::ChangedKey(_))),
+        let verifier = self.verifier(store, addr).await?;
+        let known = verifier.signers();
+        let verified = validate_signer(&verifier, &known, meta, new_keys).await;
+        let has_conflicting_signers = match &verified {
+            Err(PackageError::Unsigned(SignatureRequirement::SignedInMirror(_))) => sums.is_some(),
+            other => matches!(other, Err(PackageError::ChangedKey(_))),
         };
-        if is_disputed {
+        if has_conflicting_signers {
             self.refused.lock().insert(addr.clone());
         }
-        judged?;
+        verified?;
         let Some(sums) = sums.filter(|_| !known.is_empty()) else {
             return Ok(());
         };
-        let seen = proofs.seen_keys();
+        let seen = verifier.seen_keys();
         let is_new = |key: &String| !known.contains(key) && !seen.contains(key);
         let listed = fingerprints(&sums.signing_keys).into_iter();
         for key in listed.filter(|key| is_new(key) && Some(key) != signer_of(Some(sums))) {
@@ -143,34 +145,38 @@ impl KeyTrust {
 
     /// Checks a package again before it is stored, by what other processes have stored by now. The lock
     /// keeps them from adding more. This run reads their records once for each key.
-    pub(in crate::ops) async fn check_again(
+    pub(in crate::ops) async fn recheck(
         &self,
         _lock: &MirrorLock,
         store: &MirrorStore,
         meta: &PackageMeta,
-        new_keys: NewKeys,
-    ) -> Result<(), PackageFailure> {
+        new_keys: NewKeyPolicy,
+    ) -> Result<(), PackageError> {
         let (id, signer) = (&meta.id, signer_of(meta.shasums()));
         if self.stored().contains(&(id.addr.clone(), signer.cloned())) {
             return Ok(());
         }
         let (now, addr) = (store.clone(), id.addr.clone());
         let read = move || {
-            let proofs = now.proofs_now(&addr)?;
-            Ok::<_, MirrorError>((proofs.signers(), Arc::new(proofs)))
+            let verifier = now.reload_verifier(&addr)?;
+            Ok::<_, MirrorError>((verifier.signers(), Arc::new(verifier)))
         };
-        let (mut known, proofs) = on_blocking_pool(read).await?;
+        let (mut known, verifier) = run_blocking(read).await?;
         for (_, own) in self.stored().iter().filter(|(addr, _)| *addr == id.addr) {
             own.as_ref().map(|own| known.remove(own));
         }
         if known.is_empty() && signer.is_none() {
             return Ok(());
         }
-        judge(&proofs, &known, meta, new_keys).await
+        validate_signer(&verifier, &known, meta, new_keys).await
     }
 
     /// Notes who signed a package that this run has stored.
-    pub(in crate::ops) fn note_stored(&self, addr: &ProviderAddr, sums: Option<&ShasumsProof>) {
+    pub(in crate::ops) fn record_stored(
+        &self,
+        addr: &ProviderAddr,
+        sums: Option<&ReleaseChecksums>,
+    ) {
         self.stored().insert((addr.clone(), signer_of(sums).cloned()));
     }
 
@@ -179,14 +185,14 @@ impl KeyTrust {
     }
 
     /// Records the key that signed the `sums` of a provider's registry.
-    pub(in crate::ops) fn learn(
+    pub(in crate::ops) fn record_signer(
         &self,
         store: &MirrorStore,
         addr: &ProviderAddr,
-        sums: &ShasumsProof,
+        sums: &ReleaseChecksums,
     ) {
-        if let Some(signer) = sums.sealed.signer() {
-            let revoked = store.rules().signatures.revoked(&sums.signing_keys);
+        if let Some(signer) = sums.verified.signer() {
+            let revoked = store.trust_policy().signatures.revoked(&sums.signing_keys);
             let (mut learnt, today) = (self.learnt(), today());
             learnt.add(addr, [signer.fingerprint.clone()], &today);
             learnt.revoke(BTreeSet::clone(&revoked), &today);
@@ -194,53 +200,57 @@ impl KeyTrust {
     }
 
     /// The rules of the store, with the signers of a provider that this run has accepted.
-    pub(in crate::ops) fn rules(&self, store: &MirrorStore, addr: &ProviderAddr) -> ProofRules {
-        store.rules().accepting(addr, self.learnt_of(addr).into_iter())
+    pub(in crate::ops) fn rules(&self, store: &MirrorStore, addr: &ProviderAddr) -> TrustPolicy {
+        store.trust_policy().with_accepted_keys(addr, self.recorded_signers(addr).into_iter())
     }
 
     /// The keys with which a registry has signed a provider in this run.
-    pub(in crate::ops) fn learnt_of(&self, addr: &ProviderAddr) -> BTreeSet<String> {
-        self.learnt().of(addr)
+    pub(in crate::ops) fn recorded_signers(&self, addr: &ProviderAddr) -> BTreeSet<String> {
+        self.learnt().fingerprints(addr)
     }
 
     /// Whether this machine did not know who signs a provider, and other keys have signed it in the
     /// mirror than those that the run has learned.
-    pub(in crate::ops) async fn is_doubtful(
+    pub(in crate::ops) async fn has_unconfirmed_signers(
         &self,
         store: &MirrorStore,
         addr: &ProviderAddr,
     ) -> Result<bool, MirrorError> {
-        let learnt = self.learnt_of(addr);
-        if learnt.is_empty() || !store.rules().signers_of(addr).is_empty() {
+        let learnt = self.recorded_signers(addr);
+        if learnt.is_empty() || !store.trust_policy().allowed_signers(addr).is_empty() {
             return Ok(false);
         }
-        let proofs = self.proofs(store, addr).await?;
-        Ok(!on_blocking_pool(move || proofs.signers()).await.is_subset(&learnt))
+        let verifier = self.verifier(store, addr).await?;
+        Ok(!run_blocking(move || verifier.signers()).await.is_subset(&learnt))
     }
 
     /// Whether only the mirror itself vouches for the keys in its records, and the source uses another one, or none.
     /// Either can be forged, so the run lists neither.
-    pub(in crate::ops) fn is_disputed(&self, store: &MirrorStore, addr: &ProviderAddr) -> bool {
+    pub(in crate::ops) fn has_conflicting_signers(
+        &self,
+        store: &MirrorStore,
+        addr: &ProviderAddr,
+    ) -> bool {
         self.refused.lock().contains(addr)
-            && self.rules(store, addr).signers_of(addr).is_empty()
+            && self.rules(store, addr).allowed_signers(addr).is_empty()
             && !self.stored().iter().any(|(stored, _)| stored == addr)
     }
 
     /// Saves what the run has learned. Further keys of a provider that a list already has are added
     /// only if the user accepts `new_keys`.
-    pub(in crate::ops) async fn remember(
+    pub(in crate::ops) async fn save(
         &self,
         files: &SignerFiles,
-        new_keys: NewKeys,
+        new_keys: NewKeyPolicy,
     ) -> Result<(), Diagnostic> {
         let mut learnt = self.learnt().clone();
         // Otherwise the next run would know the key that this one has refused, and accept it.
         for addr in self.refused.lock().iter() {
-            learnt.forget(addr);
+            learnt.remove(addr);
         }
-        let save = async |file: &SignerFile| match new_keys {
-            NewKeys::Accept => add(file, &learnt).await,
-            NewKeys::Refuse => add_first(file, learnt.clone()).await,
+        let save = async |file: &KnownSignersFile| match new_keys {
+            NewKeyPolicy::Accept => add_signers(file, &learnt).await,
+            NewKeyPolicy::Refuse => add_for_new_providers(file, learnt.clone()).await,
         };
         if let Some(file) = &files.remembered
             && let Err(error) = save(file).await
@@ -258,34 +268,34 @@ impl KeyTrust {
     }
 }
 
-fn signer_of(sums: Option<&ShasumsProof>) -> Option<&String> {
-    sums?.sealed.signer().map(|signer| &signer.fingerprint)
+fn signer_of(sums: Option<&ReleaseChecksums>) -> Option<&String> {
+    sums?.verified.signer().map(|signer| &signer.fingerprint)
 }
 
 /// Rejects a package by its signer. `known` are the keys that have signed the provider.
-async fn judge(
-    proofs: &Arc<ProviderProofs>,
+async fn validate_signer(
+    verifier: &Arc<ProviderVerifier>,
     known: &BTreeSet<String>,
     meta: &PackageMeta,
-    new_keys: NewKeys,
-) -> Result<(), PackageFailure> {
+    new_keys: NewKeyPolicy,
+) -> Result<(), PackageError> {
     let Some(signer) = signer_of(meta.shasums()) else {
-        return check_unsigned(Arc::clone(proofs), meta.id.clone()).await;
+        return check_unsigned(Arc::clone(verifier), meta.id.clone()).await;
     };
-    if proofs.is_revoked(signer) {
+    if verifier.is_revoked(signer) {
         // Even if the registry still lists the key.
         let message = format!("the package is signed by key `{signer}`, which was revoked");
         let hint = "do not use this release; ask the publisher to sign it again, or choose another version";
-        return Err(PackageFailure::RevokedKey(ExitCode::Verification.error(message).hint(hint)));
+        return Err(PackageError::RevokedKey(ExitCode::Verification.error(message).hint(hint)));
     }
-    if known.contains(signer) || new_keys == NewKeys::Accept {
+    if known.contains(signer) || new_keys == NewKeyPolicy::Accept {
         return Ok(());
     }
-    let is_only_recorded = !known.is_empty() && !proofs.has_known_signers();
+    let is_only_recorded = !known.is_empty() && !verifier.has_known_signers();
 
-    let (proofs, is_of_registry) = (Arc::clone(proofs), registry_sums(meta).is_some());
-    let may_be_first = move || is_of_registry || !proofs.is_published_unsigned();
-    if known.is_empty() && on_blocking_pool(may_be_first).await {
+    let (verifier, is_of_registry) = (Arc::clone(verifier), registry_sums(meta).is_some());
+    let may_be_first = move || is_of_registry || !verifier.is_published_unsigned();
+    if known.is_empty() && run_blocking(may_be_first).await {
         return Ok(());
     }
     let known: Vec<String> = known.iter().map(|key| format!("`{key}`")).collect();
@@ -295,21 +305,23 @@ async fn judge(
     ));
     let doubt = "this machine knows that key only from the mirror, so either key can be forged; pass the publisher's keys with `--keys FILE`";
     let accept = "if the publisher changed keys, confirm the new key through a channel other than this registry, then run the command again with `--accept-new-keys`";
-    Err(PackageFailure::ChangedKey(
-        error.with_hints(is_only_recorded.then_some(doubt)).hint(accept),
-    ))
+    Err(PackageError::ChangedKey(error.with_hints(is_only_recorded.then_some(doubt)).hint(accept)))
 }
 
 /// Rejects an unsigned package if it needs a signature and the mirror does not already prove it.
 /// Its bytes are compared later.
-async fn check_unsigned(proofs: Arc<ProviderProofs>, id: PackageId) -> Result<(), PackageFailure> {
-    on_blocking_pool(move || {
-        if !proofs.is_signed() || proofs.digest_of(&id).is_ok() {
+async fn check_unsigned(
+    verifier: Arc<ProviderVerifier>,
+    id: PackageId,
+) -> Result<(), PackageError> {
+    run_blocking(move || {
+        if !verifier.is_signed() || verifier.expected_digest(&id).is_ok() {
             return Ok(());
         }
-        let version = proofs.unconfirmed_signature().cloned();
-        let demand = version.map_or(SignatureDemand::Provider, SignatureDemand::Record);
-        Err(PackageFailure::Unsigned(demand))
+        let version = verifier.unconfirmed_signature().cloned();
+        let demand =
+            version.map_or(SignatureRequirement::KnownSigned, SignatureRequirement::SignedInMirror);
+        Err(PackageError::Unsigned(demand))
     })
     .await
 }

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use crate::disk::{self, FileLock, RootedPath};
 use crate::failure::with_causes;
 use crate::ops::Reporter;
-use crate::ops::blocking::on_blocking_pool;
+use crate::ops::blocking::run_blocking;
 use crate::store::{MirrorError, MirrorLock, MirrorPause, MirrorStore};
 
 /// Waits until no other process changes documents of the mirror. Dropping the future stops the
@@ -23,7 +23,7 @@ pub(in crate::ops) async fn lock_mirror(
 }
 
 /// Waits until no run of another process changes the mirror. Returns `None` if none ever did.
-pub async fn pause_of_mirror(store: &MirrorStore, reporter: &dyn Reporter) -> Option<MirrorPause> {
+pub async fn pause_mirror(store: &MirrorStore, reporter: &dyn Reporter) -> Option<MirrorPause> {
     if !store.has_lock_file() {
         return None;
     }
@@ -41,8 +41,8 @@ pub(in crate::ops) async fn lock_file(
     root: &impl Display,
     reporter: &dyn Reporter,
 ) -> Result<FileLock, MirrorError> {
-    let parent = path.dir().unwrap_or_else(|| path.clone());
-    on_blocking_pool(move || disk::create_dir_all(&parent)).await?;
+    let parent = path.parent_dir().unwrap_or_else(|| path.clone());
+    run_blocking(move || disk::create_dir_all(&parent)).await?;
     let ask = || {
         let path = path.to_owned();
         move || Ok(FileLock::try_exclusive(&path)?)
@@ -61,5 +61,5 @@ where
 {
     let tell =
         || reporter.note(&format!("waiting for another process that is writing to `{root}`"));
-    disk::when_free(ask, tell).await
+    disk::poll_until_ready(ask, tell).await
 }

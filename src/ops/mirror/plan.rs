@@ -10,15 +10,15 @@ use tracing::Instrument;
 
 use crate::address::{Platform, ProviderAddr};
 use crate::document::{
-    AvailableVersions, OfferedVersion, PackageId, RefusedRelease, WantedVersions,
+    AvailableVersion, AvailableVersions, BlockedRelease, PackageId, RetainedVersions,
 };
 use crate::failure::{Classify, Diagnostic, ExitCode, hint};
-use crate::ops::packages::selection::{Candidates, ChoiceError, versions_error};
+use crate::ops::packages::selection::{ChoiceError, VersionCandidates, versions_error};
 use crate::ops::results::outcome::NAME_PLATFORMS_HINT;
 use crate::ops::spans::provider_span;
-use crate::ops::versions::tell_oddities;
-use crate::ops::{Choice, Wish};
-use crate::source::Source;
+use crate::ops::versions::report_registry_warnings;
+use crate::ops::{MirrorRequirement, VersionChoice};
+use crate::source::PackageSource;
 use crate::version::{Prereleases, Version};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,12 +38,12 @@ pub enum MissingPlatformPolicy {
 
 /// The requested packages, and what could not be planned.
 #[derive(Debug, Default)]
-pub(in crate::ops) struct Wanted {
+pub(in crate::ops) struct Resolution {
     pub(in crate::ops) packages: BTreeSet<PackageId>,
     /// What registries have of the providers.
     pub(in crate::ops) offered: BTreeMap<ProviderAddr, BTreeSet<Version>>,
     /// The versions by what needs them.
-    pub(in crate::ops) by: BTreeMap<String, WantedVersions>,
+    pub(in crate::ops) by: BTreeMap<String, RetainedVersions>,
     /// Packages that do not exist according to the registry's own list.
     pub(in crate::ops) unlisted: BTreeSet<PackageId>,
     /// Addresses without a matching version, and registries that do not respond.
@@ -51,102 +51,104 @@ pub(in crate::ops) struct Wanted {
 }
 
 /// Asks the source about everything that the wishes leave open, for up to `jobs` providers at once.
-pub(in crate::ops) async fn wanted(
-    source: &dyn Source,
-    wishes: &[Wish],
+pub(in crate::ops) async fn resolve(
+    source: &dyn PackageSource,
+    requirements: &[MirrorRequirement],
     platforms: &PlatformChoice,
     prereleases: Prereleases,
     jobs: usize,
-) -> Wanted {
-    let mut by_addr: BTreeMap<&ProviderAddr, Vec<&Wish>> = BTreeMap::new();
-    for wish in wishes {
-        by_addr.entry(&wish.addr).or_default().push(wish);
+) -> Resolution {
+    let mut by_addr: BTreeMap<&ProviderAddr, Vec<&MirrorRequirement>> = BTreeMap::new();
+    for requirement in requirements {
+        by_addr.entry(&requirement.addr).or_default().push(requirement);
     }
     let parts = stream::iter(by_addr)
-        .map(|(addr, wishes)| async move {
-            wanted_of_provider(source, addr, &wishes, platforms, prereleases)
+        .map(|(addr, requirements)| async move {
+            resolve_provider(source, addr, &requirements, platforms, prereleases)
                 .instrument(provider_span(addr))
                 .await
         })
         .buffered(jobs)
         .collect::<Vec<_>>()
         .await;
-    let mut wanted = Wanted::default();
+    let mut resolution = Resolution::default();
     for part in parts {
-        wanted.packages.extend(part.packages);
-        wanted.offered.extend(part.offered);
+        resolution.packages.extend(part.packages);
+        resolution.offered.extend(part.offered);
         for (name, versions) in part.by {
-            wanted.by.entry(name).or_default().extend(versions);
+            resolution.by.entry(name).or_default().extend(versions);
         }
-        wanted.unlisted.extend(part.unlisted);
-        wanted.failures.extend(part.failures);
+        resolution.unlisted.extend(part.unlisted);
+        resolution.failures.extend(part.failures);
     }
-    wanted
+    resolution
 }
 
-async fn wanted_of_provider(
-    source: &dyn Source,
+async fn resolve_provider(
+    source: &dyn PackageSource,
     addr: &ProviderAddr,
-    wishes: &[&Wish],
+    requirements: &[&MirrorRequirement],
     platforms: &PlatformChoice,
     prereleases: Prereleases,
-) -> Wanted {
-    let mut wanted = Wanted::default();
-    for wish in wishes {
-        if let Some(version) = &wish.previous {
-            source.policy().note_locked(addr, version, &wish.locked);
+) -> Resolution {
+    let mut resolution = Resolution::default();
+    for requirement in requirements {
+        if let Some(version) = &requirement.previous {
+            source.policy().record_locked(addr, version, &requirement.locked);
         }
     }
-    let exact = |wish: &&Wish| matches!(wish.choice, Choice::Exactly(_));
+    let exact =
+        |requirement: &&MirrorRequirement| matches!(requirement.choice, VersionChoice::Exactly(_));
     // Exact versions for given platforms need no list, so a second run makes no requests.
-    let needs_list = *platforms == PlatformChoice::All || !wishes.iter().all(exact);
-    let answer = if needs_list {
+    let needs_list = *platforms == PlatformChoice::All || !requirements.iter().all(exact);
+    let response = if needs_list {
         match source.available_versions(addr).await {
-            Ok(answer) => {
-                tell_oddities(addr, &answer);
-                let (policy, offered) = (source.policy(), answer.versions.iter());
-                let check = |it: &OfferedVersion| policy.rules.check_provider(addr, &it.version);
-                policy.note_denied(offered.filter_map(|it| check(it).err()));
+            Ok(response) => {
+                report_registry_warnings(addr, &response);
+                let (policy, offered) = (source.policy(), response.versions.iter());
+                let check = |it: &AvailableVersion| policy.rules.check_provider(addr, &it.version);
+                policy.record_denied(offered.filter_map(|it| check(it).err()));
                 // Mirrors have only some versions, and name no protocols.
-                if answer.versions.iter().any(|it| !it.protocols.is_empty()) {
-                    let versions = answer.versions.iter().map(|it| it.version.clone());
-                    wanted.offered.insert(addr.clone(), versions.collect());
+                if response.versions.iter().any(|it| !it.protocols.is_empty()) {
+                    let versions = response.versions.iter().map(|it| it.version.clone());
+                    resolution.offered.insert(addr.clone(), versions.collect());
                 }
-                answer
+                response
             }
             Err(source) => {
-                wanted.failures.push(versions_error(addr, source));
-                return wanted;
+                resolution.failures.push(versions_error(addr, source));
+                return resolution;
             }
         }
     } else {
         Arc::default()
     };
     let mut refusals = Vec::new();
-    for wish in wishes {
-        let candidates = Candidates::of(source, addr, &answer, wish.previous.as_ref());
-        match candidates.choose(&wish.constraints, &wish.choice, prereleases).await {
+    for requirement in requirements {
+        let candidates =
+            VersionCandidates::new(source, addr, &response, requirement.previous.as_ref());
+        match candidates.select(&requirement.constraints, &requirement.choice, prereleases).await {
             Ok(versions) => {
-                if let Some(name) = &wish.by {
-                    let of_name = wanted.by.entry(name.clone()).or_default();
+                if let Some(name) = &requirement.by {
+                    let of_name = resolution.by.entry(name.clone()).or_default();
                     of_name.entry(addr.clone()).or_default().extend(versions.iter().cloned());
                 }
-                wanted.add(addr, versions, platforms, &answer);
+                resolution.add(addr, versions, platforms, &response);
             }
             Err(ChoiceError::Refused(mut refused)) => {
-                refused.needed_by.extend(wish.by.clone());
-                wanted.refuse(&mut refusals, *refused);
+                refused.needed_by.extend(requirement.by.clone());
+                resolution.refuse(&mut refusals, *refused);
             }
-            Err(ChoiceError::Other(error)) => wanted.failures.push(error),
+            Err(ChoiceError::Other(error)) => resolution.failures.push(error),
         }
     }
-    wanted
+    resolution
 }
 
-impl Wanted {
+impl Resolution {
     /// Reports a refused version once, with all that need it. `earlier` has the refusals so far, each
     /// with the index of its failure.
-    fn refuse(&mut self, earlier: &mut Vec<(usize, RefusedRelease)>, mut refused: RefusedRelease) {
+    fn refuse(&mut self, earlier: &mut Vec<(usize, BlockedRelease)>, mut refused: BlockedRelease) {
         if let Some((index, known)) = earlier.iter_mut().find(|(_, it)| it.is_same(&refused)) {
             known.needed_by.append(&mut refused.needed_by);
             self.failures[*index] = known.to_diagnostic();
@@ -157,12 +159,12 @@ impl Wanted {
     }
 
     /// What needs a version.
-    pub(in crate::ops) fn needing(
+    pub(in crate::ops) fn required_by(
         &self,
         addr: &ProviderAddr,
         version: &Version,
     ) -> BTreeSet<String> {
-        let needs = |versions: &WantedVersions| {
+        let needs = |versions: &RetainedVersions| {
             versions.get(addr).is_some_and(|versions| versions.contains(version))
         };
         self.by.iter().filter(|(_, it)| needs(it)).map(|(name, _)| name.clone()).collect()
@@ -173,19 +175,19 @@ impl Wanted {
         addr: &ProviderAddr,
         versions: Vec<Version>,
         platforms: &PlatformChoice,
-        answer: &AvailableVersions,
+        response: &AvailableVersions,
     ) {
         for version in versions {
-            let offer = answer.offer(&version);
+            let offer = response.get(&version);
             let listed = offer.map(|offer| offer.platforms.as_slice()).unwrap_or_default();
-            let wanted: Vec<Platform> = match platforms {
+            let resolution: Vec<Platform> = match platforms {
                 PlatformChoice::Listed(platforms) => platforms.iter().cloned().collect(),
                 PlatformChoice::All => listed.to_vec(),
             };
-            if wanted.is_empty() {
+            if resolution.is_empty() {
                 self.failures.push(no_platforms(addr, &version, offer));
             }
-            for platform in wanted {
+            for platform in resolution {
                 let unlisted = !listed.is_empty() && !listed.contains(&platform);
                 let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
                 if unlisted {
@@ -200,7 +202,7 @@ impl Wanted {
 fn no_platforms(
     addr: &ProviderAddr,
     version: &Version,
-    offer: Option<&OfferedVersion>,
+    offer: Option<&AvailableVersion>,
 ) -> Diagnostic {
     let hint = match offer {
         Some(_) => NAME_PLATFORMS_HINT.into(),

@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 
 use crate::address::Platform;
 use crate::failure::Diagnostic;
-use crate::ops::blocking::on_blocking_pool;
+use crate::ops::blocking::run_blocking;
 use crate::store::MirrorStore;
 
 /// The platforms of all packages in a mirror, which need not exist yet.
-pub async fn platforms_of_mirror(store: &MirrorStore) -> Result<BTreeSet<Platform>, Diagnostic> {
+pub async fn mirrored_platforms(store: &MirrorStore) -> Result<BTreeSet<Platform>, Diagnostic> {
     if !store.exists() {
         return Ok(BTreeSet::new());
     }
     let store = store.clone();
-    let inventory = on_blocking_pool(move || store.inventory()).await?;
+    let inventory = run_blocking(move || store.inventory()).await?;
     let providers = inventory.providers.values();
     let packages = providers.flat_map(|it| it.archives.keys().chain(it.unpacked.keys()));
     Ok(packages.map(|(_, platform)| platform.clone()).collect())

@@ -10,19 +10,19 @@ use std::sync::Arc;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::address::ProviderAddr;
-use crate::document::{PackageId, Verdict, WantedVersions, Withheld};
+use crate::document::{PackageId, RetainedVersions, Verdict, Yanked};
 use crate::failure::{Diagnostic, ExitCode};
-use crate::ops::blocking::on_blocking_pool;
+use crate::ops::blocking::run_blocking;
 use crate::ops::mirror::lock::lock_mirror;
-use crate::ops::mirror::plan::wanted;
+use crate::ops::mirror::plan::resolve;
 use crate::ops::{
-    Action, Choice, Effect, PackageOutcome, PlatformChoice, ProvedMirrorSource, Reporter, Summary,
-    Wish,
+    Action, MirrorRequirement, PackageOutcome, PlatformChoice, Reporter, Summary,
+    VerifiedMirrorSource, VersionChoice, WriteMode,
 };
-use crate::source::{LayoutUse, ReleasePolicy, RuledSource};
+use crate::source::{AcceptedLayouts, PolicySource, ReleasePolicy};
 use crate::store::{
-    FiledRecord, MirrorError, MirrorLock, MirrorStore, MirroredProvider, WantedDates,
-    WithheldVersions,
+    LastRequests, MirrorError, MirrorLock, MirrorStore, MirroredProvider, StoredCatalogEntry,
+    YankedVersions,
 };
 use crate::version::{Prereleases, Version};
 
@@ -30,12 +30,12 @@ use crate::version::{Prereleases, Version};
 pub struct PruneRequest {
     pub store: MirrorStore,
     /// What the mirror is needed for, besides the wishes of earlier runs of `mirror`.
-    pub wishes: Vec<Wish>,
+    pub requirements: Vec<MirrorRequirement>,
     /// How long the wishes of a run count.
-    pub wanted_within: SignedDuration,
+    pub retention_period: SignedDuration,
     /// How long files are kept after their version has left the views.
     pub grace: SignedDuration,
-    pub effect: Effect,
+    pub effect: WriteMode,
     /// Whether the mirror may become empty.
     pub may_empty: bool,
     /// The releases that wishes cannot select.
@@ -53,15 +53,15 @@ pub struct PruneOutcome {
     /// How many versions stay listed.
     pub left: usize,
     /// When a run last wanted each version.
-    pub wanted: WantedDates,
+    pub last_requested: LastRequests,
 }
 
 /// What happens to the versions of one provider.
-struct Plan {
+struct PrunePlan {
     addr: ProviderAddr,
     /// Those of the versions that are not needed, with their sizes. Their records would need much memory.
     packages: Vec<(PackageId, Verdict, u64)>,
-    withheld: WithheldVersions,
+    yanked: YankedVersions,
     unneeded: BTreeSet<Version>,
     /// Their grace time is over.
     expired: BTreeSet<Version>,
@@ -73,21 +73,21 @@ pub async fn prune(
     reporter: &dyn Reporter,
 ) -> Result<PruneOutcome, Diagnostic> {
     let store = request.store.clone();
-    on_blocking_pool(move || mirrored(&store)).await?;
+    run_blocking(move || mirrored(&store)).await?;
     let (action, lock) = match request.effect {
-        Effect::Write => (Action::Removed, Some(lock_mirror(&request.store, reporter).await?)),
-        Effect::Preview => (Action::WouldRemove, None),
+        WriteMode::Write => (Action::Removed, Some(lock_mirror(&request.store, reporter).await?)),
+        WriteMode::DryRun => (Action::WouldRemove, None),
     };
-    let (store, age) = (request.store.clone(), request.wanted_within);
-    let mut needed = on_blocking_pool(move || store.wanted_within(age)).await?.providers;
+    let (store, age) = (request.store.clone(), request.retention_period);
+    let mut needed = run_blocking(move || store.retention_within(age)).await?.providers;
     for (addr, versions) in needed_of(request).await? {
         needed.entry(addr).or_default().extend(versions);
     }
     let (store, grace) = (request.store.clone(), request.grace);
-    let plans = on_blocking_pool(move || plans(&store, &needed, grace)).await?;
+    let plans = run_blocking(move || plans(&store, &needed, grace)).await?;
     let store = request.store.clone();
-    let wanted = on_blocking_pool(move || store.last_wanted()).await?;
-    let mut outcome = PruneOutcome { wanted, ..PruneOutcome::default() };
+    let wanted = run_blocking(move || store.last_requests()).await?;
+    let mut outcome = PruneOutcome { last_requested: wanted, ..PruneOutcome::default() };
     for plan in &plans {
         outcome.left += plan.left;
         outcome.deleted += plan.expired.len();
@@ -104,41 +104,42 @@ pub async fn prune(
             .error(message)
             .hint("pass `--apply --all` if that is what you want"));
     }
-    let (store, grace, age) = (request.store.clone(), request.grace, request.wanted_within);
-    on_blocking_pool(move || {
+    let (store, grace, age) = (request.store.clone(), request.grace, request.retention_period);
+    run_blocking(move || {
         plans.into_iter().try_for_each(|plan| plan.apply(&store, &lock, grace))?;
-        store.forget_wanted(&lock, age)
+        store.delete_expired_retention_lists(&lock, age)
     })
     .await?;
     Ok(outcome)
 }
 
 /// The versions in the mirror that the wishes select.
-async fn needed_of(request: &PruneRequest) -> Result<WantedVersions, Diagnostic> {
-    let source = ProvedMirrorSource::new(request.store.clone(), LayoutUse::Any);
-    let source = Box::new(source.with_proved_versions());
-    let source = RuledSource::new(source, Arc::clone(&request.policy));
+async fn needed_of(request: &PruneRequest) -> Result<RetainedVersions, Diagnostic> {
+    let source = VerifiedMirrorSource::new(request.store.clone(), AcceptedLayouts::Any);
+    let source = Box::new(source.with_verified_versions());
+    let source = PolicySource::new(source, Arc::clone(&request.policy));
     let (platforms, prereleases) = (PlatformChoice::All, Prereleases::ExactOnly);
-    let wanted = wanted(&source, &request.wishes, &platforms, prereleases, request.jobs).await;
+    let wanted =
+        resolve(&source, &request.requirements, &platforms, prereleases, request.jobs).await;
     // The mirror need not have everything.
     let is_absent = |failure: &Diagnostic| failure.exit_code() == ExitCode::NotFound;
     if let Some(failure) = wanted.failures.into_iter().find(|failure| !is_absent(failure)) {
         return Err(failure);
     }
-    let mut needed = versions_of(&wanted.packages);
-    for wish in &request.wishes {
+    let mut needed = package_versions(&wanted.packages);
+    for requirement in &request.requirements {
         // It may be one that was pruned.
-        if let Choice::Exactly(version) = &wish.choice {
-            needed.entry(wish.addr.clone()).or_default().insert(version.clone());
+        if let VersionChoice::Exactly(version) = &requirement.choice {
+            needed.entry(requirement.addr.clone()).or_default().insert(version.clone());
         }
     }
     Ok(needed)
 }
 
 /// The versions of these packages.
-pub(in crate::ops) fn versions_of<'p>(
+pub(in crate::ops) fn package_versions<'p>(
     packages: impl IntoIterator<Item = &'p PackageId>,
-) -> WantedVersions {
+) -> RetainedVersions {
     let mut versions = BTreeMap::<ProviderAddr, BTreeSet<Version>>::new();
     for id in packages {
         versions.entry(id.addr.clone()).or_default().insert(id.version.clone());
@@ -158,42 +159,41 @@ fn mirrored(store: &MirrorStore) -> Result<BTreeMap<ProviderAddr, MirroredProvid
 /// Blocks.
 fn plans(
     store: &MirrorStore,
-    needed: &WantedVersions,
+    needed: &RetainedVersions,
     grace: SignedDuration,
-) -> Result<Vec<Plan>, Diagnostic> {
+) -> Result<Vec<PrunePlan>, Diagnostic> {
     let none = BTreeSet::new();
-    let plan = |addr| Plan::of(store, addr, needed.get(addr).unwrap_or(&none), grace);
+    let plan = |addr| PrunePlan::new(store, addr, needed.get(addr).unwrap_or(&none), grace);
     Ok(mirrored(store)?.keys().map(plan).collect::<Result<_, _>>()?)
 }
 
-impl Plan {
-    fn of(
+impl PrunePlan {
+    fn new(
         store: &MirrorStore,
         addr: &ProviderAddr,
         needed: &BTreeSet<Version>,
         grace: SignedDuration,
     ) -> Result<Self, MirrorError> {
-        let (proofs, withheld) = (store.proofs(addr)?, store.withheld(addr)?);
-        let is_hidden =
-            |version: &&Version| withheld.get(*version).is_some_and(Withheld::is_hidden);
-        let listed = proofs.records().keys().filter(|version| !is_hidden(version));
+        let (verifier, yanked) = (store.verifier(addr)?, store.yanked(addr)?);
+        let is_hidden = |version: &&Version| yanked.get(*version).is_some_and(Yanked::is_hidden);
+        let listed = verifier.catalog().keys().filter(|version| !is_hidden(version));
         let (kept, unneeded): (Vec<_>, Vec<_>) =
             listed.cloned().partition(|version| needed.contains(version));
         let now = Timestamp::now();
-        let is_expired = |version: &Version| match withheld.get(version) {
-            Some(Withheld::Pruned { at }) => now.duration_since(*at) >= grace,
-            Some(Withheld::Denied { .. } | Withheld::HeldBack { .. }) | None => false,
+        let is_expired = |version: &Version| match yanked.get(version) {
+            Some(Yanked::Pruned { at }) => now.duration_since(*at) >= grace,
+            Some(Yanked::Denied { .. } | Yanked::HeldBack { .. }) | None => false,
         };
-        let mut expired = store.put_away_versions(addr)?;
+        let mut expired = store.quarantined_versions(addr)?;
         expired.retain(|version| is_expired(version) && !needed.contains(version));
-        let package = |version: &Version, filed: &FiledRecord| {
+        let package = |version: &Version, filed: &StoredCatalogEntry| {
             (filed.id(addr, version), filed.record.verdict.clone(), filed.record.size)
         };
         let of_version =
-            |version| proofs.records_of(version).iter().map(move |it| package(version, it));
+            |version| verifier.version_entries(version).iter().map(move |it| package(version, it));
         let packages = unneeded.iter().flat_map(of_version).collect();
         let (left, unneeded) = (kept.len(), unneeded.into_iter().collect());
-        Ok(Self { addr: addr.clone(), packages, withheld, unneeded, expired, left })
+        Ok(Self { addr: addr.clone(), packages, yanked, unneeded, expired, left })
     }
 
     /// Also finishes what an earlier run has only noted. Blocks.
@@ -205,11 +205,11 @@ impl Plan {
     ) -> Result<(), MirrorError> {
         let addr = &self.addr;
         for version in &self.unneeded {
-            store.withhold(lock, addr, version, &Withheld::Pruned { at: Timestamp::now() })?;
+            store.yank(lock, addr, version, &Yanked::Pruned { at: Timestamp::now() })?;
         }
-        let is_shown = !store.shown_though_hidden(addr, &self.withheld)?.is_empty();
+        let is_shown = !store.exposed_hidden_versions(addr, &self.yanked)?.is_empty();
         if is_shown || !self.unneeded.is_empty() {
-            store.write_views(addr, &BTreeSet::new())?;
+            store.write_index_files(addr, &BTreeSet::new())?;
         }
         if grace.is_zero() {
             self.expired.append(&mut self.unneeded);
@@ -222,7 +222,7 @@ impl Plan {
 
     fn outcomes(&self, action: Action) -> impl Iterator<Item = PackageOutcome> {
         self.packages.iter().map(move |(id, verdict, size)| {
-            PackageOutcome::done(id.clone(), action, Some(verdict.clone()), Some(*size))
+            PackageOutcome::new(id.clone(), action, Some(verdict.clone()), Some(*size))
         })
     }
 }

@@ -11,22 +11,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 
 use crate::address::ProviderAddr;
-use crate::document::{KnownProviders, WantedVersions, Withheld};
+use crate::document::{KnownProviders, RetainedVersions, Yanked};
 use crate::failure::Diagnostic;
-use crate::ops::Effect;
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::mirror::decision::{Decision, Known, RuleFailures, all_denied, denied_here};
-use crate::ops::mirror::plan::Wanted;
-use crate::ops::mirror::run::Run;
-use crate::store::{MirrorError, WithheldVersions};
+use crate::ops::WriteMode;
+use crate::ops::blocking::run_blocking;
+use crate::ops::mirror::decision::{
+    KnownVersions, RuleFailures, YankDecision, all_denied, denied_error,
+};
+use crate::ops::mirror::plan::Resolution;
+use crate::ops::mirror::run::MirrorRun;
+use crate::store::{MirrorError, YankedVersions};
 use crate::version::Version;
 
-impl Run<'_> {
-    /// Removes the versions that are denied in this mirror from `wanted`, and applies the project
+impl MirrorRun<'_> {
+    /// Removes the versions that are denied in this mirror from `resolution`, and applies the project
     /// file's `allow` and `deny` to all others. Adds the providers that change to `providers`.
     pub(super) async fn apply_rules(
         &self,
-        wanted: &mut Wanted,
+        resolution: &mut Resolution,
         providers: &mut BTreeSet<ProviderAddr>,
     ) -> RuleFailures {
         let mut failures = RuleFailures::default();
@@ -34,18 +36,18 @@ impl Run<'_> {
             failures.all.push(error.into());
             providers.clone()
         });
-        failures
-            .all
-            .extend(self.warn_of_mistakes(&concerned, wanted).await.err().map(Diagnostic::from));
+        failures.all.extend(
+            self.warn_of_mistakes(&concerned, resolution).await.err().map(Diagnostic::from),
+        );
         let (mut changes, mut hidden, mut left) = (Vec::new(), 0, 0);
         for addr in concerned {
-            match self.decide(&addr, wanted).await {
+            match self.decide(&addr, resolution).await {
                 Ok(decision) => {
                     hidden += decision.newly_hidden();
                     left += decision.left;
-                    failures.postpone(decision.spared(&addr, &self.store.root()));
+                    failures.postpone(decision.all_denied_error(&addr, &self.store.root()));
                     let is_change = decision.is_change();
-                    refuse(&addr, decision.refused, wanted, &mut failures.all);
+                    refuse(&addr, decision.refused, resolution, &mut failures.all);
                     changes.extend(is_change.then_some(addr));
                 }
                 Err(error) => failures.all.push(error.into()),
@@ -56,8 +58,8 @@ impl Run<'_> {
             return failures;
         }
         for addr in changes {
-            match self.change(&addr, wanted).await {
-                Ok(refused) => refuse(&addr, refused, wanted, &mut failures.all),
+            match self.change(&addr, resolution).await {
+                Ok(refused) => refuse(&addr, refused, resolution, &mut failures.all),
                 Err(error) => failures.all.push(error.into()),
             }
             providers.insert(addr);
@@ -69,49 +71,49 @@ impl Run<'_> {
     async fn warn_of_mistakes(
         &self,
         concerned: &BTreeSet<ProviderAddr>,
-        wanted: &Wanted,
+        resolution: &Resolution,
     ) -> Result<(), MirrorError> {
         let rules = &self.source.policy().rules;
-        if rules.rulings.is_empty() {
+        if rules.rules.is_empty() {
             return Ok(());
         }
         let mut known = KnownProviders::new();
         for addr in concerned {
-            let Some(mut versions) = wanted.offered.get(addr).cloned() else {
+            let Some(mut versions) = resolution.offered.get(addr).cloned() else {
                 known.insert(addr.clone(), None);
                 continue;
             };
             // The registry may have withdrawn some.
             let (store, asked) = (self.store.clone(), addr.clone());
-            let there = on_blocking_pool(move || {
-                Ok::<_, MirrorError>((store.versions(&asked)?, store.withheld(&asked)?))
+            let there = run_blocking(move || {
+                Ok::<_, MirrorError>((store.versions(&asked)?, store.yanked(&asked)?))
             });
-            let (there, withheld) = there.await?;
-            versions.extend(there.into_iter().chain(withheld.into_keys()));
+            let (there, yanked) = there.await?;
+            versions.extend(there.into_iter().chain(yanked.into_keys()));
             known.insert(addr.clone(), Some(versions));
         }
-        for mistake in rules.mistakes(&known) {
+        for mistake in rules.likely_typos(&known) {
             tracing::warn!("{mistake}");
         }
         Ok(())
     }
 
-    /// The providers that rules or earlier notes may change: of those in the mirror, and of `wanted`.
+    /// The providers that rules or earlier notes may change: of those in the mirror, and of `resolution`.
     async fn concerned(
         &self,
-        wanted: &BTreeSet<ProviderAddr>,
+        resolution: &BTreeSet<ProviderAddr>,
     ) -> Result<BTreeSet<ProviderAddr>, MirrorError> {
         let (rules, denied) = (&self.source.policy().rules, &self.request.notes.denied);
-        let has_rules = !(rules.rulings.is_empty() && denied.is_empty());
+        let has_rules = !(rules.rules.is_empty() && denied.is_empty());
         let mut concerned: BTreeSet<ProviderAddr> = denied.keys().cloned().collect();
-        concerned.extend(wanted.iter().filter(|_| has_rules).cloned());
+        concerned.extend(resolution.iter().filter(|_| has_rules).cloned());
         let store = self.store.clone();
-        let mirrored = on_blocking_pool(move || {
+        let mirrored = run_blocking(move || {
             let inventory = store.exists().then(|| store.readable_inventory()).transpose()?;
             Ok::<_, MirrorError>(inventory.unwrap_or_default().0.providers)
         });
         let mirrored = mirrored.await?.into_iter();
-        let mirrored = mirrored.filter(|(_, there)| has_rules || there.withheld);
+        let mirrored = mirrored.filter(|(_, there)| has_rules || there.yanked);
         concerned.extend(mirrored.map(|(addr, _)| addr));
         Ok(concerned)
     }
@@ -119,31 +121,38 @@ impl Run<'_> {
     async fn decide(
         &self,
         addr: &ProviderAddr,
-        wanted: &Wanted,
-    ) -> Result<Decision<Version>, MirrorError> {
+        resolution: &Resolution,
+    ) -> Result<YankDecision<Version>, MirrorError> {
         let (store, asked, policy) = (self.store.clone(), addr.clone(), self.source.policy());
-        let met = policy.denied(addr);
+        let met = policy.denied_versions(addr);
         let elsewhere = self.request.notes.denied.get(addr).cloned().unwrap_or_default();
-        let known = on_blocking_pool(move || {
-            let withheld = store.withheld(&asked)?;
-            let shown = store.shown_though_hidden(&asked, &withheld)?;
+        let known = run_blocking(move || {
+            let yanked = store.yanked(&asked)?;
+            let shown = store.exposed_hidden_versions(&asked, &yanked)?;
             let versions = store.versions(&asked)?;
             let unlisted = if elsewhere.is_empty() {
                 BTreeSet::new()
             } else {
-                let proofs = store.proofs(&asked)?;
+                let verifier = store.verifier(&asked)?;
                 versions
                     .iter()
-                    .filter(|it| !store.has_proved_version(it, &proofs))
+                    .filter(|it| !store.has_verified_version(it, &verifier))
                     .cloned()
                     .collect()
             };
-            Ok::<_, MirrorError>(Known { versions, withheld, shown, met, elsewhere, unlisted })
+            Ok::<_, MirrorError>(KnownVersions {
+                versions,
+                yanked,
+                shown,
+                met,
+                elsewhere,
+                unlisted,
+            })
         });
-        let wanted = wanted.packages.iter().filter(|id| id.addr == *addr);
-        let wanted = wanted.map(|id| id.version.clone());
-        let ruling = |version: &Version| policy.rules.ruling_of_provider(addr, version);
-        Ok(known.await?.decide(&wanted.collect(), ruling))
+        let resolution = resolution.packages.iter().filter(|id| id.addr == *addr);
+        let resolution = resolution.map(|id| id.version.clone());
+        let ruling = |version: &Version| policy.rules.provider_rule(addr, version);
+        Ok(known.await?.decide(&resolution.collect(), ruling))
     }
 
     /// Decides again, now that no other process changes the mirror, and acts on that. Returns the
@@ -151,32 +160,32 @@ impl Run<'_> {
     async fn change(
         &self,
         addr: &ProviderAddr,
-        wanted: &Wanted,
-    ) -> Result<WithheldVersions, MirrorError> {
-        if self.effect == Effect::Preview {
-            let mut decision = self.decide(addr, wanted).await?;
+        resolution: &Resolution,
+    ) -> Result<YankedVersions, MirrorError> {
+        if self.effect == WriteMode::DryRun {
+            let mut decision = self.decide(addr, resolution).await?;
             let refused = std::mem::take(&mut decision.refused);
             self.warn(addr, decision, &BTreeSet::new());
             return Ok(refused);
         }
-        let is_release = !self.decide(addr, wanted).await?.release.is_empty();
-        let asked = wanted.packages.iter().rfind(|id| is_release && id.addr == *addr);
-        let store = self.store_for_release(addr, asked).await;
-        let (_turn, lock) = self.lock().await?;
-        let mut decision = self.decide(addr, wanted).await?;
+        let is_release = !self.decide(addr, resolution).await?.release.is_empty();
+        let asked = resolution.packages.iter().rfind(|id| is_release && id.addr == *addr);
+        let store = self.store_for_restore(addr, asked).await;
+        let (_guard, lock) = self.lock().await?;
+        let mut decision = self.decide(addr, resolution).await?;
         let changed = addr.clone();
-        let (withhold, release) = (decision.withhold.clone(), decision.release.clone());
-        let (lock, unproved) = on_blocking_pool(move || {
-            let mut notes = withhold.iter();
-            notes.try_for_each(|(version, why)| store.withhold(&lock, &changed, version, why))?;
-            let unproved = store.release(&lock, &changed, release.keys())?;
-            store.put_away(&changed, &store.withheld(&changed)?)?;
-            Ok::<_, MirrorError>((lock, unproved))
+        let (yank, release) = (decision.yank.clone(), decision.release.clone());
+        let (lock, unverified) = run_blocking(move || {
+            let mut notes = yank.iter();
+            notes.try_for_each(|(version, why)| store.yank(&lock, &changed, version, why))?;
+            let unverified = store.restore(&lock, &changed, release.keys())?;
+            store.quarantine(&changed, &store.yanked(&changed)?)?;
+            Ok::<_, MirrorError>((lock, unverified))
         })
         .await?;
         let refused = std::mem::take(&mut decision.refused);
-        self.warn(addr, decision, &unproved);
-        match self.write_views(lock, addr).await {
+        self.warn(addr, decision, &unverified);
+        match self.write_index_files(lock, addr).await {
             // The end of the run decides.
             Ok(_) | Err(MirrorError::Undecided(_)) => Ok(refused),
             Err(error) => Err(error),
@@ -184,25 +193,31 @@ impl Run<'_> {
     }
 
     /// Says what changes for clients of the mirror.
-    fn warn(&self, addr: &ProviderAddr, decision: Decision<Version>, unproved: &BTreeSet<Version>) {
+    fn warn(
+        &self,
+        addr: &ProviderAddr,
+        decision: YankDecision<Version>,
+        unverified: &BTreeSet<Version>,
+    ) {
         let (root, taken_over) = (self.store.root(), self.request.notes.denied.get(addr));
-        for warning in decision.warnings(&root, addr, taken_over, unproved) {
-            tracing::warn!("{}", self.effect.announced(&warning));
+        for warning in decision.warnings(&root, addr, taken_over, unverified) {
+            tracing::warn!("{}", self.effect.describe(&warning));
         }
     }
 
     /// Notes which versions are held back because they are too new, and removes what no longer holds. A
     /// version that is `needed`, because a lock file has it, is not held back for anybody.
-    pub(super) async fn note_held_back(
+    pub(super) async fn record_held_back(
         &self,
         providers: &BTreeSet<ProviderAddr>,
-        needed: &WantedVersions,
+        needed: &RetainedVersions,
     ) -> Result<(), MirrorError> {
-        let mut held: BTreeMap<String, WithheldVersions> = BTreeMap::new();
-        for refused in self.source.policy().refused().iter().filter(|it| !it.is_denied()) {
+        let mut held: BTreeMap<String, YankedVersions> = BTreeMap::new();
+        for refused in self.source.policy().rejected_releases().iter().filter(|it| !it.is_denied())
+        {
             if let Ok(version) = refused.version.parse() {
                 let of_provider = held.entry(refused.addr.clone()).or_default();
-                of_provider.insert(version, Withheld::HeldBack { until: refused.until() });
+                of_provider.insert(version, Yanked::HeldBack { until: refused.until() });
             }
         }
         for addr in providers {
@@ -215,17 +230,17 @@ impl Run<'_> {
                 }
             }
             let (store, asked) = (self.store.clone(), addr.clone());
-            let known = on_blocking_pool(move || store.withheld(&asked)).await?;
+            let known = run_blocking(move || store.yanked(&asked)).await?;
             if changes_of_held(&held, &known) == Default::default() {
                 continue;
             }
-            let (_turn, lock) = self.lock().await?;
+            let (_guard, lock) = self.lock().await?;
             let (store, addr) = (self.store.clone(), addr.clone());
-            on_blocking_pool(move || {
-                let (new, over) = changes_of_held(&held, &store.withheld(&addr)?);
+            run_blocking(move || {
+                let (new, over) = changes_of_held(&held, &store.yanked(&addr)?);
                 let (mut new, mut over) = (new.iter(), over.iter());
-                new.try_for_each(|(version, why)| store.withhold(&lock, &addr, version, why))?;
-                over.try_for_each(|version| store.forget_held_back(&lock, &addr, version))
+                new.try_for_each(|(version, why)| store.yank(&lock, &addr, version, why))?;
+                over.try_for_each(|version| store.clear_held_back(&lock, &addr, version))
             })
             .await?;
         }
@@ -236,14 +251,14 @@ impl Run<'_> {
 /// Reports denied versions, which are not mirrored.
 fn refuse(
     addr: &ProviderAddr,
-    refused: WithheldVersions,
-    wanted: &mut Wanted,
+    refused: YankedVersions,
+    resolution: &mut Resolution,
     failures: &mut Vec<Diagnostic>,
 ) {
-    wanted.packages.retain(|id| id.addr != *addr || !refused.contains_key(&id.version));
+    resolution.packages.retain(|id| id.addr != *addr || !refused.contains_key(&id.version));
     for (version, reason) in refused {
-        if let Some(mut refused) = denied_here(addr, &version, reason) {
-            refused.needed_by = wanted.needing(addr, &version);
+        if let Some(mut refused) = denied_error(addr, &version, reason) {
+            refused.needed_by = resolution.required_by(addr, &version);
             failures.push(refused.into());
         }
     }
@@ -251,17 +266,17 @@ fn refuse(
 
 /// The notes to write about versions that are too new, and the versions whose notes no longer hold.
 fn changes_of_held(
-    held: &WithheldVersions,
-    known: &WithheldVersions,
-) -> (WithheldVersions, BTreeSet<Version>) {
-    let is_over = |reason: &Withheld| match reason {
-        Withheld::HeldBack { until } => until.is_none_or(|until| until <= Timestamp::now()),
-        Withheld::Denied { .. } | Withheld::Pruned { .. } => false,
+    held: &YankedVersions,
+    known: &YankedVersions,
+) -> (YankedVersions, BTreeSet<Version>) {
+    let is_over = |reason: &Yanked| match reason {
+        Yanked::HeldBack { until } => until.is_none_or(|until| until <= Timestamp::now()),
+        Yanked::Denied { .. } | Yanked::Pruned { .. } => false,
     };
     let over =
         known.iter().filter(|(version, reason)| is_over(reason) && !held.contains_key(*version));
     let over = over.map(|(version, _)| version.clone()).collect();
-    let is_new = |version: &Version, reason: &Withheld| match known.get(version) {
+    let is_new = |version: &Version, reason: &Yanked| match known.get(version) {
         Some(known) => !known.is_hidden() && known != reason,
         None => true,
     };

@@ -12,7 +12,7 @@ use crate::version::Version;
 
 /// The versions with new packages, by provider.
 #[derive(Debug, Default)]
-pub(in crate::ops) struct Unlisted(BTreeMap<ProviderAddr, Versions>);
+pub(in crate::ops) struct PendingIndexUpdates(BTreeMap<ProviderAddr, Versions>);
 
 #[derive(Debug, Default)]
 struct Versions {
@@ -20,9 +20,9 @@ struct Versions {
     waiting: BTreeSet<Version>,
 }
 
-impl Unlisted {
+impl PendingIndexUpdates {
     /// Adds the version of a new package. Returns whether the views have to be written now.
-    pub(in crate::ops) fn note(&mut self, id: &PackageId) -> bool {
+    pub(in crate::ops) fn add(&mut self, id: &PackageId) -> bool {
         let versions = self.0.entry(id.addr.clone()).or_default();
         if !versions.listed.contains(&id.version) {
             versions.waiting.insert(id.version.clone());
@@ -42,13 +42,13 @@ mod tests {
     #[test]
     fn versions_are_listed_many_at_a_time() {
         let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
-        let mut unlisted = Unlisted::default();
+        let mut unlisted = PendingIndexUpdates::default();
         let (mut listed, mut writes) = (0, 0);
         for minor in 0..1000 {
             for platform in ["linux_amd64", "linux_arm64"] {
                 let (version, platform) = (Version::new(1, minor, 0), platform.parse().unwrap());
                 let id = PackageId { addr: addr.clone(), version, platform };
-                if unlisted.note(&id) {
+                if unlisted.add(&id) {
                     (listed, writes) = (minor + 1, writes + 1);
                 }
             }

@@ -9,33 +9,33 @@ use parking_lot::MutexGuard;
 use crate::address::ProviderAddr;
 use crate::document::{PackageId, Verdict};
 use crate::failure::{Classify, ExitCode, with_causes};
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::mirror::run::{Run, kept_outcome};
-use crate::ops::packages::pipeline::{Prepared, heaviest_first};
+use crate::ops::blocking::run_blocking;
+use crate::ops::mirror::run::{MirrorRun, kept_outcome};
+use crate::ops::packages::pipeline::{Prepared, run_largest_first};
 use crate::ops::spans::package_span;
-use crate::ops::{Action, PackageFailure, PackageOutcome, Summary};
+use crate::ops::{Action, PackageError, PackageOutcome, Summary};
 use crate::source::{PackageMeta, SourceError};
 use crate::store::{MirrorError, PresentCheck};
 
-impl Run<'_> {
+impl MirrorRun<'_> {
     /// The outcome for a package whose source cannot be asked. An archive that is there and that
     /// nothing proves stays listed. Otherwise, this is the `failure`.
-    pub(super) async fn keep_unproved(
+    pub(super) async fn keep_unverified(
         &self,
         id: &PackageId,
-        failure: PackageFailure,
-    ) -> Result<PackageOutcome, PackageFailure> {
+        failure: PackageError,
+    ) -> Result<PackageOutcome, PackageError> {
         let may_stay = self.request.present == PresentCheck::Size
-            && matches!(failure, PackageFailure::Source(_))
+            && matches!(failure, PackageError::Source(_))
             && failure.exit_code() != ExitCode::Verification
             && self.fetcher.accepts(&Verdict::Unauthenticated);
         if !may_stay {
             return Err(failure);
         }
-        self.note_silence(id, &failure);
-        let proofs = self.key_trust.proofs(self.store, &id.addr).await?;
+        self.mark_unresponsive(id, &failure);
+        let verifier = self.key_trust.verifier(self.store, &id.addr).await?;
         let (store, asked) = (self.store.clone(), id.clone());
-        let kept = on_blocking_pool(move || store.record_unproved(&asked, &proofs)).await?;
+        let kept = run_blocking(move || store.record_unverified(&asked, &verifier)).await?;
         let kept = kept.ok_or(failure)?;
         if !kept.has_release {
             tracing::warn!(
@@ -46,65 +46,69 @@ impl Run<'_> {
     }
 
     /// One registry that does not respond must not be waited for again and again.
-    pub(super) fn note_silence(&self, id: &PackageId, failure: &dyn Classify) {
+    pub(super) fn mark_unresponsive(&self, id: &PackageId, failure: &dyn Classify) {
         if failure.exit_code() != ExitCode::NotFound {
-            self.silent().insert(id.addr.clone());
+            self.unresponsive().insert(id.addr.clone());
         }
     }
 
-    pub(super) fn silent(&self) -> MutexGuard<'_, BTreeSet<ProviderAddr>> {
+    pub(super) fn unresponsive(&self) -> MutexGuard<'_, BTreeSet<ProviderAddr>> {
         self.silent.lock()
     }
 
     /// Compares the other unproved archives of these providers with their source, so that the views list
     /// them, too. The run did not ask for them, so they are only reported if they differ or are fetched.
     /// Doubted packages are compared even if they were kept.
-    pub(super) async fn prove_unrecorded(
+    pub(super) async fn verify_unrecorded(
         &self,
         providers: &BTreeSet<ProviderAddr>,
         summary: &mut Summary,
     ) {
-        let mut unproved = BTreeSet::new();
+        let mut unverified = BTreeSet::new();
         for addr in providers {
-            match self.unproved_of(addr).await {
-                Ok(found) => unproved.extend(found),
+            match self.unverified_packages(addr).await {
+                Ok(found) => unverified.extend(found),
                 Err(error) => tracing::info!("{error}"),
             }
         }
         for outcome in &summary.packages {
-            unproved.remove(&outcome.id);
+            unverified.remove(&outcome.id);
         }
         let kept = summary.packages.iter().filter(|it| it.action == Action::Kept);
         let kept = kept.map(|it| it.id.clone()).collect();
-        unproved.extend(self.doubt(providers, &kept).await);
-        let prepare = |id| self.prepare_unproved(id);
+        unverified.extend(self.find_unconfirmed(providers, &kept).await);
+        let prepare = |id| self.prepare_unverified(id);
         let work = async |meta, slot| Some(self.fetch(meta, slot).await);
         let outcomes =
-            heaviest_first(unproved, self.request.jobs, package_span, prepare, work).await;
+            run_largest_first(unverified, self.request.jobs, package_span, prepare, work).await;
         let changed = outcomes.into_iter().flatten().filter(|it| it.action != Action::Kept);
         let changed: BTreeMap<_, _> = changed.map(|it| (it.id.clone(), it)).collect();
         summary.packages.retain(|it| !changed.contains_key(&it.id));
         summary.packages.extend(changed.into_values());
     }
 
-    async fn unproved_of(&self, addr: &ProviderAddr) -> Result<Vec<PackageId>, MirrorError> {
-        let (store, proofs) = (self.store.clone(), self.key_trust.proofs(self.store, addr).await?);
-        on_blocking_pool(move || store.unproved(&proofs)).await
+    async fn unverified_packages(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Vec<PackageId>, MirrorError> {
+        let (store, verifier) =
+            (self.store.clone(), self.key_trust.verifier(self.store, addr).await?);
+        run_blocking(move || store.unverified_archives(&verifier)).await
     }
 
-    async fn prepare_unproved(
+    async fn prepare_unverified(
         &self,
         id: PackageId,
     ) -> Prepared<Box<PackageMeta>, Option<PackageOutcome>> {
-        let is_silent = self.silent().contains(&id.addr);
+        let is_silent = self.unresponsive().contains(&id.addr);
         let prepared = if is_silent {
-            let failure = PackageFailure::Source(SourceError::Offline);
-            self.keep_unproved(&id, failure).await.map(Prepared::Done)
+            let failure = PackageError::Source(SourceError::Offline);
+            self.keep_unverified(&id, failure).await.map(Prepared::Done)
         } else {
-            self.keep_or_ask(&id).await
+            self.keep_or_query(&id).await
         };
         match prepared {
-            Ok(Prepared::Work { work, weight }) => Prepared::Work { work, weight },
+            Ok(Prepared::Work { work, size: weight }) => Prepared::Work { work, size: weight },
             Ok(Prepared::Done(outcome)) => Prepared::Done(Some(outcome)),
             Err(failure) if failure.exit_code() == ExitCode::Verification => {
                 Prepared::Done(Some(self.failed(id, failure)))
@@ -115,7 +119,7 @@ impl Run<'_> {
                     tracing::warn!("nothing proves {id}: {reason}");
                 }
                 if self.is_checked() {
-                    self.disproved().insert(id);
+                    self.mismatched().insert(id);
                 }
                 Prepared::Done(None)
             }

@@ -7,24 +7,24 @@ use std::sync::Arc;
 use jiff::SignedDuration;
 
 use crate::address::{ProviderAddr, Tool};
-use crate::config::{ProviderRequest, RootModule, place_in_repository};
-use crate::document::{ProviderLock, Wants};
+use crate::config::{ProviderRequest, RootModule, display_path_in_repository};
+use crate::document::{ProviderLock, Retention};
 use crate::failure::Diagnostic;
 use crate::hash::PackageHash;
 use crate::http::SpecifiedBy;
 use crate::ops::lock_text::no_lock_file;
-use crate::ops::roots::lock_file::{adopted, read_lock_file, read_locks};
+use crate::ops::roots::lock_file::{adopt_terraform_locks, read_lock_file, read_locks};
 use crate::ops::roots::requirements::root_requirements;
-use crate::ops::{Choice, RootRequirements, Warnings};
-use crate::store::{MirrorStore, WithheldVersions};
-use crate::version::{Latest, Prereleases, Version, VersionConstraints};
+use crate::ops::{RootRequirements, VersionChoice, Warnings};
+use crate::store::{MirrorStore, YankedVersions};
+use crate::version::{LatestVersions, Prereleases, Version, VersionConstraints};
 
 /// A provider, and which versions of it to mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Wish {
+pub struct MirrorRequirement {
     pub addr: ProviderAddr,
     pub constraints: VersionConstraints,
-    pub choice: Choice,
+    pub choice: VersionChoice,
     /// The version in a lock file, which may have any age.
     pub previous: Option<Version>,
     /// The hashes that a lock file has for an exactly chosen version. If a package matches none of
@@ -38,131 +38,139 @@ pub struct Wish {
 
 /// How many versions to mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum WishOptions {
+pub enum VersionLimit {
     /// Neither: one version, which is the locked one if there is a lock.
     Default,
     /// `--latest N`, `--all-versions`, or what the project file says.
-    Latest(Latest),
+    Latest(LatestVersions),
 }
 
-impl WishOptions {
+impl VersionLimit {
     /// Which of the matching versions to mirror, if there is no lock.
-    pub(in crate::ops) fn choice(self) -> Choice {
+    pub(in crate::ops) fn choice(self) -> VersionChoice {
         match self {
-            Self::Default => Choice::Newest(Latest::ONE),
-            Self::Latest(latest) => Choice::Newest(latest),
+            Self::Default => VersionChoice::Newest(LatestVersions::ONE),
+            Self::Latest(latest) => VersionChoice::Newest(latest),
         }
     }
 }
 
 /// The wishes for addresses on the command line, or in the project file `by`.
-pub fn wishes_of_requests(
+pub fn requirements_from_requests(
     requests: Vec<ProviderRequest>,
-    options: WishOptions,
+    options: VersionLimit,
     by: Option<&Path>,
-) -> Vec<Wish> {
-    let wish = |request: ProviderRequest| Wish {
+) -> Vec<MirrorRequirement> {
+    let requirement = |request: ProviderRequest| MirrorRequirement {
         addr: request.addr,
         constraints: request.constraints,
         choice: options.choice(),
         previous: None,
         locked: Vec::new(),
-        by: by.map(place_in_repository),
+        by: by.map(display_path_in_repository),
         host_by: SpecifiedBy::User,
     };
-    requests.into_iter().map(wish).collect()
+    requests.into_iter().map(requirement).collect()
 }
 
 /// The wishes for everything that a mirror has. Blocks.
-pub fn wishes_of_mirror(store: &MirrorStore) -> Result<Vec<Wish>, Diagnostic> {
+pub fn requirements_from_mirror(store: &MirrorStore) -> Result<Vec<MirrorRequirement>, Diagnostic> {
     let inventory = store.inventory()?;
     let has_packages = !(inventory.is_empty() && store.module_inventory()?.is_empty());
     // If nothing is new, a disk only says what is wanted.
-    if !has_packages && store.last_wanted()?.is_empty() {
+    if !has_packages && store.last_requests()?.is_empty() {
         return Err(inventory.no_mirror(&store.root()));
     }
-    let mut wishes = Vec::new();
+    let mut requirements = Vec::new();
     for (addr, provider) in inventory.providers {
         let packages = provider.archives.into_keys().chain(provider.unpacked.into_keys());
         let mut versions: BTreeSet<Version> = packages.map(|(version, _)| version).collect();
-        if provider.withheld {
+        if provider.yanked {
             let hidden = store.hidden(&addr)?;
             versions.retain(|version| !hidden.contains_key(version));
         }
-        wishes.extend(versions.into_iter().map(|version| Wish {
+        requirements.extend(versions.into_iter().map(|version| MirrorRequirement {
             addr: addr.clone(),
             constraints: VersionConstraints::default(),
-            choice: Choice::Exactly(version),
+            choice: VersionChoice::Exactly(version),
             previous: None,
             locked: Vec::new(),
             by: None,
-            host_by: SpecifiedBy::Others,
+            host_by: SpecifiedBy::ThirdParty,
         }));
     }
-    Ok(wishes)
+    Ok(requirements)
 }
 
 /// What a mirror says about versions, whether it has them or not.
 #[derive(Debug, Clone, Default)]
-pub struct MirrorNotes {
-    pub(in crate::ops) denied: BTreeMap<ProviderAddr, WithheldVersions>,
+pub struct MirrorStatus {
+    pub(in crate::ops) denied: BTreeMap<ProviderAddr, YankedVersions>,
     /// What runs wanted that filled it, including what they left out.
-    pub(in crate::ops) wanted: Wants,
+    pub(in crate::ops) wanted: Retention,
 }
 
 /// Reads the notes of another mirror, so that what is denied or needed there is so here. Blocks.
-pub fn notes_of_mirror(store: &MirrorStore) -> Result<MirrorNotes, Diagnostic> {
+pub fn read_mirror_status(store: &MirrorStore) -> Result<MirrorStatus, Diagnostic> {
     /// As long as `prune` counts them by default.
     const AGE: SignedDuration = SignedDuration::from_hours(90 * 24);
-    let wanted = store.wanted_for_others(AGE)?;
+    let wanted = store.retention_for_export(AGE)?;
     let mut denied = BTreeMap::new();
-    for (addr, _) in store.inventory()?.providers.into_iter().filter(|(_, it)| it.withheld) {
-        let mut of_provider = store.withheld(&addr)?;
+    for (addr, _) in store.inventory()?.providers.into_iter().filter(|(_, it)| it.yanked) {
+        let mut of_provider = store.yanked(&addr)?;
         of_provider.retain(|_, reason| reason.is_denied());
         denied.insert(addr, of_provider);
     }
-    Ok(MirrorNotes { denied, wanted })
+    Ok(MirrorStatus { denied, wanted })
 }
 
 /// The wishes of a root module: its requirements, at the locked versions if these match the
 /// constraints and no option asks for more. Other problems are added to `failures`.
-pub fn wishes_of_root(
+pub fn requirements_from_root(
     root: &RootModule,
-    options: WishOptions,
+    options: VersionLimit,
     failures: &mut Vec<Diagnostic>,
-) -> Result<Vec<Wish>, Diagnostic> {
+) -> Result<Vec<MirrorRequirement>, Diagnostic> {
     let mut required = root_requirements(root, Warnings::Show)?;
-    failures.extend(required.missing_module());
+    failures.extend(required.missing_module_error());
     failures.append(&mut required.failures);
-    wishes_of_required(required, root, options)
+    requirements_from_required(required, root, options)
 }
 
-/// Like [`wishes_of_root`], for requirements that are already known.
-pub(in crate::ops) fn wishes_of_required(
+/// Like [`requirements_from_root`], for requirements that are already known.
+pub(in crate::ops) fn requirements_from_required(
     required: RootRequirements,
     root: &RootModule,
-    options: WishOptions,
-) -> Result<Vec<Wish>, Diagnostic> {
+    options: VersionLimit,
+) -> Result<Vec<MirrorRequirement>, Diagnostic> {
     let locks = read_locks(root)?;
-    let locks = adopted(locks, root.tool, Warnings::Show);
-    let (mut wishes, by) = (Vec::new(), Some(place_in_repository(&root.dir)));
+    let locks = adopt_terraform_locks(locks, root.tool, Warnings::Show);
+    let (mut requirements, by) = (Vec::new(), Some(display_path_in_repository(&root.dir)));
     for (addr, constraints) in required.requirements {
-        let lock = locks.providers.get(&addr).filter(|_| root.is_own);
+        let lock = locks.providers.get(&addr).filter(|_| root.is_first_party);
         let previous = lock.map(|lock| lock.version.clone());
         let fits = |lock: &&Arc<ProviderLock>| {
-            options == WishOptions::Default
+            options == VersionLimit::Default
                 && constraints.allows(&lock.version, Prereleases::ExactOnly)
         };
         let locked = lock.map(|lock| lock.hashes.clone()).unwrap_or_default();
         let choice = match lock.filter(fits) {
-            Some(lock) => Choice::Exactly(lock.version.clone()),
+            Some(lock) => VersionChoice::Exactly(lock.version.clone()),
             None => options.choice(),
         };
-        let is_of_others = required.hosts_of_others.contains(addr.hostname());
-        let host_by = if is_of_others { SpecifiedBy::Others } else { SpecifiedBy::User };
-        wishes.push(Wish { addr, constraints, choice, previous, locked, by: by.clone(), host_by });
+        let is_of_others = required.third_party_hosts.contains(addr.hostname());
+        let host_by = if is_of_others { SpecifiedBy::ThirdParty } else { SpecifiedBy::User };
+        requirements.push(MirrorRequirement {
+            addr,
+            constraints,
+            choice,
+            previous,
+            locked,
+            by: by.clone(),
+            host_by,
+        });
     }
-    Ok(wishes)
+    Ok(requirements)
 }
 
 /// Which providers are meant by locks for the tools' own registries.
@@ -172,36 +180,36 @@ pub enum LockedHosts {
     AsLocked,
     /// Those with the same name on the tool's registry, because the lock file is also used with the
     /// other tool.
-    OfTool,
+    ToolDefault,
 }
 
 /// The wishes of a lock file: exactly its selections.
-pub fn wishes_of_lock_file(
+pub fn requirements_from_lock_file(
     path: &Path,
     tool: Tool,
     hosts: LockedHosts,
-) -> Result<Vec<Wish>, Diagnostic> {
+) -> Result<Vec<MirrorRequirement>, Diagnostic> {
     // Elsewhere a missing file means that nothing is locked, but the user named this one.
     if !path.exists() {
         return Err(no_lock_file(path));
     }
     let locks = read_lock_file(path, None, tool)?;
-    let wish = |(locked, lock): (&ProviderAddr, &Arc<ProviderLock>)| {
+    let requirement = |(locked, lock): (&ProviderAddr, &Arc<ProviderLock>)| {
         let addr = match hosts {
             LockedHosts::AsLocked => None,
-            LockedHosts::OfTool => locked.on_registry_of(tool),
+            LockedHosts::ToolDefault => locked.with_default_registry(tool),
         };
         let addr = addr.unwrap_or_else(|| locked.clone());
-        Wish {
+        MirrorRequirement {
             constraints: VersionConstraints::default(),
-            choice: Choice::Exactly(lock.version.clone()),
+            choice: VersionChoice::Exactly(lock.version.clone()),
             previous: Some(lock.version.clone()),
             // The other registry has different packages.
             locked: if addr == *locked { lock.hashes.clone() } else { Vec::new() },
-            by: Some(place_in_repository(path)),
+            by: Some(display_path_in_repository(path)),
             host_by: SpecifiedBy::User,
             addr,
         }
     };
-    Ok(locks.providers.iter().map(wish).collect())
+    Ok(locks.providers.iter().map(requirement).collect())
 }

@@ -5,17 +5,19 @@ use std::path::{Path, PathBuf};
 
 use crate::address::PackageDir;
 use crate::document::{
-    CommitId, KeptFile, LockedModule, ModuleEvidence, ModuleHash, PackageIdentity,
+    CommitId, LockedModule, ModuleCatalogEntry, ModuleHash, PackageIdentity, StoredFile,
 };
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::modules::mismatch::{Received, check_directory, check_received, may_be_repacked};
+use crate::ops::blocking::run_blocking;
+use crate::ops::modules::mismatch::{
+    DownloadedModule, check_directory, check_downloaded, may_be_repacked,
+};
 use crate::ops::{ModuleInstallError, ModuleMismatch};
-use crate::package::{ModuleHashes, has_links, hash_of_module};
+use crate::package::{ModuleHashes, has_symlinks, hash_module};
 use crate::source::{ModuleFetchError, find_subdir};
 
 /// The lock entries for a package.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Expected {
+pub(super) struct ExpectedModule {
     /// Empty if no module lock has the package.
     locked: Vec<LockedModule>,
     /// Directories that servers named in their responses, starting with that of the innermost
@@ -25,15 +27,15 @@ pub(super) struct Expected {
 
 /// Whether a package will match the module locks on the far side.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum FarSideFit {
-    Fits,
+pub(super) enum ModuleLockMatch {
+    Matches,
     /// Its links become files, which changes its hash.
-    Refused,
+    Differs,
 }
 
-impl Expected {
+impl ExpectedModule {
     /// The lock entries of all calls of one package.
-    pub(super) fn of(locked: impl IntoIterator<Item = LockedModule>) -> Self {
+    pub(super) fn new(locked: impl IntoIterator<Item = LockedModule>) -> Self {
         let mut all: Vec<LockedModule> = Vec::new();
         for module in locked {
             if !all.contains(&module) {
@@ -45,9 +47,9 @@ impl Expected {
 
     /// The same entries, for a package of which a server's response names a directory. Only that
     /// directory is locked.
-    pub(super) fn in_part(&self, subdir: &PackageDir) -> Self {
+    pub(super) fn for_subdir(&self, subdir: &PackageDir) -> Self {
         let mut parts = self.parts.clone();
-        if !subdir.is_whole() {
+        if !subdir.is_root() {
             parts.insert(0, subdir.clone());
         }
         let locked = self.locked.clone();
@@ -72,7 +74,7 @@ impl Expected {
     pub(super) fn check_directory(&self, prefix: &PackageDir) -> Result<(), ModuleInstallError> {
         // For other sources, the files show where a pattern leads.
         for locked in self.locked.iter().filter(|it| it.version.is_some()) {
-            let named = PackageDir::of_source(&locked.source).map_err(ModuleFetchError::from)?;
+            let named = PackageDir::from_source(&locked.source).map_err(ModuleFetchError::from)?;
             check_directory(locked, &prefix.join(&named))?;
         }
         Ok(())
@@ -89,9 +91,9 @@ impl Expected {
         }
         let (whole, hash) = self.hashed(dir).await?;
         let identity = identity.clone();
-        let received = Received::new(identity, whole);
+        let received = DownloadedModule::new(identity, whole);
         for locked in &self.locked {
-            check_received(&received, &hash, locked)?;
+            check_downloaded(&received, &hash, locked)?;
         }
         Ok(())
     }
@@ -102,37 +104,37 @@ impl Expected {
         &self,
         dir: &Path,
         identity: &PackageIdentity,
-    ) -> Result<FarSideFit, ModuleInstallError> {
+    ) -> Result<ModuleLockMatch, ModuleInstallError> {
         self.check(dir, identity).await?;
         if self.locked.is_empty() {
-            return Ok(FarSideFit::Fits);
+            return Ok(ModuleLockMatch::Matches);
         }
         let dir = dir.to_owned();
-        let has_links = on_blocking_pool(move || has_links(&dir)).await;
-        if has_links? { Ok(FarSideFit::Refused) } else { Ok(FarSideFit::Fits) }
+        let has_links = run_blocking(move || has_symlinks(&dir)).await;
+        if has_links? { Ok(ModuleLockMatch::Differs) } else { Ok(ModuleLockMatch::Matches) }
     }
 
     /// Compares a registry's package in the mirror, unpacked in `dir`, with the help of its
     /// evidence.
-    pub(super) async fn check_kept(
+    pub(super) async fn check_stored(
         &self,
         dir: &Path,
-        evidence: &ModuleEvidence,
-    ) -> Result<FarSideFit, ModuleInstallError> {
+        catalog_entry: &ModuleCatalogEntry,
+    ) -> Result<ModuleLockMatch, ModuleInstallError> {
         if self.locked.is_empty() {
-            return Ok(FarSideFit::Fits);
+            return Ok(ModuleLockMatch::Matches);
         }
-        let packed = evidence.file.map(as_archive);
-        let Some(origin) = evidence.identity.as_ref().or(packed.as_ref()) else {
-            return Ok(FarSideFit::Fits);
+        let packed = catalog_entry.file.map(as_archive);
+        let Some(origin) = catalog_entry.identity.as_ref().or(packed.as_ref()) else {
+            return Ok(ModuleLockMatch::Matches);
         };
         let (_, hashes) = self.hashed(dir).await?;
-        let mut fit = FarSideFit::Fits;
+        let mut fit = ModuleLockMatch::Matches;
         for locked in &self.locked {
             let hash = hashes.for_package(&locked.identity);
             let has_files = *hash == locked.hash;
             if *origin == locked.identity {
-                fit = if has_files { fit } else { FarSideFit::Refused };
+                fit = if has_files { fit } else { ModuleLockMatch::Differs };
             } else if !(has_files && may_be_repacked(origin, locked)) {
                 return Err(mismatch(locked, origin.clone(), Some(hash.clone())));
             }
@@ -142,11 +144,11 @@ impl Expected {
 
     async fn hashed(&self, dir: &Path) -> Result<(PathBuf, ModuleHashes), ModuleInstallError> {
         let (mut dir, parts) = (dir.to_owned(), self.parts.clone());
-        let hashed = on_blocking_pool(move || {
+        let hashed = run_blocking(move || {
             for part in &parts {
-                dir = find_subdir(&dir, part)?.under(&dir);
+                dir = find_subdir(&dir, part)?.to_path(&dir);
             }
-            let hash = hash_of_module(&dir);
+            let hash = hash_module(&dir);
             Ok::<_, ModuleFetchError>((dir, hash))
         });
         let (dir, hash) = hashed.await?;
@@ -154,7 +156,7 @@ impl Expected {
     }
 }
 
-fn as_archive(file: KeptFile) -> PackageIdentity {
+fn as_archive(file: StoredFile) -> PackageIdentity {
     PackageIdentity::Archive(file.sha256)
 }
 

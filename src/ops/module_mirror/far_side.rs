@@ -9,20 +9,20 @@ use std::sync::Arc;
 use url::Url;
 
 use crate::address::{
-    Hostname, ModuleAddr, PackagePlace, ProviderAddr, RemoteModule, Tool, query_pairs,
-    tag_of_version, unescape,
+    Hostname, MirrorPackagePath, ModuleAddr, ProviderAddr, RemoteModule, Tool, query_pairs,
+    unescape, version_to_tag,
 };
-use crate::disk::{Clients, FileTree};
+use crate::disk::{FileTree, MirrorProtocol};
 use crate::document::ServicePath;
 use crate::document::far_side::{
-    ArchiveAnswer, ArchiveServer, FarSide, FarSideSettings, MirroredRepository, OciFarSide,
-    OtherLocation,
+    ArchiveResponse, ArchiveServer, ClientConfig, ClientSettings, MirroredRepository,
+    OciClientConfig, SubdirLocation,
 };
 use crate::ops::Reporter;
-use crate::ops::blocking::on_blocking_pool;
+use crate::ops::blocking::run_blocking;
 use crate::ops::mirror::lock::lock_mirror;
 use crate::store::{
-    FLAT_LOCATION, MirrorError, MirrorStore, ModuleInventory, OciMirrorPlace, download_answer,
+    FLAT_LOCATION, MirrorError, MirrorStore, ModuleInventory, OciMirrorLocation, download_response,
 };
 
 /// The directory with the settings, below the mirror's root.
@@ -47,9 +47,9 @@ const README_CAP: u64 = 1 << 20;
 ///
 /// Without `settings`, they stay for the address that they name. Somebody may have changed it, so it is
 /// only written back to the same files, never contacted, and printed if any of them changes.
-pub async fn write_far_side(
+pub async fn write_client_config(
     store: &MirrorStore,
-    settings: Option<FarSideSettings>,
+    settings: Option<ClientSettings>,
     reporter: &dyn Reporter,
 ) -> Result<(), MirrorError> {
     let Some(found) = look(store, settings.clone()).await? else {
@@ -61,38 +61,38 @@ pub async fn write_far_side(
     }
     let _lock = lock_mirror(store, reporter).await?;
     for _ in 0..ROUNDS {
-        let next = look_again(store, settings.clone()).await?;
+        let next = invalidate(store, settings.clone()).await?;
         let Some(next) = next.filter(|it| !it.changed.is_empty()) else {
             break;
         };
         let tree = Arc::clone(store.tree());
         let write = move |(path, text): (PathBuf, String)| tree.write(&path, text.as_bytes());
-        on_blocking_pool(move || next.changed.into_iter().try_for_each(write)).await?;
+        run_blocking(move || next.changed.into_iter().try_for_each(write)).await?;
     }
     Ok(())
 }
 
 async fn look(
     store: &MirrorStore,
-    settings: Option<FarSideSettings>,
-) -> Result<Option<NextFarSide>, MirrorError> {
+    settings: Option<ClientSettings>,
+) -> Result<Option<PlannedClientConfig>, MirrorError> {
     let store = store.clone();
-    on_blocking_pool(move || next_far_side(&store, settings)).await
+    run_blocking(move || plan_client_config(&store, settings)).await
 }
 
 /// Like [`look`], with what other runs have just added.
-async fn look_again(
+async fn invalidate(
     store: &MirrorStore,
-    settings: Option<FarSideSettings>,
-) -> Result<Option<NextFarSide>, MirrorError> {
+    settings: Option<ClientSettings>,
+) -> Result<Option<PlannedClientConfig>, MirrorError> {
     let modules = store.modules();
-    on_blocking_pool(move || modules.look_again(Path::new(""))).await?;
+    run_blocking(move || modules.invalidate(Path::new(""))).await?;
     look(store, settings).await
 }
 
 /// The settings that a mirror should have.
 #[derive(Default)]
-struct NextFarSide {
+struct PlannedClientConfig {
     /// The address of the mirror, as described to the user.
     server: Option<String>,
     /// Where `tofu` finds the providers of an OCI registry, if that is new.
@@ -103,37 +103,41 @@ struct NextFarSide {
     changed: Vec<(PathBuf, String)>,
     /// The README, if somebody else wrote it.
     foreign: Option<PathBuf>,
-    address: Address,
+    address: UrlSource,
 }
 
 /// Where the address in the settings comes from.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
-enum Address {
+enum UrlSource {
     /// The user has named it, or was already asked to.
     #[default]
-    Settled,
+    Explicit,
     /// The mirror has named it itself.
     Kept,
     /// These are the first settings, and they have a placeholder.
     Missing,
 }
 
-fn next_far_side(
+fn plan_client_config(
     store: &MirrorStore,
-    settings: Option<FarSideSettings>,
-) -> Result<Option<NextFarSide>, MirrorError> {
+    settings: Option<ClientSettings>,
+) -> Result<Option<PlannedClientConfig>, MirrorError> {
     let tree = &**store.tree();
-    if tree.clients() == Clients::Oci {
-        let place = store.root().to_string_lossy().parse::<OciMirrorPlace>();
-        let mut changed = place.map_or_else(|_| Ok(Vec::new()), |it| oci_files(store, &it))?;
-        changed.retain(|(path, text)| !tree.holds(path, text.as_bytes()));
+    if tree.protocol() == MirrorProtocol::Oci {
+        let path = store.root().to_string_lossy().parse::<OciMirrorLocation>();
+        let mut changed = path.map_or_else(|_| Ok(Vec::new()), |it| oci_files(store, &it))?;
+        changed.retain(|(path, text)| !tree.has_content(path, text.as_bytes()));
         let config = changed.iter().find(|(path, _)| path.ends_with(OCI_CONFIG));
-        let template = config.and_then(|(_, text)| OciFarSide::template_in(text));
+        let template = config.and_then(|(_, text)| OciClientConfig::find_template(text));
         let template = template.map(str::to_owned);
-        return Ok(Some(NextFarSide { template, changed, ..NextFarSide::default() }));
+        return Ok(Some(PlannedClientConfig {
+            template,
+            changed,
+            ..PlannedClientConfig::default()
+        }));
     }
     // The run has stored nothing in a new mirror.
-    if tree.directory().is_some_and(|dir| !dir.unchecked().is_dir()) {
+    if tree.local_dir().is_some_and(|dir| !dir.unchecked().is_dir()) {
         return Ok(None);
     }
     let inventory = store.module_inventory()?;
@@ -142,19 +146,22 @@ fn next_far_side(
     }
     let known = if settings.is_none() { known_settings(store)? } else { None };
     let address = match (&settings, &known) {
-        (None, None) => Address::Missing,
-        (None, Some(known)) if !known.is_placeholder() => Address::Kept,
-        _ => Address::Settled,
+        (None, None) => UrlSource::Missing,
+        (None, Some(known)) if !known.is_placeholder() => UrlSource::Kept,
+        _ => UrlSource::Explicit,
     };
-    let mut far = far_side(store, &inventory, settings.or(known).unwrap_or_default())?;
+    let mut far = build_client_config(store, &inventory, settings.or(known).unwrap_or_default())?;
     let conflicting = far.take_conflicting_servers();
     let mut changed = changed_files(tree, &far)?;
-    let readme = Readme::of(tree);
-    if readme != Readme::Foreign && !tree.holds(Path::new(README_NAME), far.readme().as_bytes()) {
+    let readme = ReadmeState::read(tree);
+    if readme != ReadmeState::Custom
+        && !tree.has_content(Path::new(README_NAME), far.readme().as_bytes())
+    {
         changed.push((README_NAME.into(), far.readme()));
     }
-    let foreign = (readme == Readme::Foreign).then(|| tree.place(Path::new(README_NAME)));
-    Ok(Some(NextFarSide {
+    let foreign =
+        (readme == ReadmeState::Custom).then(|| tree.display_path(Path::new(README_NAME)));
+    Ok(Some(PlannedClientConfig {
         server: Some(described(&far.settings)),
         template: None,
         conflicting,
@@ -166,53 +173,53 @@ fn next_far_side(
 
 /// Compares the settings of a mirror in an OCI registry with newly generated ones. Copies of a mirror have those
 /// of the original.
-fn check_oci_files(store: &MirrorStore) -> Result<FarSideState, MirrorError> {
+fn check_oci_files(store: &MirrorStore) -> Result<ClientConfigDiff, MirrorError> {
     let (tree, config) = (store.tree(), Path::new(CLIENT_DIR).join(OCI_CONFIG));
-    let here = store.root().to_string_lossy().parse::<OciMirrorPlace>().ok();
+    let here = store.root().to_string_lossy().parse::<OciMirrorLocation>().ok();
     let config = tree.read(&config, README_CAP)?.unwrap_or_default();
     let config = String::from_utf8_lossy(&config);
-    let template = OciFarSide::template_in(&config);
-    let place = template.and_then(|it| OciMirrorPlace::of_template(it).ok());
+    let template = OciClientConfig::find_template(&config);
+    let path = template.and_then(|it| OciMirrorLocation::from_template(it).ok());
     let note = || {
         let template = template.unwrap_or_default();
         format!("the settings in `client` point the tools to `{template}`")
     };
-    let notes = (place.is_some() && place != here).then(note).into_iter().collect();
-    let Some(place) = place.or(here) else {
-        return Ok(FarSideState::default());
+    let notes = (path.is_some() && path != here).then(note).into_iter().collect();
+    let Some(path) = path.or(here) else {
+        return Ok(ClientConfigDiff::default());
     };
-    let mut changed = oci_files(store, &place)?;
+    let mut changed = oci_files(store, &path)?;
     let there = tree.entries(Path::new(CLIENT_DIR))?.into_iter().map(|entry| entry.path);
     let stray = there.filter(|path| changed.iter().all(|(expected, _)| expected != path));
-    let stray = stray.map(|path| tree.place(&path)).collect();
+    let stray = stray.map(|path| tree.display_path(&path)).collect();
     // Copies of single packages have none.
     let is_there = |path: &Path| matches!(tree.size(path), Ok(Some(_)));
-    changed.retain(|(path, text)| is_there(path) && !tree.holds(path, text.as_bytes()));
-    let changed = changed.iter().map(|(path, _)| tree.place(path)).collect();
-    Ok(FarSideState { notes, changed, stray, ..FarSideState::default() })
+    changed.retain(|(path, text)| is_there(path) && !tree.has_content(path, text.as_bytes()));
+    let changed = changed.iter().map(|(path, _)| tree.display_path(path)).collect();
+    Ok(ClientConfigDiff { notes, changed, stray, ..ClientConfigDiff::default() })
 }
 
 /// The files for clients of a mirror in an OCI registry, which has only one address.
 fn oci_files(
     store: &MirrorStore,
-    place: &OciMirrorPlace,
+    path: &OciMirrorLocation,
 ) -> Result<Vec<(PathBuf, String)>, MirrorError> {
     let modules = store.modules();
     let mut newest = BTreeMap::new();
     for (addr, version, dir) in store.module_inventory()?.modules {
-        let location = modules.evidence_in(&dir)?.location.unwrap_or_default();
+        let location = modules.read_dir_entry(&dir)?.location.unwrap_or_default();
         let subdir = location.strip_prefix(FLAT_LOCATION).unwrap_or_default();
         let (Ok(repository), Ok(tag)) =
-            (place.repository_of_module(&addr), tag_of_version(&version.to_string()))
+            (path.module_repository(&addr), version_to_tag(&version.to_string()))
         else {
             continue;
         };
         // Versions are in ascending order.
         newest.insert(addr.to_string(), format!("oci://{repository}{subdir}?tag={tag}"));
     }
-    let far = OciFarSide {
-        url: place.to_string(),
-        template: place.template().to_string(),
+    let far = OciClientConfig {
+        url: path.to_string(),
+        template: path.template().to_string(),
         modules: newest.into_iter().collect(),
     };
     let config = Path::new(CLIENT_DIR).join(OCI_CONFIG);
@@ -220,14 +227,14 @@ fn oci_files(
 }
 
 fn has_settings(tree: &dyn FileTree) -> Result<bool, MirrorError> {
-    let entries = tree.directory().map_or_else(
+    let entries = tree.local_dir().map_or_else(
         || Ok(!tree.entries(Path::new(CLIENT_DIR))?.is_empty()),
-        |dir| dir.join(CLIENT_DIR).is_there(),
+        |dir| dir.join(CLIENT_DIR).checked_exists(),
     );
     Ok(entries?)
 }
 
-impl NextFarSide {
+impl PlannedClientConfig {
     fn report(&self, reporter: &dyn Reporter) {
         if let Some(template) = &self.template {
             reporter.note(&format!(
@@ -240,14 +247,14 @@ impl NextFarSide {
                 server.name()
             );
         }
-        if let Some(server) = self.server.as_ref().filter(|_| self.address == Address::Kept)
+        if let Some(server) = self.server.as_ref().filter(|_| self.address == UrlSource::Kept)
             && self.changed.iter().any(|(path, _)| path.starts_with(CLIENT_DIR))
         {
             reporter.note(&format!(
                 "updated the settings in `client`, which point to {server}; `--served-at` changes that address",
             ));
         }
-        if self.address == Address::Missing {
+        if self.address == UrlSource::Missing {
             reporter.note("to serve the modules, set the mirror's address with `--served-at URL`");
         }
         if let Some(readme) = &self.foreign {
@@ -261,7 +268,7 @@ impl NextFarSide {
 
 /// How the settings of a mirror differ from what they should be.
 #[derive(Debug, Default)]
-pub(in crate::ops) struct FarSideState {
+pub(in crate::ops) struct ClientConfigDiff {
     /// Where they send the tools.
     pub(in crate::ops) notes: Vec<String>,
     /// Places whose clients are sent to servers that the mirror does not replace.
@@ -274,25 +281,25 @@ pub(in crate::ops) struct FarSideState {
 }
 
 /// Compares the settings with newly generated ones. Blocks.
-pub(in crate::ops) fn check_far_side(
+pub(in crate::ops) fn check_client_config(
     store: &MirrorStore,
     inventory: &ModuleInventory,
-) -> Result<FarSideState, MirrorError> {
+) -> Result<ClientConfigDiff, MirrorError> {
     let tree = &**store.tree();
-    if tree.clients() == Clients::Oci {
+    if tree.protocol() == MirrorProtocol::Oci {
         return check_oci_files(store);
     }
-    let (path, readme) = (PathBuf::from(README_NAME), Readme::of(tree));
+    let (path, readme) = (PathBuf::from(README_NAME), ReadmeState::read(tree));
     if !has_settings(tree)? {
         let is_mirror = || Ok::<_, MirrorError>(!store.inventory()?.providers.is_empty());
-        let is_stray = readme != Readme::Absent && (!inventory.is_empty() || is_mirror()?);
-        return Ok(FarSideState {
-            stray: is_stray.then(|| tree.place(&path)).into_iter().collect(),
-            ..FarSideState::default()
+        let is_stray = readme != ReadmeState::Absent && (!inventory.is_empty() || is_mirror()?);
+        return Ok(ClientConfigDiff {
+            stray: is_stray.then(|| tree.display_path(&path)).into_iter().collect(),
+            ..ClientConfigDiff::default()
         });
     }
     let known = known_settings(store)?;
-    let mut far = far_side(store, inventory, known.clone().unwrap_or_default())?;
+    let mut far = build_client_config(store, inventory, known.clone().unwrap_or_default())?;
     far.take_conflicting_servers();
     let mut changed: Vec<_> =
         changed_files(tree, &far)?.into_iter().map(|(path, _)| path).collect();
@@ -300,23 +307,25 @@ pub(in crate::ops) fn check_far_side(
     let there = tree.entries(Path::new(CLIENT_DIR))?.into_iter().map(|entry| entry.path);
     let mut stray: Vec<_> = there.filter(|path| !expected.contains(path)).collect();
     match readme {
-        Readme::Foreign => stray.push(path),
-        Readme::Ours if !tree.holds(&path, far.readme().as_bytes()) => changed.push(path),
-        Readme::Ours | Readme::Absent => {}
+        ReadmeState::Custom => stray.push(path),
+        ReadmeState::Generated if !tree.has_content(&path, far.readme().as_bytes()) => {
+            changed.push(path)
+        }
+        ReadmeState::Generated | ReadmeState::Absent => {}
     }
     let leaving = leaving(store, inventory, &far)?;
-    let placed = |paths: Vec<PathBuf>| paths.iter().map(|path| tree.place(path)).collect();
+    let placed = |paths: Vec<PathBuf>| paths.iter().map(|path| tree.display_path(path)).collect();
     let (changed, stray) = (placed(changed), placed(stray));
-    Ok(FarSideState { notes: notes(known, &far), leaving, changed, stray })
+    Ok(ClientConfigDiff { notes: notes(known, &far), leaving, changed, stray })
 }
 
-fn described(FarSideSettings { url, ca_file }: &FarSideSettings) -> String {
+fn described(ClientSettings { url, ca_file }: &ClientSettings) -> String {
     let certificates = ca_file.as_ref().map(|file| format!(", with the certificates in `{file}`"));
     format!("`{url}`{}", certificates.unwrap_or_default())
 }
 
 /// What the owner of the mirror has to confirm, as only they can know it.
-fn notes(settings: Option<FarSideSettings>, far: &FarSide) -> Vec<String> {
+fn notes(settings: Option<ClientSettings>, far: &ClientConfig) -> Vec<String> {
     let server = settings.map(|it| {
         let advice = if it.is_placeholder() {
             "; set the mirror's own address with `provender mirror --served-at URL`"
@@ -344,21 +353,22 @@ fn notes(settings: Option<FarSideSettings>, far: &FarSide) -> Vec<String> {
 fn leaving(
     store: &MirrorStore,
     inventory: &ModuleInventory,
-    far: &FarSide,
+    far: &ClientConfig,
 ) -> Result<Vec<(PathBuf, String)>, MirrorError> {
     let (modules, mut leaving) = (store.modules(), Vec::new());
     for (_, file) in &inventory.archives {
-        let location = modules.evidence_of(file)?.location;
+        let location = modules.read_archive_entry(file)?.location;
         let target = location.map(|location| without_secrets(&location));
-        leaving
-            .extend(target.filter(|it| !has_target(far, it)).map(|it| (modules.place(file), it)));
+        leaving.extend(
+            target.filter(|it| !has_target(far, it)).map(|it| (modules.display_path(file), it)),
+        );
     }
     Ok(leaving)
 }
 
 /// Where a redirection sends clients; `None` if they could also ask another server than its URL seems to name.
-pub(super) fn target_of(location: &str) -> Option<(RemoteModule, Url)> {
-    let target = RemoteModule::parse_full(&without_secrets(location), Tool::Terraform).ok()?;
+pub(super) fn redirect_target(location: &str) -> Option<(RemoteModule, Url)> {
+    let target = RemoteModule::parse_url(&without_secrets(location), Tool::Terraform).ok()?;
     let url = Url::parse(target.url()).ok()?;
     let query = query_pairs(url.query().unwrap_or_default())?;
     // Clients would ask for the file with the checksum first.
@@ -375,8 +385,8 @@ pub(super) fn target_of(location: &str) -> Option<(RemoteModule, Url)> {
         .then_some((target, url))
 }
 
-fn has_target(far: &FarSide, location: &str) -> bool {
-    let Some((target, url)) = target_of(location) else {
+fn has_target(far: &ClientConfig, location: &str) -> bool {
+    let Some((target, url)) = redirect_target(location) else {
         return false;
     };
     if target.getter() == "git" {
@@ -384,16 +394,16 @@ fn has_target(far: &FarSide, location: &str) -> bool {
         let address = target.url().split('?').next().unwrap_or_default();
         return far.repositories.iter().flat_map(|it| &it.urls).any(|other| other == address);
     }
-    let answers = server(&url).and_then(|server| far.servers.get(&server));
-    answers.is_some_and(|answers| answers.contains_key(&path_of(&url)))
+    let responses = server(&url).and_then(|server| far.servers.get(&server));
+    responses.is_some_and(|responses| responses.contains_key(&path_of(&url)))
 }
 
 /// Where the mirror is served, according to its own files.
-fn known_settings(store: &MirrorStore) -> Result<Option<FarSideSettings>, MirrorError> {
-    store.document(&Path::new(CLIENT_DIR).join(SETTINGS_NAME), FarSideSettings::parse)
+fn known_settings(store: &MirrorStore) -> Result<Option<ClientSettings>, MirrorError> {
+    store.document(&Path::new(CLIENT_DIR).join(SETTINGS_NAME), ClientSettings::parse)
 }
 
-fn files(far: &FarSide) -> Vec<(PathBuf, String)> {
+fn files(far: &ClientConfig) -> Vec<(PathBuf, String)> {
     let dir = Path::new(CLIENT_DIR);
     let mut files = vec![
         (dir.join(SETTINGS_NAME), far.settings.render()),
@@ -410,7 +420,7 @@ fn files(far: &FarSide) -> Vec<(PathBuf, String)> {
 /// The files that are missing or have another text than they should.
 fn changed_files(
     tree: &dyn FileTree,
-    far: &FarSide,
+    far: &ClientConfig,
 ) -> Result<Vec<(PathBuf, String)>, MirrorError> {
     let mut changed = Vec::new();
     for (path, text) in files(far) {
@@ -427,27 +437,29 @@ fn changed_files(
 
 /// The README of a mirror. One that somebody else wrote is kept.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Readme {
+enum ReadmeState {
     Absent,
-    Ours,
-    Foreign,
+    Generated,
+    Custom,
 }
 
-impl Readme {
-    fn of(tree: &dyn FileTree) -> Self {
+impl ReadmeState {
+    fn read(tree: &dyn FileTree) -> Self {
         match tree.read(Path::new(README_NAME), README_CAP) {
             Ok(None) => Self::Absent,
-            Ok(Some(bytes)) if bytes.starts_with(FarSide::README_MARK.as_bytes()) => Self::Ours,
-            Ok(Some(_)) | Err(_) => Self::Foreign,
+            Ok(Some(bytes)) if bytes.starts_with(ClientConfig::README_MARK.as_bytes()) => {
+                Self::Generated
+            }
+            Ok(Some(_)) | Err(_) => Self::Custom,
         }
     }
 }
 
-fn far_side(
+fn build_client_config(
     store: &MirrorStore,
     inventory: &ModuleInventory,
-    settings: FarSideSettings,
-) -> Result<FarSide, MirrorError> {
+    settings: ClientSettings,
+) -> Result<ClientConfig, MirrorError> {
     let (modules, providers) = (store.modules(), store.inventory()?.providers);
     let hosts_of_modules = inventory.modules.iter().map(|(addr, ..)| addr.hostname());
     let hosts = providers.keys().map(ProviderAddr::hostname).chain(hosts_of_modules);
@@ -456,8 +468,8 @@ fn far_side(
         hosts.contains(tool.default_host()) || !hosts.contains(tool.other().default_host())
     };
     let host = |(addr, _): (&ProviderAddr, _)| addr.hostname().for_comparison().to_owned();
-    let bucket = store.tree().directory().is_none().then(|| store.root().display().to_string());
-    let mut far = FarSide {
+    let bucket = store.tree().local_dir().is_none().then(|| store.root().display().to_string());
+    let mut far = ClientConfig {
         settings,
         bucket,
         has_providers: !providers.is_empty(),
@@ -469,41 +481,42 @@ fn far_side(
         locations: Vec::new(),
     };
     for (addr, _, dir) in &inventory.modules {
-        let evidence = modules.evidence_in(dir)?;
-        let is_served = download_answer(&evidence).is_some();
-        note_registry(&mut far.registries, addr, evidence.providers);
-        let location = evidence.location.filter(|it| is_served && it != FLAT_LOCATION);
+        let catalog_entry = modules.read_dir_entry(dir)?;
+        let is_served = download_response(&catalog_entry).is_some();
+        add_registry(&mut far.registries, addr, catalog_entry.providers);
+        let location = catalog_entry.location.filter(|it| is_served && it != FLAT_LOCATION);
         far.locations
-            .extend(location.map(|location| OtherLocation { path: module_path(dir), location }));
+            .extend(location.map(|location| SubdirLocation { path: module_path(dir), location }));
     }
     // Clients must not get denied versions from the registry itself.
-    for addr in &inventory.withheld {
-        note_registry(&mut far.registries, addr, None);
+    for addr in &inventory.yanked {
+        add_registry(&mut far.registries, addr, None);
     }
-    for (place, dir) in &inventory.repositories {
+    for (path, dir) in &inventory.repositories {
         // URLs that do not belong to this place must not get into the settings of others.
-        let mut urls = modules.evidence_in(dir)?.sources;
+        let mut urls = modules.read_dir_entry(dir)?.sources;
         urls.retain(|url| {
-            let is_here = PackagePlace::of_repository(url).is_ok_and(|of_url| of_url == *place);
+            let is_here =
+                MirrorPackagePath::for_repository(url).is_ok_and(|of_url| of_url == *path);
             is_here && !url.contains(char::is_control)
         });
         if !urls.is_empty() {
-            let path = place.parts().to_vec();
+            let path = path.parts().to_vec();
             far.repositories.push(MirroredRepository { path, urls });
         }
     }
-    for (place, file) in &inventory.archives {
-        let evidence = modules.evidence_of(file)?;
-        let answer = match &evidence.location {
+    for (path, file) in &inventory.archives {
+        let catalog_entry = modules.read_archive_entry(file)?;
+        let response = match &catalog_entry.location {
             Some(location) if location.contains(char::is_control) => continue,
-            Some(location) => ArchiveAnswer::SentOn(without_secrets(location)),
-            None => ArchiveAnswer::File(format!("archives/{place}")),
+            Some(location) => ArchiveResponse::Redirect(without_secrets(location)),
+            None => ArchiveResponse::File(format!("archives/{path}")),
         };
-        for url in evidence.sources.iter().filter_map(|url| Url::parse(url).ok()) {
-            let is_here = PackagePlace::of_archive(url.as_str()).is_ok_and(|it| it == *place);
+        for url in catalog_entry.sources.iter().filter_map(|url| Url::parse(url).ok()) {
+            let is_here = MirrorPackagePath::for_archive(url.as_str()).is_ok_and(|it| it == *path);
             if let Some(server) = server(&url).filter(|_| is_here) {
-                let answers = far.servers.entry(server).or_default();
-                answers.insert(path_of(&url), answer.clone());
+                let responses = far.servers.entry(server).or_default();
+                responses.insert(path_of(&url), response.clone());
             }
         }
     }
@@ -511,7 +524,7 @@ fn far_side(
 }
 
 /// Adds the host of a module to the registries, with the location of its providers, if that is known.
-pub(super) fn note_registry(
+pub(super) fn add_registry(
     registries: &mut BTreeMap<String, Option<ServicePath>>,
     addr: &ModuleAddr,
     providers: Option<ServicePath>,

@@ -6,64 +6,64 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use super::MirrorModulesRequest;
-use super::expected::Expected;
-use super::far_side::{CLIENT_DIR, README_NAME, write_far_side};
-use super::packages::{Packages, expect_same, kept_file};
+use super::expected::ExpectedModule;
+use super::far_side::{CLIENT_DIR, README_NAME, write_client_config};
+use super::packages::{ModuleMirrorWriter, check_unchanged, stored_file};
 use super::rules::DeniedModules;
-use crate::address::{ModuleSource, PackagePlace, RemoteModule};
-use crate::document::ModuleEvidence;
+use crate::address::{MirrorPackagePath, ModuleSource, RemoteModule};
+use crate::document::ModuleCatalogEntry;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::http::SpecifiedBy;
 use crate::ops::module_mirror::packages::mirror_error;
-use crate::ops::{ModuleOrigins, Remedy, Reporter, Verification};
-use crate::registry::NamedModule;
-use crate::source::{CheckoutPart, GitSource, ServedRepository};
+use crate::ops::{Fixability, ModuleResolver, Reporter, VerifyReport};
+use crate::registry::SpecifiedModule;
+use crate::source::{CheckoutJob, GitSource, ServedRepository};
 use crate::store::{MirrorError, MirrorStore, ModuleInventory, ModuleMirror};
 
 /// Repairs the problems that were found in the modules of the mirror `documents`, and returns the
 /// errors.
 pub async fn fix_modules(
-    origins: &ModuleOrigins,
+    origins: &ModuleResolver,
     documents: &MirrorStore,
     reporter: &dyn Reporter,
     request: &MirrorModulesRequest,
-    found: &Verification,
+    found: &VerifyReport,
 ) -> Vec<Diagnostic> {
-    let mendable = found.remaining().filter(|it| it.kind.remedy() == Remedy::Mend);
+    let repairable = found.remaining().filter(|it| it.kind.fixability() == Fixability::Automatic);
     let (store, root) = (documents.modules(), documents.root());
     let below = |path: &PathBuf| Some(path.strip_prefix(&root).ok()?.to_owned());
     let paths: BTreeSet<PathBuf> =
-        mendable.filter_map(|it| it.path.as_ref().and_then(below)).collect();
-    let places = [
+        repairable.filter_map(|it| it.path.as_ref().and_then(below)).collect();
+    let locations = [
         store.registry_dir(),
         store.archives_dir(),
         store.repositories_dir(),
         CLIENT_DIR.into(),
         README_NAME.into(),
     ];
-    if !paths.iter().any(|path| places.iter().any(|place| path.starts_with(place))) {
+    if !paths.iter().any(|path| locations.iter().any(|location| path.starts_with(location))) {
         return Vec::new();
     }
-    let packages = Packages::new(origins, documents, reporter, request);
+    let packages = ModuleMirrorWriter::new(origins, documents, reporter, request);
     let work = async {
         let applied = packages.apply_rules(&DeniedModules::new()).await.all;
-        let inventory = packages.in_store(ModuleInventory::of).await?;
-        let fixing = Fixing { packages, paths };
+        let inventory = packages.with_store(ModuleInventory::read).await?;
+        let fixing = ModuleFixer { packages, paths };
         let mut failures = fixing.all(&inventory).await;
         failures.extend(applied);
-        write_far_side(documents, None, reporter).await?;
+        write_client_config(documents, None, reporter).await?;
         Ok::<_, MirrorError>(failures)
     };
     work.await.unwrap_or_else(|error| vec![error.into()])
 }
 
-struct Fixing<'f> {
-    packages: Packages<'f>,
+struct ModuleFixer<'f> {
+    packages: ModuleMirrorWriter<'f>,
     /// Paths with problems, from the mirror's root.
     paths: BTreeSet<PathBuf>,
 }
 
-impl Fixing<'_> {
+impl ModuleFixer<'_> {
     async fn all(&self, inventory: &ModuleInventory) -> Vec<Diagnostic> {
         let mut failures = Vec::new();
         for (addr, version, dir) in &inventory.modules {
@@ -71,28 +71,28 @@ impl Fixing<'_> {
             if is_listed && !self.is_below(dir) {
                 continue;
             }
-            let mended = async {
-                self.restate(dir).await?;
-                self.packages.mend_module(addr, version).await.map_err(Diagnostic::from)
+            let repaired = async {
+                self.regenerate(dir).await?;
+                self.packages.repair_module(addr, version).await.map_err(Diagnostic::from)
             };
-            let mended = mended.await;
-            if mended.as_ref().is_err_and(is_away) {
+            let repaired = repaired.await;
+            if repaired.as_ref().is_err_and(is_away) {
                 let archive = self.packages.store.module_archive(addr, version);
-                let evidence = self.packages.evidence_in(dir).await;
-                failures.extend(self.delete_damaged(archive, evidence).await.err());
+                let catalog_entry = self.packages.read_dir_entry(dir).await;
+                failures.extend(self.delete_damaged(archive, catalog_entry).await.err());
             }
-            failures.extend(failure(format!("module `{addr}` {version}"), mended));
+            failures.extend(failure(format!("module `{addr}` {version}"), repaired));
         }
         for path in &self.paths {
-            let mended = self.other(path).await;
-            if mended.as_ref().is_err_and(is_away)
+            let repaired = self.other(path).await;
+            if repaired.as_ref().is_err_and(is_away)
                 && path.starts_with(self.packages.store.archives_dir())
             {
-                let evidence = self.packages.evidence_of(path).await;
-                failures.extend(self.delete_damaged(path.clone(), evidence).await.err());
+                let catalog_entry = self.packages.read_archive_entry(path).await;
+                failures.extend(self.delete_damaged(path.clone(), catalog_entry).await.err());
             }
-            let place = self.packages.store.place(path);
-            failures.extend(failure(format!("`{}`", place.display()), mended));
+            let location = self.packages.store.display_path(path);
+            failures.extend(failure(format!("`{}`", location.display()), repaired));
         }
         failures
     }
@@ -101,15 +101,17 @@ impl Fixing<'_> {
     async fn delete_damaged(
         &self,
         archive: PathBuf,
-        evidence: Result<ModuleEvidence, MirrorError>,
+        catalog_entry: Result<ModuleCatalogEntry, MirrorError>,
     ) -> Result<(), Diagnostic> {
-        let (evidence, place) = (evidence?, self.packages.store.place(&archive));
-        let (_turn, lock) = self.packages.lock().await?;
-        let delete = move |store: &ModuleMirror| store.delete_damaged(&lock, &archive, &evidence);
-        if self.packages.in_store(delete).await? {
+        let (catalog_entry, location) =
+            (catalog_entry?, self.packages.store.display_path(&archive));
+        let (_guard, lock) = self.packages.lock().await?;
+        let delete =
+            move |store: &ModuleMirror| store.delete_damaged(&lock, &archive, &catalog_entry);
+        if self.packages.with_store(delete).await? {
             tracing::warn!(
                 "deleted the damaged archive `{}`; the next run of `mirror` that finds it brings it again",
-                place.display()
+                location.display()
             );
         }
         Ok(())
@@ -117,10 +119,10 @@ impl Fixing<'_> {
 
     /// Rewrites the response to `download`, which only repeats evidence. Removes an unreadable
     /// list, because it can be generated from the modules that are present.
-    async fn restate(&self, dir: &Path) -> Result<(), Diagnostic> {
+    async fn regenerate(&self, dir: &Path) -> Result<(), Diagnostic> {
         let dir = dir.to_owned();
-        let (_turn, lock) = self.packages.lock().await?;
-        self.packages.in_store(move |store| store.restate(&lock, &dir)).await?;
+        let (_guard, lock) = self.packages.lock().await?;
+        self.packages.with_store(move |store| store.regenerate(&lock, &dir)).await?;
         Ok(())
     }
 
@@ -136,42 +138,48 @@ impl Fixing<'_> {
             }
             let _lock = self.packages.lock_repositories().await?;
             let bare = ServedRepository::new(store.tree(), bare);
-            self.packages.origins.getter.git.restate(&bare).await?;
+            self.packages.origins.getter.git.regenerate(&bare).await?;
             return Ok(());
         }
         if !path.starts_with(store.archives_dir()) {
             return Ok(());
         }
-        let evidence = self.packages.evidence_of(path).await?;
-        let Some(module) = evidence.sources.first().and_then(|url| self.source(url)) else {
+        let catalog_entry = self.packages.read_archive_entry(path).await?;
+        let Some(module) = catalog_entry.sources.first().and_then(|url| self.source(url)) else {
             return Ok(());
         };
         let getter = &self.packages.origins.getter;
-        let (fetched, _) = getter.fetch_archive(&module, &store.tree().staging(path)).await?;
-        let kept = kept_file(fetched.path())?;
-        let (_turn, _lock) = self.packages.lock().await?;
-        expect_same(&self.packages.evidence_of(path).await?, kept, &store.place(path))?;
+        let (fetched, _) = getter.fetch_archive(&module, &store.tree().staging_path(path)).await?;
+        let kept = stored_file(fetched.path())?;
+        let (_guard, _lock) = self.packages.lock().await?;
+        check_unchanged(
+            &self.packages.read_archive_entry(path).await?,
+            kept,
+            &store.display_path(path),
+        )?;
         let path = path.to_owned();
-        Ok(self.packages.in_store(move |store| store.tree().put(fetched, &path)).await?)
+        Ok(self.packages.with_store(move |store| store.tree().put(fetched, &path)).await?)
     }
 
     /// Clones a damaged repository again from the URL in its evidence, if that URL belongs to this
     /// place.
     async fn clone_again(&self, bare: &Path) -> Result<(), Diagnostic> {
         let store = &self.packages.store;
-        let evidence = self.packages.evidence_in(bare).await?;
-        for url in evidence.sources {
-            let module = RemoteModule::parse_full(&format!("git::{url}"), self.packages.tool);
-            let by = SpecifiedBy::Others;
-            let Some(module) = module.ok().map(|module| NamedModule { module, by }) else {
+        let catalog_entry = self.packages.read_dir_entry(bare).await?;
+        for url in catalog_entry.sources {
+            let module = RemoteModule::parse_url(&format!("git::{url}"), self.packages.tool);
+            let by = SpecifiedBy::ThirdParty;
+            let Some(module) =
+                module.ok().map(|module| SpecifiedModule { module, specified_by: by })
+            else {
                 continue;
             };
-            let source = GitSource::of(&module)?;
-            let place = PackagePlace::of_repository(&source.url_with_user())?;
-            if store.repository(&place) == bare {
-                let part = CheckoutPart::of(source);
-                let anything = Expected::default();
-                self.packages.clone_or_update(&part, &place, &anything).await?;
+            let source = GitSource::from_module(&module)?;
+            let location = MirrorPackagePath::for_repository(&source.url_with_user())?;
+            if store.repository(&location) == bare {
+                let part = CheckoutJob::root(source);
+                let anything = ExpectedModule::default();
+                self.packages.clone_or_update(&part, &location, &anything).await?;
                 return Ok(());
             }
         }
@@ -180,13 +188,13 @@ impl Fixing<'_> {
 
     /// The source of an archive, whose format does not matter here; `None` if a secret was removed
     /// from the URL.
-    fn source(&self, url: &str) -> Option<NamedModule> {
+    fn source(&self, url: &str) -> Option<SpecifiedModule> {
         let separator = if url.contains('?') { '&' } else { '?' };
         let text = format!("{url}{separator}archive=zip");
         match ModuleSource::parse(&text, self.packages.tool).ok()? {
             ModuleSource::Remote(module) if !url.contains("***") => {
-                let by = SpecifiedBy::Others;
-                Some(NamedModule { module, by })
+                let by = SpecifiedBy::ThirdParty;
+                Some(SpecifiedModule { module, specified_by: by })
             }
             ModuleSource::Remote(_) | ModuleSource::Registry(_) | ModuleSource::Local(_) => None,
         }
@@ -206,6 +214,6 @@ fn is_away(error: &Diagnostic) -> bool {
     error.exit_code() != ExitCode::Verification
 }
 
-fn failure(label: String, mended: Result<(), Diagnostic>) -> Option<Diagnostic> {
-    mended.err().map(|error| mirror_error(label, error))
+fn failure(label: String, repaired: Result<(), Diagnostic>) -> Option<Diagnostic> {
+    repaired.err().map(|error| mirror_error(label, error))
 }

@@ -24,25 +24,27 @@ use tracing::Instrument;
 use url::Url;
 
 use super::MirrorModulesRequest;
-use super::disk_evidence::{agreed, check_archive, check_module, check_repository, expect_asked};
+use super::disk_evidence::{
+    check_archive, check_module, check_repository, check_same_address, reconcile,
+};
 use super::mirror_hosts::MirrorHosts;
-use super::packages::Packages;
+use super::packages::ModuleMirrorWriter;
 use super::rules::DeniedModules;
-use crate::address::{ModuleAddr, PackagePlace, RemoteModule};
+use crate::address::{MirrorPackagePath, ModuleAddr, RemoteModule};
 use crate::disk::{self, DiskError, TempFile};
-use crate::document::{KeptFile, ModuleEvidence, ServicePath};
+use crate::document::{ModuleCatalogEntry, ServicePath, StoredFile};
 use crate::failure::{Classify as _, Diagnostic, ExitCode};
 use crate::http::AllowedHosts;
 use crate::http::SpecifiedBy;
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::module_mirror::disk_evidence::{impossible, of_disk};
+use crate::ops::blocking::run_blocking;
+use crate::ops::module_mirror::disk_evidence::{from_import, impossible};
 use crate::ops::module_mirror::packages::mirror_error;
 use crate::ops::spans::labelled_span;
-use crate::ops::{Action, Effect, ModuleOrigins, ModuleOutcome, Reporter};
+use crate::ops::{Action, ModuleOutcome, ModuleResolver, Reporter, WriteMode};
 use crate::package::{ModuleFormat, unpack_module};
-use crate::registry::NamedModule;
+use crate::registry::SpecifiedModule;
 use crate::source::{
-    CheckoutPart, GitSource, ModuleFetchError, Publication, RepositoryChange, Requests,
+    CheckoutJob, FetchPolicy, GitSource, ModuleFetchError, Publication, RepositoryChange,
     ServedRepository,
 };
 use crate::store::{MirrorError, MirrorStore, ModuleInventory, ModuleMirror, PresentCheck};
@@ -62,18 +64,18 @@ pub struct ImportRequest<'i> {
 
 /// Copies all modules of another mirror that are missing in `to`.
 pub async fn import_modules(
-    origins: &ModuleOrigins,
+    origins: &ModuleResolver,
     to: &MirrorStore,
     reporter: &dyn Reporter,
     request: &MirrorModulesRequest,
     ImportRequest { from, except, allowed_hosts }: ImportRequest<'_>,
 ) -> (Vec<ModuleOutcome>, Vec<Diagnostic>) {
-    let packages = Packages::new(origins, to, reporter, request);
+    let packages = ModuleMirrorWriter::new(origins, to, reporter, request);
     let (found, mirror, allowed) = (from.clone(), packages.store.clone(), allowed_hosts.clone());
-    let found = on_blocking_pool(move || {
-        let inventory = ModuleInventory::of(&found)?;
+    let found = run_blocking(move || {
+        let inventory = ModuleInventory::read(&found)?;
         let denied = denied_in(&found, &inventory, &mirror);
-        Ok::<_, MirrorError>((inventory, denied, MirrorHosts::of(&mirror, allowed)?))
+        Ok::<_, MirrorError>((inventory, denied, MirrorHosts::read(&mirror, allowed)?))
     });
     let (inventory, denied, hosts) = match found.await {
         Ok(found) => found,
@@ -82,10 +84,10 @@ pub async fn import_modules(
     if let Some(path) = inventory.stray.first() {
         tracing::warn!(
             "skipped what is not part of a mirror, such as `{}`; `provender verify --mirror` lists all of it",
-            from.place(path).display()
+            from.display_path(path).display()
         );
     }
-    let import = Import { packages, hosts, from };
+    let import = Importer { packages, hosts, from };
     let (denied, mut failures) = import.denied(denied, &inventory);
     let refused = import.packages.apply_rules(&denied).await;
     failures.extend_from_slice(&refused.all);
@@ -104,13 +106,13 @@ fn denied_in(
     to: &ModuleMirror,
 ) -> Result<DeniedModules, MirrorError> {
     let denied = |addr: &ModuleAddr| {
-        let (mut denied, here) = (from.withheld(addr)?, to.versions(addr)?);
+        let (mut denied, here) = (from.yanked(addr)?, to.versions(addr)?);
         let there = from.versions(addr)?;
-        let has_twin = |version: &ModuleVersion| there.iter().any(|it| it.is_twin_of(version));
+        let has_twin = |version: &ModuleVersion| there.iter().any(|it| it.is_alias_of(version));
         denied.retain(|it, _| here.contains(it) || there.contains(it) || !has_twin(it));
         Ok((addr.clone(), denied))
     };
-    inventory.withheld.iter().map(denied).collect()
+    inventory.yanked.iter().map(denied).collect()
 }
 
 fn outcome(
@@ -136,13 +138,13 @@ fn outcome(
     }
 }
 
-struct Import<'i> {
-    packages: Packages<'i>,
+struct Importer<'i> {
+    packages: ModuleMirrorWriter<'i>,
     hosts: MirrorHosts,
     from: ModuleMirror,
 }
 
-impl Import<'_> {
+impl Importer<'_> {
     /// What was `found` to be denied on the disk, with errors about hosts that it cannot add. Clients ask the mirror instead of a
     /// host for which it has only denials, too.
     fn denied(
@@ -153,14 +155,14 @@ impl Import<'_> {
         let mut denied = match found {
             Ok(denied) => denied,
             Err(error) => {
-                let error = mirror_error("the modules on the disk", of_disk(error));
+                let error = mirror_error("the modules on the disk", from_import(error));
                 return (DeniedModules::new(), vec![error]);
             }
         };
         self.note_denied(inventory, &mut denied);
         let mut failures = Vec::new();
         denied.retain(|addr, _| {
-            let refused = self.hosts.expect_registry(addr).err();
+            let refused = self.hosts.check_registry(addr).err();
             let label = format!("module `{addr}`");
             let failure = |it| mirror_error(label, it);
             let is_kept = refused.is_none();
@@ -175,7 +177,7 @@ impl Import<'_> {
         let policy = &self.packages.origins.policy;
         for (addr, version, _) in &inventory.modules {
             if let Err(refused) = policy.rules.check_module(addr, version) {
-                policy.note_denied(std::iter::once(refused));
+                policy.record_denied(std::iter::once(refused));
                 denied.entry(addr.clone()).or_default();
             }
         }
@@ -194,17 +196,17 @@ impl Import<'_> {
                 outcomes.push(outcome(name, text, done));
             }
         }
-        for (place, file) in &inventory.archives {
-            let name = place.to_string();
+        for (path, file) in &inventory.archives {
+            let name = path.to_string();
             if !is_known(&name, &None) {
-                let done = self.archive(place, file).instrument(labelled_span(place)).await;
+                let done = self.archive(path, file).instrument(labelled_span(path)).await;
                 outcomes.push(outcome(name, None, done));
             }
         }
         // A repository gets new commits, so the far side may lack some of it.
-        for (place, dir) in &inventory.repositories {
-            let done = self.repository(place, dir).instrument(labelled_span(place)).await;
-            outcomes.push(outcome(place.to_string(), None, done));
+        for (path, dir) in &inventory.repositories {
+            let done = self.repository(path, dir).instrument(labelled_span(path)).await;
+            outcomes.push(outcome(path.to_string(), None, done));
         }
         outcomes
     }
@@ -220,44 +222,45 @@ impl Import<'_> {
         rules.check_module(addr, version)?;
         self.packages.check_denial(addr, version).await?;
         let at = store.module_archive(addr, version);
-        let mut evidence = self.evidence_in(dir).await?;
-        evidence.providers = self.providers(addr, evidence.providers.take());
-        let judged = || async {
-            let known = self.packages.evidence_in(&store.version_dir(addr, version)).await?;
-            agreed(known, evidence.clone(), &store.place(&at), check_module)
+        let mut catalog_entry = self.read_dir_entry(dir).await?;
+        catalog_entry.providers = self.providers(addr, catalog_entry.providers.take());
+        let verified = || async {
+            let known = self.packages.read_dir_entry(&store.version_dir(addr, version)).await?;
+            reconcile(known, catalog_entry.clone(), &store.display_path(&at), check_module)
         };
-        judged().await?;
+        verified().await?;
         let (wanted, check) = ((addr.clone(), version.clone()), self.packages.present);
         if check == PresentCheck::Bytes {
             // Those on the disk are compared in their turn.
             let is_on_disk = async |twin: &_| {
-                let evidence = self.evidence_in(&self.from.version_dir(addr, twin)).await?;
-                Ok(evidence.file.is_some())
+                let catalog_entry = self.read_dir_entry(&self.from.version_dir(addr, twin)).await?;
+                Ok(catalog_entry.file.is_some())
             };
-            self.packages.check_twins(addr, version, is_on_disk).await?;
+            self.packages.check_equivalent_versions(addr, version, is_on_disk).await?;
         }
         let is_there = move |store: &ModuleMirror| {
             let present = store.present_module(&wanted.0, &wanted.1, check)?;
-            present.map_or(Ok(false), |it| store.is_offered(&wanted.0, &wanted.1, &it))
+            present.map_or(Ok(false), |it| store.is_published(&wanted.0, &wanted.1, &it))
         };
-        if self.packages.in_store(is_there).await? {
+        if self.packages.with_store(is_there).await? {
             return Ok(Action::Kept);
         }
-        self.hosts.expect_registry(addr)?;
+        self.hosts.check_registry(addr)?;
         self.check_spelling(addr, version).await?;
-        if self.packages.effect == Effect::Preview {
+        if self.packages.effect == WriteMode::DryRun {
             return Ok(Action::WouldFetch);
         }
-        let file = self.copied(&dir.join("module.zip"), &at, &evidence).await?;
-        let (_turn, lock) = self.packages.lock().await?;
+        let file = self.copied(&dir.join("module.zip"), &at, &catalog_entry).await?;
+        let (_guard, lock) = self.packages.lock().await?;
         self.packages.check_denial(addr, version).await?;
         let dir = store.version_dir(addr, version);
-        self.packages.look_again(dir).await?;
-        let evidence = judged().await?;
+        self.packages.invalidate(dir).await?;
+        let catalog_entry = verified().await?;
         let key = (addr.clone(), version.clone());
-        let put =
-            move |store: &ModuleMirror| store.put_module(&lock, &key.0, &key.1, file, &evidence);
-        self.packages.in_store(put).await?;
+        let put = move |store: &ModuleMirror| {
+            store.put_module(&lock, &key.0, &key.1, file, &catalog_entry)
+        };
+        self.packages.with_store(put).await?;
         self.packages.reporter.note(&format!("mirrored module `{addr}` {version}"));
         Ok(Action::Mirrored)
     }
@@ -272,10 +275,10 @@ impl Import<'_> {
         let (addr, version) = (addr.clone(), version.clone());
         let same = move |store: &ModuleMirror| {
             let mut known = store.versions(&addr)?;
-            known.extend(store.withheld(&addr)?.into_keys());
-            Ok::<_, MirrorError>(known.into_iter().find(|it| it.is_twin_of(&version)))
+            known.extend(store.yanked(&addr)?.into_keys());
+            Ok::<_, MirrorError>(known.into_iter().find(|it| it.is_alias_of(&version)))
         };
-        match self.packages.in_store(same).await? {
+        match self.packages.with_store(same).await? {
             Some(known) => {
                 let message = format!(
                     "for clients it is the same version as {known}, which this mirror has or denies"
@@ -300,43 +303,44 @@ impl Import<'_> {
     }
 
     /// Copies an archive, or the note about a redirection.
-    async fn archive(&self, place: &PackagePlace, from: &Path) -> Result<Action, Diagnostic> {
+    async fn archive(&self, path: &MirrorPackagePath, from: &Path) -> Result<Action, Diagnostic> {
         let store = &self.packages.store;
-        let at = store.archive(place);
-        let evidence = self.evidence_of(from).await?;
-        let judged = || async {
-            let known = self.packages.evidence_of(&at).await?;
-            expect_asked(&known, &evidence, place)?;
+        let at = store.archive(path);
+        let catalog_entry = self.read_archive_entry(from).await?;
+        let verified = || async {
+            let known = self.packages.read_archive_entry(&at).await?;
+            check_same_address(&known, &catalog_entry, path)?;
             let is_redirection = known.file.is_none() && known.location.is_some();
-            let check = |evidence: &ModuleEvidence| check_archive(evidence, place);
-            let evidence = agreed(known, evidence.clone(), &store.place(&at), check)?;
-            Ok::<_, Diagnostic>((evidence, is_redirection))
+            let check = |catalog_entry: &ModuleCatalogEntry| check_archive(catalog_entry, path);
+            let catalog_entry =
+                reconcile(known, catalog_entry.clone(), &store.display_path(&at), check)?;
+            Ok::<_, Diagnostic>((catalog_entry, is_redirection))
         };
-        let (_, is_redirection) = judged().await?;
-        let (wanted, check) = (place.clone(), self.packages.present);
+        let (_, is_redirection) = verified().await?;
+        let (wanted, check) = (path.clone(), self.packages.present);
         let present = move |store: &ModuleMirror| store.present_archive(&wanted, check);
-        if is_redirection || self.packages.in_store(present).await?.is_some() {
+        if is_redirection || self.packages.with_store(present).await?.is_some() {
             return Ok(Action::Kept);
         }
-        self.hosts.expect_archives(place)?;
-        evidence.location.iter().try_for_each(|it| self.hosts.expect_target(it))?;
-        if self.packages.effect == Effect::Preview {
+        self.hosts.check_archives(path)?;
+        catalog_entry.location.iter().try_for_each(|it| self.hosts.check_redirect_target(it))?;
+        if self.packages.effect == WriteMode::DryRun {
             return Ok(Action::WouldFetch);
         }
-        let file = match evidence.file {
-            Some(_) => Some(self.copied(from, &at, &evidence).await?),
+        let file = match catalog_entry.file {
+            Some(_) => Some(self.copied(from, &at, &catalog_entry).await?),
             None => None,
         };
-        let (_turn, lock) = self.packages.lock().await?;
-        self.packages.look_again(store.archives_of(place)).await?;
-        let (evidence, _) = judged().await?;
-        let named = evidence.sources.join("`, `");
-        let place = place.clone();
+        let (_guard, lock) = self.packages.lock().await?;
+        self.packages.invalidate(store.host_archives_dir(path)).await?;
+        let (catalog_entry, _) = verified().await?;
+        let named = catalog_entry.sources.join("`, `");
+        let path = path.clone();
         let put = move |store: &ModuleMirror| match file {
-            Some(file) => store.put_archive(&lock, &place, file, &evidence),
-            None => store.put_redirection(&lock, &place, &evidence),
+            Some(file) => store.put_archive(&lock, &path, file, &catalog_entry),
+            None => store.put_redirect(&lock, &path, &catalog_entry),
         };
-        self.packages.in_store(put).await?;
+        self.packages.with_store(put).await?;
         self.packages.reporter.note(&format!("mirrored `{named}`"));
         Ok(Action::Mirrored)
     }
@@ -346,9 +350,9 @@ impl Import<'_> {
         &self,
         from: &Path,
         to: &Path,
-        evidence: &ModuleEvidence,
+        catalog_entry: &ModuleCatalogEntry,
     ) -> Result<TempFile, Diagnostic> {
-        let copied = self.checked_copy(from, to, evidence).await;
+        let copied = self.checked_copy(from, to, catalog_entry).await;
         copied.inspect_err(|_| self.packages.store.remove_empty_dirs(to))
     }
 
@@ -357,41 +361,45 @@ impl Import<'_> {
         &self,
         from: &Path,
         to: &Path,
-        evidence: &ModuleEvidence,
+        catalog_entry: &ModuleCatalogEntry,
     ) -> Result<TempFile, Diagnostic> {
         let (tree, from) = (Arc::clone(self.from.tree()), from.to_owned());
-        let to = self.packages.store.tree().staging(to);
-        let (scratch, limits) = (self.packages.fresh_dir().await?, self.packages.limits());
-        let (file, got) = on_blocking_pool(move || {
+        let to = self.packages.store.tree().staging_path(to);
+        let (scratch, limits) = (self.packages.create_temp_dir().await?, self.packages.limits());
+        let (file, got) = run_blocking(move || {
             let file = TempFile::create_beside(&to)?;
             let (sha256, size) = disk::copy_hashed(&tree.fetch(&from)?, file.file())?;
             let unpacked = unpack_module(file.path(), format_of(&file)?, &scratch, limits);
             disk::remove_dir_all(&scratch)?;
             unpacked.map_err(ModuleFetchError::from)?;
-            Ok::<_, Diagnostic>((file, KeptFile { sha256, size }))
+            Ok::<_, Diagnostic>((file, StoredFile { sha256, size }))
         })
         .await?;
-        if evidence.file.is_some_and(|file| file != got) {
+        if catalog_entry.file.is_some_and(|file| file != got) {
             return Err(impossible("does not match its archive"));
         }
         Ok(file)
     }
 
     /// Adds what this mirror lacks of a repository.
-    async fn repository(&self, place: &PackagePlace, from: &Path) -> Result<Action, Diagnostic> {
-        self.hosts.expect_repositories(place)?;
-        if self.packages.effect == Effect::Preview {
-            let is_there = self.packages.has_repository(place).await;
+    async fn repository(
+        &self,
+        path: &MirrorPackagePath,
+        from: &Path,
+    ) -> Result<Action, Diagnostic> {
+        self.hosts.check_repositories(path)?;
+        if self.packages.effect == WriteMode::DryRun {
+            let is_there = self.packages.has_repository(path).await;
             return Ok(if is_there { Action::Kept } else { Action::WouldFetch });
         }
-        let evidence = self.evidence_in(from).await?;
-        let known = self.packages.evidence_in(&self.packages.store.repository(place)).await?;
-        expect_asked(&known, &evidence, place)?;
-        if !evidence.sources.is_empty() {
-            check_repository(&evidence, place)?;
+        let catalog_entry = self.read_dir_entry(from).await?;
+        let known = self.packages.read_dir_entry(&self.packages.store.repository(path)).await?;
+        check_same_address(&known, &catalog_entry, path)?;
+        if !catalog_entry.sources.is_empty() {
+            check_repository(&catalog_entry, path)?;
         }
         let git = &self.packages.origins.getter.git;
-        let dir = self.packages.fresh_dir().await?;
+        let dir = self.packages.create_temp_dir().await?;
         let copy = dir.join("repository");
         let (from, tree) = (ServedRepository::new(self.from.tree(), from), Arc::new(dir) as _);
         let commit = git
@@ -401,42 +409,46 @@ impl Import<'_> {
         let url =
             Url::from_file_path(copy.unchecked()).map_err(|()| ModuleFetchError::bad_url())?;
         let query = commit.map(|commit| format!("?ref={commit}")).unwrap_or_default();
-        let module = RemoteModule::parse_full(&format!("git::{url}{query}"), self.packages.tool);
+        let module = RemoteModule::parse_url(&format!("git::{url}{query}"), self.packages.tool);
         let module = module.map_err(|_| ModuleFetchError::bad_url())?;
-        let part = CheckoutPart::of(GitSource::of(&NamedModule { module, by: SpecifiedBy::User })?);
-        let bare = self.packages.repository_at(place);
+        let part = CheckoutJob::root(GitSource::from_module(&SpecifiedModule {
+            module,
+            specified_by: SpecifiedBy::User,
+        })?);
+        let bare = self.packages.repository_at(path);
         let (update, refused) = loop {
             let mut update =
-                git.update(&part, &bare, None, Requests::Always).await.map_err(damaged)?;
+                git.update(&part, &bare, None, FetchPolicy::Always).await.map_err(damaged)?;
             if let (PresentCheck::Bytes, [tag, ..]) =
                 (self.packages.present, &update.moved_tags[..])
             {
                 return Err(ModuleFetchError::moved_tag(tag).into());
             }
-            let refused = update.keep_known().await?;
+            let refused = update.preserve_existing_refs().await?;
             if self.packages.publish(&update, &bare).await? == Publication::Complete {
                 break (update, refused);
             }
         };
-        on_blocking_pool(move || disk::remove_dir_all(&copy)).await?;
+        run_blocking(move || disk::remove_dir_all(&copy)).await?;
         if self.packages.present == PresentCheck::Bytes && !refused.is_empty() {
-            let place = self.packages.store.place(&self.packages.store.repository(place));
+            let path = self.packages.store.display_path(&self.packages.store.repository(path));
             let message = format!("the disk and this mirror differ in `{}`", refused.join("`, `"));
             return Err(ExitCode::Verification.error(message).hint(format!(
 "find out which is right; to take what the disk has, delete `{}` first, and add `--allow-host` if it is the only repository of its host",
-place.display()
+path.display()
 )));
         }
         for name in refused {
             tracing::warn!(
-                "`{place}`: the disk would change `{name}`, but clients keep getting what the mirror has; run with `--check` to see how to accept the change"
+                "`{path}`: the disk would change `{name}`, but clients keep getting what the mirror has; run with `--check` to see how to accept the change"
             );
         }
-        let is_new = self.note_repository(place, &evidence).await?;
+        let is_new = self.note_repository(path, &catalog_entry).await?;
         if !is_new && update.change == RepositoryChange::Kept {
             return Ok(Action::Kept);
         }
-        let name = evidence.sources.first().map_or(place.to_string(), |it| format!("git::{it}"));
+        let name =
+            catalog_entry.sources.first().map_or(path.to_string(), |it| format!("git::{it}"));
         self.packages.reporter.note(&format!("mirrored `{name}`"));
         Ok(Action::Mirrored)
     }
@@ -445,38 +457,39 @@ place.display()
     /// proves the digest that the disk has for it.
     async fn note_repository(
         &self,
-        place: &PackagePlace,
-        evidence: &ModuleEvidence,
+        path: &MirrorPackagePath,
+        catalog_entry: &ModuleCatalogEntry,
     ) -> Result<bool, Diagnostic> {
-        let (Some(url), Some(asked)) = (evidence.sources.first(), evidence.asked) else {
+        let (Some(url), Some(asked)) = (catalog_entry.sources.first(), catalog_entry.url_digest)
+        else {
             return Ok(false);
         };
-        let (_turn, lock) = self.packages.lock().await?;
-        let dir = self.packages.store.repository(place);
-        self.packages.look_again(dir.clone()).await?;
-        let known = self.packages.evidence_in(&dir).await?;
-        expect_asked(&known, evidence, place)?;
-        let is_new = !known.knows(Some(url), asked);
+        let (_guard, lock) = self.packages.lock().await?;
+        let dir = self.packages.store.repository(path);
+        self.packages.invalidate(dir.clone()).await?;
+        let known = self.packages.read_dir_entry(&dir).await?;
+        check_same_address(&known, catalog_entry, path)?;
+        let is_new = !known.has_source(Some(url), asked);
         if is_new {
-            let noted = (place.clone(), url.clone());
+            let noted = (path.clone(), url.clone());
             let note = move |store: &ModuleMirror| {
-                store.note_repository(&lock, &noted.0, Some(&noted.1), asked)
+                store.record_repository(&lock, &noted.0, Some(&noted.1), asked)
             };
-            self.packages.in_store(note).await?;
+            self.packages.with_store(note).await?;
         }
         Ok(is_new)
     }
 
     /// The disk's evidence in the directory of a module's version or of a repository.
-    async fn evidence_in(&self, dir: &Path) -> Result<ModuleEvidence, Diagnostic> {
+    async fn read_dir_entry(&self, dir: &Path) -> Result<ModuleCatalogEntry, Diagnostic> {
         let (from, dir) = (self.from.clone(), dir.to_owned());
-        on_blocking_pool(move || from.evidence_in(&dir)).await.map_err(of_disk)
+        run_blocking(move || from.read_dir_entry(&dir)).await.map_err(from_import)
     }
 
     /// The disk's evidence of an archive or a redirection.
-    async fn evidence_of(&self, file: &Path) -> Result<ModuleEvidence, Diagnostic> {
+    async fn read_archive_entry(&self, file: &Path) -> Result<ModuleCatalogEntry, Diagnostic> {
         let (from, file) = (self.from.clone(), file.to_owned());
-        on_blocking_pool(move || from.evidence_of(&file)).await.map_err(of_disk)
+        run_blocking(move || from.read_archive_entry(&file)).await.map_err(from_import)
     }
 }
 
@@ -494,7 +507,7 @@ fn damaged(error: ModuleFetchError) -> ModuleFetchError {
 /// The format of an archive, from its own copy: on the disk, it can be a pipe.
 fn format_of(archive: &TempFile) -> Result<ModuleFormat, Diagnostic> {
     let (path, mut start) = (archive.path(), Vec::new());
-    let file = File::open(path).map_err(DiskError::on("open", path))?;
-    file.take(8).read_to_end(&mut start).map_err(DiskError::on("read", path))?;
-    ModuleFormat::of_content(&start).ok_or_else(|| ModuleFetchError::single_file().into())
+    let file = File::open(path).map_err(DiskError::wrap("open", path))?;
+    file.take(8).read_to_end(&mut start).map_err(DiskError::wrap("read", path))?;
+    ModuleFormat::from_magic_bytes(&start).ok_or_else(|| ModuleFetchError::single_file().into())
 }

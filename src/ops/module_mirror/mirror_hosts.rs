@@ -6,8 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::far_side::{note_registry, target_of};
-use crate::address::{ModuleAddr, PackagePlace};
+use super::far_side::{add_registry, redirect_target};
+use crate::address::{MirrorPackagePath, ModuleAddr};
 use crate::disk::RootedPath;
 use crate::document::ServicePath;
 use crate::failure::{Diagnostic, ExitCode};
@@ -33,52 +33,52 @@ pub(super) struct MirrorHosts {
 
 impl MirrorHosts {
     /// The hosts in `mirror`, and those that the user allows. Blocks.
-    pub(super) fn of(mirror: &ModuleMirror, allowed: AllowedHosts) -> Result<Self, MirrorError> {
-        let inventory = ModuleInventory::of(mirror)?;
+    pub(super) fn read(mirror: &ModuleMirror, allowed: AllowedHosts) -> Result<Self, MirrorError> {
+        let inventory = ModuleInventory::read(mirror)?;
         let mut registries = BTreeMap::new();
         for (addr, _, dir) in &inventory.modules {
-            note_registry(&mut registries, addr, mirror.evidence_in(dir)?.providers);
+            add_registry(&mut registries, addr, mirror.read_dir_entry(dir)?.providers);
         }
-        for addr in &inventory.withheld {
-            note_registry(&mut registries, addr, None);
+        for addr in &inventory.yanked {
+            add_registry(&mut registries, addr, None);
         }
         let tree = &**mirror.tree();
         let has_providers = || {
-            let is_there = tree.directory().map_or(Ok(true), RootedPath::is_there)?;
-            Ok::<_, MirrorError>(is_there && !MirrorInventory::of(tree)?.providers.is_empty())
+            let is_there = tree.local_dir().map_or(Ok(true), RootedPath::checked_exists)?;
+            Ok::<_, MirrorError>(is_there && !MirrorInventory::read(tree)?.providers.is_empty())
         };
         let is_new = inventory.is_empty() && registries.is_empty() && !has_providers()?;
         let of_registries = registries.keys().map(|host| (ServerKind::Registry, host.clone()));
-        let places = |kind, all: &[(PackagePlace, _)]| {
-            let hosts = all.iter().map(|(place, _)| (kind, host_of(place).to_owned()));
+        let paths = |kind, all: &[(MirrorPackagePath, _)]| {
+            let hosts = all.iter().map(|(path, _)| (kind, host_of(path).to_owned()));
             hosts.collect::<Vec<_>>()
         };
         let known = of_registries
-            .chain(places(ServerKind::Repositories, &inventory.repositories))
-            .chain(places(ServerKind::Archives, &inventory.archives));
+            .chain(paths(ServerKind::Repositories, &inventory.repositories))
+            .chain(paths(ServerKind::Archives, &inventory.archives));
         Ok(Self { known: (!is_new).then(|| known.collect()), registries, allowed })
     }
 
-    pub(super) fn expect_registry(&self, addr: &ModuleAddr) -> Result<(), Diagnostic> {
+    pub(super) fn check_registry(&self, addr: &ModuleAddr) -> Result<(), Diagnostic> {
         self.expect(ServerKind::Registry, addr.hostname().for_comparison())
     }
 
-    pub(super) fn expect_repositories(&self, place: &PackagePlace) -> Result<(), Diagnostic> {
-        self.expect(ServerKind::Repositories, host_of(place))
+    pub(super) fn check_repositories(&self, path: &MirrorPackagePath) -> Result<(), Diagnostic> {
+        self.expect(ServerKind::Repositories, host_of(path))
     }
 
-    pub(super) fn expect_archives(&self, place: &PackagePlace) -> Result<(), Diagnostic> {
-        self.expect(ServerKind::Archives, host_of(place))
+    pub(super) fn check_archives(&self, path: &MirrorPackagePath) -> Result<(), Diagnostic> {
+        self.expect(ServerKind::Archives, host_of(path))
     }
 
     /// Checks the server to which a redirection sends clients.
-    pub(super) fn expect_target(&self, location: &str) -> Result<(), Diagnostic> {
+    pub(super) fn check_redirect_target(&self, location: &str) -> Result<(), Diagnostic> {
         let unclear = || impossible("redirects to an unclear address");
-        let (target, _) = target_of(location).ok_or_else(unclear)?;
+        let (target, _) = redirect_target(location).ok_or_else(unclear)?;
         if target.getter() == "git" {
-            self.expect_repositories(&PackagePlace::of_repository(target.url())?)
+            self.check_repositories(&MirrorPackagePath::for_repository(target.url())?)
         } else {
-            self.expect_archives(&PackagePlace::of_archive(target.url())?)
+            self.check_archives(&MirrorPackagePath::for_archive(target.url())?)
         }
     }
 
@@ -114,6 +114,6 @@ impl MirrorHosts {
 }
 
 /// The host of a place, without the scheme and the account.
-fn host_of(place: &PackagePlace) -> &str {
-    place.host().rsplit('@').next().unwrap_or_default()
+fn host_of(path: &MirrorPackagePath) -> &str {
+    path.host().rsplit('@').next().unwrap_or_default()
 }

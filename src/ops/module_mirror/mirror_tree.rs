@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::address::{CallKey, ModuleAddr, ModuleSource, RegistryModule, Tool};
-use crate::config::{ModuleWalk, OpenCall, RootModule};
-use crate::disk::{self, Boundary};
+use crate::config::{ModuleWalk, RootModule, UnresolvedCall};
+use crate::disk::{self, ReadRoot};
 use crate::document::{LockedModule, ModuleLock};
 use crate::failure::Diagnostic;
-use crate::ops::WishOptions;
-use crate::ops::modules::binding::{locked_for, read_module_lock};
+use crate::ops::VersionLimit;
+use crate::ops::modules::binding::{find_lock_entry, read_module_lock};
 use crate::ops::modules::install::start_walk;
 use crate::ops::roots::requirements::Completeness;
 use crate::version::ModuleVersion;
@@ -27,7 +27,7 @@ pub(super) struct MirrorTree {
     seeds: BTreeMap<CallKey, RegistryModule>,
     /// The module lock of the root module.
     lock: Option<ModuleLock>,
-    options: WishOptions,
+    options: VersionLimit,
 }
 
 /// Where the tree starts.
@@ -40,26 +40,26 @@ pub(super) enum Start {
 
 impl MirrorTree {
     /// The tree of a root module, at the locked versions unless an option asks for more.
-    pub(super) fn of_root(root: RootModule, options: WishOptions) -> Result<Self, Diagnostic> {
-        let lock = read_module_lock(&root)?.filter(|_| root.is_own);
+    pub(super) fn for_root(root: RootModule, options: VersionLimit) -> Result<Self, Diagnostic> {
+        let lock = read_module_lock(&root)?.filter(|_| root.is_first_party);
         Ok(Self {
             lock,
             options,
             walk: start_walk(&root)?,
             start: Start::Root(Box::new(root)),
-            completeness: Completeness::Whole,
+            completeness: Completeness::Complete,
             seeds: BTreeMap::new(),
         })
     }
 
-    pub(super) fn of_version(addr: &ModuleAddr, version: ModuleVersion, tool: Tool) -> Self {
+    pub(super) fn for_version(addr: &ModuleAddr, version: ModuleVersion, tool: Tool) -> Self {
         let mut tree = Self {
-            walk: ModuleWalk::of_calls(tool),
+            walk: ModuleWalk::without_root(tool),
             seeds: BTreeMap::new(),
             start: Start::Version(Box::new(addr.clone()), version),
-            completeness: Completeness::Whole,
+            completeness: Completeness::Complete,
             lock: None,
-            options: WishOptions::Default,
+            options: VersionLimit::Default,
         };
         tree.seed(addr, "");
         tree
@@ -68,10 +68,10 @@ impl MirrorTree {
     /// Opens a call that is not in any configuration.
     fn seed(&mut self, addr: &ModuleAddr, subdir: &str) -> CallKey {
         let module = RegistryModule { addr: addr.clone(), subdir: subdir.to_owned() };
-        let call = OpenCall::of_command_line(self.seeds.len(), module.clone(), None);
+        let call = UnresolvedCall::from_command_line(self.seeds.len(), module.clone(), None);
         let key = call.key.clone();
         self.seeds.insert(key.clone(), module);
-        self.walk.open(call);
+        self.walk.add_unresolved(call);
         key
     }
 
@@ -86,7 +86,7 @@ impl MirrorTree {
     }
 
     /// The key for reports, which starts with the address of the tree's first module.
-    pub(super) fn shown_key(&self, key: &str) -> String {
+    pub(super) fn display_key(&self, key: &str) -> String {
         let first = key.split('.').next().unwrap_or(key);
         match self.seeds.get(first) {
             Some(module) => format!("{module}{}", &key[first.len()..]),
@@ -96,33 +96,33 @@ impl MirrorTree {
 
     /// The version of a call, if it must not be selected again: that of the tree's first module, or
     /// the locked one.
-    pub(super) fn fixed_version(&self, call: &OpenCall) -> Option<ModuleVersion> {
+    pub(super) fn fixed_version(&self, call: &UnresolvedCall) -> Option<ModuleVersion> {
         if let Some((_, version)) = self.start_of(&call.key) {
             return Some(version.clone());
         }
-        (self.options == WishOptions::Default).then(|| self.previous(call))?
+        (self.options == VersionLimit::Default).then(|| self.previous(call))?
     }
 
     /// The version of a call in the module lock.
-    pub(super) fn previous(&self, call: &OpenCall) -> Option<ModuleVersion> {
-        locked_for(self.lock.as_ref()?, call)?.version.clone()
+    pub(super) fn previous(&self, call: &UnresolvedCall) -> Option<ModuleVersion> {
+        find_lock_entry(self.lock.as_ref()?, call)?.version.clone()
     }
 
     /// The lock entry of a call, if it has the selected version.
     pub(super) fn locked(
         &self,
-        call: &OpenCall,
+        call: &UnresolvedCall,
         version: Option<&ModuleVersion>,
     ) -> Option<&LockedModule> {
-        let locked = locked_for(self.lock.as_ref()?, call)?;
+        let locked = find_lock_entry(self.lock.as_ref()?, call)?;
         (locked.version.as_ref() == version).then_some(locked)
     }
 
     /// Replaces the keys in the walk's failures by those for reports.
-    pub(super) fn name_failures(&mut self) {
+    pub(super) fn label_failures(&mut self) {
         let mut failures = std::mem::take(&mut self.walk.failures);
         for failure in &mut failures {
-            failure.key = self.shown_key(&failure.key);
+            failure.key = self.display_key(&failure.key);
         }
         self.walk.failures = failures;
     }
@@ -131,9 +131,9 @@ impl MirrorTree {
     /// position of the call.
     pub(super) fn label(
         &self,
-        call: &OpenCall,
+        call: &UnresolvedCall,
         version: Option<&ModuleVersion>,
-        place: &str,
+        path: &str,
     ) -> String {
         if let Some((addr, version)) = self.start_of(&call.key) {
             return format!("module `{addr}` {version}");
@@ -148,12 +148,10 @@ impl MirrorTree {
                     (Start::Version(..), Some((_, version))) => (name, shown(version)),
                     (Start::Version(..), None) => (name, String::new()),
                 };
-                let caller = self.shown_key(caller);
-                format!(
-                    "module `{key}` from `{source}`{version} ({place} in module `{caller}`{of})"
-                )
+                let caller = self.display_key(caller);
+                format!("module `{key}` from `{source}`{version} ({path} in module `{caller}`{of})")
             }
-            Some(_) | None => format!("module `{}` from `{source}`{version} ({place})", call.key),
+            Some(_) | None => format!("module `{}` from `{source}`{version} ({path})", call.key),
         }
     }
 
@@ -172,30 +170,30 @@ impl MirrorTree {
 
     /// Records that the module of a call is in `dir` of `package`. `version` is only set for
     /// modules from registries. Blocks.
-    pub(super) fn place(
+    pub(super) fn record_module(
         &mut self,
-        call: &OpenCall,
+        call: &UnresolvedCall,
         package: &Path,
         dir: &Path,
         version: Option<&ModuleVersion>,
     ) {
         let text = dir.to_string_lossy();
         let in_package = Some(package.to_owned());
-        self.walk.place(&call.key, in_package, text, version.cloned());
+        self.walk.resolve_call(&call.key, in_package, text, version.cloned());
         if let Some((addr, _)) = self.start_of(&call.key) {
             let addr = addr.clone();
-            self.place_submodules(&addr, package, dir, version);
+            self.record_submodules(&addr, package, dir, version);
         }
     }
 
-    fn place_submodules(
+    fn record_submodules(
         &mut self,
         addr: &ModuleAddr,
         package: &Path,
         dir: &Path,
         version: Option<&ModuleVersion>,
     ) {
-        let within = Boundary::of(package);
+        let within = ReadRoot::new(package);
         let Ok(submodules) = within.resolve(&dir.join(SUBMODULES)) else {
             return;
         };
@@ -208,14 +206,14 @@ impl MirrorTree {
                 let key = self.seed(addr, &format!("{SUBMODULES}/{name}"));
                 let text = dir.to_string_lossy();
                 let in_package = Some(package.to_owned());
-                self.walk.place(&key, in_package, text, version.cloned());
+                self.walk.resolve_call(&key, in_package, text, version.cloned());
             }
         }
     }
 
     /// Gives up a call. The reason is reported elsewhere.
-    pub(super) fn give_up(&mut self, call: &OpenCall) {
-        self.walk.give_up(&call.key);
+    pub(super) fn abandon(&mut self, call: &UnresolvedCall) {
+        self.walk.skip_call(&call.key);
         self.completeness = Completeness::ModulesMissing;
     }
 }
@@ -237,11 +235,11 @@ mod tests {
         symlink("../../own", package.join("modules/away")).unwrap();
         symlink("../hidden", package.join("modules/near")).unwrap();
         let addr = ModuleAddr::parse("a/b/c", Tool::Terraform).unwrap();
-        let mut tree = MirrorTree::of_version(&addr, "1.0.0".parse().unwrap(), Tool::Terraform);
+        let mut tree = MirrorTree::for_version(&addr, "1.0.0".parse().unwrap(), Tool::Terraform);
         let call = tree.walk.advance().remove(0);
-        tree.place(&call, &package, &package, None);
+        tree.record_module(&call, &package, &package, None);
         assert!(tree.walk.advance().is_empty());
-        let found = tree.walk.modules.keys().map(|key| tree.shown_key(key));
+        let found = tree.walk.modules.keys().map(|key| tree.display_key(key));
         let module = "registry.terraform.io/a/b/c";
         let expected = ["", "//modules/near", "//modules/real"].map(|it| format!("{module}{it}"));
         assert_eq!(found.collect::<Vec<_>>(), expected);

@@ -19,10 +19,10 @@ mod request;
 mod rules;
 mod wishes;
 
-pub use far_side::write_far_side;
-pub(in crate::ops) use far_side::{FarSideState, check_far_side};
+pub use far_side::write_client_config;
+pub(in crate::ops) use far_side::{ClientConfigDiff, check_client_config};
 pub use fix::fix_modules;
 pub use import::{ImportRequest, KnownModules, import_modules};
 pub use mirror::mirror_modules;
-pub use request::{Dependencies, MirrorModulesRequest, ModuleWish};
-pub use wishes::{MirroredModules, wishes_in_mirror, wishes_of_modules};
+pub use request::{Dependencies, MirrorModulesRequest, ModuleMirrorRequirement};
+pub use wishes::{MirroredModules, requirements_from_mirrored_modules, requirements_from_modules};

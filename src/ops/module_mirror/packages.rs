@@ -10,20 +10,20 @@ use parking_lot::Mutex as SyncMutex;
 use tokio::sync::{Mutex, MutexGuard};
 
 use super::MirrorModulesRequest;
-use super::expected::{Expected, FarSideFit};
-use crate::address::{ModuleAddr, PackageDir, PackagePlace, PackagePlaceError, Tool};
+use super::expected::{ExpectedModule, ModuleLockMatch};
+use crate::address::{MirrorPackagePath, MirrorPackagePathError, ModuleAddr, PackageDir, Tool};
 use crate::disk::{self, DiskError, FileLock, LocalCopy, RootedPath, TempFile};
-use crate::document::{KeptFile, ModuleEvidence, PackageIdentity};
+use crate::document::{ModuleCatalogEntry, PackageIdentity, StoredFile};
 use crate::failure::{Diagnostic, ExitCode, Location};
-use crate::ops::blocking::on_blocking_pool;
+use crate::ops::blocking::run_blocking;
 use crate::ops::mirror::lock::{lock_file, lock_mirror};
-use crate::ops::modules::packages::PackageOrigin;
-use crate::ops::modules::scratch::Scratch;
-use crate::ops::{Action, Effect, ModuleInstallError, ModuleOrigins, Reporter, Warnings};
+use crate::ops::modules::packages::ModulePackageSource;
+use crate::ops::modules::scratch::ScratchDir;
+use crate::ops::{Action, ModuleInstallError, ModuleResolver, Reporter, Warnings, WriteMode};
 use crate::package::{
     ModuleArchiveError, ModuleFormat, ModuleLimits, check_size, pack_module, unpack_module,
 };
-use crate::source::{GotModule, ModuleFetchError, ServedRepository, Subdir, find_subdir};
+use crate::source::{FetchedModule, ModuleFetchError, ServedRepository, Subdir, find_subdir};
 use crate::store::{
     MirrorError, MirrorLock, MirrorStore, ModuleMirror, PresentCheck, flat_directory,
     flat_location, unservable_location,
@@ -34,57 +34,57 @@ use crate::version::ModuleVersion;
 const REPOSITORIES_LOCK: &str = ".provender.git.lock";
 
 /// Adds packages to a mirror, and provides their files for reading.
-pub(super) struct Packages<'p> {
-    pub(super) origins: &'p ModuleOrigins,
+pub(super) struct ModuleMirrorWriter<'p> {
+    pub(super) origins: &'p ModuleResolver,
     pub(super) store: ModuleMirror,
     pub(super) reporter: &'p dyn Reporter,
     pub(super) warnings: Warnings,
     pub(super) tool: Tool,
     pub(super) present: PresentCheck,
-    pub(super) effect: Effect,
+    pub(super) effect: WriteMode,
     documents: &'p MirrorStore,
     /// Only one task at a time changes documents.
-    turn: Mutex<()>,
-    places: SyncMutex<BTreeMap<PackagePlace, Arc<Mutex<()>>>>,
+    write_mutex: Mutex<()>,
+    paths: SyncMutex<BTreeMap<MirrorPackagePath, Arc<Mutex<()>>>>,
     /// Only one task at a time writes repositories.
     repositories: Mutex<()>,
-    pub(super) scratch: Scratch,
+    pub(super) scratch: ScratchDir,
 }
 
 /// A package in the mirror.
-pub(super) struct Obtained {
+pub(super) struct StoredPackage {
     /// The directory with its files; empty for a package that is only planned.
     pub(super) dir: PathBuf,
     /// The module's directory in `dir` according to the registry.
     pub(super) prefix: PackageDir,
     pub(super) action: Action,
     /// `None` if the package is only planned.
-    pub(super) origin: Option<ObtainedOrigin>,
+    pub(super) origin: Option<StoredOrigin>,
 }
 
 /// The identity of a package, for the comparison with lock entries.
-pub(super) enum ObtainedOrigin {
+pub(super) enum StoredOrigin {
     /// The files are as the origin has them.
     Identity(PackageIdentity),
     /// The files come from the archive that the mirror made of them.
-    Packed(Box<ModuleEvidence>),
+    Packed(Box<ModuleCatalogEntry>),
 }
 
-impl Obtained {
+impl StoredPackage {
     /// A package that would be fetched.
     pub(super) fn planned() -> Self {
         Self {
             dir: PathBuf::new(),
-            prefix: PackageDir::whole(),
+            prefix: PackageDir::root(),
             action: Action::WouldFetch,
             origin: None,
         }
     }
 }
 
-impl<'p> Packages<'p> {
+impl<'p> ModuleMirrorWriter<'p> {
     pub(super) fn new(
-        origins: &'p ModuleOrigins,
+        origins: &'p ModuleResolver,
         documents: &'p MirrorStore,
         reporter: &'p dyn Reporter,
         request: &MirrorModulesRequest,
@@ -94,7 +94,7 @@ impl<'p> Packages<'p> {
         if temporary.unchecked().is_dir() {
             tell(disk::remove_stale_temps(&temporary).map(drop));
         }
-        if request.effect == Effect::Write {
+        if request.effect == WriteMode::Write {
             tell(store.remove_leftovers());
         }
         Self {
@@ -106,24 +106,24 @@ impl<'p> Packages<'p> {
             present: request.present,
             effect: request.effect,
             documents,
-            turn: Mutex::default(),
-            places: SyncMutex::default(),
+            write_mutex: Mutex::default(),
+            paths: SyncMutex::default(),
             repositories: Mutex::default(),
-            scratch: Scratch::new(temporary.unchecked()),
+            scratch: ScratchDir::new(temporary.unchecked()),
         }
     }
 
     /// Creates an empty directory, which exists as long as this value.
-    pub(super) async fn fresh_dir(&self) -> Result<RootedPath, DiskError> {
-        let dir = self.scratch.place().await?;
+    pub(super) async fn create_temp_dir(&self) -> Result<RootedPath, DiskError> {
+        let dir = self.scratch.next_path().await?;
         disk::create_dir_all(&dir)?;
         Ok(dir)
     }
 
     /// Describes the position of a call. Files that were only unpacked for reading are shown by
     /// their path in the package.
-    pub(super) fn shown_place(&self, place: &Location) -> String {
-        Location::new(self.scratch.shown(&place.file), place.line).to_string()
+    pub(super) fn display_location(&self, path: &Location) -> String {
+        Location::new(self.scratch.display_path(&path.file), path.line).to_string()
     }
 
     /// The limits for unpacking.
@@ -134,15 +134,15 @@ impl<'p> Packages<'p> {
     /// Waits for exclusive access to the mirror's documents: first among the tasks of this process,
     /// then among processes.
     pub(super) async fn lock(&self) -> Result<(MutexGuard<'_, ()>, MirrorLock), MirrorError> {
-        let turn = self.turn.lock().await;
+        let guard = self.write_mutex.lock().await;
         let lock = lock_mirror(self.documents, self.reporter).await?;
-        Ok((turn, lock))
+        Ok((guard, lock))
     }
 
     /// Only one task at a time works on an archive or repository.
-    pub(super) fn turn_of(&self, place: &PackagePlace) -> Arc<Mutex<()>> {
-        let mut turns = self.places.lock();
-        Arc::clone(turns.entry(place.clone()).or_default())
+    pub(super) fn package_mutex(&self, path: &MirrorPackagePath) -> Arc<Mutex<()>> {
+        let mut turns = self.paths.lock();
+        Arc::clone(turns.entry(path.clone()).or_default())
     }
 
     /// Waits until no other task or process writes repositories of the mirror, because git has no lock
@@ -152,126 +152,135 @@ impl<'p> Packages<'p> {
     ) -> Result<(MutexGuard<'_, ()>, Option<FileLock>), MirrorError> {
         // Only this lock shows other processes that a run is changing the mirror.
         drop(self.lock().await?);
-        let turn = self.repositories.lock().await;
-        let Some(root) = self.store.tree().directory() else {
-            return Ok((turn, None));
+        let guard = self.repositories.lock().await;
+        let Some(root) = self.store.tree().local_dir() else {
+            return Ok((guard, None));
         };
         let path = root.join(REPOSITORIES_LOCK);
         let lock = lock_file(&path, &self.store.root().display(), self.reporter).await?;
-        Ok((turn, Some(lock)))
+        Ok((guard, Some(lock)))
     }
 
     /// Reads or changes the mirror on the blocking pool.
-    pub(super) async fn in_store<T: Send + 'static>(
+    pub(super) async fn with_store<T: Send + 'static>(
         &self,
         work: impl FnOnce(&ModuleMirror) -> T + Send + 'static,
     ) -> T {
         let store = self.store.clone();
-        on_blocking_pool(move || work(&store)).await
+        run_blocking(move || work(&store)).await
     }
 
     /// A file of the mirror on this machine's disk.
     pub(super) async fn fetch_file(&self, path: PathBuf) -> Result<LocalCopy, DiskError> {
-        self.in_store(move |store| store.tree().fetch(&path)).await
+        self.with_store(move |store| store.tree().fetch(&path)).await
     }
 
     /// Has a directory of the mirror read anew, because another run may just have changed it.
-    pub(super) async fn look_again(&self, dir: PathBuf) -> Result<(), DiskError> {
-        self.in_store(move |store| store.look_again(&dir)).await
+    pub(super) async fn invalidate(&self, dir: PathBuf) -> Result<(), DiskError> {
+        self.with_store(move |store| store.invalidate(&dir)).await
     }
 
     /// The evidence in the directory of a module's version or of a repository.
-    pub(super) async fn evidence_in(&self, dir: &Path) -> Result<ModuleEvidence, MirrorError> {
+    pub(super) async fn read_dir_entry(
+        &self,
+        dir: &Path,
+    ) -> Result<ModuleCatalogEntry, MirrorError> {
         let dir = dir.to_owned();
-        self.in_store(move |store| store.evidence_in(&dir)).await
+        self.with_store(move |store| store.read_dir_entry(&dir)).await
     }
 
     /// The evidence of an archive or a redirection.
-    pub(super) async fn evidence_of(&self, file: &Path) -> Result<ModuleEvidence, MirrorError> {
+    pub(super) async fn read_archive_entry(
+        &self,
+        file: &Path,
+    ) -> Result<ModuleCatalogEntry, MirrorError> {
         let file = file.to_owned();
-        self.in_store(move |store| store.evidence_of(&file)).await
+        self.with_store(move |store| store.read_archive_entry(&file)).await
     }
 
     /// The repository of a package in the mirror.
-    pub(super) fn repository_at(&self, place: &PackagePlace) -> ServedRepository {
-        ServedRepository::new(self.store.tree(), self.store.repository(place))
+    pub(super) fn repository_at(&self, path: &MirrorPackagePath) -> ServedRepository {
+        ServedRepository::new(self.store.tree(), self.store.repository(path))
     }
 
-    pub(super) async fn has_repository(&self, place: &PackagePlace) -> bool {
-        let dir = self.store.repository(place);
-        self.in_store(move |store| store.has_files_in(&dir)).await
+    pub(super) async fn has_repository(&self, path: &MirrorPackagePath) -> bool {
+        let dir = self.store.repository(path);
+        self.with_store(move |store| store.has_files_in(&dir)).await
     }
 
     /// Whether the origin is asked even about packages that are in the mirror (`--check`), because
     /// an attacker may have replaced them together with their evidence.
-    pub(super) fn asks_again(&self) -> bool {
+    pub(super) fn rechecks_origin(&self) -> bool {
         let is_online = self.origins.getter.http.is_some();
-        self.present == PresentCheck::Bytes && self.effect == Effect::Write && is_online
+        self.present == PresentCheck::Bytes && self.effect == WriteMode::Write && is_online
     }
 
     /// Adds a version of a module to the mirror if it is missing. Rejects it if it is not the
     /// locked one.
-    pub(super) async fn module(
+    pub(super) async fn add_module(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-        expected: &Expected,
-    ) -> Result<Obtained, ModuleInstallError> {
+        expected: &ExpectedModule,
+    ) -> Result<StoredPackage, ModuleInstallError> {
         self.check_denial(addr, version).await?;
-        if self.asks_again() {
-            let anything = Expected::default();
+        if self.rechecks_origin() {
+            let anything = ExpectedModule::default();
             let fetch =
                 async |twin: &_| self.fetch_module(addr, twin, &anything).await.map(|_| true);
-            self.check_twins(addr, version, fetch).await?;
+            self.check_equivalent_versions(addr, version, fetch).await?;
         }
         let (wanted, check) = ((addr.clone(), version.clone()), self.present);
         let present = move |store: &ModuleMirror| {
-            let evidence = store.present_module(&wanted.0, &wanted.1, check)?;
-            let is_offered = evidence.as_ref().map(|it| store.is_offered(&wanted.0, &wanted.1, it));
-            Ok::<_, MirrorError>((evidence, is_offered.transpose()? == Some(true)))
+            let catalog_entry = store.present_module(&wanted.0, &wanted.1, check)?;
+            let is_offered =
+                catalog_entry.as_ref().map(|it| store.is_published(&wanted.0, &wanted.1, it));
+            Ok::<_, MirrorError>((catalog_entry, is_offered.transpose()? == Some(true)))
         };
-        match self.in_store(present).await? {
-            (Some(before), is_offered) if self.asks_again() => {
+        match self.with_store(present).await? {
+            (Some(before), is_offered) if self.rechecks_origin() => {
                 let same = self.fetch_module(addr, version, expected).await?;
-                let after = self.evidence_in(&self.store.version_dir(addr, version)).await?;
+                let after = self.read_dir_entry(&self.store.version_dir(addr, version)).await?;
                 if !is_offered || after.location != before.location {
-                    self.warn_of_repair(&label(addr, version));
+                    self.warn_about_repair(&label(addr, version));
                 }
                 let action = Action::Kept;
-                Ok(Obtained { action, ..same })
+                Ok(StoredPackage { action, ..same })
             }
-            (Some(evidence), is_offered) => {
-                let kept = self.kept_module(addr, version, evidence).await?;
+            (Some(catalog_entry), is_offered) => {
+                let kept = self.kept_module(addr, version, catalog_entry).await?;
                 self.compare(&kept, expected, &label(addr, version)).await?;
-                if !is_offered && self.effect == Effect::Write {
-                    self.offer_module(addr, version).await?;
+                if !is_offered && self.effect == WriteMode::Write {
+                    self.publish_module(addr, version).await?;
                 }
                 Ok(kept)
             }
-            (None, _) if self.effect == Effect::Preview => Ok(Obtained::planned()),
+            (None, _) if self.effect == WriteMode::DryRun => Ok(StoredPackage::planned()),
             (None, _) => self.fetch_module(addr, version, expected).await,
         }
     }
 
     /// A repair can hide an attack, so it is reported.
-    pub(super) fn warn_of_repair(&self, label: &str) {
+    pub(super) fn warn_about_repair(&self, label: &str) {
         self.warnings.log(&format!(
             "repaired the files that lead clients to {label}; clients may have received something else"
         ));
     }
 
     /// Fails unless their source confirms all versions that clients can get in place of `version`.
-    pub(super) async fn check_twins(
+    pub(super) async fn check_equivalent_versions(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
         is_confirmed: impl AsyncFn(&ModuleVersion) -> Result<bool, ModuleInstallError>,
     ) -> Result<(), ModuleInstallError> {
         let wanted = (addr.clone(), version.clone());
-        for twin in self.in_store(move |store| store.twins(&wanted.0, &wanted.1)).await? {
+        for twin in
+            self.with_store(move |store| store.equivalent_versions(&wanted.0, &wanted.1)).await?
+        {
             let confirmed = is_confirmed(&twin).await;
             if !matches!(confirmed, Ok(true)) {
-                let place = self.store.place(&self.store.version_dir(addr, &twin));
+                let path = self.store.display_path(&self.store.version_dir(addr, &twin));
                 let mut error = ExitCode::Verification.error(format!(
                     "clients can get version {twin} in its place, which its source does not confirm"
                 ));
@@ -280,7 +289,7 @@ impl<'p> Packages<'p> {
                 }
                 let hint = format!(
                     "if the publisher has not released it, delete `{}` and the file `versions` beside it",
-                    place.display()
+                    path.display()
                 );
                 return Err(error.hint(hint).into());
             }
@@ -289,32 +298,32 @@ impl<'p> Packages<'p> {
     }
 
     /// Writes the documents that lead clients to a version.
-    async fn offer_module(
+    async fn publish_module(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<(), MirrorError> {
-        let (_turn, lock) = self.lock().await?;
+        let (_guard, lock) = self.lock().await?;
         let (addr, version) = (addr.clone(), version.clone());
-        self.in_store(move |store| {
-            store.restate(&lock, &store.version_dir(&addr, &version))?;
-            store.list_module(&lock, &addr, &version)
+        self.with_store(move |store| {
+            store.regenerate(&lock, &store.version_dir(&addr, &version))?;
+            store.add_to_version_list(&lock, &addr, &version)
         })
         .await
     }
 
     /// Lists a version if its archive matches its evidence; otherwise fetches it again.
-    pub(super) async fn mend_module(
+    pub(super) async fn repair_module(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<(), ModuleInstallError> {
         let (wanted, check) = ((addr.clone(), version.clone()), self.present);
         let present = move |store: &ModuleMirror| store.present_module(&wanted.0, &wanted.1, check);
-        if self.in_store(present).await?.is_some() {
-            self.offer_module(addr, version).await?;
+        if self.with_store(present).await?.is_some() {
+            self.publish_module(addr, version).await?;
         } else {
-            let anything = Expected::default();
+            let anything = ExpectedModule::default();
             self.fetch_module(addr, version, &anything).await?;
         }
         Ok(())
@@ -323,8 +332,8 @@ impl<'p> Packages<'p> {
     /// Compares a package in the mirror with its lock entries. `label` is its name in messages.
     pub(super) async fn compare(
         &self,
-        obtained: &Obtained,
-        expected: &Expected,
+        obtained: &StoredPackage,
+        expected: &ExpectedModule,
         label: &str,
     ) -> Result<(), ModuleInstallError> {
         if obtained.origin.is_some() {
@@ -332,19 +341,17 @@ impl<'p> Packages<'p> {
         }
         match &obtained.origin {
             None => Ok(()),
-            Some(ObtainedOrigin::Identity(identity)) => {
-                expected.check(&obtained.dir, identity).await
-            }
-            Some(ObtainedOrigin::Packed(evidence)) => {
-                let fit = expected.check_kept(&obtained.dir, evidence).await?;
+            Some(StoredOrigin::Identity(identity)) => expected.check(&obtained.dir, identity).await,
+            Some(StoredOrigin::Packed(catalog_entry)) => {
+                let fit = expected.check_stored(&obtained.dir, catalog_entry).await?;
                 self.tell_fit(fit, label);
                 Ok(())
             }
         }
     }
 
-    fn tell_fit(&self, fit: FarSideFit, label: &str) {
-        if fit == FarSideFit::Refused {
+    fn tell_fit(&self, fit: ModuleLockMatch, label: &str) {
+        if fit == ModuleLockMatch::Differs {
             self.warnings.log(&format!(
                 "{label} contains links, which the mirror replaces with files; its module lock will reject it on the far side"
             ));
@@ -355,19 +362,19 @@ impl<'p> Packages<'p> {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-        evidence: ModuleEvidence,
-    ) -> Result<Obtained, ModuleInstallError> {
+        catalog_entry: ModuleCatalogEntry,
+    ) -> Result<StoredPackage, ModuleInstallError> {
         let archive = self.fetch_file(self.store.module_archive(addr, version)).await?;
-        let (dir, limits) = (self.fresh_dir().await?, self.limits());
+        let (dir, limits) = (self.create_temp_dir().await?, self.limits());
         let target = dir.clone();
         let unpack = move || unpack_module(&archive, ModuleFormat::Zip, &target, limits);
-        on_blocking_pool(unpack).await.map_err(unusable)?;
-        refuse_too_large(&dir).await?;
-        Ok(Obtained {
+        run_blocking(unpack).await.map_err(unusable)?;
+        check_size_limits(&dir).await?;
+        Ok(StoredPackage {
             dir: dir.unchecked().to_owned(),
-            prefix: flat_directory(&evidence).ok_or_else(unservable_location)?,
+            prefix: flat_directory(&catalog_entry).ok_or_else(unservable_location)?,
             action: Action::Kept,
-            origin: Some(ObtainedOrigin::Packed(Box::new(evidence))),
+            origin: Some(StoredOrigin::Packed(Box::new(catalog_entry))),
         })
     }
 
@@ -375,59 +382,61 @@ impl<'p> Packages<'p> {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-        expected: &Expected,
-    ) -> Result<Obtained, ModuleInstallError> {
+        expected: &ExpectedModule,
+    ) -> Result<StoredPackage, ModuleInstallError> {
         let (origin, inner) = self.origins.locate(addr, version).await?;
         expected.check_directory(&inner)?;
-        let (dir, identity, mut evidence) = self.fetch(&origin).await?;
+        let (dir, identity, mut catalog_entry) = self.fetch(&origin).await?;
         let fit = expected.check_unpacked(&dir, &identity).await?;
         self.tell_fit(fit, &label(addr, version));
         if let Some(registry) = &self.origins.registry {
-            evidence.providers = registry.path_of_providers(addr.hostname()).await;
+            catalog_entry.providers = registry.providers_service_path(addr.hostname()).await;
         }
         let (module, prefix) = flat_part(dir, inner).await?;
-        evidence.location = Some(flat_location(&prefix));
-        let place = self.store.tree().staging(&self.store.module_archive(addr, version));
+        catalog_entry.location = Some(flat_location(&prefix));
+        let path = self.store.tree().staging_path(&self.store.module_archive(addr, version));
         let (source, limits) = (module.clone(), self.limits());
-        let pack = move || pack(&source, &place, limits);
-        let (archive, file, left_out) = on_blocking_pool(pack).await?;
+        let pack = move || pack(&source, &path, limits);
+        let (archive, file, left_out) = run_blocking(pack).await?;
         for name in left_out {
             self.warnings.log(&format!(
                 "{}: skipped the link `{name}`, which points outside the module",
                 label(addr, version)
             ));
         }
-        evidence.file = Some(file);
+        catalog_entry.file = Some(file);
         let version_dir = self.store.version_dir(addr, version);
         // Another run may have added it in the meantime.
-        let (_turn, lock) = self.lock().await?;
-        self.look_again(version_dir.clone()).await?;
-        let known = self.evidence_in(&version_dir).await?;
-        expect_same(&known, file, &self.store.place(&version_dir))?;
+        let (_guard, lock) = self.lock().await?;
+        self.invalidate(version_dir.clone()).await?;
+        let known = self.read_dir_entry(&version_dir).await?;
+        check_unchanged(&known, file, &self.store.display_path(&version_dir))?;
         let (addr, version) = (addr.clone(), version.clone());
-        self.in_store(move |store| store.put_module(&lock, &addr, &version, archive, &evidence))
-            .await?;
-        Ok(Obtained {
+        self.with_store(move |store| {
+            store.put_module(&lock, &addr, &version, archive, &catalog_entry)
+        })
+        .await?;
+        Ok(StoredPackage {
             dir: module,
             prefix,
             action: Action::Mirrored,
-            origin: Some(ObtainedOrigin::Identity(identity)),
+            origin: Some(StoredOrigin::Identity(identity)),
         })
     }
 
     /// Fetches a package from a registry. Returns its files, its identity and its evidence.
     async fn fetch(
         &self,
-        origin: &PackageOrigin,
-    ) -> Result<(PathBuf, PackageIdentity, ModuleEvidence), ModuleInstallError> {
-        let dir = self.fresh_dir().await?;
-        let GotModule::Files(identity) = self.origins.fetch(origin, &dir).await? else {
+        origin: &ModulePackageSource,
+    ) -> Result<(PathBuf, PackageIdentity, ModuleCatalogEntry), ModuleInstallError> {
+        let dir = self.create_temp_dir().await?;
+        let FetchedModule::Files(identity) = self.origins.fetch(origin, &dir).await? else {
             return Err(ModuleFetchError::local_path_in_download().into());
         };
-        refuse_too_large(&dir).await?;
-        let mut evidence = ModuleEvidence::of(origin.redacted());
-        evidence.identity = Some(identity.clone());
-        Ok((dir.unchecked().to_owned(), identity, evidence))
+        check_size_limits(&dir).await?;
+        let mut catalog_entry = ModuleCatalogEntry::new(origin.redacted());
+        catalog_entry.identity = Some(identity.clone());
+        Ok((dir.unchecked().to_owned(), identity, catalog_entry))
     }
 }
 
@@ -450,9 +459,9 @@ async fn flat_part(
     dir: PathBuf,
     inner: PackageDir,
 ) -> Result<(PathBuf, PackageDir), ModuleInstallError> {
-    on_blocking_pool(move || {
-        if inner.is_pattern() && !inner.under(&dir).is_dir() {
-            return Ok((find_subdir(&dir, &inner)?.under(&dir), PackageDir::whole()));
+    run_blocking(move || {
+        if inner.is_pattern() && !inner.to_path(&dir).is_dir() {
+            return Ok((find_subdir(&dir, &inner)?.to_path(&dir), PackageDir::root()));
         }
         let found = Subdir::Literal(inner).find(&dir)?;
         Ok((dir, found))
@@ -463,37 +472,37 @@ async fn flat_part(
 /// Packs a module into a temporary file beside its place.
 fn pack(
     module: &Path,
-    place: &RootedPath,
+    path: &RootedPath,
     limits: ModuleLimits,
-) -> Result<(TempFile, KeptFile, Vec<String>), ModuleInstallError> {
-    let archive = TempFile::create_beside(place)?;
+) -> Result<(TempFile, StoredFile, Vec<String>), ModuleInstallError> {
+    let archive = TempFile::create_beside(path)?;
     let left_out = pack_module(module, archive.file(), limits)?;
-    let file = kept_file(archive.path())?;
+    let file = stored_file(archive.path())?;
     Ok((archive, file, left_out))
 }
 
 /// Rejects a package that differs from the one that the mirror recorded. So a missing or damaged
 /// package is never replaced by a different one.
-pub(super) fn expect_same(
-    known: &ModuleEvidence,
-    got: KeptFile,
-    place: &Path,
+pub(super) fn check_unchanged(
+    known: &ModuleCatalogEntry,
+    got: StoredFile,
+    path: &Path,
 ) -> Result<(), Diagnostic> {
     match known.file {
         Some(expected) if expected.sha256 != got.sha256 => {
             let (got, expected) = (got.sha256, expected.sha256);
             let error = ExitCode::Verification.error(format!("its package has changed: its SHA-256 is `{got}`, but the mirror's evidence has `{expected}`"));
-            Err(error.hint(replaced_hint(place)))
+            Err(error.hint(replaced_hint(path)))
         }
         Some(_) | None => Ok(()),
     }
 }
 
 /// The size and digest of a file, for its evidence.
-pub(super) fn kept_file(path: &Path) -> Result<KeptFile, MirrorError> {
-    let size = path.metadata().map_err(DiskError::on("read", path))?.len();
-    let sha256 = disk::sha256(path)?;
-    Ok(KeptFile { sha256, size })
+pub(super) fn stored_file(path: &Path) -> Result<StoredFile, MirrorError> {
+    let size = path.metadata().map_err(DiskError::wrap("read", path))?.len();
+    let sha256 = disk::sha256_file(path)?;
+    Ok(StoredFile { sha256, size })
 }
 
 fn unusable(error: ModuleArchiveError) -> ModuleInstallError {
@@ -501,9 +510,9 @@ fn unusable(error: ModuleArchiveError) -> ModuleInstallError {
 }
 
 /// Fails if the files of a package in the temporary directory exceed the limits.
-pub(super) async fn refuse_too_large(dir: &RootedPath) -> Result<(), ModuleInstallError> {
+pub(super) async fn check_size_limits(dir: &RootedPath) -> Result<(), ModuleInstallError> {
     let dir = dir.clone();
-    let checked = on_blocking_pool(move || check_size(dir.unchecked())).await;
+    let checked = run_blocking(move || check_size(dir.unchecked())).await;
     Ok(checked?)
 }
 
@@ -516,9 +525,9 @@ pub(super) fn replaced_hint(path: &Path) -> String {
 }
 
 /// The error for two addresses that need the same path in the mirror.
-pub(super) fn taken(place: &PackagePlace, asked: &str, kept: &str) -> Diagnostic {
+pub(super) fn taken(path: &MirrorPackagePath, asked: &str, kept: &str) -> Diagnostic {
     let message = format!(
-        "`{asked}` and `{kept}` need the same place in the mirror (`{place}`), which keeps the latter"
+        "`{asked}` and `{kept}` need the same place in the mirror (`{path}`), which keeps the latter"
     );
     let hint =
         "a plain web server cannot tell the two apart; mirror one of them into another directory";
@@ -535,12 +544,12 @@ pub(in crate::ops) fn mirror_error(
 
 impl From<MirrorError> for ModuleInstallError {
     fn from(error: MirrorError) -> Self {
-        Self::Other(error.into())
+        Self::Outdated(error.into())
     }
 }
 
-impl From<PackagePlaceError> for ModuleInstallError {
-    fn from(error: PackagePlaceError) -> Self {
-        Self::Other(error.into())
+impl From<MirrorPackagePathError> for ModuleInstallError {
+    fn from(error: MirrorPackagePathError) -> Self {
+        Self::Outdated(error.into())
     }
 }

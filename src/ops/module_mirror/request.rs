@@ -4,17 +4,17 @@ use std::path::PathBuf;
 
 use crate::address::Tool;
 use crate::config::{ModuleRequest, RootModule};
-use crate::ops::{Effect, WishOptions};
+use crate::ops::{VersionLimit, WriteMode};
 use crate::store::PresentCheck;
 use crate::version::Prereleases;
 
 #[derive(Debug, Clone)]
 pub struct MirrorModulesRequest {
-    pub modules: Vec<ModuleWish>,
+    pub modules: Vec<ModuleMirrorRequirement>,
     /// Root modules, whose calls are followed.
     pub roots: Vec<RootModule>,
     /// How many versions to mirror of what root modules and other modules need.
-    pub options: WishOptions,
+    pub options: VersionLimit,
     /// Whether constraints match prereleases.
     pub prereleases: Prereleases,
     /// Whether to include what the modules call and require.
@@ -27,32 +27,32 @@ pub struct MirrorModulesRequest {
     /// Directory for files that are only read.
     pub temporary: PathBuf,
     /// A preview fetches nothing, so the calls in unknown packages stay unknown.
-    pub effect: Effect,
+    pub effect: WriteMode,
 }
 
 /// A module given by address.
 #[derive(Debug, Clone)]
-pub struct ModuleWish {
+pub struct ModuleMirrorRequirement {
     pub request: ModuleRequest,
     /// How many versions to mirror.
-    pub options: WishOptions,
+    pub options: VersionLimit,
 }
 
 impl MirrorModulesRequest {
     /// A request without modules, for work on the content of a mirror, whose bytes are verified
     /// first.
-    pub fn of_nothing(tool: Tool, jobs: usize, temporary: PathBuf) -> Self {
+    pub fn empty(tool: Tool, jobs: usize, temporary: PathBuf) -> Self {
         Self {
             modules: Vec::new(),
             roots: Vec::new(),
-            options: WishOptions::Default,
+            options: VersionLimit::Default,
             prereleases: Prereleases::ExactOnly,
-            dependencies: Dependencies::LeftOut,
+            dependencies: Dependencies::Exclude,
             present: PresentCheck::Bytes,
             jobs,
             tool,
             temporary,
-            effect: Effect::Write,
+            effect: WriteMode::Write,
         }
     }
 }
@@ -60,7 +60,7 @@ impl MirrorModulesRequest {
 /// Whether to include what modules call and require.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Dependencies {
-    Followed,
+    Include,
     /// `--no-dependencies`.
-    LeftOut,
+    Exclude,
 }

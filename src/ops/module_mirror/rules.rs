@@ -4,18 +4,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::packages::Packages;
+use super::packages::ModuleMirrorWriter;
 use crate::address::ModuleAddr;
 use crate::failure::Diagnostic;
-use crate::ops::Effect;
-use crate::ops::mirror::decision::{Decision, Known, RuleFailures, all_denied, denied_here};
-use crate::store::{MirrorError, MirrorInventory, ModuleInventory, ModuleMirror, WithheldModules};
+use crate::ops::WriteMode;
+use crate::ops::mirror::decision::{
+    KnownVersions, RuleFailures, YankDecision, all_denied, denied_error,
+};
+use crate::store::{MirrorError, MirrorInventory, ModuleInventory, ModuleMirror, YankedModules};
 use crate::version::ModuleVersion;
 
 /// What another mirror denies.
-pub(super) type DeniedModules = BTreeMap<ModuleAddr, WithheldModules>;
+pub(super) type DeniedModules = BTreeMap<ModuleAddr, YankedModules>;
 
-impl Packages<'_> {
+impl ModuleMirrorWriter<'_> {
     /// Hides the versions that the project file or another mirror denies, and brings back those that the
     /// file allows. Completes what an earlier run has only noted.
     pub(super) async fn apply_rules(&self, elsewhere: &DeniedModules) -> RuleFailures {
@@ -33,7 +35,7 @@ impl Packages<'_> {
                 Ok(decision) => {
                     hidden += decision.newly_hidden();
                     left += decision.left;
-                    failures.postpone(decision.spared(&addr, &self.store.root()));
+                    failures.postpone(decision.all_denied_error(&addr, &self.store.root()));
                     changes.extend(decision.is_change().then_some(addr));
                 }
                 Err(error) => failures.all.push(error.into()),
@@ -56,9 +58,9 @@ impl Packages<'_> {
         version: &ModuleVersion,
     ) -> Result<(), Diagnostic> {
         let asked = (addr.clone(), version.clone());
-        let denial = self.in_store(move |store| store.denial(&asked.0, &asked.1)).await?;
-        let denial = denial.filter(|_| self.effect == Effect::Write);
-        match denial.and_then(|reason| denied_here(addr, version, reason)) {
+        let denial = self.with_store(move |store| store.denial(&asked.0, &asked.1)).await?;
+        let denial = denial.filter(|_| self.effect == WriteMode::Write);
+        match denial.and_then(|reason| denied_error(addr, version, reason)) {
             Some(refused) => Err(refused.into()),
             None => Ok(()),
         }
@@ -71,10 +73,11 @@ impl Packages<'_> {
     ) -> Result<(BTreeSet<ModuleAddr>, usize), MirrorError> {
         let policy = Arc::clone(&self.origins.policy);
         let (mut concerned, others) = self
-            .in_store(move |store| {
+            .with_store(move |store| {
                 let there = ModuleInventory::addresses(store)?;
-                let is_concerned =
-                    |addr: &ModuleAddr| policy.rules.name_module(addr) || store.has_notes(addr);
+                let is_concerned = |addr: &ModuleAddr| {
+                    policy.rules.has_rule_for_module(addr) || store.has_yank_markers(addr)
+                };
                 let (concerned, others) = there.into_iter().partition(is_concerned);
                 Ok::<(BTreeSet<_>, BTreeSet<_>), MirrorError>((concerned, others))
             })
@@ -85,8 +88,8 @@ impl Packages<'_> {
     }
 
     async fn has_providers(&self) -> bool {
-        let inventory = |store: &ModuleMirror| MirrorInventory::of_readable(&**store.tree());
-        let inventory = self.in_store(inventory).await;
+        let inventory = |store: &ModuleMirror| MirrorInventory::read_partial(&**store.tree());
+        let inventory = self.with_store(inventory).await;
         inventory.is_ok_and(|(there, _)| !there.providers.is_empty())
     }
 
@@ -94,21 +97,28 @@ impl Packages<'_> {
         &self,
         addr: &ModuleAddr,
         elsewhere: &DeniedModules,
-    ) -> Result<Decision<ModuleVersion>, MirrorError> {
+    ) -> Result<YankDecision<ModuleVersion>, MirrorError> {
         let (asked, policy) = (addr.clone(), &self.origins.policy);
-        let met = policy.denied(addr);
+        let met = policy.denied_versions(addr);
         let elsewhere = elsewhere.get(addr).cloned().unwrap_or_default();
-        let known = self.in_store(move |store| {
-            let (versions, withheld) = (store.versions(&asked)?, store.withheld(&asked)?);
-            let shown = versions.iter().filter(|it| withheld.contains_key(it)).cloned().collect();
+        let known = self.with_store(move |store| {
+            let (versions, yanked) = (store.versions(&asked)?, store.yanked(&asked)?);
+            let shown = versions.iter().filter(|it| yanked.contains_key(it)).cloned().collect();
             let unlisted = if elsewhere.is_empty() {
                 BTreeSet::new()
             } else {
                 &versions - &store.complete_versions(&asked)?
             };
-            Ok::<_, MirrorError>(Known { versions, withheld, shown, met, elsewhere, unlisted })
+            Ok::<_, MirrorError>(KnownVersions {
+                versions,
+                yanked,
+                shown,
+                met,
+                elsewhere,
+                unlisted,
+            })
         });
-        let ruling = |version: &ModuleVersion| policy.rules.ruling_of_module(addr, version);
+        let ruling = |version: &ModuleVersion| policy.rules.module_rule(addr, version);
         Ok(known.await?.decide(&BTreeSet::new(), ruling))
     }
 
@@ -118,28 +128,28 @@ impl Packages<'_> {
         addr: &ModuleAddr,
         elsewhere: &DeniedModules,
     ) -> Result<(), MirrorError> {
-        if self.effect == Effect::Preview {
+        if self.effect == WriteMode::DryRun {
             let decision = self.decide(addr, elsewhere).await?;
             self.warn(addr, decision, elsewhere, &BTreeSet::new());
             return Ok(());
         }
-        let (_turn, lock) = self.lock().await?;
+        let (_guard, lock) = self.lock().await?;
         let decision = self.decide(addr, elsewhere).await?;
-        let (withhold, release) = (decision.withhold.clone(), decision.release.clone());
+        let (yank, release) = (decision.yank.clone(), decision.release.clone());
         let changed = addr.clone();
         let change = move |store: &ModuleMirror| {
-            let mut notes = withhold.iter();
-            notes.try_for_each(|(version, why)| store.withhold(&lock, &changed, version, why))?;
-            let mut unproved = BTreeSet::new();
+            let mut notes = yank.iter();
+            notes.try_for_each(|(version, why)| store.yank(&lock, &changed, version, why))?;
+            let mut unverified = BTreeSet::new();
             for version in release.into_keys() {
-                if !store.release(&lock, &changed, &version)? {
-                    unproved.insert(version);
+                if !store.restore(&lock, &changed, &version)? {
+                    unverified.insert(version);
                 }
             }
-            store.put_away(&lock, &changed).map(|()| unproved)
+            store.quarantine(&lock, &changed).map(|()| unverified)
         };
-        let unproved = self.in_store(change).await?;
-        self.warn(addr, decision, elsewhere, &unproved);
+        let unverified = self.with_store(change).await?;
+        self.warn(addr, decision, elsewhere, &unverified);
         Ok(())
     }
 
@@ -147,13 +157,13 @@ impl Packages<'_> {
     fn warn(
         &self,
         addr: &ModuleAddr,
-        decision: Decision<ModuleVersion>,
+        decision: YankDecision<ModuleVersion>,
         elsewhere: &DeniedModules,
-        unproved: &BTreeSet<ModuleVersion>,
+        unverified: &BTreeSet<ModuleVersion>,
     ) {
         let taken_over = elsewhere.get(addr);
-        for warning in decision.warnings(&self.store.root(), addr, taken_over, unproved) {
-            self.warnings.log(&self.effect.announced(&warning));
+        for warning in decision.warnings(&self.store.root(), addr, taken_over, unverified) {
+            self.warnings.log(&self.effect.describe(&warning));
         }
     }
 }

@@ -3,12 +3,12 @@
 use super::MirrorModulesRequest;
 use super::mirror::mirror_with;
 use super::mirror_tree::{MirrorTree, Start};
-use super::packages::Packages;
+use super::packages::ModuleMirrorWriter;
 use crate::failure::Diagnostic;
 use crate::http::SpecifiedBy;
-use crate::ops::mirror::wishes::wishes_of_required;
-use crate::ops::roots::requirements::{Completeness, requirements_of_tree};
-use crate::ops::{ModuleOrigins, ModuleOutcome, SilentReporter, Warnings, Wish};
+use crate::ops::mirror::wishes::requirements_from_required;
+use crate::ops::roots::requirements::{Completeness, requirements_with_state};
+use crate::ops::{MirrorRequirement, ModuleOutcome, ModuleResolver, SilentReporter, Warnings};
 use crate::store::MirrorStore;
 
 /// The results for the modules.
@@ -21,63 +21,63 @@ pub struct MirroredModules {
 }
 
 /// The providers that mirrored modules and root modules require.
-pub fn wishes_of_modules(
+pub fn requirements_from_modules(
     modules: MirroredModules,
     request: &MirrorModulesRequest,
-) -> (Vec<Wish>, Vec<ModuleOutcome>, Vec<Diagnostic>) {
-    let (mut wishes, mut failures) = (Vec::new(), modules.failures);
+) -> (Vec<MirrorRequirement>, Vec<ModuleOutcome>, Vec<Diagnostic>) {
+    let (mut requirements, mut failures) = (Vec::new(), modules.failures);
     for tree in modules.trees {
-        match wishes_of_tree(tree, request, &mut failures) {
-            Ok(of_trip) => wishes.extend(of_trip),
+        match requirements_from_tree(tree, request, &mut failures) {
+            Ok(of_trip) => requirements.extend(of_trip),
             Err(error) => failures.push(error),
         }
     }
-    (wishes, modules.outcomes, failures)
+    (requirements, modules.outcomes, failures)
 }
 
 /// The providers that the modules and root modules of a request require, if the mirror has all modules
 /// for that. Makes no requests, and changes nothing if the request is a preview.
-pub async fn wishes_in_mirror(
+pub async fn requirements_from_mirrored_modules(
     store: &MirrorStore,
     request: &MirrorModulesRequest,
-) -> Option<Vec<Wish>> {
-    let origins = ModuleOrigins::offline(request.tool);
+) -> Option<Vec<MirrorRequirement>> {
+    let origins = ModuleResolver::offline(request.tool);
     // Whatever is missing is reported by the caller.
-    let mut packages = Packages::new(&origins, store, &SilentReporter, request);
+    let mut packages = ModuleMirrorWriter::new(&origins, store, &SilentReporter, request);
     packages.warnings = Warnings::Hide;
     let modules = mirror_with(packages, request).await;
-    let is_whole = modules.trees.iter().all(|tree| tree.completeness == Completeness::Whole);
-    let (wishes, _, failures) = wishes_of_modules(modules, request);
-    (is_whole && failures.is_empty()).then_some(wishes)
+    let is_whole = modules.trees.iter().all(|tree| tree.completeness == Completeness::Complete);
+    let (requirements, _, failures) = requirements_from_modules(modules, request);
+    (is_whole && failures.is_empty()).then_some(requirements)
 }
 
-fn wishes_of_tree(
+fn requirements_from_tree(
     mut tree: MirrorTree,
     request: &MirrorModulesRequest,
     failures: &mut Vec<Diagnostic>,
-) -> Result<Vec<Wish>, Diagnostic> {
-    tree.name_failures();
+) -> Result<Vec<MirrorRequirement>, Diagnostic> {
+    tree.label_failures();
     match tree.start {
         Start::Root(root) => {
             let mut required =
-                requirements_of_tree(tree.walk, tree.completeness, &root, Warnings::Show)?;
+                requirements_with_state(tree.walk, tree.completeness, &root, Warnings::Show)?;
             failures.append(&mut required.failures);
-            wishes_of_required(required, &root, request.options)
+            requirements_from_required(required, &root, request.options)
         }
         Start::Version(module, version) => {
             let required = tree.walk.requirements();
             let wrong = tree.walk.failures.into_iter();
             failures.extend(wrong.map(Diagnostic::from));
-            let wish = |(addr, constraints)| Wish {
+            let requirement = |(addr, constraints)| MirrorRequirement {
                 addr,
                 constraints,
                 choice: request.options.choice(),
                 previous: None,
                 locked: Vec::new(),
                 by: Some(format!("{module} {version}")),
-                host_by: SpecifiedBy::Others,
+                host_by: SpecifiedBy::ThirdParty,
             };
-            Ok(required.into_iter().map(wish).collect())
+            Ok(required.into_iter().map(requirement).collect())
         }
     }
 }

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use crate::address::{CallKey, ModuleSource, RemoteModule, Tool, query_pairs, split_query};
-use crate::config::{OpenCall, RootModule};
-use crate::disk::Boundary;
+use crate::config::{RootModule, UnresolvedCall};
+use crate::disk::ReadRoot;
 use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleLock, PackageIdentity};
 use crate::failure::{Diagnostic, ExitCode, Hint, hint};
-use crate::ops::lock_text::{LockFileError, LockText};
+use crate::ops::lock_text::{LockFileError, LockFileText};
 use crate::ops::{LockMode, ModuleInstallError, Reporter};
-use crate::package::FormatChoice;
+use crate::package::UrlFormat;
 use crate::version::ModuleVersion;
 
 /// Why a module lock does not cover a call.
@@ -32,7 +32,7 @@ impl ModuleLockGap {
             Self::Other(locked) => {
                 let LockedModule { source, version, directory, .. } = &**locked;
                 let version = version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
-                let directory = if directory.is_whole() {
+                let directory = if directory.is_root() {
                     String::new()
                 } else {
                     format!(" in the directory `{directory}`")
@@ -64,32 +64,32 @@ pub(in crate::ops) fn module_lock_differs(changes: &[String]) -> Diagnostic {
 pub(in crate::ops) fn read_module_lock(
     root: &RootModule,
 ) -> Result<Option<ModuleLock>, LockFileError> {
-    module_lock_in(&root.dir, Some(&root.repository))
+    read_module_lock_in(&root.dir, Some(&root.repository))
 }
 
-pub(in crate::ops) fn module_lock_in(
+pub(in crate::ops) fn read_module_lock_in(
     dir: &Path,
-    within: Option<&Boundary>,
+    read_root: Option<&ReadRoot>,
 ) -> Result<Option<ModuleLock>, LockFileError> {
     let path = dir.join(MODULE_LOCK_NAME);
-    let Some(file) = LockText::read(&path, within)? else {
+    let Some(file) = LockFileText::read(&path, read_root)? else {
         return Ok(None);
     };
     let lock = ModuleLock::parse(&file.text);
-    let lock = lock.map_err(|error| file.invalid("module lock", &path, error))?;
+    let lock = lock.map_err(|error| file.redact_error("module lock", &path, error))?;
     Ok(Some(lock))
 }
 
 /// The lock entry of a call, if it still matches the call's source and constraints.
-pub(in crate::ops) fn locked_for<'l>(
+pub(in crate::ops) fn find_lock_entry<'l>(
     lock: &'l ModuleLock,
-    call: &OpenCall,
+    call: &UnresolvedCall,
 ) -> Option<&'l LockedModule> {
     let locked = lock.calls.get(&call.key)?;
     let constraints = call.constraints.as_ref();
-    let is_admitted = match (&call.source, &locked.version) {
+    let is_allowed = match (&call.source, &locked.version) {
         (ModuleSource::Registry(_), Some(version)) => {
-            constraints.is_none_or(|constraints| constraints.admits(version))
+            constraints.is_none_or(|constraints| constraints.allows(version))
         }
         (ModuleSource::Remote(_), None) => true,
         (ModuleSource::Registry(_), None)
@@ -97,13 +97,13 @@ pub(in crate::ops) fn locked_for<'l>(
         | (ModuleSource::Local(_), _) => false,
     };
     let is_same =
-        locked.source == call.source.redacted() && call.source.may_be_in(&locked.directory);
-    (is_admitted && is_same).then_some(locked)
+        locked.source == call.source.redacted() && call.source.matches_dir(&locked.directory);
+    (is_allowed && is_same).then_some(locked)
 }
 
 /// Whether a lock entry identifies the package of a call. Only a local directory has neither a
 /// commit nor an archive.
-pub(in crate::ops) fn tells_package(locked: &LockedModule, source: &ModuleSource) -> bool {
+pub(in crate::ops) fn pins_package(locked: &LockedModule, source: &ModuleSource) -> bool {
     match (source, &locked.identity) {
         (_, PackageIdentity::Commit(_) | PackageIdentity::Archive(_)) => true,
         (ModuleSource::Remote(module), PackageIdentity::Directory) => may_be_directory(module),
@@ -112,9 +112,12 @@ pub(in crate::ops) fn tells_package(locked: &LockedModule, source: &ModuleSource
 }
 
 /// What the module lock lacks for a call; `None` if the call is locked.
-pub(in crate::ops) fn gap(lock: &ModuleLock, call: &OpenCall) -> Option<ModuleLockGap> {
-    match (locked_for(lock, call), lock.calls.get(&call.key)) {
-        (Some(locked), _) if tells_package(locked, &call.source) => None,
+pub(in crate::ops) fn find_lock_gap(
+    lock: &ModuleLock,
+    call: &UnresolvedCall,
+) -> Option<ModuleLockGap> {
+    match (find_lock_entry(lock, call), lock.calls.get(&call.key)) {
+        (Some(locked), _) if pins_package(locked, &call.source) => None,
         (Some(_), _) => Some(ModuleLockGap::Incomplete),
         (None, Some(other)) => Some(ModuleLockGap::Other(Box::new(other.clone()))),
         (None, None) => Some(ModuleLockGap::Absent),
@@ -122,47 +125,47 @@ pub(in crate::ops) fn gap(lock: &ModuleLock, call: &OpenCall) -> Option<ModuleLo
 }
 
 /// A module lock, and how strictly it applies.
-pub(in crate::ops) struct ModuleBinding {
+pub(in crate::ops) struct ModuleLockCheck {
     pub(super) lock: Option<ModuleLock>,
     mode: LockMode,
     /// All calls seen so far, and those among them that are not locked.
-    met: BTreeSet<CallKey>,
+    seen: BTreeSet<CallKey>,
     unlocked: BTreeMap<CallKey, ModuleLockGap>,
 }
 
-impl ModuleBinding {
+impl ModuleLockCheck {
     pub(in crate::ops) fn read(root: &RootModule, mode: LockMode) -> Result<Self, Diagnostic> {
         Ok(Self {
             lock: read_module_lock(root)?,
             mode,
-            met: BTreeSet::new(),
+            seen: BTreeSet::new(),
             unlocked: BTreeMap::new(),
         })
     }
 
     /// The lock entry that the call's package has to match. It also holds with `--upgrade` (promise 4),
     /// because only `lock` writes the module lock.
-    pub(in crate::ops) fn locked(&self, call: &OpenCall) -> Option<&LockedModule> {
+    pub(in crate::ops) fn lock_entry(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
         let lock = self.lock.as_ref()?;
-        locked_for(lock, call).filter(|locked| tells_package(locked, &call.source))
+        find_lock_entry(lock, call).filter(|locked| pins_package(locked, &call.source))
     }
 
     /// The version that is locked now, whether it may change or not.
-    pub(in crate::ops) fn previous(&self, call: &OpenCall) -> Option<ModuleVersion> {
-        locked_for(self.lock.as_ref()?, call)?.version.clone()
+    pub(in crate::ops) fn locked_version(&self, call: &UnresolvedCall) -> Option<ModuleVersion> {
+        find_lock_entry(self.lock.as_ref()?, call)?.version.clone()
     }
 
     /// Separates the calls that must not be followed, with the reason: under `--locked`, those that
     /// are not locked.
-    pub(in crate::ops) fn refuse(
+    pub(in crate::ops) fn partition_calls(
         &mut self,
-        open: Vec<OpenCall>,
-    ) -> (Vec<OpenCall>, Vec<(OpenCall, ModuleInstallError)>) {
-        let (mut allowed, mut refused) = (Vec::new(), Vec::new());
+        open: Vec<UnresolvedCall>,
+    ) -> (Vec<UnresolvedCall>, Vec<(UnresolvedCall, ModuleInstallError)>) {
+        let (mut allowed, mut rejected) = (Vec::new(), Vec::new());
         for call in open {
-            self.met.insert(call.key.clone());
+            self.seen.insert(call.key.clone());
             let gap = match &self.lock {
-                Some(lock) => gap(lock, &call),
+                Some(lock) => find_lock_gap(lock, &call),
                 // Nothing is locked, whether the module lock was deleted or never written.
                 None => (self.mode == LockMode::Locked).then_some(ModuleLockGap::Absent),
             };
@@ -170,16 +173,16 @@ impl ModuleBinding {
                 self.unlocked.insert(call.key.clone(), gap.clone());
             }
             match gap.filter(|_| self.mode == LockMode::Locked) {
-                Some(gap) => refused.push((call, ModuleInstallError::Call(gap.error()))),
+                Some(gap) => rejected.push((call, ModuleInstallError::Call(gap.error()))),
                 None => allowed.push(call),
             }
         }
-        (allowed, refused)
+        (allowed, rejected)
     }
 
     /// Tells the user what is left for `provender lock` to do.
-    pub(in crate::ops) fn tell(&self, reporter: &dyn Reporter) {
-        if self.lock.is_none() || self.met.is_empty() {
+    pub(in crate::ops) fn report(&self, reporter: &dyn Reporter) {
+        if self.lock.is_none() || self.seen.is_empty() {
             return;
         }
         match self.mode {
@@ -190,20 +193,20 @@ impl ModuleBinding {
             LockMode::Keep if self.unlocked.is_empty() => {}
             LockMode::Keep => reporter.note(&format!(
                 "note: {}; run `provender lock` to lock them",
-                unlocked_text(&self.unlocked)
+                describe_unlocked(&self.unlocked)
             )),
         }
     }
 
     /// Under `--locked`, fails if a locked module is no longer called. All calls have to be known.
-    pub(in crate::ops) fn refuse_leftovers(&self) -> Result<(), Diagnostic> {
+    pub(in crate::ops) fn reject_unused_entries(&self) -> Result<(), Diagnostic> {
         if self.mode != LockMode::Locked {
             return Ok(());
         }
         let locked = self.lock.iter().flat_map(|lock| lock.calls.keys());
-        let left = locked.filter(|key| !self.met.contains(*key));
+        let unused = locked.filter(|key| !self.seen.contains(*key));
         let changes: Vec<String> =
-            left.map(|key| format!("module `{key}` is locked but no longer called")).collect();
+            unused.map(|key| format!("module `{key}` is locked but no longer called")).collect();
         if changes.is_empty() {
             return Ok(());
         }
@@ -212,19 +215,20 @@ impl ModuleBinding {
 }
 
 /// Lists the calls that are not locked, grouped by the reason.
-fn unlocked_text(unlocked: &BTreeMap<CallKey, ModuleLockGap>) -> String {
-    let mut by_text: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+fn describe_unlocked(unlocked: &BTreeMap<CallKey, ModuleLockGap>) -> String {
+    let mut by_reason: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for (key, gap) in unlocked {
         let text = match gap {
             ModuleLockGap::Absent => "missing from",
             ModuleLockGap::Other(_) => "different in",
             ModuleLockGap::Incomplete => "without `commit` or `archive` in",
         };
-        by_text.entry(text).or_default().push(format!("`{key}`"));
+        by_reason.entry(text).or_default().push(format!("`{key}`"));
     }
-    let told = by_text.iter();
-    let told = told.map(|(text, keys)| format!("{text} `{MODULE_LOCK_NAME}`: {}", keys.join(", ")));
-    told.collect::<Vec<_>>().join("; ")
+    let parts = by_reason.iter();
+    let parts =
+        parts.map(|(text, keys)| format!("{text} `{MODULE_LOCK_NAME}`: {}", keys.join(", ")));
+    parts.collect::<Vec<_>>().join("; ")
 }
 
 /// Whether the source may be a directory. A local archive is recognized by its name or by an
@@ -240,5 +244,5 @@ fn may_be_directory(module: &RemoteModule) -> bool {
     // What is an archive for one tool can be a directory for the other.
     [Tool::Terraform, Tool::Tofu]
         .iter()
-        .any(|tool| FormatChoice::of(path, archive, *tool) == FormatChoice::None)
+        .any(|tool| UrlFormat::detect(path, archive, *tool) == UrlFormat::None)
 }

@@ -9,127 +9,127 @@ use std::path::Path;
 use crate::address::{RemoteModule, query_pairs, split_query};
 use crate::disk::{self, RootedPath};
 use crate::document::PackageIdentity;
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::modules::packages::PackageOrigin;
-use crate::ops::packages::cached::usable;
+use crate::ops::blocking::run_blocking;
+use crate::ops::modules::packages::ModulePackageSource;
+use crate::ops::packages::cached::tolerate_cache_error;
 use crate::package::ChecksumSource;
-use crate::registry::NamedModule;
-use crate::secret::{RedactedUrl, without_known_secrets};
-use crate::source::{GitSource, ModuleFetchError, ModuleGetter};
-use crate::store::{CacheError, ModuleCache, ModuleKey, PackageCache};
+use crate::registry::SpecifiedModule;
+use crate::secret::{RedactedUrl, redact_known_secrets};
+use crate::source::{GitSource, ModuleFetchError, ModuleFetcher};
+use crate::store::{CacheError, ModuleCache, ModuleCacheKey, PackageCache};
 
-pub(in crate::ops) struct CachedModules {
+pub(in crate::ops) struct ModuleCacheClient {
     cache: Option<ModuleCache>,
 }
 
-impl CachedModules {
+impl ModuleCacheClient {
     pub(in crate::ops) fn new(cache: Option<&PackageCache>) -> Self {
         Self { cache: cache.map(PackageCache::modules) }
     }
 
     /// If the cache has the `expected` package, puts it into the new directory `dest` and returns
     /// its identity. Otherwise `dest` does not exist. Makes no requests.
-    pub(in crate::ops) async fn recall(
+    pub(in crate::ops) async fn restore(
         &self,
-        origin: &PackageOrigin,
+        origin: &ModulePackageSource,
         expected: Option<&PackageIdentity>,
         dest: &RootedPath,
     ) -> Option<PackageIdentity> {
-        let (cache, wanted) = (self.cache.clone()?, expected?.clone());
-        let (key, dest) = (origin.key(), dest.to_owned());
-        let placed = on_blocking_pool(move || {
-            let placed = place(&cache, key, wanted, &dest)?;
-            let Some(placed) = placed else {
+        let (cache, identity) = (self.cache.clone()?, expected?.clone());
+        let (key, dest) = (origin.cache_key(), dest.to_owned());
+        let restored = run_blocking(move || {
+            let restored = copy_from_cache(&cache, key, identity, &dest)?;
+            let Some(restored) = restored else {
                 return Ok(None);
             };
             // Another package may be the latest, but any is better than none.
-            cache.mend_latest(key, &placed).unwrap_or_else(log_it);
-            Ok(Some(placed))
+            cache.repair_latest(key, &restored).unwrap_or_else(log_error);
+            Ok(Some(restored))
         });
-        Self::usable(placed.await).flatten()
+        Self::ok_or_warn(restored.await).flatten()
     }
 
-    /// Like [`Self::recall`], but for the package that the source points to now, if that is known
+    /// Like [`Self::restore`], but for the package that the source points to now, if that is known
     /// without fetching it.
-    pub(in crate::ops) async fn take(
+    pub(in crate::ops) async fn restore_current(
         &self,
-        origin: &PackageOrigin,
-        getter: &ModuleGetter,
+        origin: &ModulePackageSource,
+        getter: &ModuleFetcher,
         dest: &RootedPath,
     ) -> Option<PackageIdentity> {
         let cache = self.cache.clone()?;
-        let key = origin.key();
-        let asked = cache.clone();
+        let key = origin.cache_key();
+        let cache_handle = cache.clone();
         // A first run has nothing in the cache, so no request is needed.
-        let latest = on_blocking_pool(move || asked.latest(key)).await?;
-        let wanted = wanted(origin, latest, getter).await?;
+        let latest = run_blocking(move || cache_handle.latest(key)).await?;
+        let identity = current_identity(origin, latest, getter).await?;
         let dest = dest.to_owned();
-        let placed = on_blocking_pool(move || {
-            let placed = place(&cache, key, wanted, &dest)?;
-            if let Some(placed) = &placed {
-                cache.note_latest(key, placed).unwrap_or_else(log_it);
+        let restored = run_blocking(move || {
+            let restored = copy_from_cache(&cache, key, identity, &dest)?;
+            if let Some(restored) = &restored {
+                cache.set_latest(key, restored).unwrap_or_else(log_error);
             }
-            Ok(placed)
+            Ok(restored)
         });
-        Self::usable(placed.await).flatten()
+        Self::ok_or_warn(restored.await).flatten()
     }
 
     /// Adds a fetched package to the cache. Its files are in `tree`.
-    pub(in crate::ops) async fn keep(
+    pub(in crate::ops) async fn insert(
         &self,
-        origin: &PackageOrigin,
+        origin: &ModulePackageSource,
         identity: &PackageIdentity,
         tree: &Path,
     ) {
-        let Some(cache) = self.cache.clone().filter(|_| origin.is_worth_keeping()) else {
+        let Some(cache) = self.cache.clone().filter(|_| origin.is_cacheable()) else {
             return;
         };
-        let (key, source) = (origin.key(), origin.redacted());
+        let (key, source) = (origin.cache_key(), origin.redacted());
         let (identity, tree) = (identity.clone(), tree.to_owned());
-        let kept = on_blocking_pool(move || cache.put(key, &source, &identity, &tree));
-        Self::usable(kept.await);
+        let inserted = run_blocking(move || cache.insert(key, &source, &identity, &tree));
+        Self::ok_or_warn(inserted.await);
     }
 
-    fn usable<T>(result: Result<T, CacheError>) -> Option<T> {
+    fn ok_or_warn<T>(result: Result<T, CacheError>) -> Option<T> {
         // All errors of this part of the cache are disk errors.
-        usable(result).ok().flatten()
+        tolerate_cache_error(result).ok().flatten()
     }
 }
 
 /// Packages from a read-only cache are still used.
 #[expect(clippy::needless_pass_by_value, reason = "`unwrap_or_else` passes it by value")]
-fn log_it(error: CacheError) {
+fn log_error(error: CacheError) {
     tracing::info!("{error}");
 }
 
 /// The package that is wanted, if that is known without fetching it. `latest` is what the source
 /// pointed to when it was last fetched.
-async fn wanted(
-    origin: &PackageOrigin,
+async fn current_identity(
+    origin: &ModulePackageSource,
     latest: PackageIdentity,
-    getter: &ModuleGetter,
+    getter: &ModuleFetcher,
 ) -> Option<PackageIdentity> {
     let is_offline = getter.http.is_none();
     let module = match origin {
-        PackageOrigin::Source(module) => module,
-        PackageOrigin::Direct(_) => return is_offline.then_some(latest),
-        PackageOrigin::Cached { .. } => return Some(latest),
+        ModulePackageSource::Source(module) => module,
+        ModulePackageSource::Direct(_) => return is_offline.then_some(latest),
+        ModulePackageSource::Cached { .. } => return Some(latest),
     };
     let source = &module.module;
-    if is_offline && !source.is_on_disk() {
+    if is_offline && !source.is_local_path() {
         return Some(latest);
     }
     match source.getter().as_str() {
         "git" => git_commit(module, getter).await,
-        "http" | "https" | "s3" | "gcs" => is_named_by_checksum(source).then_some(latest),
+        "http" | "https" | "s3" | "gcs" => is_pinned_by_checksum(source).then_some(latest),
         "oci" => split_query(source.url()).1.starts_with("digest=").then_some(latest),
         _ => None,
     }
 }
 
-async fn git_commit(module: &NamedModule, getter: &ModuleGetter) -> Option<PackageIdentity> {
+async fn git_commit(module: &SpecifiedModule, getter: &ModuleFetcher) -> Option<PackageIdentity> {
     let commit = async {
-        let source = GitSource::of(module)?;
+        let source = GitSource::from_module(module)?;
         match source.commit() {
             Some(commit) => Ok(Some(commit)),
             None => getter.git.current_commit(&source).await,
@@ -149,7 +149,7 @@ async fn git_commit(module: &NamedModule, getter: &ModuleGetter) -> Option<Packa
 
 /// Whether the source itself names the bytes of its archive. Then the cache can have no others for
 /// it.
-fn is_named_by_checksum(module: &RemoteModule) -> bool {
+fn is_pinned_by_checksum(module: &RemoteModule) -> bool {
     let (_, query) = split_query(module.url());
     let pairs = query_pairs(query).unwrap_or_default();
     let checksum = pairs.iter().find(|(key, _)| key == "checksum");
@@ -158,41 +158,41 @@ fn is_named_by_checksum(module: &RemoteModule) -> bool {
     })
 }
 
-fn place(
+fn copy_from_cache(
     cache: &ModuleCache,
-    key: ModuleKey,
-    wanted: PackageIdentity,
+    key: ModuleCacheKey,
+    identity: PackageIdentity,
     dest: &RootedPath,
 ) -> Result<Option<PackageIdentity>, CacheError> {
     disk::create_dir_all(dest)?;
-    let placed = cache.place(key, &wanted, dest);
-    if !matches!(placed, Ok(true)) {
+    let restored = cache.copy_to(key, &identity, dest);
+    if !matches!(restored, Ok(true)) {
         disk::remove_dir_all(dest)?;
-        return placed.map(|_| None);
+        return restored.map(|_| None);
     }
-    Ok(Some(wanted))
+    Ok(Some(identity))
 }
 
-impl PackageOrigin {
+impl ModulePackageSource {
     /// The key of its packages in the cache.
-    pub(in crate::ops) fn key(&self) -> ModuleKey {
+    pub(in crate::ops) fn cache_key(&self) -> ModuleCacheKey {
         match self {
             Self::Cached { key, .. } => *key,
-            Self::Source(_) | Self::Direct(_) => ModuleKey::of(&self.name()),
+            Self::Source(_) | Self::Direct(_) => ModuleCacheKey::from_source(&self.key()),
         }
     }
 
     /// The source without secrets, for messages.
     pub(in crate::ops) fn redacted(&self) -> String {
         match self {
-            Self::Source(module) => without_known_secrets(&module.module.redacted()),
-            Self::Direct(archive) => RedactedUrl::of(&archive.url).to_string(),
+            Self::Source(module) => redact_known_secrets(&module.module.redacted()),
+            Self::Direct(archive) => RedactedUrl::new(&archive.url).to_string(),
             Self::Cached { source, .. } => source.clone(),
         }
     }
 
     /// What is on a local disk is not copied to the cache, except for git clones.
-    fn is_worth_keeping(&self) -> bool {
+    fn is_cacheable(&self) -> bool {
         match self {
             Self::Source(module) => module.module.getter() != "file",
             Self::Direct(_) => true,
@@ -207,7 +207,7 @@ mod tests {
     use crate::address::{ModuleSource, Tool};
 
     #[test]
-    fn only_a_checksum_itself_names_the_bytes() {
+    fn only_an_inline_checksum_pins_the_archive() {
         for (query, expected) in [
             ("", false),
             ("?archive=zip", false),
@@ -218,7 +218,7 @@ mod tests {
             let text = format!("https://h/a.zip{query}");
             let source = ModuleSource::parse(&text, Tool::Terraform).unwrap();
             let ModuleSource::Remote(module) = source else { panic!("{text}") };
-            assert_eq!(is_named_by_checksum(&module), expected, "{query}");
+            assert_eq!(is_pinned_by_checksum(&module), expected, "{query}");
         }
     }
 }

@@ -1,10 +1,10 @@
 //! The failures of a module that decide what happens to other calls.
 
-use crate::config::OpenCall;
+use crate::config::UnresolvedCall;
 use crate::disk::DiskError;
-use crate::document::RefusedRelease;
+use crate::document::BlockedRelease;
 use crate::failure::{Citation, Classification, Classify, Diagnostic, ExitCode};
-use crate::ops::{ModuleMismatch, ModuleOrigins};
+use crate::ops::{ModuleMismatch, ModuleResolver};
 use crate::package::{DirectoryHashError, ModuleFilesError};
 use crate::source::ModuleFetchError;
 
@@ -19,7 +19,7 @@ pub enum ModuleInstallError {
     #[error(transparent)]
     Call(Diagnostic),
     #[error(transparent)]
-    Other(#[from] Diagnostic),
+    Outdated(#[from] Diagnostic),
 }
 
 impl ModuleInstallError {
@@ -27,8 +27,8 @@ impl ModuleInstallError {
     pub(in crate::ops) fn of_call(
         self,
         verb: &'static str,
-        call: &OpenCall,
-        origins: &ModuleOrigins,
+        call: &UnresolvedCall,
+        origins: &ModuleResolver,
     ) -> Diagnostic {
         let mut error = Diagnostic::from(self);
         if origins.is_behind_mirror && error.exit_code() == ExitCode::Remote {
@@ -36,7 +36,7 @@ impl ModuleInstallError {
                 error.hint_first("modules of a mirror need its web server; see `docs/air-gap.md`");
         }
         let error = error.context(format!("cannot {verb} module `{}`", call.key));
-        error.citing(&call.place, Citation::Parentheses)
+        error.citing(&call.location, Citation::Parentheses)
     }
 
     /// Whether the only cause is `--offline`.
@@ -46,11 +46,11 @@ impl ModuleInstallError {
 
     /// Whether other calls of the same package would fail, too. A package that does not match the
     /// lock entry of one call may match that of another.
-    pub(in crate::ops) fn is_about_package(&self) -> bool {
+    pub(in crate::ops) fn is_package_error(&self) -> bool {
         match self {
-            Self::Fetch(source) => !(self.is_offline() || source.is_about_subdir()),
+            Self::Fetch(source) => !(self.is_offline() || source.is_subdir_error()),
             Self::LockMismatch(_) | Self::Call(_) => false,
-            Self::Other(_) => true,
+            Self::Outdated(_) => true,
         }
     }
 
@@ -62,18 +62,18 @@ impl ModuleInstallError {
 
 impl From<DiskError> for ModuleInstallError {
     fn from(error: DiskError) -> Self {
-        Self::Other(error.into())
+        Self::Outdated(error.into())
     }
 }
 
 impl From<ModuleFilesError> for ModuleInstallError {
     fn from(error: ModuleFilesError) -> Self {
-        Self::Other(error.into())
+        Self::Outdated(error.into())
     }
 }
 
-impl From<Box<RefusedRelease>> for ModuleInstallError {
-    fn from(refused: Box<RefusedRelease>) -> Self {
+impl From<Box<BlockedRelease>> for ModuleInstallError {
+    fn from(refused: Box<BlockedRelease>) -> Self {
         Self::Call(refused.into())
     }
 }
@@ -89,7 +89,7 @@ impl Classify for ModuleInstallError {
         match self {
             Self::Fetch(error) => error.classify(),
             Self::LockMismatch(mismatch) => ExitCode::Verification.hint(mismatch.hint()),
-            Self::Call(error) | Self::Other(error) => error.classify(),
+            Self::Call(error) | Self::Outdated(error) => error.classify(),
         }
     }
 }

@@ -10,22 +10,22 @@ use futures_util::StreamExt;
 use futures_util::stream;
 use tracing::{Instrument, Span};
 
-use crate::config::OpenCall;
+use crate::config::UnresolvedCall;
 use crate::document::{LockedModule, PackageIdentity};
 use crate::failure::ExitCode;
-use crate::ops::modules::binding::tells_package;
+use crate::ops::modules::binding::pins_package;
 use crate::ops::modules::origins::ModulePackage;
 use crate::ops::modules::releases::OfflineVersions;
 use crate::ops::spans::module_span;
-use crate::ops::{ModuleInstallError, ModuleOrigins};
+use crate::ops::{ModuleInstallError, ModuleResolver};
 use crate::source::Subdir;
 use crate::version::ModuleVersion;
 
 /// A call whose module is wanted.
-pub(in crate::ops) struct Wanted {
+pub(in crate::ops) struct ModuleJob {
     /// The number of the tree, for commands that follow several at once.
-    pub(in crate::ops) tree: usize,
-    pub(in crate::ops) call: OpenCall,
+    pub(in crate::ops) tree_index: usize,
+    pub(in crate::ops) call: UnresolvedCall,
     /// The lock entry that the package has to match.
     pub(in crate::ops) locked: Option<LockedModule>,
     /// For modules from registries. `None` until it is selected.
@@ -34,112 +34,112 @@ pub(in crate::ops) struct Wanted {
     pub(in crate::ops) previous: Option<ModuleVersion>,
 }
 
-impl Wanted {
+impl ModuleJob {
     /// A call that keeps the version of its lock entry.
-    pub(in crate::ops) fn of(call: OpenCall, locked: Option<LockedModule>) -> Self {
+    pub(in crate::ops) fn new(call: UnresolvedCall, locked: Option<LockedModule>) -> Self {
         let version = locked.as_ref().and_then(|locked| locked.version.clone());
-        Self { tree: 0, call, locked, version, previous: None }
+        Self { tree_index: 0, call, locked, version, previous: None }
     }
 
     /// The lock entry, if it identifies a package.
     pub(in crate::ops) fn locked_package(&self) -> Option<&LockedModule> {
-        self.locked.as_ref().filter(|locked| tells_package(locked, &self.call.source))
+        self.locked.as_ref().filter(|locked| pins_package(locked, &self.call.source))
     }
 }
 
 /// A call, and the package that it leads to.
-pub(in crate::ops) struct Resolved {
-    pub(in crate::ops) wanted: Wanted,
+pub(in crate::ops) struct ResolvedModuleJob {
+    pub(in crate::ops) job: ModuleJob,
     pub(in crate::ops) package: ModulePackage,
     /// The module's directory in the package, as the call names it.
     pub(in crate::ops) subdir: Subdir,
 }
 
 /// A command that follows the calls of modules.
-pub(in crate::ops) trait Follower {
+pub(in crate::ops) trait ModuleVisitor {
     /// What is known of a module once its package is there.
     type Module;
     type Error: From<ModuleInstallError>;
 
     /// Reads the modules that are on disk, and returns the calls of others. `None` ends the walk.
-    async fn advance(&mut self) -> Option<Vec<Wanted>>;
+    async fn next_calls(&mut self) -> Option<Vec<ModuleJob>>;
 
     /// Obtains a package for all calls of a level that need it.
-    async fn obtain(
+    async fn fetch(
         &self,
-        calls: Vec<Resolved>,
-    ) -> Vec<(Wanted, Result<Self::Module, Self::Error>)>;
+        calls: Vec<ResolvedModuleJob>,
+    ) -> Vec<(ModuleJob, Result<Self::Module, Self::Error>)>;
 
     /// Enters the result of a call into its tree.
-    async fn enter(&mut self, wanted: Wanted, result: Result<Self::Module, Self::Error>);
+    async fn record(&mut self, job: ModuleJob, result: Result<Self::Module, Self::Error>);
 }
 
 /// Follows all calls, with up to `jobs` packages at once.
-pub(in crate::ops) async fn follow(
-    follower: &mut impl Follower,
-    origins: &ModuleOrigins,
+pub(in crate::ops) async fn visit_modules(
+    visitor: &mut impl ModuleVisitor,
+    resolver: &ModuleResolver,
     offline: OfflineVersions<'_>,
     jobs: usize,
 ) {
-    while let Some(wanted) = follower.advance().await {
-        let resolving = stream::iter(wanted).map(|wanted| {
-            let span = module_span(&wanted.call);
-            origins.resolve(wanted, offline).instrument(span)
+    while let Some(job) = visitor.next_calls().await {
+        let resolving = stream::iter(job).map(|job| {
+            let span = module_span(&job.call);
+            resolver.resolve(job, offline).instrument(span)
         });
         let resolved: Vec<_> = resolving.buffered(jobs).collect().await;
-        let mut packages: BTreeMap<_, Vec<Resolved>> = BTreeMap::new();
+        let mut packages: BTreeMap<_, Vec<ResolvedModuleJob>> = BTreeMap::new();
         for resolved in resolved {
             match resolved {
-                Ok(resolved) => packages.entry(resolved.key()).or_default().push(resolved),
-                Err((wanted, error)) => follower.enter(wanted, Err(error.into())).await,
+                Ok(resolved) => packages.entry(resolved.package_key()).or_default().push(resolved),
+                Err((job, error)) => visitor.record(job, Err(error.into())).await,
             }
         }
-        let obtaining = stream::iter(packages.into_values()).map(|mut calls| {
+        let fetching = stream::iter(packages.into_values()).map(|mut calls| {
             // What the user names may be fetched with the user's logins.
-            calls.sort_by_key(|it| !it.wanted.call.is_named);
-            let span = calls.first().map_or_else(Span::none, |it| module_span(&it.wanted.call));
-            follower.obtain(calls).instrument(span)
+            calls.sort_by_key(|it| !it.job.call.is_user_named);
+            let span = calls.first().map_or_else(Span::none, |it| module_span(&it.job.call));
+            visitor.fetch(calls).instrument(span)
         });
-        let obtained: Vec<_> = obtaining.buffer_unordered(jobs).collect().await;
-        for (wanted, result) in obtained.into_iter().flatten() {
-            follower.enter(wanted, result).await;
+        let fetched: Vec<_> = fetching.buffer_unordered(jobs).collect().await;
+        for (job, result) in fetched.into_iter().flatten() {
+            visitor.record(job, result).await;
         }
     }
 }
 
-impl Resolved {
+impl ResolvedModuleJob {
     /// Equal for calls that need the same package. Locked packages come first, because the cache
     /// may have them even if the source fails.
-    fn key(&self) -> (String, bool, Option<PackageIdentity>) {
-        let locked = self.wanted.locked_package().map(|locked| locked.identity.clone());
-        (self.package.name(), locked.is_none(), locked)
+    fn package_key(&self) -> (String, bool, Option<PackageIdentity>) {
+        let locked = self.job.locked_package().map(|locked| locked.identity.clone());
+        (self.package.key(), locked.is_none(), locked)
     }
 }
 
 /// Gets the modules of calls that need the same package: that of the first call, then all others at
 /// once. If that fails, only the first call reports the reason.
-pub(in crate::ops) async fn get_each<T>(
-    calls: Vec<Resolved>,
+pub(in crate::ops) async fn fetch_each<T>(
+    calls: Vec<ResolvedModuleJob>,
     jobs: usize,
-    get: impl AsyncFn(&Resolved) -> Result<T, ModuleInstallError>,
-) -> Vec<(Wanted, Result<T, ModuleInstallError>)> {
+    fetch: impl AsyncFn(&ResolvedModuleJob) -> Result<T, ModuleInstallError>,
+) -> Vec<(ModuleJob, Result<T, ModuleInstallError>)> {
     let mut calls = calls.into_iter();
     let Some(first) = calls.next() else {
         return Vec::new();
     };
-    let module = get(&first).await;
-    let lacks_package = module.as_ref().is_err_and(ModuleInstallError::is_about_package);
-    let key = first.wanted.call.key.to_string();
-    let mut done = vec![(first.wanted, module)];
+    let module = fetch(&first).await;
+    let is_package_error = module.as_ref().is_err_and(ModuleInstallError::is_package_error);
+    let key = first.job.call.key.to_string();
+    let mut results = vec![(first.job, module)];
     let others = stream::iter(calls).map(async |resolved| {
-        let module = if lacks_package {
+        let module = if is_package_error {
             let message = format!("its package could not be installed for module `{key}` either");
             Err(ModuleInstallError::Call(ExitCode::Local.error(message)))
         } else {
-            get(&resolved).instrument(module_span(&resolved.wanted.call)).await
+            fetch(&resolved).instrument(module_span(&resolved.job.call)).await
         };
-        (resolved.wanted, module)
+        (resolved.job, module)
     });
-    done.extend(others.buffer_unordered(jobs).collect::<Vec<_>>().await);
-    done
+    results.extend(others.buffer_unordered(jobs).collect::<Vec<_>>().await);
+    results
 }

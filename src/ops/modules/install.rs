@@ -11,22 +11,24 @@ use std::path::PathBuf;
 use tracing::Instrument;
 
 use crate::address::{CallKey, ModuleSource};
-use crate::config::{ModuleWalk, OpenCall, RootModule};
+use crate::config::{ModuleWalk, RootModule, UnresolvedCall};
 use crate::document::{ModuleRecord, ModulesManifest};
 use crate::failure::{Diagnostic, ExitCode, hint};
-use crate::ops::modules::binding::ModuleBinding;
-use crate::ops::modules::follow::{Follower, Resolved, Wanted, follow, get_each};
+use crate::ops::modules::binding::ModuleLockCheck;
+use crate::ops::modules::follow::{
+    ModuleJob, ModuleVisitor, ResolvedModuleJob, fetch_each, visit_modules,
+};
 use crate::ops::modules::mismatch::check_installed_files;
-use crate::ops::modules::packages::ModulePackages;
-use crate::ops::modules::place::ModulesPlace;
+use crate::ops::modules::packages::CachedModuleFetcher;
+use crate::ops::modules::place::ModulesDir;
 use crate::ops::spans::module_span;
 use crate::ops::{
-    Action, Fetcher, LockMode, ModuleInstallError, ModuleOrigins, ModuleOutcome, Reporter,
+    Action, LockMode, ModuleInstallError, ModuleOutcome, ModuleResolver, ProviderFetcher, Reporter,
 };
 
 /// Installs the modules of all root modules in a run.
 pub(in crate::ops) struct ModuleInstaller<'i> {
-    packages: ModulePackages<'i>,
+    module_fetcher: CachedModuleFetcher<'i>,
     jobs: usize,
     reporter: &'i dyn Reporter,
 }
@@ -40,205 +42,225 @@ pub(in crate::ops) struct InstalledModules {
 }
 
 /// A root module whose modules are being installed.
-struct Site<'s, 'i> {
+struct RootModuleInstaller<'s, 'i> {
     installer: &'s ModuleInstaller<'i>,
-    place: ModulesPlace,
+    modules_dir: ModulesDir,
     walk: ModuleWalk,
     manifest: ModulesManifest,
-    binding: ModuleBinding,
+    lock_check: ModuleLockCheck,
     /// What was there for the calls whose modules are being installed.
-    before: BTreeMap<CallKey, Installed>,
+    previous_states: BTreeMap<CallKey, InstallState>,
     outcomes: Vec<ModuleOutcome>,
 }
 
 /// What is installed for a call.
-enum Installed {
+enum InstallState {
     /// Its module, and the directory of the package if that is known.
-    Right(ModuleRecord, Option<PathBuf>),
+    UpToDate(ModuleRecord, Option<PathBuf>),
     /// Its module, with other files than the locked ones.
-    Damaged(ModuleInstallError),
+    Modified(ModuleInstallError),
     /// Another module, or another version.
-    Other,
-    Nothing,
+    Outdated,
+    Missing,
 }
 
 impl<'i> ModuleInstaller<'i> {
     pub(in crate::ops) fn new(
-        origins: &'i ModuleOrigins,
+        resolver: &'i ModuleResolver,
         jobs: usize,
-        fetcher: &'i Fetcher<'_>,
+        fetcher: &'i ProviderFetcher<'_>,
     ) -> Self {
         let reporter = fetcher.reporter;
-        Self { packages: ModulePackages::new(origins, fetcher.cache), jobs, reporter }
+        Self { module_fetcher: CachedModuleFetcher::new(resolver, fetcher.cache), jobs, reporter }
     }
 
-    pub(in crate::ops) fn origins(&self) -> &'i ModuleOrigins {
-        self.packages.origins()
+    pub(in crate::ops) fn resolver(&self) -> &'i ModuleResolver {
+        self.module_fetcher.resolver()
     }
 
     /// Installs the modules of `root`. Failures of single modules are in the outcomes.
     ///
-    /// `occupant` is the root module whose modules this run has installed in the same directory.
+    /// `data_dir_owner` is the root module whose modules this run has installed in the same directory.
     pub(in crate::ops) async fn install(
         &self,
         root: &RootModule,
-        occupant: Option<&RootModule>,
+        data_dir_owner: Option<&RootModule>,
         lock_mode: LockMode,
     ) -> Result<InstalledModules, Diagnostic> {
-        let place = ModulesPlace::of(root);
+        let modules_dir = ModulesDir::for_root(root);
         let mut walk = start_walk(root)?;
         let has_calls = !walk.advance().is_empty();
-        if let (true, Some(other)) = (has_calls, occupant) {
+        if let (true, Some(other)) = (has_calls, data_dir_owner) {
             // Both root modules could have a module of the same name.
             let (dir, other) = (root.data_dir.display(), other.dir.display());
             let message = format!("`{dir}` already contains the modules of `{other}`");
             let hint = "set `TF_DATA_DIR` to a relative path, so that each root module has its own directory";
             return Err(ExitCode::Local.error(message).hint(hint));
         }
-        let _lock = if has_calls { place.lock(self.reporter).await } else { None };
-        let old = place.read(root.tool)?;
+        let _lock = if has_calls { modules_dir.lock(self.reporter).await } else { None };
+        let old = modules_dir.read_manifest(root.tool)?;
         if has_calls {
-            place.mark()?;
+            modules_dir.ensure_manifest()?;
         }
         let mut manifest = old.clone();
         if lock_mode == LockMode::Upgrade {
             manifest.records.clear();
         }
-        let mut site = Site {
+        let mut root_installer = RootModuleInstaller {
             installer: self,
-            place,
+            modules_dir,
             walk,
             manifest,
-            binding: ModuleBinding::read(root, lock_mode)?,
-            before: BTreeMap::new(),
+            lock_check: ModuleLockCheck::read(root, lock_mode)?,
+            previous_states: BTreeMap::new(),
             outcomes: Vec::new(),
         };
-        follow(&mut site, self.origins(), self.packages.offline_versions(), self.jobs).await;
-        site.finish(&old).await
+        visit_modules(
+            &mut root_installer,
+            self.resolver(),
+            self.module_fetcher.offline_versions(),
+            self.jobs,
+        )
+        .await;
+        root_installer.finish(&old).await
     }
 }
 
-impl Follower for Site<'_, '_> {
+impl ModuleVisitor for RootModuleInstaller<'_, '_> {
     /// Its directory as in the manifest.
     type Module = String;
     type Error = ModuleInstallError;
 
-    async fn advance(&mut self) -> Option<Vec<Wanted>> {
+    async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
         let open = self.walk.advance();
         if open.is_empty() {
             return None;
         }
-        let (accepted, refused) = self.binding.refuse(open);
-        for (call, error) in refused {
-            self.enter(Wanted::of(call, None), Err(error)).await;
+        let (accepted, rejected) = self.lock_check.partition_calls(open);
+        for (call, error) in rejected {
+            self.record(ModuleJob::new(call, None), Err(error)).await;
         }
         for call in &accepted {
             let record = self.manifest.records.get(&call.key);
-            if !record.is_some_and(|it| it.serves(&call.source, call.constraints.as_ref())) {
-                self.manifest.forget(&call.key);
+            if !record.is_some_and(|it| it.satisfies(&call.source, call.constraints.as_ref())) {
+                self.manifest.remove_subtree(&call.key);
             }
         }
-        let checks = accepted
-            .into_iter()
-            .map(async |call| (self.check(&call).instrument(module_span(&call)).await, call));
+        let checks = accepted.into_iter().map(async |call| {
+            (self.check_installed(&call).instrument(module_span(&call)).await, call)
+        });
         let checked: Vec<_> = stream::iter(checks).buffered(self.installer.jobs).collect().await;
-        let mut wanted = Vec::new();
+        let mut job = Vec::new();
         for (installed, call) in checked {
             match installed {
-                Installed::Right(record, package) => {
+                InstallState::UpToDate(record, package) => {
                     let version = record.version.as_ref();
-                    self.outcomes.push(ModuleOutcome::of_call(&call, version, Action::Kept));
-                    self.walk.place(&call.key, package, record.dir, record.version);
+                    self.outcomes.push(ModuleOutcome::for_call(&call, version, Action::Kept));
+                    self.walk.resolve_call(&call.key, package, record.dir, record.version);
                 }
-                other @ (Installed::Damaged(_) | Installed::Other | Installed::Nothing) => {
-                    self.before.insert(call.key.clone(), other);
-                    let locked = self.binding.locked(&call).cloned();
-                    let previous = self.binding.previous(&call);
-                    wanted.push(Wanted { previous, ..Wanted::of(call, locked) });
+                other @ (InstallState::Modified(_)
+                | InstallState::Outdated
+                | InstallState::Missing) => {
+                    self.previous_states.insert(call.key.clone(), other);
+                    let locked = self.lock_check.lock_entry(&call).cloned();
+                    let previous = self.lock_check.locked_version(&call);
+                    job.push(ModuleJob { previous, ..ModuleJob::new(call, locked) });
                 }
             }
         }
-        Some(wanted)
+        Some(job)
     }
 
-    async fn obtain(
+    async fn fetch(
         &self,
-        calls: Vec<Resolved>,
-    ) -> Vec<(Wanted, Result<String, ModuleInstallError>)> {
-        let ModuleInstaller { packages, jobs, reporter } = self.installer;
-        let install = async |resolved: &Resolved| {
-            let Wanted { call, version, .. } = &resolved.wanted;
-            let dir = packages.place(resolved, &self.place.dir_of(&call.key)).await?;
+        calls: Vec<ResolvedModuleJob>,
+    ) -> Vec<(ModuleJob, Result<String, ModuleInstallError>)> {
+        let ModuleInstaller { module_fetcher, jobs, reporter } = self.installer;
+        let install = async |resolved: &ResolvedModuleJob| {
+            let ModuleJob { call, version, .. } = &resolved.job;
+            let dir =
+                module_fetcher.install(resolved, &self.modules_dir.package_dir(&call.key)).await?;
             let (key, source) = (&call.key, call.source.redacted());
             let version = version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
             reporter.note(&format!("installed module `{key}` from `{source}`{version}"));
-            Ok(self.place.name_of(key, &dir))
+            Ok(self.modules_dir.manifest_dir(key, &dir))
         };
-        get_each(calls, *jobs, install).await
+        fetch_each(calls, *jobs, install).await
     }
 
-    async fn enter(&mut self, wanted: Wanted, result: Result<String, ModuleInstallError>) {
-        let Wanted { call, version, .. } = wanted;
-        let result = match (result, self.before.remove(&call.key)) {
+    async fn record(&mut self, job: ModuleJob, result: Result<String, ModuleInstallError>) {
+        let ModuleJob { call, version, .. } = job;
+        let result = match (result, self.previous_states.remove(&call.key)) {
             // The problem with the installed files is the more useful error.
-            (Err(error), Some(Installed::Damaged(damage))) if error.is_offline() => Err(damage),
-            (Ok(dir), Some(Installed::Other)) => {
+            (Err(error), Some(InstallState::Modified(mismatch))) if error.is_offline() => {
+                Err(mismatch)
+            }
+            (Ok(dir), Some(InstallState::Outdated)) => {
                 // Another version may call other modules.
-                self.manifest.forget(&call.key);
+                self.manifest.remove_subtree(&call.key);
                 Ok(dir)
             }
             // A module that failed keeps its record.
             (result, _) => result,
         };
-        let outcome = ModuleOutcome::of_call(&call, version.as_ref(), Action::Installed);
+        let outcome = ModuleOutcome::for_call(&call, version.as_ref(), Action::Installed);
         match result {
             Ok(dir) => {
-                let package = self.place.dir_of(&call.key).unchecked().to_owned();
-                self.walk.place(&call.key, Some(package), dir, version);
+                let package = self.modules_dir.package_dir(&call.key).unchecked().to_owned();
+                self.walk.resolve_call(&call.key, Some(package), dir, version);
                 self.outcomes.push(outcome);
             }
             Err(error) => {
-                self.walk.give_up(&call.key);
-                let error = error.of_call("install", &call, self.installer.origins());
+                self.walk.skip_call(&call.key);
+                let error = error.of_call("install", &call, self.installer.resolver());
                 self.outcomes.push(outcome.failed(error));
             }
         }
     }
 }
 
-impl Site<'_, '_> {
+impl RootModuleInstaller<'_, '_> {
     /// Compares what is installed for a call with the call and its lock entry.
-    async fn check(&self, call: &OpenCall) -> Installed {
-        let (key, place) = (&call.key, &self.place);
-        let Some(record) = place.installed(&self.manifest, call).cloned() else {
-            return Installed::Nothing;
+    async fn check_installed(&self, call: &UnresolvedCall) -> InstallState {
+        let (key, modules_dir) = (&call.key, &self.modules_dir);
+        let Some(record) = modules_dir.installed_record(&self.manifest, call).cloned() else {
+            return InstallState::Missing;
         };
         if let (ModuleSource::Registry(module), Some(version)) = (&call.source, &record.version)
-            && self.installer.origins().policy.rules.check_module(&module.addr, version).is_err()
+            && self.installer.resolver().policy.rules.check_module(&module.addr, version).is_err()
         {
-            return Installed::Other;
+            return InstallState::Outdated;
         }
-        let (Some(lock), Some(locked)) = (&self.binding.lock, self.binding.locked(call)) else {
-            let package = place.own_package(key, &record.dir);
-            let may_be = place.may_be(key, &record.dir, &call.source);
-            return if may_be { Installed::Right(record, package) } else { Installed::Other };
+        let (Some(lock), Some(locked)) = (&self.lock_check.lock, self.lock_check.lock_entry(call))
+        else {
+            let package = modules_dir.own_package(key, &record.dir);
+            let is_plausible = modules_dir.is_plausible_dir(key, &record.dir, &call.source);
+            return if is_plausible {
+                InstallState::UpToDate(record, package)
+            } else {
+                InstallState::Outdated
+            };
         };
         if locked.version != record.version {
-            return Installed::Other;
+            return InstallState::Outdated;
         }
-        if let Some(package) = place.package_of(key, &record.dir, &locked.directory) {
+        if let Some(package) = modules_dir.find_package(key, &record.dir, &locked.directory) {
             return match check_installed_files(package.clone(), lock, locked).await {
-                Ok(()) => Installed::Right(record, Some(package)),
-                Err(error) => Installed::Damaged(error),
+                Ok(()) => InstallState::UpToDate(record, Some(package)),
+                Err(error) => InstallState::Modified(error),
             };
         }
         // Perhaps only the record is wrong.
-        let (own, dir) =
-            (place.dir_of(key).unchecked().to_owned(), place.name_of(key, &locked.directory));
-        let is_there = place.is_dir(key, &dir, &record.source);
-        match check_installed_files(own.clone(), lock, locked).await {
-            Ok(()) if is_there => Installed::Right(ModuleRecord { dir, ..record }, Some(own)),
-            Ok(()) | Err(_) => Installed::Other,
+        let (own_package, dir) = (
+            modules_dir.package_dir(key).unchecked().to_owned(),
+            modules_dir.manifest_dir(key, &locked.directory),
+        );
+        let exists = modules_dir.is_trusted_dir(key, &dir, &record.source);
+        match check_installed_files(own_package.clone(), lock, locked).await {
+            Ok(()) if exists => {
+                InstallState::UpToDate(ModuleRecord { dir, ..record }, Some(own_package))
+            }
+            Ok(()) | Err(_) => InstallState::Outdated,
         }
     }
 
@@ -246,11 +268,11 @@ impl Site<'_, '_> {
     async fn finish(mut self, old: &ModulesManifest) -> Result<InstalledModules, Diagnostic> {
         self.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
         record_tree(&mut self.manifest, &self.walk);
-        self.place.write(old, &self.manifest).await?;
-        self.binding.tell(self.installer.reporter);
+        self.modules_dir.write_manifest(old, &self.manifest).await?;
+        self.lock_check.report(self.installer.reporter);
         let has_failed = self.outcomes.iter().any(|it| it.error.is_some());
         if !has_failed && self.walk.failures.is_empty() {
-            self.binding.refuse_leftovers()?;
+            self.lock_check.reject_unused_entries()?;
         }
         Ok(InstalledModules { walk: self.walk, outcomes: self.outcomes })
     }
@@ -259,7 +281,8 @@ impl Site<'_, '_> {
 /// Starts a walk over the module tree of `root`, with the given values of its variables.
 pub(in crate::ops) fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
     let walk = ModuleWalk::start(root, &root.inputs())?;
-    if walk.modules.values().all(|it| it.source.is_none() && it.scan.declared.files.is_empty()) {
+    if walk.modules.values().all(|it| it.source.is_none() && it.scan.declarations.files.is_empty())
+    {
         let message = format!("`{}` contains no configuration files", root.dir.display());
         let hint = hint!("use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one")
 .and(hint!(["install", "ADDRESS", "--dir", "DIR"], " and ", ["mirror", "ADDRESS"], " need none"));

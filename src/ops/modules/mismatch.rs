@@ -16,26 +16,26 @@ use crate::address::PackageDir;
 use crate::document::{LockedModule, ModuleHash, ModuleLock, PackageIdentity};
 use crate::failure::{ExitCode, Hint, hint};
 use crate::ops::ModuleInstallError;
-use crate::ops::blocking::on_blocking_pool;
-use crate::package::{DirectoryHashError, ModuleHashes, hash_of_module};
+use crate::ops::blocking::run_blocking;
+use crate::package::{DirectoryHashError, ModuleHashes, hash_module};
 
 #[derive(Debug, Clone)]
-pub(in crate::ops) struct Received {
+pub(in crate::ops) struct DownloadedModule {
     pub(in crate::ops) identity: PackageIdentity,
     /// The directory with all of its files, including hidden ones.
-    pub(in crate::ops) whole: PathBuf,
+    pub(in crate::ops) root_dir: PathBuf,
     hash: Arc<OnceCell<ModuleHashes>>,
 }
 
-impl Received {
-    pub(in crate::ops) fn new(identity: PackageIdentity, whole: PathBuf) -> Self {
-        Self { identity, whole, hash: Arc::default() }
+impl DownloadedModule {
+    pub(in crate::ops) fn new(identity: PackageIdentity, root_dir: PathBuf) -> Self {
+        Self { identity, root_dir, hash: Arc::default() }
     }
 
     /// Reads the files only once, since thousands of calls can have the same package.
     pub(in crate::ops) async fn hash(&self) -> Result<&ModuleHashes, DirectoryHashError> {
-        let dir = self.whole.clone();
-        self.hash.get_or_try_init(|| on_blocking_pool(move || hash_of_module(&dir))).await
+        let dir = self.root_dir.clone();
+        self.hash.get_or_try_init(|| run_blocking(move || hash_module(&dir))).await
     }
 }
 
@@ -90,26 +90,27 @@ impl fmt::Display for ModuleMismatch {
         if let Some(version) = &locked.version {
             write!(f, " {version}")?;
         }
-        let what = match &self.identity {
+        let problem = match &self.identity {
             Some(_) => "has changed since it was locked",
             None => "is installed, but its files differ from the locked ones",
         };
-        write!(f, " {what}: ")?;
+        write!(f, " {problem}: ")?;
         match &self.hash {
             None => {}
             Some(hash) if *hash == locked.hash => {
                 write!(f, "its files have the locked hash `{}`", hash.visible)?;
             }
             Some(hash) => {
-                let (hash, locked) = hash.against(&locked.hash);
+                let (hash, locked) = hash.differing_hashes(&locked.hash);
                 write!(f, "its files have the hash `{hash}`, but `{locked}` is locked")?;
             }
         }
         match &self.identity {
             Some(identity) if *identity != locked.identity => {
                 let separator = self.hash.as_ref().map_or("", |_| "; ");
-                let (got, locked) = (describe(identity), describe(&locked.identity));
-                write!(f, "{separator}it is {got}, but {locked} is locked")
+                let (actual, locked) =
+                    (describe_identity(identity), describe_identity(&locked.identity));
+                write!(f, "{separator}it is {actual}, but {locked} is locked")
             }
             Some(_) | None => Ok(()),
         }
@@ -119,7 +120,7 @@ impl fmt::Display for ModuleMismatch {
 impl std::error::Error for ModuleMismatch {}
 
 /// Describes a package in messages.
-pub(in crate::ops) fn describe(identity: &PackageIdentity) -> String {
+pub(in crate::ops) fn describe_identity(identity: &PackageIdentity) -> String {
     match identity {
         PackageIdentity::Commit(commit) => format!("commit `{commit}`"),
         PackageIdentity::Archive(digest) => format!("archive `sha256:{digest}`"),
@@ -129,13 +130,13 @@ pub(in crate::ops) fn describe(identity: &PackageIdentity) -> String {
 
 /// Fails if a package is locked and another one was received.
 pub(in crate::ops) async fn check_package(
-    received: &Received,
+    downloaded: &DownloadedModule,
     locked: Option<&LockedModule>,
 ) -> Result<(), ModuleInstallError> {
     let Some(locked) = locked else {
         return Ok(());
     };
-    Ok(check_received(received, received.hash().await?, locked)?)
+    Ok(check_downloaded(downloaded, downloaded.hash().await?, locked)?)
 }
 
 /// Fails if the files of the package installed in `dir` differ from the locked ones. Copies may
@@ -145,7 +146,7 @@ pub(in crate::ops) async fn check_installed_files(
     lock: &ModuleLock,
     locked: &LockedModule,
 ) -> Result<(), ModuleInstallError> {
-    let hashes = on_blocking_pool(move || hash_of_module(&dir)).await?;
+    let hashes = run_blocking(move || hash_module(&dir)).await?;
     let hash = hashes.for_package(&locked.identity);
     match ModuleMismatch::find(locked, None, hash).filter(|_| !lock.accepts(locked, hash)) {
         None => Ok(()),
@@ -154,16 +155,16 @@ pub(in crate::ops) async fn check_installed_files(
 }
 
 /// Fails if a package whose files have these `hashes` is not the locked one.
-pub(in crate::ops) fn check_received(
-    received: &Received,
+pub(in crate::ops) fn check_downloaded(
+    downloaded: &DownloadedModule,
     hashes: &ModuleHashes,
     locked: &LockedModule,
 ) -> Result<(), Box<ModuleMismatch>> {
     let hash = hashes.for_package(&locked.identity);
-    let Some(mismatch) = ModuleMismatch::find(locked, Some(&received.identity), hash) else {
+    let Some(mismatch) = ModuleMismatch::find(locked, Some(&downloaded.identity), hash) else {
         return Ok(());
     };
-    if *hash == locked.hash && may_be_repacked(&received.identity, locked) {
+    if *hash == locked.hash && may_be_repacked(&downloaded.identity, locked) {
         return Ok(());
     }
     Err(Box::new(mismatch))
@@ -172,14 +173,14 @@ pub(in crate::ops) fn check_received(
 /// Fails if the module's directory in the package is not the locked one.
 pub(in crate::ops) fn check_directory(
     locked: &LockedModule,
-    got: &PackageDir,
+    actual: &PackageDir,
 ) -> Result<(), ModuleInstallError> {
     let LockedModule { source, directory: expected, .. } = locked;
-    if got == expected {
+    if actual == expected {
         return Ok(());
     }
     let error = ExitCode::Verification.error(format!(
-        "`{source}` is now in the directory `{got}` of its package, but `{expected}` is locked"
+        "`{source}` is now in the directory `{actual}` of its package, but `{expected}` is locked"
     ));
     Err(ModuleInstallError::Call(error.hint(changed_hint())))
 }
@@ -187,9 +188,9 @@ pub(in crate::ops) fn check_directory(
 /// Whether `mirror` may have packed one of the two from the files of the other: the received archive,
 /// behind a mirror, or the locked one, if it was locked behind a mirror. The digest of such an archive
 /// depends on the compressor, so it cannot be computed from the files.
-pub(in crate::ops) fn may_be_repacked(received: &PackageIdentity, locked: &LockedModule) -> bool {
+pub(in crate::ops) fn may_be_repacked(downloaded: &PackageIdentity, locked: &LockedModule) -> bool {
     let is_archive = |it| matches!(it, &PackageIdentity::Archive(_));
-    locked.version.is_some() && (is_archive(received) || is_archive(&locked.identity))
+    locked.version.is_some() && (is_archive(downloaded) || is_archive(&locked.identity))
 }
 
 #[cfg(test)]
@@ -201,12 +202,12 @@ mod tests {
             source: "a.b/c/d/e".to_owned(),
             version: Some("1.0.0".parse().unwrap()),
             identity,
-            hash: hash_of("h1:old"),
-            directory: PackageDir::whole(),
+            hash: module_hash("h1:old"),
+            directory: PackageDir::root(),
         }
     }
 
-    fn hash_of(text: &str) -> ModuleHash {
+    fn module_hash(text: &str) -> ModuleHash {
         ModuleHash { visible: text.parse().unwrap(), all: text.parse().unwrap() }
     }
 
@@ -215,8 +216,8 @@ mod tests {
     }
 
     #[test]
-    fn what_moved_is_told_with_both_values() {
-        let [old, new] = ["h1:old", "h1:new"].map(hash_of);
+    fn mismatch_reports_actual_and_locked_values() {
+        let [old, new] = ["h1:old", "h1:new"].map(module_hash);
         let locked = locked(commit("a"));
         let (a, b) = ("a".repeat(40), "b".repeat(40));
         let moved = format!("; it is commit `{b}`, but commit `{a}` is locked");
@@ -236,8 +237,8 @@ mod tests {
                 )),
             ),
         ] {
-            let found = ModuleMismatch::find(&locked, identity.as_ref(), hash);
-            assert_eq!(found.map(|it| it.to_string()), expected);
+            let mismatch = ModuleMismatch::find(&locked, identity.as_ref(), hash);
+            assert_eq!(mismatch.map(|it| it.to_string()), expected);
         }
     }
 }

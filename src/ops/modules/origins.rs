@@ -7,53 +7,57 @@ use std::sync::Arc;
 use url::Url;
 
 use crate::address::{Hostname, ModuleAddr, ModuleSource, PackageDir, RegistryModule, Tool};
-use crate::config::{Environment, OpenCall};
+use crate::config::{Environment, UnresolvedCall};
 use crate::disk::RootedPath;
-use crate::document::RefusedRelease;
+use crate::document::BlockedRelease;
 use crate::failure::{ExitCode, hint};
-use crate::http::{Memo, RetryPolicy, SpecifiedBy};
+use crate::http::{RetryPolicy, SingleFlightCache, SpecifiedBy};
 use crate::ops::ModuleInstallError;
-use crate::ops::modules::follow::{Resolved, Wanted};
-use crate::ops::modules::packages::PackageOrigin;
+use crate::ops::modules::follow::{ModuleJob, ResolvedModuleJob};
+use crate::ops::modules::packages::ModulePackageSource;
 use crate::ops::modules::releases::OfflineVersions;
-use crate::ops::packages::selection::{Chosen, choose_latest, without_date};
+use crate::ops::packages::selection::{VersionSelection, select_latest, without_date};
 use crate::package::ModuleLimits;
-use crate::registry::{ModuleLocation, ModuleRegistryClient, NamedModule};
-use crate::source::{GitProgram, GotModule, ModuleFetchError, ModuleGetter, ReleasePolicy, Subdir};
-use crate::version::{Latest, ModuleConstraints, ModuleVersion, NamedPrerelease, Prereleases};
+use crate::registry::{ModuleLocation, ModuleRegistryClient, SpecifiedModule};
+use crate::source::{
+    FetchedModule, GitClient, ModuleFetchError, ModuleFetcher, ReleasePolicy, Subdir,
+};
+use crate::version::{
+    LatestVersions, ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases,
+};
 
 /// The clients that modules are fetched with.
 #[derive(Debug)]
-pub struct ModuleOrigins {
+pub struct ModuleResolver {
     /// `None` under `--offline`.
     pub registry: Option<ModuleRegistryClient>,
-    pub getter: ModuleGetter,
+    pub getter: ModuleFetcher,
     /// Which releases may be chosen.
     pub policy: Arc<ReleasePolicy>,
     /// Whether all providers come from mirrors, as on the far side of an air gap.
     pub is_behind_mirror: bool,
-    pub offered: OfferedModules,
+    pub version_cache: ModuleVersionCache,
 }
 
 /// The versions of each module that a run can choose from, newest first. Of several equal ones, the first
 /// is chosen.
-pub type OfferedModules = Memo<ModuleAddr, Vec<ModuleVersion>>;
+pub type ModuleVersionCache = SingleFlightCache<ModuleAddr, Vec<ModuleVersion>>;
 
 /// The maximum number of versions of a module that are compared with the constraints of each call. No
 /// module has that many.
-const MOST_VERSIONS: usize = 100_000;
+const MAX_VERSIONS: usize = 100_000;
 
 /// A module package, as calls name it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::ops) enum ModulePackage {
     /// A version of a module in a registry.
     Release(ModuleAddr, ModuleVersion),
-    Remote(NamedModule),
+    Remote(SpecifiedModule),
 }
 
 impl ModulePackage {
     /// Identifies the package among all others.
-    pub(in crate::ops) fn name(&self) -> String {
+    pub(in crate::ops) fn key(&self) -> String {
         match self {
             Self::Release(addr, version) => format!("{addr} {version}"),
             Self::Remote(module) => module.module.package().to_owned(),
@@ -61,23 +65,23 @@ impl ModulePackage {
     }
 }
 
-impl ModuleOrigins {
+impl ModuleResolver {
     /// Makes no requests; only local directories and archives can be used.
     pub fn offline(tool: Tool) -> Self {
         Self {
             registry: None,
-            getter: ModuleGetter {
+            getter: ModuleFetcher {
                 oci: None,
                 http: None,
                 retry: RetryPolicy::none(),
                 tool,
                 limits: ModuleLimits::default(),
-                git: GitProgram::default(),
+                git: GitClient::default(),
                 environment: Environment::default(),
             },
             policy: Arc::default(),
             is_behind_mirror: false,
-            offered: OfferedModules::default(),
+            version_cache: ModuleVersionCache::default(),
         }
     }
 
@@ -90,78 +94,84 @@ impl ModuleOrigins {
     /// a version unless the call has one.
     pub(in crate::ops) async fn resolve(
         &self,
-        mut wanted: Wanted,
+        mut job: ModuleJob,
         offline: OfflineVersions<'_>,
-    ) -> Result<Resolved, (Wanted, ModuleInstallError)> {
-        self.note_call(&wanted.call);
-        match self.package_of(&wanted, offline).await {
+    ) -> Result<ResolvedModuleJob, (ModuleJob, ModuleInstallError)> {
+        self.register_call_host(&job.call);
+        match self.resolve_package(&job, offline).await {
             Ok((package, subdir)) => {
                 if let ModulePackage::Release(_, version) = &package {
-                    wanted.version = Some(version.clone());
+                    job.version = Some(version.clone());
                 }
-                Ok(Resolved { wanted, package, subdir })
+                Ok(ResolvedModuleJob { job, package, subdir })
             }
-            Err(error) => Err((wanted, error)),
+            Err(error) => Err((job, error)),
         }
     }
 
-    async fn package_of(
+    async fn resolve_package(
         &self,
-        wanted: &Wanted,
+        job: &ModuleJob,
         offline: OfflineVersions<'_>,
     ) -> Result<(ModulePackage, Subdir), ModuleInstallError> {
-        let call = &wanted.call;
+        let call = &job.call;
         let dir = call.source.directory().map_err(ModuleFetchError::from)?;
         match &call.source {
             ModuleSource::Registry(RegistryModule { addr, .. }) => {
-                let version = if let Some(version) = &wanted.version {
+                let version = if let Some(version) = &job.version {
                     self.policy.rules.check_module(addr, version)?;
                     version.clone()
                 } else {
-                    let (constraints, locked) = (&call.constraints, &wanted.previous);
+                    let (constraints, locked) = (&call.constraints, &job.previous);
                     self.select_version(addr, constraints.as_ref(), offline, locked.as_ref())
                         .await?
                 };
                 Ok((ModulePackage::Release(addr.clone(), version), Subdir::Literal(dir)))
             }
-            ModuleSource::Remote(module) if module.is_on_disk() && !call.is_own => {
+            ModuleSource::Remote(module) if module.is_local_path() && !call.is_first_party => {
                 Err(ModuleFetchError::local_path_in_download().into())
             }
             ModuleSource::Remote(module) => {
-                let by = if call.is_named { SpecifiedBy::User } else { SpecifiedBy::Others };
+                let specified_by =
+                    if call.is_user_named { SpecifiedBy::User } else { SpecifiedBy::ThirdParty };
                 let module = module.with_subdir("");
-                Ok((ModulePackage::Remote(NamedModule { module, by }), Subdir::Pattern(dir)))
+                Ok((
+                    ModulePackage::Remote(SpecifiedModule { module, specified_by }),
+                    Subdir::Pattern(dir),
+                ))
             }
             ModuleSource::Local(path) => Err(ModuleFetchError::no_local(path.as_ref()).into()),
         }
     }
 
     /// Records the hosts of registries that the user named.
-    pub fn note_own_hosts<'h>(&self, hosts: impl IntoIterator<Item = &'h Hostname>) {
+    pub fn trust_hosts<'h>(&self, hosts: impl IntoIterator<Item = &'h Hostname>) {
         if let Some(http) = &self.getter.http {
             let urls = hosts.into_iter().map(|host| host.url("/"));
-            urls.for_each(|url| http.rules().note_own(&url));
+            urls.for_each(|url| http.access_rules().add_user_origin(&url));
         }
     }
 
     /// Records the hosts of registries that modules of others need.
-    pub(in crate::ops) fn note_hosts_of_others(&self, hosts: &BTreeSet<Hostname>) {
+    pub(in crate::ops) fn register_third_party_hosts(&self, hosts: &BTreeSet<Hostname>) {
         if let Some(http) = &self.getter.http {
             let urls = hosts.iter().map(|host| host.url("/"));
-            urls.for_each(|url| http.rules().note_registry_of_others(&url));
+            urls.for_each(|url| http.access_rules().add_third_party_registry(&url));
         }
     }
 
     /// Records who has chosen the source's address.
-    pub(in crate::ops) fn note_call(&self, call: &OpenCall) {
+    pub(in crate::ops) fn register_call_host(&self, call: &UnresolvedCall) {
         let url = match &call.source {
             ModuleSource::Registry(module) => Some(module.addr.hostname().url("/")),
             ModuleSource::Remote(module) => Url::parse(module.url()).ok(),
             ModuleSource::Local(_) => None,
         };
         match (&self.getter.http, url) {
-            (Some(http), Some(url)) if call.is_own => http.rules().note_own(&url),
-            (Some(http), Some(url)) => http.rules().note_registry_of_others(&url),
+            (Some(http), Some(url)) if call.is_first_party => {
+                http.access_rules().add_user_origin(&url)
+            }
+            (Some(http), Some(url)) => http.access_rules().add_third_party_registry(&url),
             (None, _) | (_, None) => {}
         }
     }
@@ -176,80 +186,81 @@ impl ModuleOrigins {
         locked: Option<&ModuleVersion>,
     ) -> Result<ModuleVersion, ModuleInstallError> {
         let constraints = constraints.cloned().unwrap_or_default();
-        let how = (Latest::ONE, Prereleases::ExactOnly);
-        let offered = self.offered(addr, offline).await?;
-        let chosen = self.latest(addr, &constraints, how, &offered, locked).await?;
-        if let Some(version) = chosen.accepted()?.pop() {
+        let selection_rules = (LatestVersions::ONE, Prereleases::ExactOnly);
+        let available = self.available_versions(addr, offline).await?;
+        let selection =
+            self.select_latest(addr, &constraints, selection_rules, &available, locked).await?;
+        if let Some(version) = selection.into_versions()?.pop() {
             return Ok(version);
         }
         if self.registry.is_none() {
             return Err(ModuleFetchError::Offline.into());
         }
-        Err(no_matching_module_version(addr, &constraints, &offered))
+        Err(no_matching_module_version(addr, &constraints, &available))
     }
 
     /// The versions in the registry, or under `--offline` those in the cache or mirror.
-    pub(in crate::ops) async fn offered(
+    pub(in crate::ops) async fn available_versions(
         &self,
         addr: &ModuleAddr,
         offline: OfflineVersions<'_>,
     ) -> Result<Arc<Vec<ModuleVersion>>, ModuleInstallError> {
-        let ask = async || {
+        let load = async || {
             let mut versions = match &self.registry {
                 Some(registry) => registry.available_versions(addr).await?.versions.clone(),
-                None => offline.of(addr, self.tool()).await,
+                None => offline.list(addr, self.tool()).await,
             };
             // The sort is stable, so the order of equal versions stays.
             versions.sort_by(|a, b| b.total_cmp(a));
             versions.dedup();
-            versions.truncate(MOST_VERSIONS);
+            versions.truncate(MAX_VERSIONS);
             let rules = &self.policy.rules;
             let denied = versions.iter().filter_map(|it| rules.check_module(addr, it).err());
-            self.policy.note_denied(denied);
+            self.policy.record_denied(denied);
             Ok::<_, ModuleInstallError>(versions)
         };
-        self.offered.get_or_ask(addr.clone(), ask).await
+        self.version_cache.get_or_try_init(addr.clone(), load).await
     }
 
     /// The newest versions among `offered` that constraints and rules allow. `locked` is the version
     /// that a lock file has, which may have any age.
-    pub(in crate::ops) async fn latest(
+    pub(in crate::ops) async fn select_latest(
         &self,
         addr: &ModuleAddr,
         constraints: &ModuleConstraints,
-        (latest, prereleases): (Latest, Prereleases),
-        offered: &[ModuleVersion],
+        (latest, prereleases): (LatestVersions, Prereleases),
+        available: &[ModuleVersion],
         locked: Option<&ModuleVersion>,
-    ) -> Result<Chosen<ModuleVersion>, ModuleInstallError> {
-        let matching = constraints.matching(offered, prereleases, named_prerelease(self.tool()));
-        let refusal = async |version| self.refusal(addr, version, locked).await;
-        choose_latest(matching, latest, refusal).await
+    ) -> Result<VersionSelection<ModuleVersion>, ModuleInstallError> {
+        let matching = constraints.matching(available, prereleases, prerelease_syntax(self.tool()));
+        let check = async |version| self.check_release(addr, version, locked).await;
+        select_latest(matching, latest, check).await
     }
 
     /// Why the rules do not allow a version.
-    async fn refusal(
+    async fn check_release(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
         locked: Option<&ModuleVersion>,
-    ) -> Result<Option<Box<RefusedRelease>>, ModuleInstallError> {
+    ) -> Result<Option<Box<BlockedRelease>>, ModuleInstallError> {
         let rules = &self.policy.rules;
         if let Err(denied) = rules.check_module(addr, version) {
             return Ok(Some(denied));
         }
-        let limit = rules.age_of_module(addr, version);
+        let limit = rules.module_age_limit(addr, version);
         let Some(limit) = limit.filter(|_| locked != Some(version)) else {
             return Ok(None);
         };
         let released = match &self.registry {
-            Some(registry) => registry.published(addr, version).await,
+            Some(registry) => registry.published_at(addr, version).await,
             None => Ok(None),
         };
         let released = released.map_err(|error| {
             let message = format!("cannot find out when version {version} was released");
             ModuleInstallError::Call(without_date(error).context(message))
         })?;
-        Ok(self.policy.refusal((addr, addr.hostname(), version), limit, released))
+        Ok(self.policy.check_age((addr, addr.hostname(), version), limit, released))
     }
 
     /// The location of a version's package, and the module's directory in it.
@@ -257,16 +268,16 @@ impl ModuleOrigins {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<(PackageOrigin, PackageDir), ModuleInstallError> {
+    ) -> Result<(ModulePackageSource, PackageDir), ModuleInstallError> {
         let registry = self.registry.as_ref().ok_or(ModuleFetchError::Offline)?;
         let location = registry.location(addr, version, self.tool()).await?;
         Ok(match &*location {
             ModuleLocation::Source(remote) => {
                 let dir = remote.module.subdir().parse().map_err(ModuleFetchError::from)?;
-                (PackageOrigin::Source(remote.whole()), dir)
+                (ModulePackageSource::Source(remote.without_subdir()), dir)
             }
             ModuleLocation::Direct(archive) => {
-                (PackageOrigin::Direct(archive.clone()), PackageDir::whole())
+                (ModulePackageSource::Direct(archive.clone()), PackageDir::root())
             }
         })
     }
@@ -274,24 +285,24 @@ impl ModuleOrigins {
     /// Fetches a package into the empty directory `dir`.
     pub(in crate::ops) async fn fetch(
         &self,
-        origin: &PackageOrigin,
+        origin: &ModulePackageSource,
         dir: &RootedPath,
-    ) -> Result<GotModule, ModuleFetchError> {
+    ) -> Result<FetchedModule, ModuleFetchError> {
         match origin {
-            PackageOrigin::Source(module) => self.getter.get(module, dir).await,
-            PackageOrigin::Direct(archive) => {
-                Ok(GotModule::Files(self.getter.get_direct(archive, dir).await?))
+            ModulePackageSource::Source(module) => self.getter.fetch(module, dir).await,
+            ModulePackageSource::Direct(archive) => {
+                Ok(FetchedModule::Files(self.getter.fetch_direct(archive, dir).await?))
             }
-            PackageOrigin::Cached { .. } => Err(ModuleFetchError::Offline),
+            ModulePackageSource::Cached { .. } => Err(ModuleFetchError::Offline),
         }
     }
 }
 
 /// How constraints have to name prereleases for `tool`.
-pub(in crate::ops) fn named_prerelease(tool: Tool) -> NamedPrerelease {
+pub(in crate::ops) fn prerelease_syntax(tool: Tool) -> PrereleaseSyntax {
     match tool {
-        Tool::Terraform => NamedPrerelease::Bare,
-        Tool::Tofu => NamedPrerelease::WithV,
+        Tool::Terraform => PrereleaseSyntax::Bare,
+        Tool::Tofu => PrereleaseSyntax::WithV,
     }
 }
 
@@ -299,9 +310,9 @@ pub(in crate::ops) fn named_prerelease(tool: Tool) -> NamedPrerelease {
 pub(super) fn no_matching_module_version(
     addr: &ModuleAddr,
     constraints: &ModuleConstraints,
-    offered: &[ModuleVersion],
+    available: &[ModuleVersion],
 ) -> ModuleInstallError {
-    let (message, hint) = match offered.iter().find(|version| !version.is_prerelease()) {
+    let (message, hint) = match available.iter().find(|version| !version.is_prerelease()) {
         None => (
             format!("the registry has no versions of module `{addr}`"),
             hint!(

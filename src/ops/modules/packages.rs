@@ -10,35 +10,35 @@ use tokio::sync::Mutex;
 use crate::address::{ModuleAddr, PackageDir};
 use crate::disk::{self, RootedPath, TempDir};
 use crate::document::{LockedModule, PackageIdentity};
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::modules::cache::CachedModules;
-use crate::ops::modules::follow::Resolved;
-use crate::ops::modules::mismatch::{Received, check_directory, check_package};
+use crate::ops::blocking::run_blocking;
+use crate::ops::modules::cache::ModuleCacheClient;
+use crate::ops::modules::follow::ResolvedModuleJob;
+use crate::ops::modules::mismatch::{DownloadedModule, check_directory, check_package};
 use crate::ops::modules::origins::ModulePackage;
-use crate::ops::modules::put::{copy, put};
-use crate::ops::modules::releases::{OfflineVersions, cached_release, note_release};
-use crate::ops::{ModuleInstallError, ModuleOrigins};
-use crate::package::check_placeable;
-use crate::registry::{DirectArchive, NamedModule};
-use crate::source::{GotModule, Subdir};
-use crate::store::{ModuleKey, ModuleReleases, PackageCache};
+use crate::ops::modules::put::{copy_package, persist_package};
+use crate::ops::modules::releases::{OfflineVersions, lookup_release, record_release};
+use crate::ops::{ModuleInstallError, ModuleResolver};
+use crate::package::check_installable;
+use crate::registry::{DirectArchive, SpecifiedModule};
+use crate::source::{FetchedModule, Subdir};
+use crate::store::{ModuleCacheKey, ModuleReleaseIndex, PackageCache};
 use crate::version::ModuleVersion;
 
 /// Where a package is.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(in crate::ops) enum PackageOrigin {
+pub(in crate::ops) enum ModulePackageSource {
     /// Fetched by a getter.
-    Source(NamedModule),
+    Source(SpecifiedModule),
     /// An archive that the registry itself serves.
     Direct(DirectArchive),
     /// The package cache, which had the package when it was checked: a locked package, or any
     /// package under `--offline`. `source` is the text for messages.
-    Cached { key: ModuleKey, source: String },
+    Cached { key: ModuleCacheKey, source: String },
 }
 
-impl PackageOrigin {
+impl ModulePackageSource {
     /// Identifies uses of the same package by their exact text, as the tools do (facts 1.6).
-    pub(in crate::ops) fn name(&self) -> String {
+    pub(in crate::ops) fn key(&self) -> String {
         match self {
             Self::Source(module) => module.module.package().to_owned(),
             Self::Direct(archive) => archive.url.to_string(),
@@ -49,19 +49,19 @@ impl PackageOrigin {
 
 /// A package that was put somewhere in this run.
 #[derive(Debug, Clone)]
-struct Use {
+struct PackageCopy {
     dir: RootedPath,
-    received: Received,
+    downloaded: DownloadedModule,
     /// Whether the source points to this package now, as far as it was asked.
     is_current: bool,
 }
 
 /// The uses of a package. Locked while the package is fetched.
-type Uses = Arc<Mutex<Vec<Use>>>;
+type PackageCopies = Arc<Mutex<Vec<PackageCopy>>>;
 
 /// A package that is only read.
-pub(in crate::ops) struct Obtained {
-    pub(in crate::ops) received: Received,
+pub(in crate::ops) struct FetchedModulePackage {
+    pub(in crate::ops) downloaded: DownloadedModule,
     /// The module's directory in it, according to its call and the registry.
     pub(in crate::ops) subdir: Subdir,
 }
@@ -70,26 +70,26 @@ pub(in crate::ops) struct Obtained {
 /// from an earlier use in this run or from the cache, without any request. Otherwise the source is
 /// asked what it points to, and that package comes from an earlier use, from the cache, or from a
 /// download, which is added to the cache.
-pub(in crate::ops) struct ModulePackages<'g> {
-    origins: &'g ModuleOrigins,
-    releases: Option<ModuleReleases>,
-    cached: CachedModules,
+pub(in crate::ops) struct CachedModuleFetcher<'g> {
+    resolver: &'g ModuleResolver,
+    releases: Option<ModuleReleaseIndex>,
+    cache: ModuleCacheClient,
     /// The first use in each modules directory, by name.
-    uses: SyncMutex<BTreeMap<String, Uses>>,
+    copies: SyncMutex<BTreeMap<String, PackageCopies>>,
 }
 
-impl<'g> ModulePackages<'g> {
-    pub(in crate::ops) fn new(origins: &'g ModuleOrigins, cache: Option<&PackageCache>) -> Self {
+impl<'g> CachedModuleFetcher<'g> {
+    pub(in crate::ops) fn new(resolver: &'g ModuleResolver, cache: Option<&PackageCache>) -> Self {
         Self {
-            origins,
+            resolver,
             releases: cache.map(PackageCache::module_releases),
-            cached: CachedModules::new(cache),
-            uses: SyncMutex::default(),
+            cache: ModuleCacheClient::new(cache),
+            copies: SyncMutex::default(),
         }
     }
 
-    pub(in crate::ops) fn origins(&self) -> &'g ModuleOrigins {
-        self.origins
+    pub(in crate::ops) fn resolver(&self) -> &'g ModuleResolver {
+        self.resolver
     }
 
     pub(in crate::ops) fn offline_versions(&self) -> OfflineVersions<'_> {
@@ -98,208 +98,213 @@ impl<'g> ModulePackages<'g> {
 
     /// Puts the package of a call into the directory `target`, replacing what is there, and returns
     /// the module's directory in it. If it is not the locked package, `target` does not change.
-    pub(in crate::ops) async fn place(
+    pub(in crate::ops) async fn install(
         &self,
-        resolved: &Resolved,
+        resolved: &ResolvedModuleJob,
         target: &RootedPath,
     ) -> Result<PackageDir, ModuleInstallError> {
-        let locked = resolved.wanted.locked_package();
+        let locked = resolved.job.locked_package();
         let (origin, subdir) = self.locate(resolved).await?;
         if let (Subdir::Literal(directory), Some(locked)) = (&subdir, locked) {
             check_directory(locked, directory)?;
         }
-        let uses = self.uses_of(&origin);
-        let found = self.find(resolved, &origin, &uses, target, locked).await?;
-        if found.dir != *target {
-            check_package(&found.received, locked).await?;
-            copy(found.dir.unchecked().to_owned(), target.to_owned()).await?;
-            note_use(&mut *uses.lock().await, Use { dir: target.to_owned(), ..found });
+        let copies = self.copies_for(&origin);
+        let existing = self.find_or_fetch(resolved, &origin, &copies, target, locked).await?;
+        if existing.dir != *target {
+            check_package(&existing.downloaded, locked).await?;
+            copy_package(existing.dir.unchecked().to_owned(), target.to_owned()).await?;
+            record_copy(
+                &mut *copies.lock().await,
+                PackageCopy { dir: target.to_owned(), ..existing },
+            );
         }
         let package = target.to_owned();
-        let directory = on_blocking_pool(move || subdir.find(package.unchecked())).await?;
+        let directory = run_blocking(move || subdir.find(package.unchecked())).await?;
         locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
         Ok(directory)
     }
 
     /// Returns the package of a call from an earlier use in this run, or puts it into the directory
     /// `target`. It may differ from the locked package; the caller has to compare them.
-    pub(in crate::ops) async fn obtain(
+    pub(in crate::ops) async fn fetch(
         &self,
-        resolved: &Resolved,
+        resolved: &ResolvedModuleJob,
         target: &RootedPath,
-    ) -> Result<Obtained, ModuleInstallError> {
+    ) -> Result<FetchedModulePackage, ModuleInstallError> {
         let (origin, subdir) = self.locate(resolved).await?;
-        let uses = self.uses_of(&origin);
-        let found = self.find(resolved, &origin, &uses, target, None).await?;
-        Ok(Obtained { received: found.received, subdir })
+        let copies = self.copies_for(&origin);
+        let existing = self.find_or_fetch(resolved, &origin, &copies, target, None).await?;
+        Ok(FetchedModulePackage { downloaded: existing.downloaded, subdir })
     }
 
     /// Where the package is, and the module's directory in it. The registry is only asked if the
     /// cache is not enough.
     async fn locate(
         &self,
-        Resolved { wanted, package, subdir }: &Resolved,
-    ) -> Result<(PackageOrigin, Subdir), ModuleInstallError> {
+        ResolvedModuleJob { job, package, subdir }: &ResolvedModuleJob,
+    ) -> Result<(ModulePackageSource, Subdir), ModuleInstallError> {
         let (addr, version) = match package {
             ModulePackage::Release(addr, version) => (addr, version),
             ModulePackage::Remote(module) => {
-                return Ok((PackageOrigin::Source(module.clone()), subdir.clone()));
+                return Ok((ModulePackageSource::Source(module.clone()), subdir.clone()));
             }
         };
-        let (tool, is_offline) = (self.origins.tool(), self.origins.registry.is_none());
-        let locked = wanted.locked_package();
+        let (tool, is_offline) = (self.resolver.tool(), self.resolver.registry.is_none());
+        let locked = job.locked_package();
         let cached = match &self.releases {
-            Some(it) => cached_release(it, (addr, version), tool, locked, is_offline).await,
+            Some(it) => lookup_release(it, (addr, version), tool, locked, is_offline).await,
             None => None,
         };
-        let (origin, inner) = match cached {
+        let (origin, registry_subdir) = match cached {
             Some(cached) => cached,
-            None => self.ask_registry(addr, version).await?,
+            None => self.query_registry(addr, version).await?,
         };
         // The directory from the registry comes first, then that of the call (facts 2.3).
-        Ok((origin, subdir.below(&inner)))
+        Ok((origin, subdir.with_prefix(&registry_subdir)))
     }
 
-    async fn ask_registry(
+    async fn query_registry(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<(PackageOrigin, PackageDir), ModuleInstallError> {
-        let (origin, inner) = self.origins.locate(addr, version).await?;
+    ) -> Result<(ModulePackageSource, PackageDir), ModuleInstallError> {
+        let (origin, registry_subdir) = self.resolver.locate(addr, version).await?;
         if let Some(releases) = &self.releases {
-            let tool = self.origins.tool();
-            note_release(releases, (addr, version), tool, &origin, &inner).await;
+            let tool = self.resolver.tool();
+            record_release(releases, (addr, version), tool, &origin, &registry_subdir).await;
         }
-        Ok((origin, inner))
+        Ok((origin, registry_subdir))
     }
 
-    fn uses_of(&self, origin: &PackageOrigin) -> Uses {
-        let mut uses = self.uses.lock();
-        Arc::clone(uses.entry(origin.name()).or_default())
+    fn copies_for(&self, origin: &ModulePackageSource) -> PackageCopies {
+        let mut copies = self.copies.lock();
+        Arc::clone(copies.entry(origin.key()).or_default())
     }
 
-    /// An earlier use of the package, or a new one in `target` if the package is the `compared` one.
-    async fn find(
+    /// An earlier use of the package, or a new one in `target` if the package is the `required` one.
+    async fn find_or_fetch(
         &self,
-        resolved: &Resolved,
-        origin: &PackageOrigin,
-        uses: &Uses,
+        resolved: &ResolvedModuleJob,
+        origin: &ModulePackageSource,
+        copies: &PackageCopies,
         target: &RootedPath,
-        compared: Option<&LockedModule>,
-    ) -> Result<Use, ModuleInstallError> {
-        let mut uses = uses.lock().await;
-        let expected = resolved.wanted.locked_package().map(|locked| &locked.identity);
-        if let Some(earlier) = earlier_use(&uses, target, expected) {
+        required: Option<&LockedModule>,
+    ) -> Result<PackageCopy, ModuleInstallError> {
+        let mut copies = copies.lock().await;
+        let expected = resolved.job.locked_package().map(|locked| &locked.identity);
+        if let Some(earlier) = find_copy(&copies, target, expected) {
             return Ok(earlier);
         }
-        let place = target.to_owned();
-        let staged = on_blocking_pool(move || TempDir::create_beside(&place)).await?;
+        let target_dir = target.to_owned();
+        let staged = run_blocking(move || TempDir::create_beside(&target_dir)).await?;
         // Git and archives fill a subdirectory, so that the mode of the temporary directory does
         // not stay.
         let content = staged.path().join("package");
-        let recalled = self.cached.recall(origin, expected, &content).await;
-        let is_current = recalled.is_none();
-        let got = match (recalled, earlier_use(&uses, target, None)) {
-            (Some(identity), _) => GotModule::Files(identity),
+        let restored = self.cache.restore(origin, expected, &content).await;
+        let is_current = restored.is_none();
+        let fetched = match (restored, find_copy(&copies, target, None)) {
+            (Some(identity), _) => FetchedModule::Files(identity),
             (None, Some(current)) => return Ok(current),
-            (None, None) => self.current(resolved, origin, &content).await?,
+            (None, None) => self.fetch_current(resolved, origin, &content).await?,
         };
-        let received = Received::new(got.identity(), target.unchecked().to_owned());
-        if matches!(got, GotModule::Files(_)) {
-            on_blocking_pool(move || check_placeable(content.unchecked())).await?;
+        let downloaded = DownloadedModule::new(fetched.identity(), target.unchecked().to_owned());
+        if matches!(fetched, FetchedModule::Files(_)) {
+            run_blocking(move || check_installable(content.unchecked())).await?;
         }
-        put(got, staged, target, compared).await?;
-        let placed = Use { dir: target.to_owned(), received, is_current };
-        note_use(&mut uses, placed.clone());
-        Ok(placed)
+        persist_package(fetched, staged, target, required).await?;
+        let new_copy = PackageCopy { dir: target.to_owned(), downloaded, is_current };
+        record_copy(&mut copies, new_copy.clone());
+        Ok(new_copy)
     }
 
     /// Puts the package that the source points to now into the new directory `content`.
-    async fn current(
+    async fn fetch_current(
         &self,
-        resolved: &Resolved,
-        origin: &PackageOrigin,
+        resolved: &ResolvedModuleJob,
+        origin: &ModulePackageSource,
         content: &RootedPath,
-    ) -> Result<GotModule, ModuleInstallError> {
-        let cached = if let Some(locked) = resolved.wanted.locked_package() {
+    ) -> Result<FetchedModule, ModuleInstallError> {
+        let cached = if let Some(locked) = resolved.job.locked_package() {
             // The cache does not have the locked package, and no other package there is of use.
-            self.packing(origin, locked, content).await?
+            self.restore_repacked(origin, locked, content).await?
         } else {
-            let getter = &self.origins.getter;
-            self.cached.take(origin, getter, content).await
+            let getter = &self.resolver.getter;
+            self.cache.restore_current(origin, getter, content).await
         };
         if let Some(identity) = cached {
-            return Ok(GotModule::Files(identity));
+            return Ok(FetchedModule::Files(identity));
         }
         let located;
-        let origin = if let (ModulePackage::Release(addr, version), PackageOrigin::Cached { .. }) =
-            (&resolved.package, origin)
-        {
-            // The cache has lost the package.
-            located = self.ask_registry(addr, version).await?.0;
-            &located
-        } else {
-            origin
-        };
+        let origin =
+            if let (ModulePackage::Release(addr, version), ModulePackageSource::Cached { .. }) =
+                (&resolved.package, origin)
+            {
+                // The cache has lost the package.
+                located = self.query_registry(addr, version).await?.0;
+                &located
+            } else {
+                origin
+            };
         disk::create_dir_all(content)?;
-        let got = self.origins.fetch(origin, content).await?;
-        let identity = got.identity();
+        let fetched = self.resolver.fetch(origin, content).await?;
+        let identity = fetched.identity();
         // The user may set up git-lfs before the next run.
         let is_partial = matches!(identity, PackageIdentity::Commit(_))
-            && self.origins.getter.git.lacks_large_files(content.unchecked()).await;
+            && self.resolver.getter.git.has_lfs_pointers(content.unchecked()).await;
         if !is_partial {
-            self.cached.keep(origin, &identity, content.unchecked()).await;
+            self.cache.insert(origin, &identity, content.unchecked()).await;
         }
-        Ok(got)
+        Ok(fetched)
     }
 
     /// For offline use behind a mirror: the cache has the mirror's archive of the locked files,
     /// whose digest differs from the locked one.
-    async fn packing(
+    async fn restore_repacked(
         &self,
-        origin: &PackageOrigin,
+        origin: &ModulePackageSource,
         locked: &LockedModule,
         content: &RootedPath,
     ) -> Result<Option<PackageIdentity>, ModuleInstallError> {
-        let getter = &self.origins.getter;
+        let getter = &self.resolver.getter;
         if getter.http.is_some() || locked.version.is_none() {
             return Ok(None);
         }
-        let Some(identity) = self.cached.take(origin, getter, content).await else {
+        let Some(identity) = self.cache.restore_current(origin, getter, content).await else {
             return Ok(None);
         };
-        let received = Received::new(identity, content.unchecked().to_owned());
-        let checked = check_package(&received, Some(locked)).await;
+        let downloaded = DownloadedModule::new(identity, content.unchecked().to_owned());
+        let checked = check_package(&downloaded, Some(locked)).await;
         if checked.is_err() {
             disk::remove_dir_all(content)?;
             return Ok(None);
         }
-        Ok(Some(received.identity))
+        Ok(Some(downloaded.identity))
     }
 }
 
 /// An earlier use of the `expected` package, or else of the one that the source points to now.
 /// Prefers a use beside `target`.
-fn earlier_use(
-    uses: &[Use],
+fn find_copy(
+    copies: &[PackageCopy],
     target: &RootedPath,
     expected: Option<&PackageIdentity>,
-) -> Option<Use> {
-    let is_wanted = |it: &&Use| match expected {
-        Some(expected) => it.received.identity == *expected,
+) -> Option<PackageCopy> {
+    let is_match = |it: &&PackageCopy| match expected {
+        Some(expected) => it.downloaded.identity == *expected,
         None => it.is_current,
     };
-    let wanted = || uses.iter().filter(is_wanted);
-    let beside = wanted().find(|it| it.dir.unchecked().parent() == target.unchecked().parent());
-    beside.or_else(|| wanted().next()).cloned()
+    let matching = || copies.iter().filter(is_match);
+    let sibling = matching().find(|it| it.dir.unchecked().parent() == target.unchecked().parent());
+    sibling.or_else(|| matching().next()).cloned()
 }
 
-fn note_use(uses: &mut Vec<Use>, new: Use) {
-    let what = |it: &Use| (it.received.identity.clone(), it.is_current);
-    let is_alike = |it: &Use| {
-        it.dir.unchecked().parent() == new.dir.unchecked().parent() && what(it) == what(&new)
+fn record_copy(copies: &mut Vec<PackageCopy>, new: PackageCopy) {
+    let copy_key = |it: &PackageCopy| (it.downloaded.identity.clone(), it.is_current);
+    let is_duplicate = |it: &PackageCopy| {
+        it.dir.unchecked().parent() == new.dir.unchecked().parent()
+            && copy_key(it) == copy_key(&new)
     };
-    if !uses.iter().any(is_alike) {
-        uses.push(new);
+    if !copies.iter().any(is_duplicate) {
+        copies.push(new);
     }
 }

@@ -3,44 +3,44 @@
 use std::path::{Path, PathBuf};
 
 use crate::address::{CallKey, ModuleSource, PackageDir, Tool, clean_path};
-use crate::config::{OpenCall, RootModule};
-use crate::disk::{self, Boundary, DiskError, FileLock, RootedPath};
+use crate::config::{RootModule, UnresolvedCall};
+use crate::disk::{self, DiskError, FileLock, ReadRoot, RootedPath};
 use crate::document::{MODULES_MANIFEST_NAME, ModuleRecord, ModulesManifest};
 use crate::failure::{Diagnostic, ResultExt};
 use crate::ops::Reporter;
-use crate::ops::blocking::on_blocking_pool;
+use crate::ops::blocking::run_blocking;
 use crate::source::local_directory;
 
 /// The manifest of several thousand modules has a few hundred kilobytes.
-const MANIFEST_CAP: u64 = 64 << 20;
+const MAX_MANIFEST_BYTES: u64 = 64 << 20;
 
 /// How many characters of a digest are in the name of a lock file: enough that unrelated runs
 /// rarely wait, and few enough to limit the number of files.
 const LOCK_NAME_CHARS: usize = 3;
 
 /// The directory with the installed modules of a root module.
-pub(in crate::ops) struct ModulesPlace {
+pub(in crate::ops) struct ModulesDir {
     root: PathBuf,
     dir: RootedPath,
     /// Its name in the manifest: relative to the root module, or absolute.
-    name: String,
-    repository: Boundary,
+    manifest_prefix: String,
+    repository: ReadRoot,
     tool: Tool,
     /// The directory of this user's lock files.
-    locks: Option<PathBuf>,
+    locks_dir: Option<PathBuf>,
 }
 
-impl ModulesPlace {
-    pub(in crate::ops) fn of(root: &RootModule) -> Self {
+impl ModulesDir {
+    pub(in crate::ops) fn for_root(root: &RootModule) -> Self {
         let dir = root.data_dir.join("modules");
         let name = dir.unchecked().strip_prefix(&root.dir).unwrap_or(dir.unchecked());
         Self {
-            name: clean_path(&disk::with_slashes(name)),
+            manifest_prefix: clean_path(&disk::to_slash_string(name)),
             root: root.dir.clone(),
             tool: root.tool,
             repository: root.repository.clone(),
             dir,
-            locks: root.locks_dir.clone(),
+            locks_dir: root.locks_dir.clone(),
         }
     }
 
@@ -51,25 +51,26 @@ impl ModulesPlace {
     /// user's data directory. Each package and the manifest are still replaced
     /// atomically, and the last writer wins.
     pub(in crate::ops) async fn lock(&self, reporter: &dyn Reporter) -> Option<FileLock> {
-        let locked = self.wait(reporter).await;
-        self.remove_leftovers();
+        let locked = self.wait_for_lock(reporter).await;
+        self.remove_stale_temps();
         locked
     }
 
-    async fn wait(&self, reporter: &dyn Reporter) -> Option<FileLock> {
-        let locks = self.locks.as_ref()?;
-        let look = || {
-            let (locks, root) = (locks.clone(), self.root.clone());
-            move || try_lock(&locks, &root)
+    async fn wait_for_lock(&self, reporter: &dyn Reporter) -> Option<FileLock> {
+        let locks_dir = self.locks_dir.as_ref()?;
+        let attempt = || {
+            let (locks_dir, root) = (locks_dir.clone(), self.root.clone());
+            move || try_lock(&locks_dir, &root)
         };
-        let tell = || reporter.note("waiting for another process that is installing modules here");
+        let on_wait =
+            || reporter.note("waiting for another process that is installing modules here");
         // Writes are atomic even without the lock.
-        let locked = disk::when_free(look, tell).await;
+        let locked = disk::poll_until_ready(attempt, on_wait).await;
         let log = |error: &DiskError| tracing::info!("{error}: {}", error.source);
         locked.inspect_err(log).ok()
     }
 
-    fn remove_leftovers(&self) {
+    fn remove_stale_temps(&self) {
         if self.dir.unchecked().is_dir()
             && let Err(error) = disk::remove_stale_temps(&self.dir)
         {
@@ -78,28 +79,28 @@ impl ModulesPlace {
     }
 
     /// Where the package of a call is installed.
-    pub(in crate::ops) fn dir_of(&self, key: &CallKey) -> RootedPath {
+    pub(in crate::ops) fn package_dir(&self, key: &CallKey) -> RootedPath {
         self.dir.join(key.as_str())
     }
 
     /// The name in the manifest for the directory `subdir` in the package of a call.
-    pub(in crate::ops) fn name_of(&self, key: &CallKey, subdir: &PackageDir) -> String {
-        clean_path(&format!("{}/{key}/{subdir}", self.name))
+    pub(in crate::ops) fn manifest_dir(&self, key: &CallKey, subdir: &PackageDir) -> String {
+        clean_path(&format!("{}/{key}/{subdir}", self.manifest_prefix))
     }
 
     /// The package that contains `dir`, a directory in the manifest, if `dir` is the package's
     /// `subdir`. This is the call's own package, or one that another program put elsewhere.
-    pub(in crate::ops) fn package_of(
+    pub(in crate::ops) fn find_package(
         &self,
         key: &CallKey,
         dir: &str,
         subdir: &PackageDir,
     ) -> Option<PathBuf> {
-        if self.is_own(key, dir) {
-            return (dir == self.name_of(key, subdir))
-                .then(|| self.dir_of(key).unchecked().to_owned());
+        if self.is_in_own_package(key, dir) {
+            return (dir == self.manifest_dir(key, subdir))
+                .then(|| self.package_dir(key).unchecked().to_owned());
         }
-        let package = if subdir.is_whole() {
+        let package = if subdir.is_root() {
             dir
         } else {
             dir.strip_suffix(subdir.as_str())?.strip_suffix('/')?
@@ -108,26 +109,33 @@ impl ModulesPlace {
     }
 
     /// Whether `dir`, a directory in the manifest, can belong to a call that is not locked.
-    pub(in crate::ops) fn may_be(&self, key: &CallKey, dir: &str, source: &ModuleSource) -> bool {
-        let Some(below) = self.below_own(key, dir) else {
+    pub(in crate::ops) fn is_plausible_dir(
+        &self,
+        key: &CallKey,
+        dir: &str,
+        source: &ModuleSource,
+    ) -> bool {
+        let Some(relative) = self.strip_own_package(key, dir) else {
             return source.directory().is_ok();
         };
-        below.parse().is_ok_and(|it| source.may_be_in(&it) && dir == self.name_of(key, &it))
+        relative
+            .parse()
+            .is_ok_and(|it| source.matches_dir(&it) && dir == self.manifest_dir(key, &it))
     }
 
     /// Whether `dir`, a directory in the manifest, is in the call's own package.
-    pub(in crate::ops) fn is_own(&self, key: &CallKey, dir: &str) -> bool {
-        self.below_own(key, dir).is_some()
+    pub(in crate::ops) fn is_in_own_package(&self, key: &CallKey, dir: &str) -> bool {
+        self.strip_own_package(key, dir).is_some()
     }
 
-    fn below_own<'d>(&self, key: &CallKey, dir: &'d str) -> Option<&'d str> {
-        let below = dir.strip_prefix(&self.name_of(key, &PackageDir::whole()));
-        below.filter(|rest| rest.is_empty() || rest.starts_with('/'))
+    fn strip_own_package<'d>(&self, key: &CallKey, dir: &'d str) -> Option<&'d str> {
+        let relative = dir.strip_prefix(&self.manifest_dir(key, &PackageDir::root()));
+        relative.filter(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 
     /// The call's own package, if it contains `dir`, a directory in the manifest.
     pub(in crate::ops) fn own_package(&self, key: &CallKey, dir: &str) -> Option<PathBuf> {
-        self.is_own(key, dir).then(|| self.dir_of(key).unchecked().to_owned())
+        self.is_in_own_package(key, dir).then(|| self.package_dir(key).unchecked().to_owned())
     }
 
     /// Whether the manifest's directory for a module from `source` exists. The manifest may be
@@ -136,20 +144,23 @@ impl ModulesPlace {
     ///
     /// Only the call's own package may be where `install` puts packages, and only a directory on this disk
     /// may be linked there.
-    pub(in crate::ops) fn is_dir(&self, key: &CallKey, dir: &str, source: &str) -> bool {
-        let (path, package) = (self.root.join(dir), self.dir_of(key));
-        let is_below = |top: &Path| Boundary::of(top).resolve(&path).is_ok();
+    pub(in crate::ops) fn is_trusted_dir(&self, key: &CallKey, dir: &str, source: &str) -> bool {
+        let (path, package) = (self.root.join(dir), self.package_dir(key));
+        let is_below = |top: &Path| ReadRoot::new(top).resolve(&path).is_ok();
         let is_in_repository = || {
-            let real = self.repository.resolve(&path);
-            let way = Boundary::of(&self.root).dir().join(dir);
-            real.is_ok_and(|real| [real, way].iter().all(|it| !self.repository.is_replaceable(it)))
+            let resolved = self.repository.resolve(&path);
+            let unresolved = ReadRoot::new(&self.root).dir().join(dir);
+            resolved.is_ok_and(|resolved| {
+                [resolved, unresolved].iter().all(|it| !self.repository.is_replaceable(it))
+            })
         };
         path.is_dir()
             && ((package.exists_without_links()
-                && self.is_own(key, dir)
+                && self.is_in_own_package(key, dir)
                 && is_below(package.unchecked()))
-                || (!self.is_own(key, dir) && is_in_repository())
-                || local_directory(source, self.tool).is_some_and(|named| is_below(&named)))
+                || (!self.is_in_own_package(key, dir) && is_in_repository())
+                || local_directory(source, self.tool)
+                    .is_some_and(|source_dir| is_below(&source_dir)))
     }
 
     /// Whether a directory in the manifest exists, wherever it is.
@@ -158,64 +169,69 @@ impl ModulesPlace {
     }
 
     /// The record of a call in the manifest, if it matches the call and its directory exists.
-    pub(in crate::ops) fn installed<'m>(
+    pub(in crate::ops) fn installed_record<'m>(
         &self,
         manifest: &'m ModulesManifest,
-        call: &OpenCall,
+        call: &UnresolvedCall,
     ) -> Option<&'m ModuleRecord> {
         let record = manifest.records.get(&call.key)?;
-        let is_served = record.serves(&call.source, call.constraints.as_ref());
-        let is_whole = !disk::is_incomplete(self.dir_of(&call.key).unchecked());
-        (is_served && is_whole && self.is_dir(&call.key, &record.dir, &record.source))
+        let matches_call = record.satisfies(&call.source, call.constraints.as_ref());
+        let is_complete = !disk::is_incomplete(self.package_dir(&call.key).unchecked());
+        (matches_call && is_complete && self.is_trusted_dir(&call.key, &record.dir, &record.source))
             .then_some(record)
     }
 
-    fn path(&self) -> RootedPath {
+    fn manifest_path(&self) -> RootedPath {
         self.dir.join(MODULES_MANIFEST_NAME)
     }
 
     /// Reads the module manifest. A missing one is empty.
-    pub(in crate::ops) fn read(&self, tool: Tool) -> Result<ModulesManifest, Diagnostic> {
-        let path = self.path();
-        if !path.is_there()? {
+    pub(in crate::ops) fn read_manifest(&self, tool: Tool) -> Result<ModulesManifest, Diagnostic> {
+        let path = self.manifest_path();
+        if !path.checked_exists()? {
             return Ok(ModulesManifest::default());
         }
-        let bytes = disk::read_capped(path.unchecked(), MANIFEST_CAP)?;
+        let bytes = disk::read_capped(path.unchecked(), MAX_MANIFEST_BYTES)?;
         ModulesManifest::parse(&bytes, tool)
             .with_context(|| format!("cannot parse the module manifest `{}`", path.display()))
     }
 
     /// Creates an empty manifest if only `TF_DATA_DIR` shows that the directory is for packages. Later runs
     /// then recognise it without that variable, even if this one fails.
-    pub(in crate::ops) fn mark(&self) -> Result<(), DiskError> {
-        if self.name.starts_with(".terraform") || self.path().is_there()? {
+    pub(in crate::ops) fn ensure_manifest(&self) -> Result<(), DiskError> {
+        if self.manifest_prefix.starts_with(".terraform")
+            || self.manifest_path().checked_exists()?
+        {
             return Ok(());
         }
-        disk::write_atomically(&self.path(), ModulesManifest::default().render().as_bytes())
+        disk::write_atomically(
+            &self.manifest_path(),
+            ModulesManifest::default().render().as_bytes(),
+        )
     }
 
     /// Writes the module manifest if it has changed. A root module without calls gets none, as with
     /// `init`.
-    pub(in crate::ops) async fn write(
+    pub(in crate::ops) async fn write_manifest(
         &self,
         before: &ModulesManifest,
         after: &ModulesManifest,
     ) -> Result<(), Diagnostic> {
-        let is_bare = before.records.is_empty() && after.records.len() <= 1;
-        let (path, text) = (self.path(), after.render());
-        if is_bare || (before == after && path.unchecked().is_file()) {
+        let has_no_calls = before.records.is_empty() && after.records.len() <= 1;
+        let (path, text) = (self.manifest_path(), after.render());
+        if has_no_calls || (before == after && path.unchecked().is_file()) {
             return Ok(());
         }
-        on_blocking_pool(move || disk::write_atomically(&path, text.as_bytes())).await?;
+        run_blocking(move || disk::write_atomically(&path, text.as_bytes())).await?;
         Ok(())
     }
 }
 
 /// Locks a file that stands for the directory `root`.
-fn try_lock(locks: &Path, root: &Path) -> Result<Option<FileLock>, DiskError> {
-    let root = root.canonicalize().map_err(DiskError::on("read", root))?;
-    let mut name = disk::sha256_of_path(&root).to_string();
+fn try_lock(locks_dir: &Path, root: &Path) -> Result<Option<FileLock>, DiskError> {
+    let root = root.canonicalize().map_err(DiskError::wrap("read", root))?;
+    let mut name = disk::sha256_path_text(&root).to_string();
     name.truncate(LOCK_NAME_CHARS);
-    disk::create_private_dir_all(locks)?;
-    FileLock::try_exclusive(&RootedPath::new(locks).join(name + ".lock"))
+    disk::create_private_dir_all(locks_dir)?;
+    FileLock::try_exclusive(&RootedPath::new(locks_dir).join(name + ".lock"))
 }

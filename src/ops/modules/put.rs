@@ -2,34 +2,34 @@
 
 use std::path::PathBuf;
 
-use crate::disk::{self, CopyOptions, Placement, RootedPath, TempDir};
+use crate::disk::{self, CopyMethod, CopyOptions, RootedPath, TempDir};
 use crate::document::LockedModule;
 use crate::ops::ModuleInstallError;
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::modules::mismatch::{Received, check_package};
-use crate::source::GotModule;
+use crate::ops::blocking::run_blocking;
+use crate::ops::modules::mismatch::{DownloadedModule, check_package};
+use crate::source::FetchedModule;
 
 /// Moves the package to `target`, if it is the `locked` one.
-pub(in crate::ops) async fn put(
-    got: GotModule,
+pub(in crate::ops) async fn persist_package(
+    fetched: FetchedModule,
     staged: TempDir,
     target: &RootedPath,
     locked: Option<&LockedModule>,
 ) -> Result<(), ModuleInstallError> {
-    let (target, identity) = (target.to_owned(), got.identity());
+    let (target, identity) = (target.to_owned(), fetched.identity());
     let content = staged.path().join("package");
-    let files = match &got {
-        GotModule::Files(_) => content.unchecked().to_owned(),
-        GotModule::Link(dir) => dir.clone(),
+    let files = match &fetched {
+        FetchedModule::Files(_) => content.unchecked().to_owned(),
+        FetchedModule::Symlink(dir) => dir.clone(),
     };
-    let received = Received::new(identity, files);
-    check_package(&received, locked).await?;
-    on_blocking_pool(move || {
+    let downloaded = DownloadedModule::new(identity, files);
+    check_package(&downloaded, locked).await?;
+    run_blocking(move || {
         // Dropped at the end, which removes the staged files.
         let _staged = staged;
-        match got {
-            GotModule::Files(_) => disk::move_dir(&content, &target),
-            GotModule::Link(dir) => disk::link_dir(&dir, &target),
+        match fetched {
+            FetchedModule::Files(_) => disk::move_dir(&content, &target),
+            FetchedModule::Symlink(dir) => disk::link_dir(&dir, &target),
         }
     })
     .await?;
@@ -40,24 +40,24 @@ pub(in crate::ops) async fn put(
 /// in another one is independent,
 /// and has the hidden files, because it is the first use there. If the package is a link to a local directory, which may be a
 /// whole disk, only the link is copied.
-pub(in crate::ops) async fn copy(
+pub(in crate::ops) async fn copy_package(
     from: PathBuf,
     target: RootedPath,
 ) -> Result<(), ModuleInstallError> {
-    let copied = on_blocking_pool(move || {
+    let copied = run_blocking(move || {
         if let Ok(linked) = from.read_link() {
             return disk::link_dir(&linked, &target);
         }
         let staged = TempDir::create_beside(&target)?;
         let content = staged.path().join("package");
         disk::create_dir_all(&content)?;
-        let way = if from.parent() == target.unchecked().parent() {
+        let copy_method = if from.parent() == target.unchecked().parent() {
             disk::copy_tree(&from, &content, CopyOptions::VISIBLE_SHARED)?
         } else {
             disk::copy_tree_hashed(&from, &content)?;
-            Placement::Copy
+            CopyMethod::Copy
         };
-        tracing::debug!("placed `{}` by {way}", target.display());
+        tracing::debug!("placed `{}` by {copy_method}", target.display());
         // Not synced here: the module manifest is written to the same directory later, which syncs
         // both.
         disk::move_dir(&content, &target)

@@ -5,14 +5,16 @@ use std::path::{Path, PathBuf};
 use tracing::Instrument;
 
 use crate::address::{PackageDir, RegistryModule};
-use crate::config::OpenCall;
+use crate::config::UnresolvedCall;
 use crate::disk::{self, DiskError, RootedPath, TempDir};
 use crate::failure::{Diagnostic, ExitCode, ResultExt};
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::modules::follow::Wanted;
-use crate::ops::modules::packages::ModulePackages;
+use crate::ops::blocking::run_blocking;
+use crate::ops::modules::follow::ModuleJob;
+use crate::ops::modules::packages::CachedModuleFetcher;
 use crate::ops::spans::labelled_span;
-use crate::ops::{Action, Fetcher, ModuleInstallError, ModuleOrigins, ModuleOutcome, Summary};
+use crate::ops::{
+    Action, ModuleInstallError, ModuleOutcome, ModuleResolver, ProviderFetcher, Summary,
+};
 use crate::source::ModuleFetchError;
 use crate::version::{ModuleConstraints, ModuleVersion};
 
@@ -29,63 +31,65 @@ pub struct InstallModuleRequest {
 /// Puts the files of the newest matching version into the directory. After a failure, the directory
 /// is unchanged.
 pub async fn install_module(
-    origins: &ModuleOrigins,
-    fetcher: &Fetcher<'_>,
+    resolver: &ModuleResolver,
+    fetcher: &ProviderFetcher<'_>,
     request: &InstallModuleRequest,
 ) -> Result<Summary, Diagnostic> {
     let dir = request.dir.clone();
-    let is_free = on_blocking_pool(move || disk::is_free_for_dir(&dir)).await?;
+    let is_free = run_blocking(move || disk::is_empty_or_missing(&dir)).await?;
     if !is_free {
         return Err(directory_in_use(request));
     }
     let source = request.module.to_string();
     let installed =
-        install(origins, fetcher, request).instrument(labelled_span(&request.module.addr)).await;
+        install(resolver, fetcher, request).instrument(labelled_span(&request.module.addr)).await;
     if let Err(ModuleInstallError::Fetch(ModuleFetchError::Disk(error))) = &installed
-        && is_about_other_entries(error)
+        && is_not_empty_error(error)
     {
         return Err(directory_in_use(request));
     }
     let version = installed.with_context(|| format!("cannot install module `{source}`"))?;
     let dir = request.dir.display();
-    let numbered = version.as_ref().map(ToString::to_string).unwrap_or_default();
-    fetcher.reporter.note(&format!("installed module `{source}` {numbered} into `{dir}`"));
+    let version_text = version.as_ref().map(ToString::to_string).unwrap_or_default();
+    fetcher.reporter.note(&format!("installed module `{source}` {version_text} into `{dir}`"));
     let outcome = ModuleOutcome::new("", source, version.as_ref(), Action::Installed);
     Ok(Summary { modules: vec![outcome], ..Summary::default() })
 }
 
 async fn install(
-    origins: &ModuleOrigins,
-    fetcher: &Fetcher<'_>,
+    resolver: &ModuleResolver,
+    fetcher: &ProviderFetcher<'_>,
     request: &InstallModuleRequest,
 ) -> Result<Option<ModuleVersion>, ModuleInstallError> {
-    let packages = ModulePackages::new(origins, fetcher.cache);
-    let call = OpenCall::of_command_line(0, request.module.clone(), request.constraints.clone());
-    let resolved = origins.resolve(Wanted::of(call, None), packages.offline_versions()).await;
+    let module_fetcher = CachedModuleFetcher::new(resolver, fetcher.cache);
+    let call =
+        UnresolvedCall::from_command_line(0, request.module.clone(), request.constraints.clone());
+    let resolved =
+        resolver.resolve(ModuleJob::new(call, None), module_fetcher.offline_versions()).await;
     let resolved = resolved.map_err(|(_, error)| error)?;
     let staged = {
         let dir = request.dir.clone();
-        on_blocking_pool(move || {
-            disk::staging_for_dir(&dir)
-                .inspect(|staged| remove_leftovers(staged.path().unchecked()))
+        run_blocking(move || {
+            disk::create_staging_dir(&dir)
+                .inspect(|staged| remove_stale_temps(staged.path().unchecked()))
         })
         .await?
     };
     let package = staged.path().join("package");
-    let subdir = packages.place(&resolved, &package).await?;
+    let subdir = module_fetcher.install(&resolved, &package).await?;
     let dir = request.dir.clone();
-    on_blocking_pool(move || place(&staged, &package, &subdir, &dir)).await?;
-    Ok(resolved.wanted.version)
+    run_blocking(move || move_module(&staged, &package, &subdir, &dir)).await?;
+    Ok(resolved.job.version)
 }
 
 /// Whether another process has put files into the directory in the meantime.
-fn is_about_other_entries(error: &DiskError) -> bool {
+fn is_not_empty_error(error: &DiskError) -> bool {
     use std::io::ErrorKind::{AlreadyExists, DirectoryNotEmpty};
     matches!(error.source.kind(), AlreadyExists | DirectoryNotEmpty)
 }
 
 /// Removes leftovers of killed runs beside `staged`.
-fn remove_leftovers(staged: &Path) {
+fn remove_stale_temps(staged: &Path) {
     if let Some(Err(error)) =
         staged.parent().map(|dir| disk::remove_stale_temps(&RootedPath::new(dir)))
     {
@@ -95,18 +99,19 @@ fn remove_leftovers(staged: &Path) {
 
 /// Moves the module out of its package into `dir`. Links to other parts of the package become
 /// copies.
-fn place(
+fn move_module(
     staged: &TempDir,
     package: &RootedPath,
     subdir: &PackageDir,
     dir: &Path,
 ) -> Result<(), ModuleFetchError> {
-    let real = |path: &Path| path.canonicalize().map_err(DiskError::on("read", path));
+    let real = |path: &Path| path.canonicalize().map_err(DiskError::wrap("read", path));
     let package = package.checked()?;
     // The directory may be a link in the package.
-    let module = real(&subdir.under(package))?;
-    let module = RootedPath::new(real(package)?).at(&module);
-    disk::detach(package, &module).context("cannot extract its directory from the package")?;
+    let module = real(&subdir.to_path(package))?;
+    let module = RootedPath::new(real(package)?).join_descendant(&module);
+    disk::detach_subtree(package, &module)
+        .context("cannot extract its directory from the package")?;
     Ok(disk::fill_dir(staged, &module, dir)?)
 }
 

@@ -3,9 +3,9 @@
 use crate::address::{ModuleAddr, Tool};
 use crate::config::ModuleRequest;
 use crate::failure::Diagnostic;
-use crate::ops::modules::origins::{named_prerelease, no_matching_module_version};
+use crate::ops::modules::origins::{no_matching_module_version, prerelease_syntax};
 use crate::ops::modules::releases::OfflineVersions;
-use crate::ops::{ModuleInstallError, ModuleOrigins};
+use crate::ops::{ModuleInstallError, ModuleResolver};
 use crate::source::ModuleFetchError;
 use crate::version::{ModuleVersion, Prereleases};
 
@@ -20,30 +20,31 @@ pub struct ListedModuleVersions {
 /// Lists the versions that match the requested constraints. Without constraints, it lists all
 /// versions, including prereleases.
 pub async fn list_module_versions(
-    origins: &ModuleOrigins,
+    resolver: &ModuleResolver,
     request: &ModuleRequest,
     tool: Tool,
 ) -> Result<ListedModuleVersions, Diagnostic> {
-    let listed = list(origins, request, tool).await;
+    let listed = list(resolver, request, tool).await;
     listed.map_err(|source| module_versions_error(&request.addr, source))
 }
 
 async fn list(
-    origins: &ModuleOrigins,
+    resolver: &ModuleResolver,
     request: &ModuleRequest,
     tool: Tool,
 ) -> Result<ListedModuleVersions, ModuleInstallError> {
-    if origins.registry.is_none() {
+    if resolver.registry.is_none() {
         return Err(ModuleFetchError::Offline.into());
     }
-    let offered = origins.offered(&request.addr, OfflineVersions::Cache(None)).await?;
-    let wanted = request.constraints.clone().unwrap_or_default();
+    let available =
+        resolver.available_versions(&request.addr, OfflineVersions::Cache(None)).await?;
+    let constraints = request.constraints.clone().unwrap_or_default();
     let prereleases =
         if request.constraints.is_some() { Prereleases::ExactOnly } else { Prereleases::Included };
-    let versions = wanted.matching(&*offered, prereleases, named_prerelease(tool));
+    let versions = constraints.matching(&*available, prereleases, prerelease_syntax(tool));
     let versions: Vec<ModuleVersion> = versions.cloned().collect();
     if versions.is_empty() {
-        return Err(no_matching_module_version(&request.addr, &wanted, &offered));
+        return Err(no_matching_module_version(&request.addr, &constraints, &available));
     }
     Ok(ListedModuleVersions { addr: request.addr.clone(), versions })
 }

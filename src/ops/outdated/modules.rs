@@ -13,12 +13,12 @@ use crate::document::ModuleLock;
 use crate::failure::Diagnostic;
 use crate::ops::modules::releases::OfflineVersions;
 use crate::ops::modules::versions::module_versions_error;
-use crate::ops::outdated::providers::accepted;
+use crate::ops::outdated::providers::selected_version;
 use crate::ops::roots::requirements::CalledModule;
 use crate::ops::spans::labelled_span;
-use crate::ops::{HeldBack, ModuleInstallError, ModuleOrigins};
+use crate::ops::{HeldBack, ModuleInstallError, ModuleResolver};
 use crate::source::ModuleFetchError;
-use crate::version::{Latest, ModuleConstraints, ModuleVersion, Prereleases};
+use crate::version::{LatestVersions, ModuleConstraints, ModuleVersion, Prereleases};
 
 /// A call of a module from a registry, and the module's versions.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -46,36 +46,38 @@ pub struct OutdatedModule {
 
 impl OutdatedModule {
     async fn new(
-        asker: &Asker,
-        question: &ModuleQuestion<'_>,
-        offered: &[ModuleVersion],
+        registry_call: &RegistryCall,
+        query: &ModuleQuery<'_>,
+        available: &[ModuleVersion],
     ) -> Result<Self, ModuleInstallError> {
-        let ModuleQuestion { addr, origins, .. } = question;
-        let newest_of = async |constraints: &ModuleConstraints, prereleases| {
-            let (how, locked) = ((Latest::ONE, prereleases), asker.locked.as_ref());
-            origins.latest(addr, constraints, how, offered, locked).await
+        let ModuleQuery { addr, resolver, .. } = query;
+        let select_newest = async |constraints: &ModuleConstraints, prereleases| {
+            let (selection_rules, locked) =
+                ((LatestVersions::ONE, prereleases), registry_call.locked.as_ref());
+            resolver.select_latest(addr, constraints, selection_rules, available, locked).await
         };
         let any = ModuleConstraints::default();
-        let allowed = newest_of(&asker.constraints, Prereleases::ExactOnly).await?;
-        let newest = newest_of(&any, Prereleases::ExactOnly).await?;
-        let with_prereleases = newest_of(&any, Prereleases::Included).await?;
-        let held_back = HeldBack::of(&allowed).or_else(|| HeldBack::of(&newest));
-        let current = asker.current();
+        let allowed = select_newest(&registry_call.constraints, Prereleases::ExactOnly).await?;
+        let newest = select_newest(&any, Prereleases::ExactOnly).await?;
+        let with_prereleases = select_newest(&any, Prereleases::Included).await?;
+        let held_back =
+            HeldBack::from_selection(&allowed).or_else(|| HeldBack::from_selection(&newest));
+        let current = registry_call.current();
         let is_newer = |it: &ModuleVersion| {
             let is_above = |other| it.cmp_precedence(other) == Ordering::Greater;
             it.is_prerelease() && current.is_none_or(is_above)
         };
         Ok(Self {
-            source: asker.source.clone(),
-            key: asker.key.clone(),
-            root: asker.root.clone(),
-            locked: asker.locked.clone(),
-            installed: asker.installed.clone(),
-            allowed: accepted(allowed),
-            newest: accepted(newest),
+            source: registry_call.source.clone(),
+            key: registry_call.key.clone(),
+            root: registry_call.root.clone(),
+            locked: registry_call.locked.clone(),
+            installed: registry_call.installed.clone(),
+            allowed: selected_version(allowed),
+            newest: selected_version(newest),
             newer_prerelease: with_prereleases.newest().filter(|it| is_newer(it)).cloned(),
             held_back,
-            constraints: asker.constraints.to_string(),
+            constraints: registry_call.constraints.to_string(),
         })
     }
 
@@ -86,7 +88,7 @@ impl OutdatedModule {
     }
 
     /// Whether an upgrade would select another version than the current one.
-    pub fn is_behind(&self) -> bool {
+    pub fn is_outdated(&self) -> bool {
         self.current().is_some_and(|current| {
             let is_same = |it: &ModuleVersion| it.cmp_precedence(current) == Ordering::Equal;
             !self.allowed.as_ref().is_some_and(is_same)
@@ -94,19 +96,19 @@ impl OutdatedModule {
     }
 
     /// The order of modules in reports.
-    pub(in crate::ops) fn order(&self) -> impl Ord + '_ {
+    pub(in crate::ops) fn sort_key(&self) -> impl Ord + '_ {
         (&self.source, &self.root, &self.key)
     }
 }
 
 /// A module from one tool's registries, and its calls.
-pub(in crate::ops) struct ModuleQuestion<'s> {
+pub(in crate::ops) struct ModuleQuery<'s> {
     addr: ModuleAddr,
-    origins: &'s ModuleOrigins,
-    askers: Vec<Asker>,
+    resolver: &'s ModuleResolver,
+    calls: Vec<RegistryCall>,
 }
 
-pub(in crate::ops) struct Asker {
+pub(in crate::ops) struct RegistryCall {
     source: String,
     key: String,
     root: Option<String>,
@@ -115,10 +117,10 @@ pub(in crate::ops) struct Asker {
     installed: Option<ModuleVersion>,
 }
 
-impl Asker {
+impl RegistryCall {
     /// The module that is called, and the call; `None` if the module does not come from a registry.
     /// `lock` is the module lock of the call's root module.
-    pub(in crate::ops) fn of(
+    pub(in crate::ops) fn from_called_module(
         called: CalledModule,
         lock: &ModuleLock,
         root: Option<&String>,
@@ -129,7 +131,7 @@ impl Asker {
         let ModuleSource::Registry(module) = call.source else {
             return None;
         };
-        let asker = Self {
+        let registry_call = Self {
             source: module.to_string(),
             key: call.key.to_string(),
             root: root.cloned(),
@@ -137,7 +139,7 @@ impl Asker {
             locked: locked.and_then(|it| it.version.clone()),
             installed,
         };
-        Some((module.addr, asker))
+        Some((module.addr, registry_call))
     }
 
     /// The version that the next installation starts from.
@@ -146,34 +148,35 @@ impl Asker {
     }
 }
 
-impl<'s> ModuleQuestion<'s> {
-    pub(in crate::ops) fn new(addr: ModuleAddr, origins: &'s ModuleOrigins) -> Self {
-        let askers = Vec::new();
-        Self { addr, origins, askers }
+impl<'s> ModuleQuery<'s> {
+    pub(in crate::ops) fn new(addr: ModuleAddr, resolver: &'s ModuleResolver) -> Self {
+        let calls = Vec::new();
+        Self { addr, resolver, calls }
     }
 
-    pub(in crate::ops) fn add(&mut self, asker: Asker) {
-        self.askers.push(asker);
+    pub(in crate::ops) fn add(&mut self, registry_call: RegistryCall) {
+        self.calls.push(registry_call);
     }
 
     pub(in crate::ops) fn span(&self) -> Span {
         labelled_span(&self.addr)
     }
 
-    pub(in crate::ops) async fn ask(self) -> Result<Vec<OutdatedModule>, Diagnostic> {
-        if self.origins.registry.is_none() {
+    pub(in crate::ops) async fn run(self) -> Result<Vec<OutdatedModule>, Diagnostic> {
+        if self.resolver.registry.is_none() {
             return Err(module_versions_error(&self.addr, ModuleFetchError::Offline.into()));
         }
-        let offered = self.origins.offered(&self.addr, OfflineVersions::Cache(None)).await;
-        let offered = offered.map_err(|source| module_versions_error(&self.addr, source))?;
-        for current in self.askers.iter().filter_map(Asker::current) {
-            if let Err(denied) = self.origins.policy.rules.check_module(&self.addr, current) {
+        let available =
+            self.resolver.available_versions(&self.addr, OfflineVersions::Cache(None)).await;
+        let available = available.map_err(|source| module_versions_error(&self.addr, source))?;
+        for current in self.calls.iter().filter_map(RegistryCall::current) {
+            if let Err(denied) = self.resolver.policy.rules.check_module(&self.addr, current) {
                 tracing::warn!("{denied}");
             }
         }
         let mut rows = Vec::new();
-        for asker in &self.askers {
-            let row = OutdatedModule::new(asker, &self, &offered).await;
+        for registry_call in &self.calls {
+            let row = OutdatedModule::new(registry_call, &self, &available).await;
             rows.push(row.map_err(|source| module_versions_error(&self.addr, source))?);
         }
         Ok(rows)

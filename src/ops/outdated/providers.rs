@@ -14,20 +14,20 @@ use crate::address::{ModuleAddr, ProviderAddr, Tool};
 use crate::document::AvailableVersions;
 use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::modules::binding::read_module_lock;
-use crate::ops::outdated::modules::{Asker, ModuleQuestion};
-use crate::ops::packages::selection::{Candidates, Chosen, versions_error};
-use crate::ops::roots::lock_file::{adopted, read_locks};
+use crate::ops::outdated::modules::{ModuleQuery, RegistryCall};
+use crate::ops::packages::selection::{VersionCandidates, VersionSelection, versions_error};
+use crate::ops::roots::lock_file::{adopt_terraform_locks, read_locks};
 use crate::ops::roots::requirements::requirements_and_calls;
 use crate::ops::spans::provider_span;
-use crate::ops::versions::tell_oddities;
-use crate::ops::{OutdatedModule, SourcedRoot, Warnings};
-use crate::source::Source;
-use crate::version::{Latest, Prereleases, Version, VersionConstraints};
+use crate::ops::versions::report_registry_warnings;
+use crate::ops::{OutdatedModule, RootContext, Warnings};
+use crate::source::PackageSource;
+use crate::version::{LatestVersions, Prereleases, Version, VersionConstraints};
 
 #[derive(Debug, Default)]
 pub struct OutdatedReport {
     /// One entry for each required provider of each root module, sorted by address.
-    pub rows: Vec<OutdatedRow>,
+    pub providers: Vec<OutdatedProvider>,
     /// One entry for each known call of a module from a registry. The calls in modules that are not
     /// installed are unknown.
     pub modules: Vec<OutdatedModule>,
@@ -39,7 +39,7 @@ pub struct OutdatedReport {
 
 /// A required provider, and its versions.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct OutdatedRow {
+pub struct OutdatedProvider {
     pub addr: ProviderAddr,
     /// Only if the run has several root modules.
     pub root: Option<String>,
@@ -65,38 +65,42 @@ pub struct HeldBack {
 }
 
 impl HeldBack {
-    pub(in crate::ops) fn of<V>(chosen: &Chosen<V>) -> Option<Self> {
-        let refused = chosen.held_back()?;
-        Some(Self { version: refused.version.clone(), until: refused.until() })
+    pub(in crate::ops) fn from_selection<V>(selection: &VersionSelection<V>) -> Option<Self> {
+        let rejected = selection.held_back()?;
+        Some(Self { version: rejected.version.clone(), until: rejected.until() })
     }
 }
 
 /// The chosen version. Warns if the rules allow none.
-pub(in crate::ops) fn accepted<V>(chosen: Chosen<V>) -> Option<V> {
-    let versions = chosen.accepted().unwrap_or_else(|refused| {
-        tracing::warn!("{refused}");
+pub(in crate::ops) fn selected_version<V>(selection: VersionSelection<V>) -> Option<V> {
+    let versions = selection.into_versions().unwrap_or_else(|rejected| {
+        tracing::warn!("{rejected}");
         Vec::new()
     });
     versions.into_iter().next()
 }
 
-impl OutdatedRow {
-    async fn new(required: &Required, candidates: &Candidates<'_>) -> Result<Self, Diagnostic> {
-        let newest_of = async |constraints: &VersionConstraints, prereleases| {
-            candidates.latest(constraints, Latest::ONE, prereleases).await
+impl OutdatedProvider {
+    async fn new(
+        required: &RootConstraint,
+        candidates: &VersionCandidates<'_>,
+    ) -> Result<Self, Diagnostic> {
+        let select_newest = async |constraints: &VersionConstraints, prereleases| {
+            candidates.select_latest(constraints, LatestVersions::ONE, prereleases).await
         };
         let any = VersionConstraints::default();
-        let allowed = newest_of(&required.constraints, Prereleases::ExactOnly).await?;
-        let newest = newest_of(&any, Prereleases::ExactOnly).await?;
-        let with_prereleases = newest_of(&any, Prereleases::Included).await?;
-        let held_back = HeldBack::of(&allowed).or_else(|| HeldBack::of(&newest));
+        let allowed = select_newest(&required.constraints, Prereleases::ExactOnly).await?;
+        let newest = select_newest(&any, Prereleases::ExactOnly).await?;
+        let with_prereleases = select_newest(&any, Prereleases::Included).await?;
+        let held_back =
+            HeldBack::from_selection(&allowed).or_else(|| HeldBack::from_selection(&newest));
         let locked = required.locked.clone();
         let is_newer = |it: &Version| it.is_prerelease() && Some(it) > locked.as_ref();
         Ok(Self {
             addr: candidates.addr.clone(),
             root: required.root.clone(),
-            allowed: accepted(allowed),
-            newest: accepted(newest),
+            allowed: selected_version(allowed),
+            newest: selected_version(newest),
             newer_prerelease: with_prereleases.newest().filter(|it| is_newer(it)).cloned(),
             locked,
             held_back,
@@ -105,27 +109,27 @@ impl OutdatedRow {
     }
 
     /// Whether an upgrade would select another version than the locked one.
-    pub fn is_behind(&self) -> bool {
+    pub fn is_outdated(&self) -> bool {
         self.allowed.is_some() && self.locked != self.allowed
     }
 }
 
 impl OutdatedReport {
     /// How many providers are not locked at the newest allowed version.
-    pub fn providers_behind(&self) -> usize {
-        self.rows.iter().filter(|row| row.is_behind()).count()
+    pub fn outdated_provider_count(&self) -> usize {
+        self.providers.iter().filter(|row| row.is_outdated()).count()
     }
 
     /// How many modules are not locked at the newest allowed version, or not installed at it if
     /// they have no lock.
-    pub fn modules_behind(&self) -> usize {
-        self.modules.iter().filter(|row| row.is_behind()).count()
+    pub fn outdated_module_count(&self) -> usize {
+        self.modules.iter().filter(|row| row.is_outdated()).count()
     }
 
     /// How many of these are locked.
-    pub fn locked_modules_behind(&self) -> usize {
-        let behind = self.modules.iter().filter(|row| row.is_behind());
-        behind.filter(|row| row.locked.is_some()).count()
+    pub fn outdated_locked_module_count(&self) -> usize {
+        let outdated = self.modules.iter().filter(|row| row.is_outdated());
+        outdated.filter(|row| row.locked.is_some()).count()
     }
 
     /// The exit code of the most serious failure.
@@ -135,131 +139,132 @@ impl OutdatedReport {
 }
 
 /// What a root module requires of one provider.
-struct Required {
+struct RootConstraint {
     root: Option<String>,
     constraints: VersionConstraints,
     locked: Option<Version>,
 }
 
 /// What a root module requires of each provider.
-type RequiredOf = Vec<(ProviderAddr, Required)>;
+type RootConstraints = Vec<(ProviderAddr, RootConstraint)>;
 
 /// A provider from one tool's source, and the requirements of the root modules.
-struct Question<'s> {
+struct ProviderQuery<'s> {
     addr: ProviderAddr,
-    source: &'s dyn Source,
-    askers: Vec<Required>,
+    source: &'s dyn PackageSource,
+    dependents: Vec<RootConstraint>,
 }
 
 /// All providers and modules to ask about, each once per tool.
 #[derive(Default)]
-struct Questions<'s> {
-    providers: BTreeMap<(Tool, ProviderAddr), Question<'s>>,
-    modules: BTreeMap<(Tool, ModuleAddr), ModuleQuestion<'s>>,
+struct VersionQueries<'s> {
+    providers: BTreeMap<(Tool, ProviderAddr), ProviderQuery<'s>>,
+    modules: BTreeMap<(Tool, ModuleAddr), ModuleQuery<'s>>,
     not_installed: usize,
 }
 
-enum Answer {
-    Provider(Vec<OutdatedRow>),
+enum QueryResult {
+    Provider(Vec<OutdatedProvider>),
     Module(Vec<OutdatedModule>),
 }
 
 /// Compares the locked and installed versions in `roots` with those in their sources. There is one
 /// question for each provider and module, and up to `jobs` are asked at once.
-pub async fn outdated(roots: &[SourcedRoot<'_>], jobs: usize) -> OutdatedReport {
+pub async fn find_outdated(roots: &[RootContext<'_>], jobs: usize) -> OutdatedReport {
     let mut report = OutdatedReport::default();
-    let mut questions = Questions::default();
+    let mut queries = VersionQueries::default();
     for root in roots {
-        let failures = questions.add(root);
+        let failures = queries.add(root);
         let failures = failures.unwrap_or_else(|error| vec![error]).into_iter();
         let failures = failures.map(|error| error.in_root("read", root.name.as_deref()));
         report.failures.extend(failures);
     }
-    let Questions { providers, modules, not_installed } = questions;
+    let VersionQueries { providers, modules, not_installed } = queries;
     report.not_installed = not_installed;
-    let providers = providers.into_values().map(|question| {
-        let span = provider_span(&question.addr);
-        let answer = ask(question).instrument(span);
-        answer.map(|rows| rows.map(Answer::Provider)).left_future()
+    let providers = providers.into_values().map(|query| {
+        let span = provider_span(&query.addr);
+        let result = query_provider(query).instrument(span);
+        result.map(|rows| rows.map(QueryResult::Provider)).left_future()
     });
-    let modules = modules.into_values().map(|question| {
-        let span = question.span();
-        let answer = question.ask().instrument(span);
-        answer.map(|rows| rows.map(Answer::Module)).right_future()
+    let modules = modules.into_values().map(|query| {
+        let span = query.span();
+        let result = query.run().instrument(span);
+        result.map(|rows| rows.map(QueryResult::Module)).right_future()
     });
-    let answers = stream::iter(providers.chain(modules)).buffered(jobs).collect::<Vec<_>>().await;
-    for answer in answers {
-        match answer {
-            Ok(Answer::Provider(rows)) => report.rows.extend(rows),
-            Ok(Answer::Module(rows)) => report.modules.extend(rows),
+    let results = stream::iter(providers.chain(modules)).buffered(jobs).collect::<Vec<_>>().await;
+    for result in results {
+        match result {
+            Ok(QueryResult::Provider(rows)) => report.providers.extend(rows),
+            Ok(QueryResult::Module(rows)) => report.modules.extend(rows),
             Err(error) => report.failures.push(error),
         }
     }
-    report.rows.sort();
-    report.modules.sort_by(|a, b| a.order().cmp(&b.order()));
+    report.providers.sort();
+    report.modules.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
     report
 }
 
-impl<'s> Questions<'s> {
+impl<'s> VersionQueries<'s> {
     /// Adds the questions for `root`. Returns the module calls that cannot be followed.
-    fn add(&mut self, root: &SourcedRoot<'s>) -> Result<Vec<Diagnostic>, Diagnostic> {
+    fn add(&mut self, root: &RootContext<'s>) -> Result<Vec<Diagnostic>, Diagnostic> {
         let (all, called) = requirements_and_calls(&root.module)?;
         self.not_installed += all.not_installed.len();
-        root.modules.note_hosts_of_others(&all.hosts_of_others);
+        root.module_resolver.register_third_party_hosts(&all.third_party_hosts);
         for module in &called {
-            root.modules.note_call(&module.call);
+            root.module_resolver.register_call_host(&module.call);
         }
         let tool = root.module.tool;
-        for (addr, required) in required(root, all.requirements)? {
-            let question = self.providers.entry((tool, addr.clone()));
-            let new = || Question { addr, source: root.source, askers: Vec::new() };
-            question.or_insert_with(new).askers.push(required);
+        for (addr, required) in read_root_constraints(root, all.requirements)? {
+            let query = self.providers.entry((tool, addr.clone()));
+            let new = || ProviderQuery { addr, source: root.source, dependents: Vec::new() };
+            query.or_insert_with(new).dependents.push(required);
         }
         let lock = read_module_lock(&root.module)?.unwrap_or_default();
-        let asker = |called| Asker::of(called, &lock, root.name.as_ref());
-        for (addr, asker) in called.into_iter().filter_map(asker) {
-            let question = self.modules.entry((tool, addr.clone()));
-            let new = || ModuleQuestion::new(addr, root.modules);
-            question.or_insert_with(new).add(asker);
+        let dependent =
+            |called| RegistryCall::from_called_module(called, &lock, root.name.as_ref());
+        for (addr, dependent) in called.into_iter().filter_map(dependent) {
+            let query = self.modules.entry((tool, addr.clone()));
+            let new = || ModuleQuery::new(addr, root.module_resolver);
+            query.or_insert_with(new).add(dependent);
         }
         Ok(all.failures)
     }
 }
 
-async fn ask(question: Question<'_>) -> Result<Vec<OutdatedRow>, Diagnostic> {
-    let addr = &question.addr;
-    let answer: Arc<AvailableVersions> = match question.source.available_versions(addr).await {
-        Ok(answer) => answer,
+async fn query_provider(query: ProviderQuery<'_>) -> Result<Vec<OutdatedProvider>, Diagnostic> {
+    let addr = &query.addr;
+    let available: Arc<AvailableVersions> = match query.source.available_versions(addr).await {
+        Ok(available) => available,
         Err(error) => return Err(versions_error(addr, error)),
     };
-    tell_oddities(addr, &answer);
-    let rules = &question.source.policy().rules;
-    for locked in question.askers.iter().filter_map(|asker| asker.locked.as_ref()) {
+    report_registry_warnings(addr, &available);
+    let rules = &query.source.policy().rules;
+    for locked in query.dependents.iter().filter_map(|dependent| dependent.locked.as_ref()) {
         if let Err(denied) = rules.check_provider(addr, locked) {
             tracing::warn!("{denied}");
         }
     }
     let mut rows = Vec::new();
-    for required in &question.askers {
+    for required in &query.dependents {
         let locked = required.locked.as_ref();
-        let candidates = Candidates::of(question.source, addr, &answer, locked);
-        rows.push(OutdatedRow::new(required, &candidates).await?);
+        let candidates = VersionCandidates::new(query.source, addr, &available, locked);
+        rows.push(OutdatedProvider::new(required, &candidates).await?);
     }
     Ok(rows)
 }
 
 /// The providers that `root` requires, with their locked versions.
-fn required(
-    root: &SourcedRoot<'_>,
+fn read_root_constraints(
+    root: &RootContext<'_>,
     requirements: BTreeMap<ProviderAddr, VersionConstraints>,
-) -> Result<RequiredOf, Diagnostic> {
+) -> Result<RootConstraints, Diagnostic> {
     let module = &root.module;
     let locks = read_locks(module)?;
-    let locks = adopted(locks, module.tool, Warnings::Show);
+    let locks = adopt_terraform_locks(locks, module.tool, Warnings::Show);
     let required = requirements.into_iter().map(|(addr, constraints)| {
         let locked = locks.providers.get(&addr).map(|lock| lock.version.clone());
         let root = root.name.clone();
-        (addr, Required { root, constraints, locked })
+        (addr, RootConstraint { root, constraints, locked })
     });
     Ok(required.collect())
 }

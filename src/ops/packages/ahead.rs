@@ -11,97 +11,109 @@ use tokio::task::JoinHandle;
 use tracing::Instrument;
 
 use crate::disk::{RootedPath, TempDir};
-use crate::http::Origin;
-use crate::ops::blocking::on_blocking_pool;
-use crate::package::{Arrival, ArrivedContents, ArrivingArchive};
+use crate::http::RangeSource;
+use crate::ops::blocking::run_blocking;
+use crate::package::{DownloadState, StreamedContents, StreamingArchive};
 
 /// Smaller packages are not worth another request.
-const LEAST: u64 = 4 << 20;
+const MIN_STREAMING_BYTES: u64 = 4 << 20;
 
 /// Enough for the list of files in any provider.
-const END: u64 = 64 << 10;
+const TAIL_BYTES: u64 = 64 << 10;
 
 /// How many packages are read while they arrive. Each needs about 600 KiB of memory.
-static READERS: Semaphore = Semaphore::const_new(24);
+static READER_PERMITS: Semaphore = Semaphore::const_new(24);
 
 /// What a caller needs of the contents of a package.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::ops) enum Contents {
+pub(in crate::ops) enum UnpackMode {
     Files,
-    Hashes,
+    HashesOnly,
 }
 
 /// Reads one package ahead of its proof.
-pub(super) struct Ahead {
+pub(super) struct StreamingUnpack {
     path: PathBuf,
     /// The type of the provider.
     ty: String,
-    contents: Contents,
-    reading: Mutex<Option<Reading>>,
+    unpack_mode: UnpackMode,
+    unpack_task: Mutex<Option<UnpackTask>>,
 }
 
-struct Reading {
-    arrival: Arrival,
+struct UnpackTask {
+    progress: DownloadState,
     /// Whether the end of the archive has arrived.
-    has_begun: Arc<AtomicBool>,
-    task: JoinHandle<Option<ArrivedContents>>,
+    has_started: Arc<AtomicBool>,
+    task: JoinHandle<Option<StreamedContents>>,
 }
 
-impl Drop for Reading {
+impl Drop for UnpackTask {
     fn drop(&mut self) {
-        self.arrival.end();
+        self.progress.cancel();
         self.task.abort();
     }
 }
 
-impl Ahead {
-    pub(super) fn new(path: PathBuf, ty: &str, contents: Contents) -> Self {
-        Self { path, ty: ty.to_owned(), contents, reading: Mutex::default() }
+impl StreamingUnpack {
+    pub(super) fn new(path: PathBuf, ty: &str, unpack_mode: UnpackMode) -> Self {
+        Self { path, ty: ty.to_owned(), unpack_mode, unpack_task: Mutex::default() }
     }
 
-    /// Begins if the file has `offset` bytes and enough is to come from `origin`.
-    pub(super) fn begin(&self, origin: Origin, offset: u64) {
-        let mut reading = self.reading.lock();
-        if reading.is_some() || origin.total().saturating_sub(offset) < LEAST {
+    /// Begins if the file has `offset` bytes and enough is to come from `range_source`.
+    pub(super) fn start(&self, range_source: RangeSource, offset: u64) {
+        let mut unpack_task = self.unpack_task.lock();
+        if unpack_task.is_some()
+            || range_source.total().saturating_sub(offset) < MIN_STREAMING_BYTES
+        {
             return;
         }
-        let (arrival, has_begun) = (Arrival::default(), Arc::new(AtomicBool::new(false)));
-        let (begun, path, ty) = (Arc::clone(&has_begun), self.path.clone(), self.ty.clone());
-        let (contents, ends) = (self.contents, arrival.clone());
+        let (progress, has_started) = (DownloadState::default(), Arc::new(AtomicBool::new(false)));
+        let (started, path, ty) = (Arc::clone(&has_started), self.path.clone(), self.ty.clone());
+        let (unpack_mode, task_progress) = (self.unpack_mode, progress.clone());
         let task = async move {
-            let _permit = READERS.try_acquire().ok()?;
-            let end = origin.end(END).await?;
-            begun.store(true, Ordering::Relaxed);
-            let archive = ArrivingArchive { path, total: origin.total(), end, arrival: ends };
-            on_blocking_pool(move || read(archive, &ty, contents)).await
+            let _permit = READER_PERMITS.try_acquire().ok()?;
+            let tail = range_source.fetch_tail(TAIL_BYTES).await?;
+            started.store(true, Ordering::Relaxed);
+            let archive = StreamingArchive {
+                path,
+                total_size: range_source.total(),
+                tail,
+                download: task_progress,
+            };
+            run_blocking(move || unpack(archive, &ty, unpack_mode)).await
         };
         let task = tokio::spawn(task.in_current_span());
-        *reading = Some(Reading { arrival, has_begun, task });
+        *unpack_task = Some(UnpackTask { progress, has_started, task });
     }
 
     /// The download starts over.
-    pub(super) fn stop(&self) {
-        drop(self.take());
+    pub(super) fn cancel(&self) {
+        drop(self.take_task());
     }
 
     /// The contents, if the whole file has arrived and they could be read.
-    pub(super) async fn finish(&self) -> Option<ArrivedContents> {
-        let mut reading = self.take().filter(|it| it.has_begun.load(Ordering::Relaxed))?;
-        reading.arrival.complete();
-        (&mut reading.task).await.ok().flatten()
+    pub(super) async fn finish(&self) -> Option<StreamedContents> {
+        let mut unpack_task =
+            self.take_task().filter(|it| it.has_started.load(Ordering::Relaxed))?;
+        unpack_task.progress.mark_complete();
+        (&mut unpack_task.task).await.ok().flatten()
     }
 
-    fn take(&self) -> Option<Reading> {
-        self.reading.lock().take()
+    fn take_task(&self) -> Option<UnpackTask> {
+        self.unpack_task.lock().take()
     }
 }
 
-fn read(archive: ArrivingArchive, ty: &str, contents: Contents) -> Option<ArrivedContents> {
+fn unpack(
+    archive: StreamingArchive,
+    ty: &str,
+    unpack_mode: UnpackMode,
+) -> Option<StreamedContents> {
     let path = archive.path.clone();
-    let dir = match contents {
-        Contents::Files => Some(TempDir::create_beside(&RootedPath::new(&path)).ok()?),
-        Contents::Hashes => None,
+    let dir = match unpack_mode {
+        UnpackMode::Files => Some(TempDir::create_beside(&RootedPath::new(&path)).ok()?),
+        UnpackMode::HashesOnly => None,
     };
-    let read = archive.read(ty, dir);
-    read.inspect_err(|error| tracing::info!("`{}` is read again: {error}", path.display())).ok()
+    let result = archive.read(ty, dir);
+    result.inspect_err(|error| tracing::info!("`{}` is read again: {error}", path.display())).ok()
 }

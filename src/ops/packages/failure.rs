@@ -3,14 +3,14 @@
 use crate::disk::DiskError;
 use crate::failure::{Classification, Classify, Diagnostic, ExitCode};
 use crate::http::HttpError;
-use crate::ops::SignatureDemand;
-use crate::package::{ArchiveError, DirectoryHashError, Mismatch};
+use crate::ops::SignatureRequirement;
+use crate::package::{ArchiveError, AuthenticationError, DirectoryHashError};
 use crate::source::SourceError;
 use crate::store::CacheError;
 
 /// Why a provider package could not be obtained, verified or stored.
 #[derive(Debug, thiserror::Error)]
-pub enum PackageFailure {
+pub enum PackageError {
     #[error(transparent)]
     Source(#[from] SourceError),
     #[error("cannot download the package")]
@@ -20,7 +20,7 @@ pub enum PackageFailure {
     #[error(transparent)]
     DirectoryHash(#[from] DirectoryHashError),
     #[error("the package is not signed, and {0}")]
-    Unsigned(SignatureDemand),
+    Unsigned(SignatureRequirement),
     /// The directory of an unpacked package is invalid.
     #[error(transparent)]
     Unpacked(Diagnostic),
@@ -44,52 +44,52 @@ pub enum PackageFailure {
     Other(#[from] Diagnostic),
 }
 
-impl PackageFailure {
+impl PackageError {
     /// Whether the failure may be temporary, so that another run can resume the download.
-    pub(in crate::ops) fn may_pass(&self) -> bool {
-        let is_flood = matches!(self, Self::Download(HttpError::TooLarge { .. }));
+    pub(in crate::ops) fn is_transient(&self) -> bool {
+        let is_too_large = matches!(self, Self::Download(HttpError::TooLarge { .. }));
         let is_remote =
             matches!(self, Self::Download(error) if error.exit_code() == ExitCode::Remote);
-        is_remote && !is_flood
+        is_remote && !is_too_large
     }
 
     /// Whether a local file or directory could not be read or written.
-    pub(in crate::ops) fn is_about_disk(&self) -> bool {
+    pub(in crate::ops) fn is_disk_error(&self) -> bool {
         matches!(self, Self::Disk(_) | Self::Download(HttpError::Disk(_)))
     }
 
     /// Whether the package or its source is at fault, so that everyone who needs it on this machine
     /// would fail too.
-    pub(in crate::ops) fn is_about_package(&self) -> bool {
+    pub(in crate::ops) fn is_package_error(&self) -> bool {
         let is_local = matches!(
             self,
             Self::Archive(ArchiveError::Write { .. })
                 | Self::DirectoryHash(_)
                 | Self::LockMismatch(_)
         );
-        !is_local && !self.is_about_disk()
+        !is_local && !self.is_disk_error()
     }
 }
 
-impl From<DiskError> for PackageFailure {
+impl From<DiskError> for PackageError {
     fn from(error: DiskError) -> Self {
         Self::Disk(error.into())
     }
 }
 
-impl From<Mismatch> for PackageFailure {
-    fn from(error: Mismatch) -> Self {
+impl From<AuthenticationError> for PackageError {
+    fn from(error: AuthenticationError) -> Self {
         Self::Other(error.into())
     }
 }
 
-impl From<CacheError> for PackageFailure {
+impl From<CacheError> for PackageError {
     fn from(error: CacheError) -> Self {
         if error.is_about_disk() { Self::Disk(error.into()) } else { Self::Other(error.into()) }
     }
 }
 
-impl Classify for PackageFailure {
+impl Classify for PackageError {
     fn classify(&self) -> Classification {
         match self {
             Self::Source(error) => error.classify(),

@@ -8,24 +8,27 @@ use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
 use crate::address::ProviderAddr;
-use crate::disk::{DiskError, RootedPath, TempFile, TreeFile, when_free};
-use crate::document::{PackageId, Published, Verdict};
+use crate::disk::{DiskError, RootedPath, TempFile, TreeFile, poll_until_ready};
+use crate::document::{PackageId, PublishedHashes, Verdict};
 use crate::failure::{ExitCode, with_causes};
-use crate::http::{Client, DownloadRequest, Origin, Progress, Purpose, RetryPolicy, SpecifiedBy};
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::packages::ahead::{Ahead, Contents};
-use crate::ops::packages::cached::{locked_entry, usable};
-use crate::ops::packages::pipeline::Slot;
-use crate::ops::{PackageFailure, Reporter, SeenSigners, SignatureDemand};
+use crate::http::{
+    Client, DownloadProgress, DownloadPurpose, DownloadRequest, RangeSource, RetryPolicy,
+    SpecifiedBy,
+};
+use crate::ops::blocking::run_blocking;
+use crate::ops::packages::ahead::{StreamingUnpack, UnpackMode};
+use crate::ops::packages::cached::{lock_entry, tolerate_cache_error};
+use crate::ops::packages::pipeline::WorkerSlot;
+use crate::ops::{PackageError, Reporter, SeenSigners, SignatureRequirement};
 use crate::package::{
-    Enforcement, ExpiredKeys, FetchedPackage, IntactArchive, Scrutiny, VerifiedPackage,
+    CheckLevel, ExpiredKeyPolicy, FetchedPackage, GpgEnforcement, IntactArchive, VerifiedPackage,
     authenticate,
 };
 use crate::source::{PackageLocation, PackageMeta, SourceError};
 use crate::store::{CacheError, PackageCache};
 
 /// No provider package comes near this size. A server that sends more is hostile.
-const PACKAGE_CAP: u64 = 8 << 30;
+const MAX_PACKAGE_BYTES: u64 = 8 << 30;
 
 /// The limit of Go's default client, which the tools use for packages.
 const MAX_REDIRECTS: usize = 10;
@@ -33,27 +36,27 @@ const MAX_REDIRECTS: usize = 10;
 /// How much of a cached package its server has to send before others can get it. The end of an
 /// archive contains the checksums of its files, so only a server that has the whole archive can
 /// send it.
-const SHOWN_END: u64 = 64 << 10;
+const POSSESSION_CHECK_BYTES: u64 = 64 << 10;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SignaturePolicy {
     /// Accepts what the source's rules accept.
-    AsTheSourceRequires,
+    SourceDefault,
     /// `--require-signature`.
     Required,
 }
 
-pub struct Fetcher<'r> {
+pub struct ProviderFetcher<'r> {
     pub http: &'r Client,
     pub retry: RetryPolicy,
     pub signatures: SignaturePolicy,
     /// `None` under `--no-cache`.
     pub cache: Option<&'r PackageCache>,
-    pub expired_keys: ExpiredKeys,
+    pub expired_keys: ExpiredKeyPolicy,
     pub reporter: &'r dyn Reporter,
     pub sizes: PackageSizes,
     /// Whether only signed and computed hashes may be locked.
-    pub enforcement: Enforcement,
+    pub enforcement: GpgEnforcement,
     /// The signers of verified packages.
     pub signers: SeenSigners,
 }
@@ -64,7 +67,7 @@ pub struct Fetcher<'r> {
 pub struct PackageSizes(Arc<Mutex<BTreeMap<ProviderAddr, u64>>>);
 
 impl PackageSizes {
-    fn note(&self, addr: &ProviderAddr, bytes: u64) {
+    fn record(&self, addr: &ProviderAddr, bytes: u64) {
         let mut sizes = self.0.lock();
         sizes.insert(addr.clone(), bytes);
     }
@@ -76,14 +79,14 @@ impl PackageSizes {
 }
 
 /// A verified package whose file is removed unless a store takes it.
-pub(in crate::ops) struct Fetched {
+pub(in crate::ops) struct VerifiedDownload {
     pub(in crate::ops) package: VerifiedPackage,
     pub(in crate::ops) file: TempFile,
 }
 
-impl Fetcher<'_> {
+impl ProviderFetcher<'_> {
     /// Writes the package of `meta` to a temporary file beside `target` and verifies it. The file
-    /// is a copy from the cache, or a download into `part`, which the cache does not keep.
+    /// is a copy from the cache, or a download into `partial_file`, which the cache does not keep.
     ///
     /// The cache may contain packages that only this machine can download, and a registry can name
     /// them by digest. So if others will get the package, its server has to send the end of it.
@@ -91,31 +94,32 @@ impl Fetcher<'_> {
         &self,
         meta: &PackageMeta,
         target: &RootedPath,
-        part: TempFile,
-        slot: &Slot,
-        contents: Contents,
-    ) -> Result<Fetched, PackageFailure> {
-        let Some((archive, file)) = self.copy_of_cached(meta, target).await? else {
-            return self.fetch_into(meta, part, slot, contents).await;
+        partial_file: TempFile,
+        slot: &WorkerSlot,
+        unpack_mode: UnpackMode,
+    ) -> Result<VerifiedDownload, PackageError> {
+        let Some((archive, file)) = self.copy_from_cache(meta, target).await? else {
+            return self.fetch_into(meta, partial_file, slot, unpack_mode).await;
         };
         // A killed run may have left it complete, and later runs would not continue it.
-        part.discard();
-        if self.is_for_others() {
-            let start = archive.stamp().size.saturating_sub(SHOWN_END);
-            let cut = file.file().set_len(start);
-            cut.map_err(DiskError::on("write", file.path()))?;
-            let Fetched { package, file } = self.fetch_into(meta, file, slot, contents).await?;
-            let package = archive.known_as(package);
-            return Ok(Fetched { package, file });
+        partial_file.discard();
+        if self.is_redistributing() {
+            let start = archive.stamp().size.saturating_sub(POSSESSION_CHECK_BYTES);
+            let truncated = file.file().set_len(start);
+            truncated.map_err(DiskError::wrap("write", file.path()))?;
+            let VerifiedDownload { package, file } =
+                self.fetch_into(meta, file, slot, unpack_mode).await?;
+            let package = archive.attach_content_hashes(package);
+            return Ok(VerifiedDownload { package, file });
         }
         let package = archive.authenticate(&meta.id, meta.expectation())?;
-        self.require(&package)?;
-        Ok(Fetched { package, file })
+        self.enforce_signature_policy(&package)?;
+        Ok(VerifiedDownload { package, file })
     }
 
     /// Whether others will get the package.
-    fn is_for_others(&self) -> bool {
-        self.http.rules().purpose() != Purpose::Own
+    fn is_redistributing(&self) -> bool {
+        self.http.access_rules().purpose() != DownloadPurpose::LocalUse
     }
 
     /// Downloads the package of `meta` into `file` and verifies it. After a temporary failure, the
@@ -124,15 +128,16 @@ impl Fetcher<'_> {
         &self,
         meta: &PackageMeta,
         file: TempFile,
-        slot: &Slot,
-        contents: Contents,
-    ) -> Result<Fetched, PackageFailure> {
-        self.reporter.started(&meta.id);
-        let ahead = Ahead::new(file.path().to_owned(), meta.id.addr.ty(), contents);
-        match self.download_proved(meta, &file, slot, &ahead).await {
-            Ok(package) => Ok(Fetched { package, file }),
+        slot: &WorkerSlot,
+        unpack_mode: UnpackMode,
+    ) -> Result<VerifiedDownload, PackageError> {
+        self.reporter.on_download_start(&meta.id);
+        let streaming_unpack =
+            StreamingUnpack::new(file.path().to_owned(), meta.id.addr.ty(), unpack_mode);
+        match self.download_and_verify(meta, &file, slot, &streaming_unpack).await {
+            Ok(package) => Ok(VerifiedDownload { package, file }),
             Err(failure) => {
-                if !failure.may_pass() {
+                if !failure.is_transient() {
                     file.discard();
                 }
                 Err(failure)
@@ -140,52 +145,55 @@ impl Fetcher<'_> {
         }
     }
 
-    async fn download_proved(
+    async fn download_and_verify(
         &self,
         meta: &PackageMeta,
         file: &TempFile,
-        slot: &Slot,
-        ahead: &Ahead,
-    ) -> Result<VerifiedPackage, PackageFailure> {
-        let fetched = self.download(meta, file, slot, ahead).await?;
+        slot: &WorkerSlot,
+        streaming_unpack: &StreamingUnpack,
+    ) -> Result<VerifiedPackage, PackageError> {
+        let fetched = self.download(meta, file, slot, streaming_unpack).await?;
         // The disk writes while the processor proves the contents.
         file.start_sync();
         let package = authenticate(fetched, meta.expectation())?;
-        self.require(&package)?;
-        Ok(package.with_arrived(ahead.finish().await))
+        self.enforce_signature_policy(&package)?;
+        Ok(package.with_streamed(streaming_unpack.finish().await))
     }
 
     /// The size of the package, or that of the last package of the same provider.
-    pub(in crate::ops) fn weight(&self, meta: &PackageMeta) -> u64 {
-        let known = || self.sizes.last(&meta.id.addr);
-        meta.size.or_else(known).unwrap_or_default()
+    pub(in crate::ops) fn estimated_size(&self, meta: &PackageMeta) -> u64 {
+        let last_size = || self.sizes.last(&meta.id.addr);
+        meta.size.or_else(last_size).unwrap_or_default()
     }
 
     /// The size of the package, if its source or its server announces it.
-    pub(in crate::ops) async fn size(&self, meta: &PackageMeta) -> Option<u64> {
+    pub(in crate::ops) async fn announced_size(&self, meta: &PackageMeta) -> Option<u64> {
         let (None, PackageLocation::Url(url)) = (meta.size, &meta.location) else {
             return meta.size;
         };
-        let http = self.http.specified_by(SpecifiedBy::Others);
-        http.announced_size(url, MAX_REDIRECTS).await.unwrap_or_else(|error| {
+        let http = self.http.with_specified_by(SpecifiedBy::ThirdParty);
+        http.content_length(url, MAX_REDIRECTS).await.unwrap_or_else(|error| {
             tracing::info!("cannot find the size of {}: {}", meta.id, with_causes(&error));
             None
         })
     }
 
-    pub(in crate::ops) fn require(&self, package: &VerifiedPackage) -> Result<(), PackageFailure> {
-        self.require_verdict(package.id(), package.verdict())
+    pub(in crate::ops) fn enforce_signature_policy(
+        &self,
+        package: &VerifiedPackage,
+    ) -> Result<(), PackageError> {
+        self.enforce_verdict(package.id(), package.verdict())
     }
 
     /// Rejects a verdict that is not good enough, and warns about expired keys.
-    pub(in crate::ops) fn require_verdict(
+    pub(in crate::ops) fn enforce_verdict(
         &self,
         id: &PackageId,
         verdict: &Verdict,
-    ) -> Result<(), PackageFailure> {
-        self.judge(verdict)?;
+    ) -> Result<(), PackageError> {
+        self.validate_verdict(verdict)?;
         if let Verdict::Signed { key_id, expired: true } = verdict
-            && self.expired_keys == ExpiredKeys::Warn
+            && self.expired_keys == ExpiredKeyPolicy::Warn
         {
             let text = format!("{id} is signed by key `{key_id}`, which has expired");
             tracing::warn!("{text}");
@@ -193,59 +201,62 @@ impl Fetcher<'_> {
         Ok(())
     }
 
-    fn judge(&self, verdict: &Verdict) -> Result<(), PackageFailure> {
+    fn validate_verdict(&self, verdict: &Verdict) -> Result<(), PackageError> {
         match verdict {
             Verdict::Signed { key_id, expired: true }
-                if self.expired_keys == ExpiredKeys::Reject =>
+                if self.expired_keys == ExpiredKeyPolicy::Reject =>
             {
                 let message = format!("the package is signed by key `{key_id}`, which has expired");
                 let hint = "ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`";
-                Err(PackageFailure::ExpiredKey(ExitCode::Verification.error(message).hint(hint)))
+                Err(PackageError::ExpiredKey(ExitCode::Verification.error(message).hint(hint)))
             }
             Verdict::Signed { .. } => Ok(()),
             Verdict::Checksum | Verdict::Unauthenticated => match self.signatures {
-                SignaturePolicy::AsTheSourceRequires => Ok(()),
-                SignaturePolicy::Required => Err(PackageFailure::Unsigned(SignatureDemand::Option)),
+                SignaturePolicy::SourceDefault => Ok(()),
+                SignaturePolicy::Required => {
+                    Err(PackageError::Unsigned(SignatureRequirement::Flag))
+                }
             },
         }
     }
 
     /// Copies the archive from the cache to a file beside `target`, if the cache has it.
-    async fn copy_of_cached(
+    async fn copy_from_cache(
         &self,
         meta: &PackageMeta,
         target: &RootedPath,
-    ) -> Result<Option<(IntactArchive, TempFile)>, PackageFailure> {
+    ) -> Result<Option<(IntactArchive, TempFile)>, PackageError> {
         let (Some(cache), Some(digest), PackageLocation::Url(_)) =
-            (self.cache, meta.announced(), &meta.location)
+            (self.cache, meta.announced_digest(), &meta.location)
         else {
             return Ok(None);
         };
         if !cache.has_archive(digest) {
             return Ok(None);
         }
-        let Some(entry) = locked_entry(cache, digest, &meta.id, self.reporter).await? else {
+        let Some(entry) = lock_entry(cache, digest, &meta.id, self.reporter).await? else {
             return Ok(None);
         };
-        let cached = on_blocking_pool({
+        let cached = run_blocking({
             let entry = Arc::clone(&entry);
             move || entry.archive()
         });
-        let Some(archive) = usable(cached.await)?.flatten() else {
+        let Some(archive) = tolerate_cache_error(cached.await)?.flatten() else {
             return Ok(None);
         };
-        let file = if self.is_for_others() {
+        let file = if self.is_redistributing() {
             TempFile::create_hidden_beside(target)?
         } else {
             TempFile::create_beside(target)?
         };
-        let scrutiny = if cache.is_shared() { Scrutiny::Bytes } else { Scrutiny::Stamp };
+        let check_level =
+            if cache.is_shared() { CheckLevel::Content } else { CheckLevel::Metadata };
         // The entry stays locked while it is copied.
         let (copied, file, _entry) =
-            on_blocking_pool(move || (archive.copied_into(&file, scrutiny), file, entry)).await;
+            run_blocking(move || (archive.copy_into(&file, check_level), file, entry)).await;
         let copied = match copied {
             Err(error) if error.path == file.path() => return Err(error.into()),
-            copied => usable(copied.map_err(CacheError::from))?,
+            copied => tolerate_cache_error(copied.map_err(CacheError::from))?,
         };
         Ok(copied.flatten().map(|archive| {
             tracing::info!("copied {} from the package cache", meta.id);
@@ -254,30 +265,34 @@ impl Fetcher<'_> {
     }
 
     /// The published hashes that may be locked with a verified package. Also records the signer.
-    pub(in crate::ops) fn lockable(&self, id: &PackageId, published: Published) -> Published {
-        self.signers.note(&id.addr, &published.voucher);
+    pub(in crate::ops) fn lockable_hashes(
+        &self,
+        id: &PackageId,
+        published: PublishedHashes,
+    ) -> PublishedHashes {
+        self.signers.record(&id.addr, &published.trust_source);
         match self.enforcement {
-            Enforcement::Usual => published,
-            Enforcement::Strict => Published { vouched: Vec::new(), ..published },
+            GpgEnforcement::Lenient => published,
+            GpgEnforcement::Strict => PublishedHashes { trusted: Vec::new(), ..published },
         }
     }
 
     pub(in crate::ops) fn accepts(&self, verdict: &Verdict) -> bool {
-        self.judge(verdict).is_ok()
+        self.validate_verdict(verdict).is_ok()
     }
 
     async fn download(
         &self,
         meta: &PackageMeta,
         file: &TempFile,
-        slot: &Slot,
-        ahead: &Ahead,
-    ) -> Result<FetchedPackage, PackageFailure> {
+        slot: &WorkerSlot,
+        streaming_unpack: &StreamingUnpack,
+    ) -> Result<FetchedPackage, PackageError> {
         let url = match &meta.location {
             PackageLocation::Url(url) => url,
             PackageLocation::Archive(archive) => return copy_archive(meta, archive, file).await,
             PackageLocation::Directory(dir) => {
-                return Err(PackageFailure::Source(SourceError::only_unpacked(&meta.id, dir)));
+                return Err(PackageError::Source(SourceError::only_unpacked(&meta.id, dir)));
             }
         };
         let progress = PackageProgress {
@@ -286,19 +301,19 @@ impl Fetcher<'_> {
             slot,
             id: &meta.id,
             file,
-            ahead,
+            streaming_unpack,
         };
         let request = DownloadRequest {
             url: url.clone(),
-            digest: meta.announced(),
+            digest: meta.announced_digest(),
             expected_size: meta.size,
             bearer: None,
-            cap: PACKAGE_CAP,
+            max_size: MAX_PACKAGE_BYTES,
             max_redirects: MAX_REDIRECTS,
             retry: self.retry,
         };
         let path = file.path().to_owned();
-        let http = self.http.specified_by(SpecifiedBy::Others);
+        let http = self.http.with_specified_by(SpecifiedBy::ThirdParty);
         let downloaded = http.download(&request, file, &progress).await?;
         Ok(FetchedPackage {
             id: meta.id.clone(),
@@ -311,32 +326,32 @@ impl Fetcher<'_> {
 
 /// Creates a file beside `target` for the package, or continues the partial file of an earlier run,
 /// if the digest is known.
-pub(in crate::ops) fn new_file(
+pub(in crate::ops) fn open_download_file(
     meta: &PackageMeta,
     target: &RootedPath,
 ) -> Result<TempFile, DiskError> {
-    match (&meta.location, meta.announced()) {
-        (PackageLocation::Url(_), Some(digest)) => TempFile::continue_beside(target, digest),
+    match (&meta.location, meta.announced_digest()) {
+        (PackageLocation::Url(_), Some(digest)) => TempFile::resume_beside(target, digest),
         _ => TempFile::create_beside(target),
     }
 }
 
-/// Like [`new_file`], but waits while another process downloads the same package to the same place.
-pub(in crate::ops) async fn new_file_alone(
+/// Like [`open_download_file`], but waits while another process downloads the same package to the same place.
+pub(in crate::ops) async fn claim_download_file(
     meta: &PackageMeta,
     target: &RootedPath,
     reporter: &dyn Reporter,
 ) -> Result<TempFile, DiskError> {
-    let (PackageLocation::Url(_), Some(digest)) = (&meta.location, meta.announced()) else {
-        return new_file(meta, target);
+    let (PackageLocation::Url(_), Some(digest)) = (&meta.location, meta.announced_digest()) else {
+        return open_download_file(meta, target);
     };
-    let look = || {
+    let try_claim = || {
         let target = target.clone();
-        move || TempFile::claim_beside(&target, digest)
+        move || TempFile::try_resume_beside(&target, digest)
     };
     let text = format!("waiting for another process that is downloading {}", meta.id);
-    let tell = || reporter.note(&text);
-    when_free(look, tell).await
+    let on_wait = || reporter.note(&text);
+    poll_until_ready(try_claim, on_wait).await
 }
 
 /// Copies an archive from a mirror, and hashes the copy.
@@ -344,12 +359,12 @@ async fn copy_archive(
     meta: &PackageMeta,
     archive: &TreeFile,
     file: &TempFile,
-) -> Result<FetchedPackage, PackageFailure> {
+) -> Result<FetchedPackage, PackageError> {
     let path = file.path().to_owned();
     let target = file.file().try_clone();
-    let target = target.map_err(DiskError::on("write", &path))?;
+    let target = target.map_err(DiskError::wrap("write", &path))?;
     let archive = archive.clone();
-    let copied = on_blocking_pool(move || archive.copy_to(&target)).await;
+    let copied = run_blocking(move || archive.copy_to(&target)).await;
     let (digest, size) = copied?;
     Ok(FetchedPackage { id: meta.id.clone(), path, digest, size })
 }
@@ -357,37 +372,37 @@ async fn copy_archive(
 struct PackageProgress<'r> {
     reporter: &'r dyn Reporter,
     sizes: &'r PackageSizes,
-    slot: &'r Slot,
+    slot: &'r WorkerSlot,
     id: &'r PackageId,
     file: &'r TempFile,
-    ahead: &'r Ahead,
+    streaming_unpack: &'r StreamingUnpack,
 }
 
-impl Progress for PackageProgress<'_> {
-    fn announce(&self, bytes: u64) {
-        self.file.expect(bytes);
-        self.sizes.note(&self.id.addr, bytes);
-        self.reporter.sized(self.id, bytes);
+impl DownloadProgress for PackageProgress<'_> {
+    fn set_total(&self, bytes: u64) {
+        self.file.set_total_size(bytes);
+        self.sizes.record(&self.id.addr, bytes);
+        self.reporter.on_download_size(self.id, bytes);
     }
 
-    fn add(&self, bytes: u64) {
-        self.reporter.advanced(self.id, bytes);
+    fn advance(&self, bytes: u64) {
+        self.reporter.on_download_progress(self.id, bytes);
     }
 
     fn resume(&self, bytes: u64) {
-        self.reporter.resumed(self.id, bytes);
+        self.reporter.on_download_resume(self.id, bytes);
     }
 
     fn restart(&self) {
-        self.ahead.stop();
-        self.reporter.restarted(self.id);
+        self.streaming_unpack.cancel();
+        self.reporter.on_download_restart(self.id);
     }
 
-    fn divisible(&self, origin: Origin, offset: u64) {
-        self.ahead.begin(origin, offset);
+    fn on_ranges_available(&self, range_source: RangeSource, offset: u64) {
+        self.streaming_unpack.start(range_source, offset);
     }
 
-    fn rest<'a>(&'a self, wait: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
-        self.slot.rest(wait)
+    fn while_waiting<'a>(&'a self, wait: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
+        self.slot.release_during(wait)
     }
 }

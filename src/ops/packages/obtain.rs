@@ -4,166 +4,172 @@
 use std::sync::Arc;
 
 use crate::disk::{self, RootedPath, TempFile};
-use crate::document::{PackageId, Published, Voucher};
+use crate::document::{PackageId, PublishedHashes, TrustSource};
 use crate::hash::Sha256Digest;
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::packages::ahead::Contents;
-use crate::ops::packages::cached::{locked_entry, usable, warn};
-use crate::ops::packages::fetch::{Fetched, new_file};
-use crate::ops::packages::pipeline::Slot;
-use crate::ops::packages::prior::Prior;
-use crate::ops::{Fetcher, PackageFailure};
+use crate::ops::blocking::run_blocking;
+use crate::ops::packages::ahead::UnpackMode;
+use crate::ops::packages::cached::{lock_entry, tolerate_cache_error, warn_cache_unusable};
+use crate::ops::packages::fetch::{VerifiedDownload, open_download_file};
+use crate::ops::packages::pipeline::WorkerSlot;
+use crate::ops::packages::prior::LockedHashes;
+use crate::ops::{PackageError, ProviderFetcher};
 use crate::package::VerifiedPackage;
-use crate::source::{Owner, PackageLocation, PackageMeta, Source};
+use crate::source::{PackageLocation, PackageMeta, PackageSource, SourceTrust};
 use crate::store::{CacheEntry, CacheError, PackageCache};
 
 #[derive(Clone, Copy)]
-pub(in crate::ops) struct Obtainer<'a> {
-    pub(in crate::ops) source: &'a dyn Source,
-    pub(in crate::ops) fetcher: &'a Fetcher<'a>,
-    pub(in crate::ops) contents: Contents,
+pub(in crate::ops) struct CachedFetcher<'a> {
+    pub(in crate::ops) source: &'a dyn PackageSource,
+    pub(in crate::ops) fetcher: &'a ProviderFetcher<'a>,
+    pub(in crate::ops) unpack_mode: UnpackMode,
 }
 
 /// A verified package and the location of its bytes.
-pub(in crate::ops) struct Obtained {
+pub(in crate::ops) struct AcquiredPackage {
     pub(in crate::ops) package: VerifiedPackage,
-    pub(in crate::ops) published: Published,
+    pub(in crate::ops) published: PublishedHashes,
     /// Unless the archive was in the cache already. Removed if the cache does not take it.
     pub(in crate::ops) file: Option<TempFile>,
     /// `None` if the cache is not used.
     pub(in crate::ops) entry: Option<Arc<CacheEntry>>,
-    pub(in crate::ops) owner: Owner,
+    pub(in crate::ops) owner: SourceTrust,
 }
 
-impl Obtained {
-    fn fetched(meta: &PackageMeta, fetched: Fetched, entry: Option<Arc<CacheEntry>>) -> Self {
+impl AcquiredPackage {
+    fn from_download(
+        meta: &PackageMeta,
+        from_download: VerifiedDownload,
+        entry: Option<Arc<CacheEntry>>,
+    ) -> Self {
         Self {
-            package: fetched.package,
-            published: meta.published(),
-            file: Some(fetched.file),
+            package: from_download.package,
+            published: meta.published_hashes(),
+            file: Some(from_download.file),
             entry,
-            owner: meta.owner,
+            owner: meta.trust,
         }
     }
 }
 
-impl Obtainer<'_> {
+impl CachedFetcher<'_> {
     /// Archives in the cache that may be the package. There are none without locked hashes that
     /// could prove one.
-    pub(in crate::ops) async fn candidates(
+    pub(in crate::ops) async fn cached_digests(
         &self,
         id: &PackageId,
-        prior: Prior<'_>,
-    ) -> Result<Vec<Sha256Digest>, PackageFailure> {
-        let (Some(cache), Some(_)) = (self.fetcher.cache, prior.locked()) else {
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<Vec<Sha256Digest>, PackageError> {
+        let (Some(cache), Some(_)) = (self.fetcher.cache, locked_hashes.hashes()) else {
             return Ok(Vec::new());
         };
         if cache.is_shared() {
             return Ok(Vec::new());
         }
-        let (ask, id) = (cache.clone(), id.clone());
-        let candidates = on_blocking_pool(move || ask.candidates(&id)).await;
-        Ok(usable(candidates)?.unwrap_or_default())
+        let (handle, id) = (cache.clone(), id.clone());
+        let candidates = run_blocking(move || handle.archive_digests(&id)).await;
+        Ok(tolerate_cache_error(candidates)?.unwrap_or_default())
     }
 
     /// The package from the cache, if the hashes in the lock file prove it.
-    pub(in crate::ops) async fn recalled(
+    pub(in crate::ops) async fn lookup(
         &self,
         id: &PackageId,
-        prior: Prior<'_>,
-    ) -> Result<Option<Obtained>, PackageFailure> {
-        let (Some(cache), Some(locked)) = (self.fetcher.cache, prior.locked()) else {
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<Option<AcquiredPackage>, PackageError> {
+        let (Some(cache), Some(locked)) = (self.fetcher.cache, locked_hashes.hashes()) else {
             return Ok(None);
         };
-        let candidates = self.candidates(id, prior).await?;
+        let candidates = self.cached_digests(id, locked_hashes).await?;
         // The source then says why it does not offer the version.
         let is_denied = !candidates.is_empty()
-            && matches!(self.source.denial(&id.addr, &id.version).await, Ok(Some(_)));
+            && matches!(self.source.denial_reason(&id.addr, &id.version).await, Ok(Some(_)));
         for digest in candidates.into_iter().filter(|_| !is_denied) {
-            let entry = locked_entry(cache, digest, id, self.fetcher.reporter).await?;
+            let entry = lock_entry(cache, digest, id, self.fetcher.reporter).await?;
             let Some(entry) = entry else { continue };
-            let (id, locked, ask) = (id.clone(), locked.to_vec(), Arc::clone(&entry));
-            let recalled = on_blocking_pool(move || ask.recall(&id, &locked)).await;
-            let recalled = usable(recalled)?.flatten();
-            let may_be = |(package, published): &(VerifiedPackage, Published)| {
-                self.may_be_remembered(package, &published.voucher)
+            let (id, locked, handle) = (id.clone(), locked.to_vec(), Arc::clone(&entry));
+            let cached = run_blocking(move || handle.lookup(&id, &locked)).await;
+            let cached = tolerate_cache_error(cached)?.flatten();
+            let is_acceptable = |(package, published): &(VerifiedPackage, PublishedHashes)| {
+                self.accepts_cached(package, &published.trust_source)
             };
-            if let Some((package, published)) = recalled.filter(may_be) {
-                return Ok(Some(Obtained {
+            if let Some((package, published)) = cached.filter(is_acceptable) {
+                return Ok(Some(AcquiredPackage {
                     package,
                     published,
                     file: None,
                     entry: Some(entry),
-                    owner: Owner::Chosen,
+                    owner: SourceTrust::Trusted,
                 }));
             }
         }
         Ok(None)
     }
 
-    fn may_be_remembered(&self, package: &VerifiedPackage, voucher: &Voucher) -> bool {
+    fn accepts_cached(&self, package: &VerifiedPackage, trust_source: &TrustSource) -> bool {
         let (id, verdict) = (package.id(), package.verdict());
-        self.fetcher.accepts(verdict) && self.source.could_prove(id, verdict, voucher)
+        self.fetcher.accepts(verdict)
+            && self.source.accepts_cached_verdict(id, verdict, trust_source)
     }
 
     /// Obtains the announced package from the cache or by download, and verifies it against what
     /// the source says. Without a usable cache, and for packages from the repository, the file is a
     /// temporary one beside `target`.
-    pub(in crate::ops) async fn obtain(
+    pub(in crate::ops) async fn fetch(
         &self,
         meta: &PackageMeta,
         target: &RootedPath,
-        slot: &Slot,
-    ) -> Result<Obtained, PackageFailure> {
+        slot: &WorkerSlot,
+    ) -> Result<AcquiredPackage, PackageError> {
         let reporter = self.fetcher.reporter;
         let cache = self.fetcher.cache;
-        let Some(cache) = cache.filter(|_| meta.owner == Owner::Chosen) else {
-            return self.fetch_beside(meta, target, slot).await;
+        let Some(cache) = cache.filter(|_| meta.trust == SourceTrust::Trusted) else {
+            return self.fetch_uncached(meta, target, slot).await;
         };
         if cache.is_shared() {
-            return self.obtain_apart(meta, target, cache, slot).await;
+            return self.fetch_via_shared_cache(meta, target, cache, slot).await;
         }
-        let Some(digest) = likely_digest(meta).await? else {
+        let Some(digest) = expected_digest(meta).await? else {
             return self.fetch_into_cache(meta, target, cache, None, slot).await;
         };
-        let Some(entry) = locked_entry(cache, digest, &meta.id, reporter).await? else {
-            return self.fetch_beside(meta, target, slot).await;
+        let Some(entry) = lock_entry(cache, digest, &meta.id, reporter).await? else {
+            return self.fetch_uncached(meta, target, slot).await;
         };
-        let ask = Arc::clone(&entry);
-        let archive = on_blocking_pool(move || ask.archive()).await;
-        match usable(archive)? {
+        let handle = Arc::clone(&entry);
+        let archive = run_blocking(move || handle.archive()).await;
+        match tolerate_cache_error(archive)? {
             Some(Some(archive)) => {
                 let package = archive.authenticate(&meta.id, meta.expectation())?;
-                self.fetcher.require(&package)?;
-                Ok(Obtained {
+                self.fetcher.enforce_signature_policy(&package)?;
+                Ok(AcquiredPackage {
                     package,
-                    published: meta.published(),
+                    published: meta.published_hashes(),
                     file: None,
                     entry: Some(entry),
-                    owner: meta.owner,
+                    owner: meta.trust,
                 })
             }
             Some(None) => self.fetch_into_cache(meta, target, cache, Some(entry), slot).await,
-            None => self.fetch_beside(meta, target, slot).await,
+            None => self.fetch_uncached(meta, target, slot).await,
         }
     }
 
     /// Obtains a package if the cache is shared: cached files are copied out and hashed
     /// before use, and the cache gets a copy of what it lacks.
-    async fn obtain_apart(
+    async fn fetch_via_shared_cache(
         &self,
         meta: &PackageMeta,
         target: &RootedPath,
         cache: &PackageCache,
-        slot: &Slot,
-    ) -> Result<Obtained, PackageFailure> {
-        let part = new_file(meta, target)?;
-        let fetched = self.fetcher.fetch(meta, target, part, slot, self.contents).await?;
+        slot: &WorkerSlot,
+    ) -> Result<AcquiredPackage, PackageError> {
+        let partial_file = open_download_file(meta, target)?;
+        let fetched =
+            self.fetcher.fetch(meta, target, partial_file, slot, self.unpack_mode).await?;
         let (cache, digest) = (cache.clone(), fetched.package.digest());
         let archive = fetched.package.path().to_owned();
-        let lent = on_blocking_pool(move || cache.lend(digest, &archive)).await;
-        usable(lent)?;
-        Ok(Obtained::fetched(meta, fetched, None))
+        let inserted = run_blocking(move || cache.insert_shared(digest, &archive)).await;
+        tolerate_cache_error(inserted)?;
+        Ok(AcquiredPackage::from_download(meta, fetched, None))
     }
 
     /// Downloads the package into the cache, or beside `target` if the cache's disk fails.
@@ -173,22 +179,22 @@ impl Obtainer<'_> {
         target: &RootedPath,
         cache: &PackageCache,
         entry: Option<Arc<CacheEntry>>,
-        slot: &Slot,
-    ) -> Result<Obtained, PackageFailure> {
+        slot: &WorkerSlot,
+    ) -> Result<AcquiredPackage, PackageError> {
         let reporter = self.fetcher.reporter;
-        let file = new_file(meta, &cache.new_archive()).map_err(CacheError::from);
-        let Some(file) = usable(file)? else {
-            return self.fetch_beside(meta, target, slot).await;
+        let file = open_download_file(meta, &cache.new_archive_path()).map_err(CacheError::from);
+        let Some(file) = tolerate_cache_error(file)? else {
+            return self.fetch_uncached(meta, target, slot).await;
         };
-        match self.fetcher.fetch_into(meta, file, slot, self.contents).await {
+        match self.fetcher.fetch_into(meta, file, slot, self.unpack_mode).await {
             Ok(fetched) => {
-                let entry = self.entry_of(cache, entry, &fetched.package).await?;
-                Ok(Obtained::fetched(meta, fetched, entry))
+                let entry = self.lock_entry_for(cache, entry, &fetched.package).await?;
+                Ok(AcquiredPackage::from_download(meta, fetched, entry))
             }
-            Err(failure) if failure.is_about_disk() => {
-                warn("package cache", &failure);
-                reporter.restarted(&meta.id);
-                self.fetch_beside(meta, target, slot).await
+            Err(failure) if failure.is_disk_error() => {
+                warn_cache_unusable("package cache", &failure);
+                reporter.on_download_restart(&meta.id);
+                self.fetch_uncached(meta, target, slot).await
             }
             Err(failure) => Err(failure),
         }
@@ -196,41 +202,41 @@ impl Obtainer<'_> {
 
     /// The cache entry for a downloaded package. Its digest may have been unknown, or differ from
     /// the likely one: a mirror may list a wrong `zh:` beside a correct `h1:`.
-    async fn entry_of(
+    async fn lock_entry_for(
         &self,
         cache: &PackageCache,
-        likely: Option<Arc<CacheEntry>>,
+        expected_entry: Option<Arc<CacheEntry>>,
         package: &VerifiedPackage,
-    ) -> Result<Option<Arc<CacheEntry>>, PackageFailure> {
+    ) -> Result<Option<Arc<CacheEntry>>, PackageError> {
         let (digest, id) = (package.digest(), package.id());
-        let likely = likely.filter(|entry| entry.digest() == digest);
-        match likely {
+        let expected_entry = expected_entry.filter(|entry| entry.digest() == digest);
+        match expected_entry {
             Some(entry) => Ok(Some(entry)),
-            None => Ok(locked_entry(cache, digest, id, self.fetcher.reporter).await?),
+            None => Ok(lock_entry(cache, digest, id, self.fetcher.reporter).await?),
         }
     }
 
-    async fn fetch_beside(
+    async fn fetch_uncached(
         &self,
         meta: &PackageMeta,
         target: &RootedPath,
-        slot: &Slot,
-    ) -> Result<Obtained, PackageFailure> {
-        let file = new_file(meta, target)?;
-        let fetched = self.fetcher.fetch_into(meta, file, slot, self.contents).await?;
-        Ok(Obtained::fetched(meta, fetched, None))
+        slot: &WorkerSlot,
+    ) -> Result<AcquiredPackage, PackageError> {
+        let file = open_download_file(meta, target)?;
+        let fetched = self.fetcher.fetch_into(meta, file, slot, self.unpack_mode).await?;
+        Ok(AcquiredPackage::from_download(meta, fetched, None))
     }
 }
 
 /// The digest that the archive probably has, to find it in the cache: the announced one, or that of
 /// a local file. It proves nothing.
-async fn likely_digest(meta: &PackageMeta) -> Result<Option<Sha256Digest>, PackageFailure> {
+async fn expected_digest(meta: &PackageMeta) -> Result<Option<Sha256Digest>, PackageError> {
     let local = match &meta.location {
-        PackageLocation::Archive(file) => file.on_disk(),
+        PackageLocation::Archive(file) => file.local_path(),
         PackageLocation::Url(_) | PackageLocation::Directory(_) => None,
     };
     match local {
-        Some(path) => Ok(Some(on_blocking_pool(move || disk::sha256(&path)).await?)),
-        None => Ok(meta.announced()),
+        Some(path) => Ok(Some(run_blocking(move || disk::sha256_file(&path)).await?)),
+        None => Ok(meta.announced_digest()),
     }
 }

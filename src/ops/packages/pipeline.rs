@@ -15,7 +15,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tracing::{Instrument, Span};
 
 /// How many items are prepared before a worker is free for them.
-const AHEAD: usize = 64;
+const MAX_PREFETCH: usize = 64;
 
 pub(in crate::ops) enum Prepared<W, O> {
     /// No work is needed.
@@ -23,29 +23,32 @@ pub(in crate::ops) enum Prepared<W, O> {
     Work {
         work: W,
         /// Size in bytes, or 0 if unknown.
-        weight: u64,
+        size: u64,
     },
 }
 
 /// A worker slot, released while a task waits.
 #[derive(Debug)]
-pub(in crate::ops) struct Slot {
-    all: Arc<Semaphore>,
+pub(in crate::ops) struct WorkerSlot {
+    semaphore: Arc<Semaphore>,
     permit: Mutex<Option<OwnedSemaphorePermit>>,
 }
 
-impl Slot {
+impl WorkerSlot {
     /// Releases the slot until `wait` is over, then waits for a free one.
-    pub(in crate::ops) fn rest<'a>(&'a self, wait: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
+    pub(in crate::ops) fn release_during<'a>(
+        &'a self,
+        wait: BoxFuture<'a, ()>,
+    ) -> BoxFuture<'a, ()> {
         Box::pin(async move {
-            drop(self.exchange(None));
+            drop(self.replace_permit(None));
             wait.await;
-            let permit = Arc::clone(&self.all).acquire_owned().await;
-            self.exchange(permit.ok());
+            let permit = Arc::clone(&self.semaphore).acquire_owned().await;
+            self.replace_permit(permit.ok());
         })
     }
 
-    fn exchange(&self, permit: Option<OwnedSemaphorePermit>) -> Option<OwnedSemaphorePermit> {
+    fn replace_permit(&self, permit: Option<OwnedSemaphorePermit>) -> Option<OwnedSemaphorePermit> {
         let mut held = self.permit.lock();
         std::mem::replace(&mut held, permit)
     }
@@ -53,12 +56,12 @@ impl Slot {
 
 /// Prepares all `items` and works on the results, with up to `jobs` tasks of each kind at once. The
 /// outcomes are in no particular order. Both steps of an item run in its `span`.
-pub(in crate::ops) async fn heaviest_first<I, W, O, P, F>(
+pub(in crate::ops) async fn run_largest_first<I, W, O, P, F>(
     items: impl IntoIterator<Item = I>,
     jobs: usize,
     span: impl Fn(&I) -> Span,
     prepare: impl Fn(I) -> P,
-    work: impl Fn(W, Slot) -> F,
+    work: impl Fn(W, WorkerSlot) -> F,
 ) -> Vec<O>
 where
     P: Future<Output = Prepared<W, O>>,
@@ -67,11 +70,11 @@ where
     let mut items = items.into_iter();
     let slots = Arc::new(Semaphore::new(jobs));
     let mut preparing = FuturesUnordered::new();
-    let mut ready = Ready::default();
+    let mut ready = ReadyQueue::default();
     let mut working = FuturesUnordered::new();
     let mut outcomes = Vec::with_capacity(items.size_hint().0);
     loop {
-        while preparing.len() < jobs && preparing.len() + ready.len() < AHEAD {
+        while preparing.len() < jobs && preparing.len() + ready.len() < MAX_PREFETCH {
             let Some(item) = items.next() else { break };
             let span = span(&item);
             preparing
@@ -83,16 +86,16 @@ where
         tokio::select! {
             Some((prepared, span)) = preparing.next() => match prepared {
                 Prepared::Done(outcome) => outcomes.push(outcome),
-                Prepared::Work { work, weight } => ready.push((work, span), weight),
+                Prepared::Work { work, size } => ready.push((work, span), size),
             },
             Some(outcome) = working.next() => outcomes.push(outcome),
             permit = Arc::clone(&slots).acquire_owned(), if !ready.is_empty() => {
-                let slot = Slot {
-                    all: Arc::clone(&slots),
+                let slot = WorkerSlot {
+                    semaphore: Arc::clone(&slots),
                     permit: Mutex::new(permit.ok()),
                 };
-                if let Some((heaviest, span)) = ready.take_heaviest() {
-                    working.push(work(heaviest, slot).instrument(span));
+                if let Some((largest, span)) = ready.pop_largest() {
+                    working.push(work(largest, slot).instrument(span));
                 }
             }
         }
@@ -100,15 +103,15 @@ where
 }
 
 /// Work that waits for a slot.
-struct Ready<W>(Vec<(u64, W)>);
+struct ReadyQueue<W>(Vec<(u64, W)>);
 
-impl<W> Default for Ready<W> {
+impl<W> Default for ReadyQueue<W> {
     fn default() -> Self {
         Self(Vec::new())
     }
 }
 
-impl<W> Ready<W> {
+impl<W> ReadyQueue<W> {
     fn len(&self) -> usize {
         self.0.len()
     }
@@ -117,14 +120,14 @@ impl<W> Ready<W> {
         self.0.is_empty()
     }
 
-    fn push(&mut self, work: W, weight: u64) {
-        self.0.push((weight, work));
+    fn push(&mut self, work: W, size: u64) {
+        self.0.push((size, work));
     }
 
     /// Takes the heaviest work; of several, the one that has waited longest.
-    fn take_heaviest(&mut self) -> Option<W> {
-        let weights = self.0.iter().enumerate().rev();
-        let (index, _) = weights.max_by_key(|(_, (weight, _))| *weight)?;
+    fn pop_largest(&mut self) -> Option<W> {
+        let sizes = self.0.iter().enumerate().rev();
+        let (index, _) = sizes.max_by_key(|(_, (size, _))| *size)?;
         Some(self.0.remove(index).1)
     }
 }
@@ -141,58 +144,59 @@ mod tests {
     use super::*;
 
     #[test]
-    fn heaviest_is_taken_first_and_of_equals_the_oldest() {
-        let mut waiting = Ready::default();
-        for (work, weight) in [("a", 1), ("b", 7), ("c", 0), ("d", 7)] {
-            waiting.push(work, weight);
+    fn largest_is_popped_first_and_ties_are_fifo() {
+        let mut waiting = ReadyQueue::default();
+        for (work, size) in [("a", 1), ("b", 7), ("c", 0), ("d", 7)] {
+            waiting.push(work, size);
         }
-        let order: Vec<_> = std::iter::from_fn(|| waiting.take_heaviest()).collect();
+        let order: Vec<_> = std::iter::from_fn(|| waiting.pop_largest()).collect();
         assert_eq!(order, ["b", "d", "a", "c"]);
     }
 
     #[tokio::test]
-    async fn everything_comes_out_and_no_more_than_jobs_work_at_once() {
-        let (working, most) = (Cell::new(0), Cell::new(0));
+    async fn all_items_finish_within_the_concurrency_limit() {
+        let (working, peak) = (Cell::new(0), Cell::new(0));
         let prepare = |item: u64| {
             ready(match item % 3 {
                 0 => Prepared::Done(item),
-                _ => Prepared::Work { work: item, weight: item },
+                _ => Prepared::Work { work: item, size: item },
             })
         };
-        let (working, most) = (&working, &most);
-        let work = |item, slot: Slot| async move {
+        let (working, peak) = (&working, &peak);
+        let work = |item, slot: WorkerSlot| async move {
             working.set(working.get() + 1);
-            most.set(most.get().max(working.get()));
+            peak.set(peak.get().max(working.get()));
             yield_now().await;
             working.set(working.get() - 1);
             drop(slot);
             item
         };
-        let mut outcomes = heaviest_first(0..200, 4, |_| Span::none(), prepare, work).await;
+        let mut outcomes = run_largest_first(0..200, 4, |_| Span::none(), prepare, work).await;
         outcomes.sort_unstable();
         assert_eq!(outcomes, (0..200).collect::<Vec<_>>());
-        assert_eq!(most.get(), 4);
+        assert_eq!(peak.get(), 4);
     }
 
     #[tokio::test]
-    async fn who_rests_lets_others_work() {
-        let (wake, rested) = oneshot::channel::<()>();
-        let rested = RefCell::new(Some(rested));
+    async fn waiting_task_releases_its_slot() {
+        let (wake, woken) = oneshot::channel::<()>();
+        let woken = RefCell::new(Some(woken));
         let wake = RefCell::new(Some(wake));
-        let (rested, wake) = (&rested, &wake);
-        let prepare = |item: u64| ready(Prepared::Work { work: item, weight: item });
+        let (woken, wake) = (&woken, &wake);
+        let prepare = |item: u64| ready(Prepared::Work { work: item, size: item });
         // The heavier task rests until the other one is done. With one slot, the other one needs
         // that slot.
-        let work = |item, slot: Slot| async move {
+        let work = |item, slot: WorkerSlot| async move {
             if item == 2 {
-                let rested = rested.borrow_mut().take().unwrap();
-                slot.rest(rested.map(|_| ()).boxed()).await;
+                let woken = woken.borrow_mut().take().unwrap();
+                slot.release_during(woken.map(|_| ()).boxed()).await;
             } else {
                 wake.borrow_mut().take().unwrap().send(()).unwrap();
             }
             item
         };
-        let outcomes: Vec<u64> = heaviest_first([2, 1], 1, |_| Span::none(), prepare, work).await;
+        let outcomes: Vec<u64> =
+            run_largest_first([2, 1], 1, |_| Span::none(), prepare, work).await;
         assert_eq!(outcomes, [1, 2]);
     }
 }

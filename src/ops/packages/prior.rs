@@ -3,9 +3,9 @@
 
 use crate::failure::{ExitCode, hint};
 use crate::hash::{HashScheme, PackageHash};
-use crate::ops::PackageFailure;
+use crate::ops::PackageError;
 use crate::package::LockMatch;
-use crate::store::InstalledPackage;
+use crate::store::StagedPackage;
 
 /// How strictly the lock file applies to an installation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,52 +20,54 @@ pub enum LockMode {
 
 /// What the lock file requires of a package.
 #[derive(Debug, Clone, Copy)]
-pub(in crate::ops) enum Prior<'l> {
+pub(in crate::ops) enum LockedHashes<'l> {
     /// Nothing is locked; any verified package is accepted.
-    Free,
+    Unlocked,
     /// One of these has to match, if any has a known scheme (facts/providers 3.12).
     Locked(&'l [PackageHash]),
     /// One of these has to match (`--locked`).
     Required(&'l [PackageHash]),
 }
 
-impl<'l> Prior<'l> {
+impl<'l> LockedHashes<'l> {
     /// The locked hashes, if the package is locked.
-    pub(in crate::ops) fn locked(self) -> Option<&'l [PackageHash]> {
+    pub(in crate::ops) fn hashes(self) -> Option<&'l [PackageHash]> {
         match self {
-            Self::Free => None,
+            Self::Unlocked => None,
             Self::Locked(locked) | Self::Required(locked) => Some(locked),
         }
     }
 
-    /// Fails if the `staged` package does not match the lock file. `found` is the result of
+    /// Fails if the `staged` package does not match the lock file. `lock_match` is the result of
     /// comparing it, and `hashes` are those of its archive.
     pub(in crate::ops) fn check(
         self,
-        found: LockMatch,
+        lock_match: LockMatch,
         hashes: &[PackageHash],
-        staged: &InstalledPackage,
-    ) -> Result<(), PackageFailure> {
+        staged: &StagedPackage,
+    ) -> Result<(), PackageError> {
         let (locked, exit_code) = match self {
-            Self::Free => return Ok(()),
+            Self::Unlocked => return Ok(()),
             Self::Locked(locked) => (locked, ExitCode::Verification),
             Self::Required(locked) => (locked, ExitCode::Difference),
         };
-        let got = match found {
-            LockMatch::Fits => return Ok(()),
+        let actual = match lock_match {
+            LockMatch::Matches => return Ok(()),
             LockMatch::NothingToCompare if matches!(self, Self::Locked(_)) => return Ok(()),
             LockMatch::NothingToCompare => hashes.to_vec(),
-            LockMatch::Differs { got } => got,
+            LockMatch::Mismatch { got: actual } => actual,
         };
         if locked.contains(staged.h1()) {
             return Ok(());
         }
-        let known = |hash: &&PackageHash| hash.scheme() != HashScheme::Other;
-        let (got, locked) = (listed(got.iter()), listed(locked.iter().filter(known)));
-        let message = format!("the package's hashes are {got}, but the lock file allows {locked}");
+        let has_known_scheme = |hash: &&PackageHash| hash.scheme() != HashScheme::Other;
+        let (actual, locked) =
+            (listed(actual.iter()), listed(locked.iter().filter(has_known_scheme)));
+        let message =
+            format!("the package's hashes are {actual}, but the lock file allows {locked}");
         let hint = hint!("if the publisher replaced the package, find out why before you delete its entry from the lock file")
 .and(hint!("if only other platforms are locked, add this one with ", ["lock"]));
-        Err(PackageFailure::LockMismatch(exit_code.error(message).hint(hint)))
+        Err(PackageError::LockMismatch(exit_code.error(message).hint(hint)))
     }
 }
 

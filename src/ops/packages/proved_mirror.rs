@@ -13,19 +13,21 @@ use futures_util::future::{BoxFuture, FutureExt};
 use crate::address::ProviderAddr;
 use crate::disk::{self, DiskError};
 use crate::document::{
-    AvailableVersions, OfferedVersion, PackageId, Refusal, RefusedRelease, Shasums, Verdict,
-    Voucher, Withheld,
+    AvailableVersion, AvailableVersions, BlockReason, BlockedRelease, PackageId, Shasums,
+    TrustSource, Verdict, Yanked,
 };
 use crate::failure::{ExitCode, hint, with_causes};
 use crate::hash::{PackageHash, Sha256Digest};
-use crate::http::Memo;
-use crate::ops::blocking::on_blocking_pool;
-use crate::package::{SealedShasums, SigningPolicy, h1_of_directory};
+use crate::http::SingleFlightCache;
+use crate::ops::blocking::run_blocking;
+use crate::package::{SigningPolicy, VerifiedChecksums, hash_directory};
 use crate::source::{
-    FilesystemMirrorSource, LayoutUse, PackageLocation, PackageMeta, Proof, ShasumsProof, Source,
-    SourceError,
+    AcceptedLayouts, ExpectedChecksums, FilesystemMirrorSource, PackageLocation, PackageMeta,
+    PackageSource, ReleaseChecksums, SourceError,
 };
-use crate::store::{FlawKind, MirrorError, MirrorStore, ProviderProofs, WithheldVersions};
+use crate::store::{
+    MirrorError, MirrorStore, ProviderVerifier, VerificationIssueKind, YankedVersions,
+};
 use crate::version::Version;
 
 const NO_SIGNATURE: &str =
@@ -33,91 +35,95 @@ const NO_SIGNATURE: &str =
 
 /// Which versions are offered, if they are not hidden.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum OfferedVersions {
+enum VersionFilter {
     /// All of which there are files. One that nothing proves fails when it is needed.
-    Named,
+    All,
     /// Those that clients can install, if the provider has records.
-    Proved,
+    Verified,
 }
 
 #[derive(Debug)]
-pub struct ProvedMirrorSource {
-    found: FilesystemMirrorSource,
-    layouts: LayoutUse,
-    versions: OfferedVersions,
+pub struct VerifiedMirrorSource {
+    inner: FilesystemMirrorSource,
+    layouts: AcceptedLayouts,
+    version_filter: VersionFilter,
     store: MirrorStore,
-    proofs: Memo<ProviderAddr, ProviderProofs>,
+    proofs: SingleFlightCache<ProviderAddr, ProviderVerifier>,
     /// The versions that clients must not see, even if their archives are back.
-    hidden: Memo<ProviderAddr, WithheldVersions>,
+    hidden: SingleFlightCache<ProviderAddr, YankedVersions>,
 }
 
-impl ProvedMirrorSource {
-    pub fn new(store: MirrorStore, layouts: LayoutUse) -> Self {
+impl VerifiedMirrorSource {
+    pub fn new(store: MirrorStore, layouts: AcceptedLayouts) -> Self {
         Self {
-            found: FilesystemMirrorSource::in_tree(Arc::clone(store.tree()), layouts),
+            inner: FilesystemMirrorSource::from_tree(Arc::clone(store.tree()), layouts),
             layouts,
-            versions: OfferedVersions::Named,
+            version_filter: VersionFilter::All,
             store,
-            proofs: Memo::default(),
-            hidden: Memo::default(),
+            proofs: SingleFlightCache::default(),
+            hidden: SingleFlightCache::default(),
         }
     }
 
     /// Offers only versions that clients can install. Others can put files with any name into the mirror.
     #[must_use]
-    pub fn with_proved_versions(self) -> Self {
-        Self { versions: OfferedVersions::Proved, ..self }
+    pub fn with_verified_versions(self) -> Self {
+        Self { version_filter: VersionFilter::Verified, ..self }
     }
 
-    async fn hidden(&self, addr: &ProviderAddr) -> Result<Arc<WithheldVersions>, SourceError> {
+    async fn hidden_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<YankedVersions>, SourceError> {
         let read = || {
             let (store, addr) = (self.store.clone(), addr.clone());
-            on_blocking_pool(move || store.hidden(&addr))
+            run_blocking(move || store.hidden(&addr))
         };
-        let hidden = self.hidden.get_or_ask(addr.clone(), read).await;
-        hidden.map_err(|error| self.unreadable(error))
+        let hidden = self.hidden.get_or_try_init(addr.clone(), read).await;
+        hidden.map_err(|error| self.to_source_error(error))
     }
 
-    async fn proofs(&self, addr: &ProviderAddr) -> Result<Arc<ProviderProofs>, MirrorError> {
+    async fn proofs(&self, addr: &ProviderAddr) -> Result<Arc<ProviderVerifier>, MirrorError> {
         let read = || {
             let (store, addr) = (self.store.clone(), addr.clone());
-            on_blocking_pool(move || store.proofs(&addr))
+            run_blocking(move || store.verifier(&addr))
         };
-        self.proofs.get_or_ask(addr.clone(), read).await
+        self.proofs.get_or_try_init(addr.clone(), read).await
     }
 
-    fn unreadable(&self, error: MirrorError) -> SourceError {
+    fn to_source_error(&self, error: MirrorError) -> SourceError {
         if let MirrorError::Disk(error) = error {
             return error.into();
         }
         let root = self.store.root();
-        DiskError::on("read the notes of", &root)(io::Error::other(with_causes(&error))).into()
+        DiskError::wrap("read the notes of", &root)(io::Error::other(with_causes(&error))).into()
     }
 
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
-        let mut answer = self.found.available_versions(addr).await?;
-        let hidden = self.hidden(addr).await?;
+        let mut available = self.inner.available_versions(addr).await?;
+        let hidden = self.hidden_versions(addr).await?;
         if !hidden.is_empty() {
-            let versions = &mut Arc::make_mut(&mut answer).versions;
+            let versions = &mut Arc::make_mut(&mut available).versions;
             versions.retain(|it| !hidden.contains_key(&it.version));
         }
-        if self.versions == OfferedVersions::Proved {
-            let proofs = self.proofs(addr).await.map_err(|error| self.unreadable(error))?;
+        if self.version_filter == VersionFilter::Verified {
+            let proofs = self.proofs(addr).await.map_err(|error| self.to_source_error(error))?;
             let store = self.store.clone();
-            answer = on_blocking_pool(move || {
-                let is_seen = |it: &OfferedVersion| store.has_proved_version(&it.version, &proofs);
-                if !proofs.records().is_empty() {
-                    Arc::make_mut(&mut answer).versions.retain(is_seen);
+            available = run_blocking(move || {
+                let is_verified =
+                    |it: &AvailableVersion| store.has_verified_version(&it.version, &proofs);
+                if !proofs.catalog().is_empty() {
+                    Arc::make_mut(&mut available).versions.retain(is_verified);
                 }
-                answer
+                available
             })
             .await;
         }
-        Ok(answer)
+        Ok(available)
     }
 
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        if let Some(reason) = self.hidden(&id.addr).await?.get(&id.version) {
+        if let Some(reason) = self.hidden_versions(&id.addr).await?.get(&id.version) {
             let dir = self.store.root();
             let dir = dir.display();
             let error = ExitCode::NotFound
@@ -127,48 +133,50 @@ impl ProvedMirrorSource {
             );
             return Err(SourceError::NotFound(error.hint(hint)));
         }
-        let meta = self.found.package_meta(id).await?;
-        let unproved = |reason: String| SourceError::unproved(id, reason);
+        let meta = self.inner.package_meta(id).await?;
+        let unverified = |reason: String| SourceError::unproved(id, reason);
         let proofs = self.proofs(&id.addr).await.map_err(|error| {
             if let MirrorError::Disk(error) = error {
                 error.into()
             } else {
-                unproved(with_causes(&error))
+                unverified(with_causes(&error))
             }
         })?;
         let (store, layouts) = (self.store.clone(), self.layouts);
-        let proved = on_blocking_pool(move || {
-            let meta = proved(&store, &proofs, meta)?;
+        let verified = run_blocking(move || {
+            let meta = verify_package(&store, &proofs, meta)?;
             match layouts {
-                LayoutUse::Any => Ok(meta),
-                LayoutUse::Archives => with_signature(&store, &proofs, meta),
+                AcceptedLayouts::Any => Ok(meta),
+                AcceptedLayouts::Archives => with_signature(&store, &proofs, meta),
             }
         });
-        proved.await.map_err(unproved)
+        verified.await.map_err(unverified)
     }
 }
 
 /// Accepts the package if the documents beside it prove it, or if this machine has verified it
 /// before. Blocks.
-fn proved(
+fn verify_package(
     store: &MirrorStore,
-    proofs: &ProviderProofs,
+    proofs: &ProviderVerifier,
     meta: PackageMeta,
 ) -> Result<PackageMeta, String> {
-    let digest = match proofs.digest_of(&meta.id) {
+    let digest = match proofs.expected_digest(&meta.id) {
         Ok(None) => return Ok(meta),
         Ok(Some(digest)) => digest,
-        Err(flaw) if flaw.kind == FlawKind::Unsigned => {
-            return proved_before(proofs, meta).ok_or_else(|| flaw.to_string());
+        Err(finding) if finding.kind == VerificationIssueKind::Unsigned => {
+            return verify_by_cache(proofs, meta).ok_or_else(|| finding.to_string());
         }
-        Err(flaw) => return Err(flaw.to_string()),
+        Err(finding) => return Err(finding.to_string()),
     };
     match &meta.location {
         PackageLocation::Directory(dir) if !store.is_unpacked(&meta.id, dir, digest) => {
             Err("its unpacked files do not match a verified archive beside them".to_owned())
         }
         PackageLocation::Directory(_) => Ok(meta),
-        PackageLocation::Archive(_) | PackageLocation::Url(..) => Ok(kept(meta, digest)),
+        PackageLocation::Archive(_) | PackageLocation::Url(..) => {
+            Ok(with_known_digest(meta, digest))
+        }
     }
 }
 
@@ -177,35 +185,35 @@ fn proved(
 /// Blocks.
 fn with_signature(
     store: &MirrorStore,
-    proofs: &ProviderProofs,
+    proofs: &ProviderVerifier,
     meta: PackageMeta,
 ) -> Result<PackageMeta, String> {
     let release = proofs.signed_release(&meta.id);
-    let (Some(release), Some(announced)) = (release, meta.announced()) else {
+    let (Some(release), Some(announced)) = (release, meta.announced_digest()) else {
         return if proofs.is_signed() { Err(NO_SIGNATURE.to_owned()) } else { Ok(meta) };
     };
     let signing_keys = release.signing_keys.to_vec();
     let (policy, now) = (SigningPolicy::Required, SystemTime::now());
     let (document, signature) = (release.shasums.clone(), release.signature.clone());
-    let sealed = SealedShasums::verify(document, &signature, &signing_keys, policy, now);
-    let sealed = sealed.map_err(|error| error.to_string())?;
-    let shasums = ShasumsProof {
+    let checksums = VerifiedChecksums::verify(document, &signature, &signing_keys, policy, now);
+    let checksums = checksums.map_err(|error| error.to_string())?;
+    let shasums = ReleaseChecksums {
         url: release.shasums_url.clone(),
         signature_url: release.signature_url.clone(),
-        shasums: Shasums::parse(sealed.document()),
-        sealed,
+        parsed: Shasums::parse(checksums.document()),
+        verified: checksums,
         signature,
         signing_keys,
     };
     // Another platform's record may be the only one that is left.
-    let own = proofs.record_of(&meta.id);
-    let of_version = proofs.records_of(&meta.id.version).first().map(|it| &it.record);
-    let protocols = own.or(of_version).map(|it| it.protocols.clone());
-    let filename = own.map_or_else(|| meta.id.archive_name(), |it| it.filename.clone());
-    let listed = shasums.shasums.digest_for(&meta.id, &filename, store.rules().names);
+    let platform_record = proofs.package_entry(&meta.id);
+    let version_record = proofs.version_entries(&meta.id.version).first().map(|it| &it.record);
+    let protocols = platform_record.or(version_record).map(|it| it.protocols.clone());
+    let filename = platform_record.map_or_else(|| meta.id.archive_name(), |it| it.filename.clone());
+    let listed = shasums.parsed.digest_for(&meta.id, &filename, store.trust_policy().names);
     Ok(PackageMeta {
         protocols: protocols.unwrap_or_default(),
-        proof: Proof::Registry {
+        checksums: ExpectedChecksums::Registry {
             listed: Box::new(listed),
             filename,
             announced,
@@ -216,34 +224,36 @@ fn with_signature(
     })
 }
 
-fn proved_before(proofs: &ProviderProofs, meta: PackageMeta) -> Option<PackageMeta> {
+fn verify_by_cache(proofs: &ProviderVerifier, meta: PackageMeta) -> Option<PackageMeta> {
     match &meta.location {
         PackageLocation::Directory(dir) => {
-            let h1 = h1_of_directory(dir).ok()?;
-            proofs.has_proved(&meta.id, &h1).then_some(meta)
+            let h1 = hash_directory(dir).ok()?;
+            proofs.was_verified_locally(&meta.id, &h1).then_some(meta)
         }
         PackageLocation::Archive(file) => {
-            let digest = disk::sha256(&file.fetch().ok()?).ok()?;
-            let is_proved = proofs.has_proved(&meta.id, &PackageHash::zh(digest));
-            is_proved.then(|| kept(meta, digest))
+            let digest = disk::sha256_file(&file.fetch().ok()?).ok()?;
+            let is_verified = proofs.was_verified_locally(&meta.id, &PackageHash::zh(digest));
+            is_verified.then(|| with_known_digest(meta, digest))
         }
         PackageLocation::Url(..) => None,
     }
 }
 
-fn kept(meta: PackageMeta, digest: Sha256Digest) -> PackageMeta {
+fn with_known_digest(meta: PackageMeta, digest: Sha256Digest) -> PackageMeta {
     let hash = PackageHash::zh(digest);
-    let proof = match meta.proof {
+    let proof = match meta.checksums {
         // `tofu` takes packages of an OCI registry only if the lock file has this hash.
-        Proof::Mirror { trust, .. } => {
-            Proof::Mirror { hashes: vec![hash], digest: Some(digest), trust }
+        ExpectedChecksums::Mirror { trust, .. } => {
+            ExpectedChecksums::Mirror { hashes: vec![hash], digest: Some(digest), trust }
         }
-        Proof::Registry { .. } | Proof::Kept(_) | Proof::Nothing => Proof::Kept([hash]),
+        ExpectedChecksums::Registry { .. }
+        | ExpectedChecksums::Recorded(_)
+        | ExpectedChecksums::Nothing => ExpectedChecksums::Recorded([hash]),
     };
-    PackageMeta { proof, ..meta }
+    PackageMeta { checksums: proof, ..meta }
 }
 
-impl Source for ProvedMirrorSource {
+impl PackageSource for VerifiedMirrorSource {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
@@ -258,27 +268,32 @@ impl Source for ProvedMirrorSource {
         self.meta(id).boxed()
     }
 
-    fn meta_at_hand<'a>(&'a self, id: &'a PackageId) -> BoxFuture<'a, Option<PackageMeta>> {
+    fn local_package_meta<'a>(&'a self, id: &'a PackageId) -> BoxFuture<'a, Option<PackageMeta>> {
         async { self.meta(id).await.ok() }.boxed()
     }
 
-    fn denial<'a>(
+    fn denial_reason<'a>(
         &'a self,
         addr: &'a ProviderAddr,
         version: &'a Version,
-    ) -> BoxFuture<'a, Result<Option<Box<RefusedRelease>>, SourceError>> {
+    ) -> BoxFuture<'a, Result<Option<Box<BlockedRelease>>, SourceError>> {
         async move {
-            let hidden = self.hidden(addr).await?;
-            let Some(Withheld::Denied { reason }) = hidden.get(version).cloned() else {
+            let hidden = self.hidden_versions(addr).await?;
+            let Some(Yanked::Denied { reason }) = hidden.get(version).cloned() else {
                 return Ok(None);
             };
             let file = format!("in `{}`", self.store.root().display());
-            Ok(Some(RefusedRelease::new(addr, version, Refusal::Denied { reason, file })))
+            Ok(Some(BlockedRelease::new(addr, version, BlockReason::Denied { reason, file })))
         }
         .boxed()
     }
 
-    fn could_prove(&self, id: &PackageId, verdict: &Verdict, voucher: &Voucher) -> bool {
-        self.found.could_prove(id, verdict, voucher)
+    fn accepts_cached_verdict(
+        &self,
+        id: &PackageId,
+        verdict: &Verdict,
+        trust_source: &TrustSource,
+    ) -> bool {
+        self.inner.accepts_cached_verdict(id, verdict, trust_source)
     }
 }

@@ -7,9 +7,9 @@ use parking_lot::Mutex;
 
 use crate::address::ProviderAddr;
 use crate::disk;
-use crate::document::{KnownSigners, Voucher};
+use crate::document::{KnownSigners, TrustSource};
 use crate::failure::Diagnostic;
-use crate::store::SignerFile;
+use crate::store::KnownSignersFile;
 
 /// The signers of the packages that a run has installed or locked. Clones share them.
 #[derive(Debug, Clone, Default)]
@@ -17,47 +17,50 @@ pub struct SeenSigners(Arc<Mutex<KnownSigners>>);
 
 impl SeenSigners {
     /// Records the signer of a verified package.
-    pub(in crate::ops) fn note(&self, addr: &ProviderAddr, voucher: &Voucher) {
-        if let Voucher::Key(signer) = voucher {
+    pub(in crate::ops) fn record(&self, addr: &ProviderAddr, trust_source: &TrustSource) {
+        if let TrustSource::Key(signer) = trust_source {
             let keys = [signer.fingerprint.clone()];
-            self.seen().add(addr, keys, &today());
+            self.lock().add(addr, keys, &today());
         }
     }
 
     /// Saves these signers and the `revoked` keys in `file`. Only the first signers of a provider
     /// are trusted, because the tools accept every key that a registry lists, and `mirror` does
     /// not.
-    pub async fn remember(
+    pub async fn save(
         &self,
-        file: &SignerFile,
+        file: &KnownSignersFile,
         revoked: impl IntoIterator<Item = String>,
     ) -> Result<(), Diagnostic> {
-        let mut new = self.seen().clone();
+        let mut new = self.lock().clone();
         new.revoke(revoked, &today());
-        add_first(file, new).await
+        add_for_new_providers(file, new).await
     }
 
-    fn seen(&self) -> parking_lot::MutexGuard<'_, KnownSigners> {
+    fn lock(&self) -> parking_lot::MutexGuard<'_, KnownSigners> {
         self.0.lock()
     }
 }
 
 /// Like [`add`], but only for providers that the file does not have yet.
-pub(in crate::ops) async fn add_first(
-    file: &SignerFile,
+pub(in crate::ops) async fn add_for_new_providers(
+    file: &KnownSignersFile,
     mut new: KnownSigners,
 ) -> Result<(), Diagnostic> {
-    new.forget_known(&file.read()?);
-    add(file, &new).await
+    new.remove_providers_in(&file.read()?);
+    add_signers(file, &new).await
 }
 
 /// Adds signers to a file, and waits while another process writes to it.
-pub(in crate::ops) async fn add(file: &SignerFile, new: &KnownSigners) -> Result<(), Diagnostic> {
-    let ask = || {
+pub(in crate::ops) async fn add_signers(
+    file: &KnownSignersFile,
+    new: &KnownSigners,
+) -> Result<(), Diagnostic> {
+    let try_add = || {
         let (file, new) = (file.clone(), new.clone());
         move || file.try_add(&new)
     };
-    disk::when_free(ask, || {}).await
+    disk::poll_until_ready(try_add, || {}).await
 }
 
 /// For example `17 Dec 2026`.

@@ -1,48 +1,48 @@
 //! Selects versions among those that a source has (facts/providers 11.9).
 
 use crate::address::ProviderAddr;
-use crate::document::{AvailableVersions, RefusedRelease};
+use crate::document::{AvailableVersions, BlockedRelease};
 use crate::failure::{Diagnostic, ExitCode, hint};
-use crate::source::{ReleasePolicy, Source, SourceError};
-use crate::version::{Latest, MajorMinor, Prereleases, Version, VersionConstraints};
+use crate::source::{PackageSource, ReleasePolicy, SourceError};
+use crate::version::{LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints};
 
 /// Which of the matching versions to take.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Choice {
-    Newest(Latest),
+pub enum VersionChoice {
+    Newest(LatestVersions),
     /// This version, whatever else is available.
     Exactly(Version),
 }
 
 /// The versions of a provider that a source has.
-pub(in crate::ops) struct Candidates<'a> {
-    pub(in crate::ops) source: &'a dyn Source,
+pub(in crate::ops) struct VersionCandidates<'a> {
+    pub(in crate::ops) source: &'a dyn PackageSource,
     pub(in crate::ops) policy: &'a ReleasePolicy,
     pub(in crate::ops) addr: &'a ProviderAddr,
-    pub(in crate::ops) answer: &'a AvailableVersions,
+    pub(in crate::ops) available: &'a AvailableVersions,
     /// The version that a lock file has. It may have any age.
     pub(in crate::ops) locked: Option<&'a Version>,
 }
 
 /// The chosen versions, newest first.
 #[derive(Debug)]
-pub(in crate::ops) struct Chosen<V> {
+pub(in crate::ops) struct VersionSelection<V> {
     versions: Vec<V>,
     /// Newer releases that the rules do not allow, newest first.
-    refused: Vec<RefusedRelease>,
+    rejected: Vec<BlockedRelease>,
 }
 
 /// Why no version can be chosen.
 #[derive(Debug)]
 pub(in crate::ops) enum ChoiceError {
     /// The rules do not allow the versions that match.
-    Refused(Box<RefusedRelease>),
+    Refused(Box<BlockedRelease>),
     Other(Diagnostic),
 }
 
-impl From<Box<RefusedRelease>> for ChoiceError {
-    fn from(refused: Box<RefusedRelease>) -> Self {
-        Self::Refused(refused)
+impl From<Box<BlockedRelease>> for ChoiceError {
+    fn from(rejected: Box<BlockedRelease>) -> Self {
+        Self::Refused(rejected)
     }
 }
 
@@ -55,119 +55,119 @@ impl From<Diagnostic> for ChoiceError {
 impl From<ChoiceError> for Diagnostic {
     fn from(error: ChoiceError) -> Self {
         match error {
-            ChoiceError::Refused(refused) => refused.into(),
+            ChoiceError::Refused(rejected) => rejected.into(),
             ChoiceError::Other(error) => error,
         }
     }
 }
 
 /// How many releases may be refused before one is chosen.
-const MOST_REFUSED: usize = 1000;
+const MAX_REJECTED: usize = 1000;
 
 /// How many of them may be too new. A registry has to be asked for the date of each.
-const MOST_HELD_BACK: usize = 100;
+const MAX_HELD_BACK: usize = 100;
 
 /// Chooses among `candidates`, which are sorted from newest to oldest. `refusal` says why the rules
 /// do not allow a release. It is only called as long as more versions are needed, because it may
 /// have to ask for a date.
-pub(in crate::ops) async fn choose_latest<'v, V, E>(
+pub(in crate::ops) async fn select_latest<'v, V, E>(
     candidates: impl IntoIterator<Item = &'v V>,
-    latest: Latest,
-    refusal: impl AsyncFn(&'v V) -> Result<Option<Box<RefusedRelease>>, E>,
-) -> Result<Chosen<V>, E>
+    latest: LatestVersions,
+    check_release: impl AsyncFn(&'v V) -> Result<Option<Box<BlockedRelease>>, E>,
+) -> Result<VersionSelection<V>, E>
 where
     V: Clone + 'v,
     MajorMinor: From<&'v V>,
 {
     let mut quota = latest.quota();
-    let mut chosen = Chosen { versions: Vec::new(), refused: Vec::new() };
+    let mut selection = VersionSelection { versions: Vec::new(), rejected: Vec::new() };
     let mut held_back = 0;
     for version in candidates {
-        if !quota.admits(version) {
+        if !quota.has_room_for(version) {
             continue;
         }
-        match refusal(version).await? {
+        match check_release(version).await? {
             None => {
-                quota.take(version);
-                chosen.versions.push(version.clone());
+                quota.try_take(version);
+                selection.versions.push(version.clone());
             }
-            Some(refused) => {
-                held_back += usize::from(!refused.is_denied());
-                if chosen.versions.is_empty() {
-                    chosen.refused.push(*refused);
+            Some(rejected) => {
+                held_back += usize::from(!rejected.is_denied());
+                if selection.versions.is_empty() {
+                    selection.rejected.push(*rejected);
                 }
             }
         }
-        let has_enough = quota.is_full() || chosen.refused.len() >= MOST_REFUSED;
-        if has_enough || held_back >= MOST_HELD_BACK {
+        let has_enough = quota.is_full() || selection.rejected.len() >= MAX_REJECTED;
+        if has_enough || held_back >= MAX_HELD_BACK {
             break;
         }
     }
-    Ok(chosen)
+    Ok(selection)
 }
 
-impl<V> Chosen<V> {
+impl<V> VersionSelection<V> {
     pub(in crate::ops) fn newest(&self) -> Option<&V> {
         self.versions.first()
     }
 
     /// The newest release that is held back because of its date.
-    pub(in crate::ops) fn held_back(&self) -> Option<&RefusedRelease> {
-        self.refused.iter().find(|it| !it.is_denied())
+    pub(in crate::ops) fn held_back(&self) -> Option<&BlockedRelease> {
+        self.rejected.iter().find(|it| !it.is_denied())
     }
 
     /// The versions, which may be none. Warns of newer releases that are refused, and fails if that
     /// leaves nothing.
-    pub(in crate::ops) fn accepted(self) -> Result<Vec<V>, Box<RefusedRelease>> {
-        let (denied, mut held): (Vec<_>, Vec<_>) =
-            self.refused.into_iter().partition(RefusedRelease::is_denied);
+    pub(in crate::ops) fn into_versions(self) -> Result<Vec<V>, Box<BlockedRelease>> {
+        let (denied, mut held_back): (Vec<_>, Vec<_>) =
+            self.rejected.into_iter().partition(BlockedRelease::is_denied);
         if self.versions.is_empty() {
             // The oldest is usually the first that may be used.
-            let refused = held.pop().or(denied.into_iter().next());
-            return refused.map_or(Ok(self.versions), |refused| Err(Box::new(refused)));
+            let rejected = held_back.pop().or(denied.into_iter().next());
+            return rejected.map_or(Ok(self.versions), |rejected| Err(Box::new(rejected)));
         }
-        for newest in [denied.first(), held.first()].into_iter().flatten() {
+        for newest in [denied.first(), held_back.first()].into_iter().flatten() {
             tracing::warn!("{newest}");
         }
         Ok(self.versions)
     }
 }
 
-impl<'a> Candidates<'a> {
+impl<'a> VersionCandidates<'a> {
     /// What `source` has, with its rules.
-    pub(in crate::ops) fn of(
-        source: &'a dyn Source,
+    pub(in crate::ops) fn new(
+        source: &'a dyn PackageSource,
         addr: &'a ProviderAddr,
-        answer: &'a AvailableVersions,
+        available: &'a AvailableVersions,
         locked: Option<&'a Version>,
     ) -> Self {
-        Self { source, policy: source.policy(), addr, answer, locked }
+        Self { source, policy: source.policy(), addr, available, locked }
     }
 
     /// The newest of the matching versions that the rules allow.
-    pub(in crate::ops) async fn latest(
+    pub(in crate::ops) async fn select_latest(
         &self,
         constraints: &VersionConstraints,
-        latest: Latest,
+        latest: LatestVersions,
         prereleases: Prereleases,
-    ) -> Result<Chosen<Version>, Diagnostic> {
-        let newest_first = self.answer.versions.iter().rev().map(|offer| &offer.version);
+    ) -> Result<VersionSelection<Version>, Diagnostic> {
+        let newest_first = self.available.versions.iter().rev().map(|entry| &entry.version);
         let matching = constraints.matching(newest_first, prereleases);
-        choose_latest(matching, latest, async |version| self.refusal(version).await).await
+        select_latest(matching, latest, async |version| self.check_release(version).await).await
     }
 
     /// The versions that match `choice`, newest first. Fails if no version matches.
-    pub(in crate::ops) async fn choose(
+    pub(in crate::ops) async fn select(
         &self,
         constraints: &VersionConstraints,
-        choice: &Choice,
+        choice: &VersionChoice,
         prereleases: Prereleases,
     ) -> Result<Vec<Version>, ChoiceError> {
         let latest = match choice {
-            Choice::Newest(latest) => *latest,
-            Choice::Exactly(version) => {
+            VersionChoice::Newest(latest) => *latest,
+            VersionChoice::Exactly(version) => {
                 self.policy.rules.check_provider(self.addr, version)?;
-                let denial = self.source.denial(self.addr, version).await;
+                let denial = self.source.denial_reason(self.addr, version).await;
 
                 return match denial.map_err(|error| versions_error(self.addr, error))? {
                     Some(denied) => Err(denied.into()),
@@ -175,30 +175,34 @@ impl<'a> Candidates<'a> {
                 };
             }
         };
-        let versions = self.latest(constraints, latest, prereleases).await?.accepted()?;
+        let versions =
+            self.select_latest(constraints, latest, prereleases).await?.into_versions()?;
         if versions.is_empty() {
-            return Err(no_matching_version(self.addr, constraints, self.answer).into());
+            return Err(no_matching_version(self.addr, constraints, self.available).into());
         }
         Ok(versions)
     }
 
     /// The newest version that constraints and rules allow, by the tools' rule for prereleases.
-    pub(in crate::ops) async fn newest(
+    pub(in crate::ops) async fn select_newest(
         &self,
         constraints: &VersionConstraints,
     ) -> Result<Version, Diagnostic> {
-        let choice = Choice::Newest(Latest::ONE);
-        let mut chosen = self.choose(constraints, &choice, Prereleases::ExactOnly).await?;
-        Ok(chosen.remove(0))
+        let choice = VersionChoice::Newest(LatestVersions::ONE);
+        let mut selection = self.select(constraints, &choice, Prereleases::ExactOnly).await?;
+        Ok(selection.remove(0))
     }
 
     /// Why the rules do not allow a version.
-    async fn refusal(&self, version: &Version) -> Result<Option<Box<RefusedRelease>>, Diagnostic> {
+    async fn check_release(
+        &self,
+        version: &Version,
+    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
         let (addr, rules) = (self.addr, &self.policy.rules);
         if let Err(denied) = rules.check_provider(addr, version) {
             return Ok(Some(denied));
         }
-        let limit = rules.age_of_provider(addr, version);
+        let limit = rules.provider_age_limit(addr, version);
         let Some(limit) = limit.filter(|_| self.locked != Some(version)) else {
             return Ok(None);
         };
@@ -207,7 +211,7 @@ impl<'a> Candidates<'a> {
             without_date(error)
                 .context(format!("cannot find out when `{addr}` {version} was released"))
         })?;
-        Ok(self.policy.refusal_of_provider(addr, version, limit, released))
+        Ok(self.policy.check_provider_age(addr, version, limit, released))
     }
 }
 
@@ -228,21 +232,21 @@ pub(in crate::ops) fn without_date(error: impl Into<Diagnostic>) -> Diagnostic {
 pub(in crate::ops) fn no_matching_version(
     addr: &ProviderAddr,
     constraints: &VersionConstraints,
-    answer: &AvailableVersions,
+    available: &AvailableVersions,
 ) -> Diagnostic {
     let error = |message: String| ExitCode::NotFound.error(message);
-    if answer.versions.iter().any(|offer| constraints.refuses_as_zero(&offer.version)) {
+    if available.versions.iter().any(|entry| constraints.rejects_only_as_zero(&entry.version)) {
         let message = format!(
             "only version 0.0.0 of `{addr}` matches, which `terraform` and `tofu` never select"
         );
         return error(message).hint("give the package another version, e.g. 0.0.1");
     }
-    let stable = answer.versions.iter().rfind(|offer| !offer.version.is_prerelease());
-    let Some(newest) = stable.or(answer.versions.last()).map(|offer| &offer.version) else {
+    let stable = available.versions.iter().rfind(|entry| !entry.version.is_prerelease());
+    let Some(newest) = stable.or(available.versions.last()).map(|entry| &entry.version) else {
         return error(format!("`{addr}` has no versions"));
     };
-    if !answer.hidden_by.is_empty() {
-        let dirs = answer.hidden_by.join(" or ");
+    if !available.shadowed_by.is_empty() {
+        let dirs = available.shadowed_by.join(" or ");
         let hint = "the registry is not asked for providers in an implied local mirror; delete this one there to use the registry";
         return error(format!("no version of `{addr}` in {dirs} matches `{constraints}`"))
             .hint(hint);
@@ -253,8 +257,8 @@ pub(in crate::ops) fn no_matching_version(
         format!("no version of `{addr}` matches `{constraints}`")
     };
     let list = hint!("run ", ["versions", addr], " to list all versions");
-    let offered = answer.versions.iter().map(|offer| &offer.version);
-    let prerelease = constraints.matching(offered, Prereleases::Included).next();
+    let all_versions = available.versions.iter().map(|entry| &entry.version);
+    let prerelease = constraints.matching(all_versions, Prereleases::Included).next();
     let exact = "a prerelease is only selected by its exact version, e.g. `@1.0.0-beta1`";
     error(message)
         .hint(hint!("the newest version is {newest}").and(list))
@@ -270,66 +274,69 @@ mod tests {
     use jiff::Timestamp;
 
     use super::*;
-    use crate::document::Refusal;
+    use crate::document::BlockReason;
     use crate::source::OfflineSource;
 
-    fn answer(versions: &[&str]) -> AvailableVersions {
+    fn available_versions(versions: &[&str]) -> AvailableVersions {
         let entries: Vec<String> =
             versions.iter().map(|v| format!(r#"{{"version":"{v}"}}"#)).collect();
         AvailableVersions::parse(format!(r#"{{"versions":[{}]}}"#, entries.join(",")).as_bytes())
             .unwrap()
     }
 
-    fn chosen(constraints: &str, choice: &Choice, prereleases: Prereleases) -> Vec<String> {
+    fn select(constraints: &str, choice: &VersionChoice, prereleases: Prereleases) -> Vec<String> {
         let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
-        let answer = answer(&["1.0.0", "1.2.0", "2.0.0-rc1", "1.1.0"]);
-        let source = OfflineSource::of_network_mirror();
-        let candidates = Candidates::of(&source, &addr, &answer, None);
+        let available = available_versions(&["1.0.0", "1.2.0", "2.0.0-rc1", "1.1.0"]);
+        let source = OfflineSource::for_network_mirror();
+        let candidates = VersionCandidates::new(&source, &addr, &available, None);
         let constraints = constraints.parse().unwrap();
-        let chosen = candidates.choose(&constraints, choice, prereleases).now_or_never().unwrap();
-        let chosen = chosen.map_err(Diagnostic::from);
-        chosen
+        let selection =
+            candidates.select(&constraints, choice, prereleases).now_or_never().unwrap();
+        let selection = selection.map_err(Diagnostic::from);
+        selection
             .map(|versions| versions.iter().map(ToString::to_string).collect())
             .unwrap_or_default()
     }
 
     #[test]
     fn newest_all_and_exact_choices() {
-        let newest = |count| Choice::Newest(Latest::of(NonZeroUsize::new(count).unwrap()));
-        let all = Choice::Newest(Latest::ALL);
-        assert_eq!(chosen("", &newest(1), Prereleases::ExactOnly), ["1.2.0"]);
-        assert_eq!(chosen("< 1.2", &newest(2), Prereleases::ExactOnly), ["1.1.0", "1.0.0"]);
-        assert_eq!(chosen("", &newest(1), Prereleases::Included), ["2.0.0-rc1"]);
-        assert_eq!(chosen("", &all, Prereleases::ExactOnly), ["1.2.0", "1.1.0", "1.0.0"]);
-        assert_eq!(chosen("> 2", &all, Prereleases::ExactOnly), [""; 0]);
-        let exact = Choice::Exactly("9.0.0".parse().unwrap());
-        assert_eq!(chosen("", &exact, Prereleases::ExactOnly), ["9.0.0"]);
+        let newest =
+            |count| VersionChoice::Newest(LatestVersions::new(NonZeroUsize::new(count).unwrap()));
+        let all = VersionChoice::Newest(LatestVersions::ALL);
+        assert_eq!(select("", &newest(1), Prereleases::ExactOnly), ["1.2.0"]);
+        assert_eq!(select("< 1.2", &newest(2), Prereleases::ExactOnly), ["1.1.0", "1.0.0"]);
+        assert_eq!(select("", &newest(1), Prereleases::Included), ["2.0.0-rc1"]);
+        assert_eq!(select("", &all, Prereleases::ExactOnly), ["1.2.0", "1.1.0", "1.0.0"]);
+        assert_eq!(select("> 2", &all, Prereleases::ExactOnly), [""; 0]);
+        let exact = VersionChoice::Exactly("9.0.0".parse().unwrap());
+        assert_eq!(select("", &exact, Prereleases::ExactOnly), ["9.0.0"]);
     }
 
     #[test]
-    fn choice_ends_after_enough_versions_or_far_too_many_refusals() {
-        let offered: Vec<Version> = (0..5000).map(|minor| Version::new(1, minor, 0)).collect();
-        let denied = Refusal::Denied { reason: None, file: String::new() };
+    fn selection_stops_at_quota_or_rejection_limit() {
+        let all_versions: Vec<Version> = (0..5000).map(|minor| Version::new(1, minor, 0)).collect();
+        let denied = BlockReason::Denied { reason: None, file: String::new() };
         let day = Timestamp::UNIX_EPOCH;
-        let after = Refusal::After { released: day, not_after: day };
-        for (refusal, refused, looked_at) in [
+        let after = BlockReason::AfterCutoff { released: day, not_after: day };
+        for (refusal, rejected, expected_checks) in [
             (&denied, 0, 1),
             (&denied, 10, 11),
-            (&denied, 5000, MOST_REFUSED),
+            (&denied, 5000, MAX_REJECTED),
             (&after, 10, 11),
-            (&after, 5000, MOST_HELD_BACK),
+            (&after, 5000, MAX_HELD_BACK),
         ] {
-            let (seen, asked) = (Cell::new(0), Cell::new(0));
-            let newest_first = offered.iter().rev().inspect(|_| seen.set(seen.get() + 1));
+            let (seen, checked) = (Cell::new(0), Cell::new(0));
+            let newest_first = all_versions.iter().rev().inspect(|_| seen.set(seen.get() + 1));
             let refusal = async |version: &Version| {
-                asked.set(asked.get() + 1);
-                let refusal = || RefusedRelease::new(&"net", version, refusal.clone());
-                Ok::<_, Diagnostic>((asked.get() <= refused).then(refusal))
+                checked.set(checked.get() + 1);
+                let refusal = || BlockedRelease::new(&"net", version, refusal.clone());
+                Ok::<_, Diagnostic>((checked.get() <= rejected).then(refusal))
             };
-            let chosen = choose_latest(newest_first, Latest::ONE, refusal).now_or_never();
-            let chosen = chosen.unwrap().unwrap();
-            assert_eq!(chosen.newest().is_some(), refused < 5000);
-            assert_eq!((seen.get(), asked.get()), (looked_at, looked_at));
+            let selection =
+                select_latest(newest_first, LatestVersions::ONE, refusal).now_or_never();
+            let selection = selection.unwrap().unwrap();
+            assert_eq!(selection.newest().is_some(), rejected < 5000);
+            assert_eq!((seen.get(), checked.get()), (expected_checks, expected_checks));
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The results for the modules of a root module.
 
-use crate::config::OpenCall;
+use crate::config::UnresolvedCall;
 use crate::failure::Diagnostic;
 use crate::ops::Action;
 use crate::version::ModuleVersion;
@@ -37,8 +37,8 @@ impl ModuleOutcome {
         }
     }
 
-    pub(in crate::ops) fn of_call(
-        call: &OpenCall,
+    pub(in crate::ops) fn for_call(
+        call: &UnresolvedCall,
         version: Option<&ModuleVersion>,
         action: Action,
     ) -> Self {

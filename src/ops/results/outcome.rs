@@ -77,12 +77,7 @@ pub struct PackageOutcome {
 }
 
 impl PackageOutcome {
-    pub fn done(
-        id: PackageId,
-        action: Action,
-        verdict: Option<Verdict>,
-        size: Option<u64>,
-    ) -> Self {
+    pub fn new(id: PackageId, action: Action, verdict: Option<Verdict>, size: Option<u64>) -> Self {
         Self {
             id,
             action,
@@ -98,12 +93,12 @@ impl PackageOutcome {
     /// The outcome with the error "cannot `verb` `id`".
     pub fn failed(verb: &'static str, id: PackageId, failure: impl Into<Diagnostic>) -> Self {
         let error = package_error(verb, &id, failure);
-        Self::failed_by(id, error)
+        Self::from_error(id, error)
     }
 
-    pub(in crate::ops) fn failed_by(id: PackageId, error: Diagnostic) -> Self {
+    pub(in crate::ops) fn from_error(id: PackageId, error: Diagnostic) -> Self {
         let is_refused = error.exit_code() == ExitCode::Verification;
-        Self { error: Some(error), is_refused, ..Self::done(id, Action::Failed, None, None) }
+        Self { error: Some(error), is_refused, ..Self::new(id, Action::Failed, None, None) }
     }
 }
 
@@ -125,16 +120,16 @@ pub struct Summary {
     /// Failures that concern no single package, such as an address without a matching version.
     pub failures: Vec<Diagnostic>,
     /// The names of the lock files that were written.
-    pub written: Vec<&'static str>,
+    pub written_lock_files: Vec<&'static str>,
 }
 
 impl Summary {
     /// Lists the packages of cache entries that were all treated the same.
-    pub fn of_cached(contents: &CacheContents, action: Action) -> Self {
-        let packages = contents.archives.iter().flat_map(|facts| {
-            let packages = facts.packages.iter().cloned();
+    pub fn from_cache_contents(contents: &CacheContents, action: Action) -> Self {
+        let packages = contents.archives.iter().flat_map(|archive| {
+            let packages = archive.packages.iter().cloned();
             packages.map(move |(id, verdict)| {
-                PackageOutcome::done(id, action, Some(verdict), Some(facts.archive_bytes))
+                PackageOutcome::new(id, action, Some(verdict), Some(archive.archive_bytes))
             })
         });
         let modules = contents.modules.iter();
@@ -147,27 +142,27 @@ impl Summary {
 
     /// Adds the results for another tool. Packages and modules that both tools need appear only
     /// once.
-    pub fn absorb(&mut self, other: Self) {
-        let known: BTreeSet<_> = self.packages.iter().map(|it| it.id.clone()).collect();
+    pub fn merge(&mut self, other: Self) {
+        let seen: BTreeSet<_> = self.packages.iter().map(|it| it.id.clone()).collect();
         let packages = other.packages.into_iter();
-        self.packages.extend(packages.filter(|it| !known.contains(&it.id)));
+        self.packages.extend(packages.filter(|it| !seen.contains(&it.id)));
         self.sort();
         let name = |it: &ModuleOutcome| (it.key.clone(), it.source.clone(), it.version.clone());
-        let known: BTreeSet<_> = self.modules.iter().map(name).collect();
+        let seen: BTreeSet<_> = self.modules.iter().map(name).collect();
         let modules = other.modules.into_iter();
-        self.modules.extend(modules.filter(|it| !known.contains(&name(it))));
+        self.modules.extend(modules.filter(|it| !seen.contains(&name(it))));
         self.failures.extend(other.failures);
-        self.written.extend(other.written);
+        self.written_lock_files.extend(other.written_lock_files);
     }
 
     /// Errors for the versions that were skipped for every platform.
-    pub fn absent_versions(&self) -> Vec<Diagnostic> {
+    pub fn skipped_version_errors(&self) -> Vec<Diagnostic> {
         let version = |it: &PackageOutcome| (it.id.addr.clone(), it.id.version.clone());
         let (skipped, rest): (Vec<_>, Vec<_>) =
             self.packages.iter().partition(|it| it.action == Action::Skipped);
-        let there: BTreeSet<_> = rest.into_iter().map(version).collect();
+        let present: BTreeSet<_> = rest.into_iter().map(version).collect();
         let skipped: BTreeSet<_> = skipped.into_iter().map(version).collect();
-        let absent = skipped.difference(&there).cloned();
+        let absent = skipped.difference(&present).cloned();
         // Without `--platform`, a mirror gets only the platforms that it has.
         let error = |(addr, version)| {
             let message =

@@ -5,30 +5,30 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::address::ProviderAddr;
 use crate::document::{PackageId, Verdict};
 use crate::failure::{Diagnostic, ExitCode, Hint, Scope, hint};
-use crate::ops::{Action, Finding, FindingKind, PackageOutcome, Remedy, Summary};
+use crate::ops::{Action, Finding, FindingKind, Fixability, PackageOutcome, Summary};
 use crate::version::Version;
 
 #[derive(Debug, Default)]
-pub struct Verification {
+pub struct VerifyReport {
     /// The checked packages, each verified or failed, and errors that prevented a check.
     pub summary: Summary,
     /// All problems, sorted by address, version, platform and kind.
     pub findings: Vec<Finding>,
     /// Whether `--fix` was tried or can be tried.
     pub fix_state: FixState,
-    pub authority: Authority,
+    pub verified_against: VerifiedAgainst,
     /// Whether it covers all root modules of `--recursive`, so that hints are about all of them.
     pub is_recursive: bool,
 }
 
 /// What packages were compared with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Authority {
+pub enum VerifiedAgainst {
     /// A lock file, whatever the signatures say.
     #[default]
     LockFile,
     /// What the publishers have signed, as far as it is available.
-    Evidence,
+    Signatures,
 }
 
 /// Whether hints suggest `--fix`.
@@ -36,51 +36,53 @@ pub enum Authority {
 pub enum FixState {
     /// It can be tried.
     #[default]
-    Untried,
+    Available,
     /// It was tried, or cannot be used.
-    Over,
+    Unavailable,
 }
 
-impl Verification {
+impl VerifyReport {
     /// Combines the checked packages with their problems. A package with a problem counts as
     /// failed.
-    pub(in crate::ops) fn of(
-        looked_at: BTreeMap<PackageId, Known>,
+    pub(in crate::ops) fn new(
+        checked: BTreeMap<PackageId, CheckedDetails>,
         findings: Vec<Finding>,
         failures: Vec<Diagnostic>,
     ) -> Self {
-        let looked_at = looked_at.into_iter().map(|(id, known)| LookedAt { id, root: None, known });
-        Self::of_roots(looked_at, findings, failures)
+        let checked =
+            checked.into_iter().map(|(id, details)| CheckedPackage { id, root: None, details });
+        Self::for_roots(checked, findings, failures)
     }
 
-    /// Like [`Self::of`], but each root module has its own packages.
-    pub(in crate::ops) fn of_roots(
-        looked_at: impl IntoIterator<Item = LookedAt>,
+    /// Like [`Self::new`], but each root module has its own packages.
+    pub(in crate::ops) fn for_roots(
+        checked: impl IntoIterator<Item = CheckedPackage>,
         mut findings: Vec<Finding>,
         failures: Vec<Diagnostic>,
     ) -> Self {
-        findings.sort_by(|a, b| order(a).cmp(&order(b)));
+        findings.sort_by(|a, b| sort_key(a).cmp(&sort_key(b)));
         findings.dedup();
-        let by_package = ByPackage::of(&findings);
-        let outcome = |LookedAt { id, root, known }: LookedAt| {
-            let is_here = |finding: &&Finding| root.is_none() || finding.lock == root;
-            let about = by_package.about(&id);
-            let of_package = || about.iter().copied().filter(is_here);
-            let action = match of_package().next() {
+        let by_package = FindingsByPackage::new(&findings);
+        let outcome = |CheckedPackage { id, root, details }: CheckedPackage| {
+            let is_in_root = |finding: &&Finding| root.is_none() || finding.lock_name == root;
+            let related = by_package.for_package(&id);
+            let package_findings = || related.iter().copied().filter(is_in_root);
+            let action = match package_findings().next() {
                 Some(_) => Action::Failed,
                 None => Action::Verified,
             };
-            let is_doubted = of_package().any(|finding| finding.kind.is_against_proof());
-            let verdict = known.verdict.filter(|_| !is_doubted);
-            let outcome = PackageOutcome::done(id, action, verdict, known.size);
+            let is_invalidated =
+                package_findings().any(|finding| finding.kind.invalidates_verdict());
+            let verdict = details.verdict.filter(|_| !is_invalidated);
+            let outcome = PackageOutcome::new(id, action, verdict, details.size);
             PackageOutcome { root, ..outcome }
         };
-        let packages = looked_at.into_iter().map(outcome).collect();
+        let packages = checked.into_iter().map(outcome).collect();
         Self {
             summary: Summary { packages, failures, ..Summary::default() },
             findings,
             fix_state: FixState::default(),
-            authority: Authority::default(),
+            verified_against: VerifiedAgainst::default(),
             is_recursive: false,
         }
     }
@@ -91,9 +93,9 @@ impl Verification {
     }
 
     /// Whether `--fix` may repair any of the problems, or hide a package from clients.
-    pub fn is_mendable(&self) -> bool {
+    pub fn is_fixable(&self) -> bool {
         let is_hidden = |finding: &Finding| finding.kind == FindingKind::ChangedKey;
-        self.findings.iter().any(|it| it.remedy() == Remedy::Mend || is_hidden(it))
+        self.findings.iter().any(|it| it.fixability() == Fixability::Automatic || is_hidden(it))
     }
 
     /// The error for the remaining problems; `None` if there are none.
@@ -101,8 +103,8 @@ impl Verification {
         let exit_code = ExitCode::gravest(self.remaining().map(|it| it.kind.exit_code()))?;
         let mut hints: Vec<Hint> = Vec::new();
         for kind in FindingKind::ALL {
-            let of_kind = self.remaining().filter(|it| it.kind == kind);
-            for hint in of_kind.filter_map(|it| hint(it, self.fix_state)) {
+            let findings = self.remaining().filter(|it| it.kind == kind);
+            for hint in findings.filter_map(|it| hint_for(it, self.fix_state)) {
                 if !hints.contains(&hint) {
                     hints.push(hint);
                 }
@@ -118,52 +120,53 @@ impl Verification {
 
     /// The exit code of the most serious problem or failure; `None` if there is none.
     pub fn exit_code(&self) -> Option<ExitCode> {
-        let found = self.remaining().map(|finding| finding.kind.exit_code());
-        ExitCode::gravest(found.chain(self.summary.errors().map(Diagnostic::exit_code)))
+        let exit_codes = self.remaining().map(|finding| finding.kind.exit_code());
+        ExitCode::gravest(exit_codes.chain(self.summary.errors().map(Diagnostic::exit_code)))
     }
 
     /// Adds the problems of the verification `before` that `--fix` has repaired, marked as fixed.
     #[must_use]
     pub fn after_fix(mut self, before: &Self) -> Self {
-        let left: BTreeSet<_> = self.findings.iter().map(Finding::identity).collect();
-        let gone = before.findings.iter().filter(|it| !left.contains(&it.identity()));
+        let remaining: BTreeSet<_> = self.findings.iter().map(Finding::dedup_key).collect();
+        let resolved = before.findings.iter().filter(|it| !remaining.contains(&it.dedup_key()));
         let fixed = |finding: &Finding| Finding { fixed: true, ..finding.clone() };
-        let fixed: Vec<Finding> = gone.map(fixed).collect();
-        drop(left);
+        let fixed: Vec<Finding> = resolved.map(fixed).collect();
+        drop(remaining);
         self.findings.extend(fixed);
-        self.findings.sort_by(|a, b| order(a).cmp(&order(b)));
-        self.fix_state = FixState::Over;
+        self.findings.sort_by(|a, b| sort_key(a).cmp(&sort_key(b)));
+        self.fix_state = FixState::Unavailable;
         self
     }
 }
 
 /// A package that was checked.
-pub(in crate::ops) struct LookedAt {
+pub(in crate::ops) struct CheckedPackage {
     pub(in crate::ops) id: PackageId,
     /// The root module, if each has its own packages.
     pub(in crate::ops) root: Option<String>,
-    pub(in crate::ops) known: Known,
+    pub(in crate::ops) details: CheckedDetails,
 }
 
 /// What is known about a package that was checked.
 #[derive(Debug, Clone, Default)]
-pub(in crate::ops) struct Known {
+pub(in crate::ops) struct CheckedDetails {
     pub(in crate::ops) verdict: Option<Verdict>,
     pub(in crate::ops) size: Option<u64>,
 }
 
 /// Problems by the provider and version that they concern.
-struct ByPackage<'f>(BTreeMap<(&'f ProviderAddr, Option<&'f Version>), Vec<&'f Finding>>);
+struct FindingsByPackage<'f>(BTreeMap<(&'f ProviderAddr, Option<&'f Version>), Vec<&'f Finding>>);
 
-impl<'f> ByPackage<'f> {
+impl<'f> FindingsByPackage<'f> {
     /// An unknown file beside packages is not a problem of the packages, so it is left out.
-    fn of(findings: &'f [Finding]) -> Self {
+    fn new(findings: &'f [Finding]) -> Self {
         let mut all = BTreeMap::<_, Vec<_>>::new();
         for finding in findings {
             let subject = &finding.subject;
-            let is_of_file = matches!(finding.kind, FindingKind::Stray | FindingKind::Leftover);
+            let is_file_finding =
+                matches!(finding.kind, FindingKind::UnexpectedFile | FindingKind::Leftover);
             if let Some(addr) = &subject.addr
-                && !(is_of_file && subject.platform.is_none())
+                && !(is_file_finding && subject.platform.is_none())
             {
                 let key = (addr, subject.version.as_ref());
                 all.entry(key).or_default().push(finding);
@@ -173,32 +176,39 @@ impl<'f> ByPackage<'f> {
     }
 
     /// The problems of a package, including those of its version and provider.
-    fn about(&self, id: &PackageId) -> Vec<&'f Finding> {
+    fn for_package(&self, id: &PackageId) -> Vec<&'f Finding> {
         let keys = [None, Some(&id.version)].map(|version| (&id.addr, version));
-        let about = keys.into_iter().filter_map(|key| self.0.get(&key));
-        let is_of_platform = |finding: &&Finding| {
+        let related = keys.into_iter().filter_map(|key| self.0.get(&key));
+        let matches_platform = |finding: &&Finding| {
             let platform = finding.subject.platform.as_ref();
             platform.is_none_or(|it| *it == id.platform)
         };
-        about.flatten().copied().filter(is_of_platform).collect()
+        related.flatten().copied().filter(matches_platform).collect()
     }
 }
 
-fn order(finding: &Finding) -> impl Ord + '_ {
-    (&finding.lock, &finding.subject, finding.kind, &finding.path, &finding.got, &finding.expected)
+fn sort_key(finding: &Finding) -> impl Ord + '_ {
+    (
+        &finding.lock_name,
+        &finding.subject,
+        finding.kind,
+        &finding.path,
+        &finding.actual,
+        &finding.expected,
+    )
 }
 
-fn hint(finding: &Finding, fix_state: FixState) -> Option<Hint> {
-    let is_mendable = finding.remedy() == Remedy::Mend;
-    let is_of_mendable_kind = finding.kind.remedy() == Remedy::Mend;
-    if is_of_mendable_kind && (!is_mendable || fix_state == FixState::Over) {
+fn hint_for(finding: &Finding, fix_state: FixState) -> Option<Hint> {
+    let is_fixable = finding.fixability() == Fixability::Automatic;
+    let is_fixable_kind = finding.kind.fixability() == Fixability::Automatic;
+    if is_fixable_kind && (!is_fixable || fix_state == FixState::Unavailable) {
         return None;
     }
     if finding.kind == FindingKind::Unlocked && finding.subject.module.is_some() {
         return Some(hint!("run ", ["lock"], ", then commit `.provender.lock.hcl`"));
     }
     // Other hashes than the locked ones mean that only other platforms are locked.
-    if finding.kind == FindingKind::Unlocked && finding.got.is_some() {
+    if finding.kind == FindingKind::Unlocked && finding.actual.is_some() {
         return Some(hint!(
             "run ",
             ["lock", "--platform", "OS_ARCH"],

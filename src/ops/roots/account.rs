@@ -9,15 +9,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::address::{ProviderAddr, Tool};
-use crate::document::lock_file::OddConstraints;
+use crate::document::lock_file::NonCanonicalConstraints;
 use crate::document::{LOCK_FILE_NAME, Locks, PackageId, ProviderLock};
 use crate::failure::{Diagnostic, RootOption, Scope, hint};
 use crate::hash::{HashScheme, PackageHash};
-use crate::ops::roots::lock_file::{adopted, read_locks_with};
-use crate::ops::roots::selection::{Question, locked_version, select_versions};
+use crate::ops::roots::lock_file::{adopt_terraform_locks, read_locks_with};
+use crate::ops::roots::selection::{VersionQuery, locked_version, select_versions};
 use crate::ops::{
-    Action, LockedVersions, ModuleOutcome, PackageOutcome, Reporter, RootRequirements, SourcedRoot,
-    Summary, Warnings,
+    Action, ModuleOutcome, PackageOutcome, Reporter, RootContext, RootRequirements, Summary,
+    UpgradePolicy, Warnings,
 };
 use crate::version::{Version, VersionConstraints};
 
@@ -26,7 +26,7 @@ pub(in crate::ops) const VERB_OF_LOCK: &str = "lock";
 
 /// What is installed or locked for a root module.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Kinds {
+pub enum DependencyScope {
     #[default]
     All,
     /// `--providers-only`.
@@ -35,9 +35,9 @@ pub enum Kinds {
     Modules,
 }
 
-impl Kinds {
+impl DependencyScope {
     /// From two flags that exclude each other.
-    pub fn of_flags(is_providers_only: bool, is_modules_only: bool) -> Self {
+    pub fn from_flags(is_providers_only: bool, is_modules_only: bool) -> Self {
         match (is_providers_only, is_modules_only) {
             (true, _) => Self::Providers,
             (false, true) => Self::Modules,
@@ -48,104 +48,108 @@ impl Kinds {
 
 /// How a command works on its root modules.
 #[derive(Clone, Copy)]
-pub(in crate::ops) struct Terms<'r> {
+pub(in crate::ops) struct RootOptions<'r> {
     /// For error messages.
     pub(in crate::ops) verb: &'static str,
-    pub(in crate::ops) kinds: Kinds,
-    pub(in crate::ops) versions: LockedVersions,
+    pub(in crate::ops) scope: DependencyScope,
+    pub(in crate::ops) versions: UpgradePolicy,
     pub(in crate::ops) reporter: &'r dyn Reporter,
 }
 
-pub(in crate::ops) struct RootAccount<'r> {
-    pub(in crate::ops) root: &'r SourcedRoot<'r>,
-    pub(in crate::ops) terms: Terms<'r>,
+pub(in crate::ops) struct RootState<'r> {
+    pub(in crate::ops) root: &'r RootContext<'r>,
+    pub(in crate::ops) options: RootOptions<'r>,
     /// The providers to install or lock. The failures are in the results.
     pub(in crate::ops) required: RootRequirements,
     /// The locks as they are in the file.
-    pub(in crate::ops) on_disk: Locks,
+    pub(in crate::ops) locks_on_disk: Locks,
     /// The locks to use: those in the file, and those adopted from Terraform.
-    pub(in crate::ops) old: Locks,
+    pub(in crate::ops) old_locks: Locks,
     /// Whether a module failed. Since it may have constraints of its own, locked versions stay
     /// then.
-    lacks_modules: bool,
-    results: RefCell<Results>,
+    has_failed_modules: bool,
+    results: RefCell<RootResults>,
 }
 
 /// The results so far.
-struct Results {
+struct RootResults {
     summary: Summary,
     locks: Locks,
     /// The number of unfinished packages.
-    open: usize,
+    pending: usize,
     /// Whether a failure keeps the lock file from being written.
-    is_spoilt: bool,
+    has_failed: bool,
 
     /// Whether a written lock has fewer platforms than that of the earlier version.
     has_lost_platforms: bool,
 }
 
-impl<'r> RootAccount<'r> {
+impl<'r> RootState<'r> {
     /// Reads the lock file of `root`. `modules` are the results for its modules. Providers are
     /// installed and locked even if modules fail.
     pub(in crate::ops) fn open(
-        root: &'r SourcedRoot<'r>,
-        terms: Terms<'r>,
+        root: &'r RootContext<'r>,
+        options: RootOptions<'r>,
         mut required: RootRequirements,
         mut modules: Summary,
     ) -> Result<Self, Diagnostic> {
-        root.modules.note_hosts_of_others(&required.hosts_of_others);
+        root.module_resolver.register_third_party_hosts(&required.third_party_hosts);
         modules.failures.append(&mut required.failures);
-        if terms.kinds == Kinds::Modules {
+        if options.scope == DependencyScope::Modules {
             required.requirements.clear();
             required.is_complete = false;
         }
-        if terms.versions == LockedVersions::Newest {
+        if options.versions == UpgradePolicy::Upgrade {
             // Their only constraint is a locked prerelease.
-            let of_state =
-                required.requirements.iter_mut().filter(|it| required.of_state.contains(it.0));
-            of_state.for_each(|(_, constraints)| *constraints = VersionConstraints::default());
+            let state_only =
+                required.requirements.iter_mut().filter(|it| required.state_only.contains(it.0));
+            state_only.for_each(|(_, constraints)| *constraints = VersionConstraints::default());
         }
         let tool = root.module.tool;
         // `lock` writes the constraints anew, which repairs them.
-        let odd = if terms.verb == VERB_OF_LOCK {
-            OddConstraints::Accept
+        let constraint_policy = if options.verb == VERB_OF_LOCK {
+            NonCanonicalConstraints::Accept
         } else {
-            OddConstraints::Refuse
+            NonCanonicalConstraints::Reject
         };
-        let on_disk = read_locks_with(&root.module, odd)?;
-        let old = adopted(on_disk.clone(), tool, Warnings::Show);
-        for (addr, lock) in old.providers.iter().filter(|_| root.module.is_own) {
-            root.source.policy().note_locked(addr, &lock.version, &lock.hashes);
+        let locks_on_disk = read_locks_with(&root.module, constraint_policy)?;
+        let old_locks = adopt_terraform_locks(locks_on_disk.clone(), tool, Warnings::Show);
+        for (addr, lock) in old_locks.providers.iter().filter(|_| root.module.is_first_party) {
+            root.source.policy().record_locked(addr, &lock.version, &lock.hashes);
         }
-        let lacks_modules = modules.exit_code().is_some();
-        let results = Results {
-            summary: of_root(modules, terms.verb, root.name.as_deref()),
-            locks: old.clone(),
-            open: 0,
-            is_spoilt: false,
+        let has_failed_modules = modules.exit_code().is_some();
+        let results = RootResults {
+            summary: label_with_root(modules, options.verb, root.name.as_deref()),
+            locks: old_locks.clone(),
+            pending: 0,
+            has_failed: false,
 
             has_lost_platforms: false,
         };
         let results = RefCell::new(results);
-        Ok(Self { root, terms, required, on_disk, old, lacks_modules, results })
+        Ok(Self { root, options, required, locks_on_disk, old_locks, has_failed_modules, results })
     }
 
     pub(in crate::ops) fn tool(&self) -> Tool {
         self.root.module.tool
     }
 
-    /// The versions to select. `number` identifies this root module.
-    pub(in crate::ops) fn questions(&self, number: usize) -> impl Iterator<Item = Question<'_>> {
-        let may_change = self.terms.versions == LockedVersions::Newest && !self.lacks_modules;
+    /// The versions to select. `root_index` identifies this root module.
+    pub(in crate::ops) fn version_queries(
+        &self,
+        root_index: usize,
+    ) -> impl Iterator<Item = VersionQuery<'_>> {
+        let may_change =
+            self.options.versions == UpgradePolicy::Upgrade && !self.has_failed_modules;
         self.required.requirements.iter().map(move |(addr, constraints)| {
-            let previous = self.old.providers.get(addr).map(|lock| &lock.version);
+            let previous = self.old_locks.providers.get(addr).map(|lock| &lock.version);
             let locked = previous.filter(|_| !may_change);
-            Question {
-                number,
+            VersionQuery {
+                root_index,
                 root: self.root,
                 addr,
                 constraints,
-                places: &self.required.places,
+                places: &self.required.locations,
                 locked: locked_version(addr, constraints, locked, &self.root.source.policy().rules),
                 previous,
             }
@@ -153,24 +157,24 @@ impl<'r> RootAccount<'r> {
     }
 
     /// The existing lock, if it has the same version.
-    pub(in crate::ops) fn prior_lock(&self, id: &PackageId) -> Option<&Arc<ProviderLock>> {
-        let lock = self.old.providers.get(&id.addr);
+    pub(in crate::ops) fn existing_lock(&self, id: &PackageId) -> Option<&Arc<ProviderLock>> {
+        let lock = self.old_locks.providers.get(&id.addr);
         lock.filter(|lock| lock.version == id.version)
     }
 
-    pub(in crate::ops) fn prior_hashes(&self, id: &PackageId) -> &[PackageHash] {
-        self.prior_lock(id).map_or(&[], |lock| &lock.hashes)
+    pub(in crate::ops) fn existing_hashes(&self, id: &PackageId) -> &[PackageHash] {
+        self.existing_lock(id).map_or(&[], |lock| &lock.hashes)
     }
 
     /// The new lock of a package with these hashes.
-    pub(in crate::ops) fn lock(
+    pub(in crate::ops) fn new_lock(
         &self,
         id: &PackageId,
         hashes: Vec<PackageHash>,
     ) -> Arc<ProviderLock> {
-        let prior = self.prior_lock(id).filter(|_| self.lacks_modules);
-        let constraints = match prior {
-            Some(prior) => Some(&prior.constraints),
+        let existing = self.existing_lock(id).filter(|_| self.has_failed_modules);
+        let constraints = match existing {
+            Some(existing) => Some(&existing.constraints),
             None => self.required.requirements.get(&id.addr),
         };
         let constraints = constraints.cloned().unwrap_or_default();
@@ -184,40 +188,40 @@ impl<'r> RootAccount<'r> {
 
     /// Expects one more package, unless something has failed: a root module gets all of its
     /// packages or none.
-    pub(in crate::ops) fn expect_package(&self) -> bool {
+    pub(in crate::ops) fn add_pending_package(&self) -> bool {
         let mut results = self.results.borrow_mut();
-        results.open += usize::from(!results.is_spoilt);
-        !results.is_spoilt
+        results.pending += usize::from(!results.has_failed);
+        !results.has_failed
     }
 
     /// Whether there are unfinished packages.
-    pub(in crate::ops) fn expects_packages(&self) -> bool {
-        self.results.borrow().open > 0
+    pub(in crate::ops) fn has_pending_packages(&self) -> bool {
+        self.results.borrow().pending > 0
     }
 
     /// Records the result for an expected package, with its new lock.
-    pub(in crate::ops) fn enter(&self, outcome: PackageOutcome, lock: Option<Arc<ProviderLock>>) {
-        let previous = self.old.providers.get(&outcome.id.addr).map(|lock| &lock.version);
+    pub(in crate::ops) fn record(&self, outcome: PackageOutcome, lock: Option<Arc<ProviderLock>>) {
+        let previous = self.old_locks.providers.get(&outcome.id.addr).map(|lock| &lock.version);
         let previous = previous.filter(|version| **version != outcome.id.version).cloned();
         let outcome = PackageOutcome { previous, root: self.root.name.clone(), ..outcome };
-        self.terms.reporter.finished(&outcome);
+        self.options.reporter.on_finish(&outcome);
         let mut results = self.results.borrow_mut();
         if let Some(lock) = lock {
             results.add_lock(&outcome.id.addr, lock);
         }
         results.summary.packages.push(outcome);
-        results.open -= 1;
+        results.pending -= 1;
     }
 
     /// Records that an expected package failed. The lock file does not change then.
-    pub(in crate::ops) fn enter_failure(&self, id: &PackageId, error: Diagnostic) {
-        self.results.borrow_mut().is_spoilt = true;
-        self.enter_missing(id, error);
+    pub(in crate::ops) fn record_failure(&self, id: &PackageId, error: Diagnostic) {
+        self.results.borrow_mut().has_failed = true;
+        self.record_missing(id, error);
     }
 
     /// Records that an expected package is not published. The others are still locked.
-    pub(in crate::ops) fn enter_missing(&self, id: &PackageId, error: Diagnostic) {
-        self.enter(PackageOutcome::failed_by(id.clone(), self.with_context(error)), None);
+    pub(in crate::ops) fn record_missing(&self, id: &PackageId, error: Diagnostic) {
+        self.record(PackageOutcome::from_error(id.clone(), self.with_context(error)), None);
     }
 
     /// Records a failure that does not belong to a single package. The lock file does not change
@@ -225,7 +229,7 @@ impl<'r> RootAccount<'r> {
     pub(in crate::ops) fn fail(&self, error: Diagnostic) {
         let error = self.with_context(error);
         let mut results = self.results.borrow_mut();
-        results.is_spoilt = true;
+        results.has_failed = true;
         // The same failure may concern several platforms.
         if !results.summary.failures.contains(&error) {
             results.summary.failures.push(error);
@@ -235,43 +239,47 @@ impl<'r> RootAccount<'r> {
     fn with_context(&self, mut error: Diagnostic) -> Diagnostic {
         let lacks_registry = error.chain().any(|cause| cause.scope() == Some(&Scope::Host));
         // `lock` asks the registries unless a mirror is named.
-        if self.terms.verb == VERB_OF_LOCK && lacks_registry {
+        if self.options.verb == VERB_OF_LOCK && lacks_registry {
             error = error.hint("without access to the registry, use a mirror with `--from DIR`");
         }
-        error.in_root(self.terms.verb, self.root.name.as_deref())
+        error.in_root(self.options.verb, self.root.name.as_deref())
     }
 
-    /// Whether `is_meant` holds for any called module that is not local.
-    pub(in crate::ops) fn calls(&self, is_meant: impl Fn(&ModuleOutcome) -> bool) -> bool {
-        self.results.borrow().summary.modules.iter().any(is_meant)
+    /// Whether `predicate` holds for any called module that is not local.
+    pub(in crate::ops) fn has_call(&self, predicate: impl Fn(&ModuleOutcome) -> bool) -> bool {
+        self.results.borrow().summary.modules.iter().any(predicate)
     }
 
     /// Removes and returns the new locks, unless something failed or is unfinished.
     pub(in crate::ops) fn take_locks(&self) -> Option<Locks> {
         let mut results = self.results.borrow_mut();
-        if results.open > 0 || results.is_spoilt {
+        if results.pending > 0 || results.has_failed {
             return None;
         }
-        for (addr, lock) in self.locked_meanwhile() {
-            results.join(&addr, lock);
+        for (addr, lock) in self.concurrently_added_locks() {
+            results.merge_if_same_version(&addr, lock);
         }
         Some(std::mem::take(&mut results.locks))
     }
 
     /// The hashes that another process has added to the lock file, e.g. for other platforms.
-    fn locked_meanwhile(&self) -> BTreeMap<ProviderAddr, Arc<ProviderLock>> {
-        let now =
-            read_locks_with(&self.root.module, OddConstraints::Accept).unwrap_or_else(|error| {
+    fn concurrently_added_locks(&self) -> BTreeMap<ProviderAddr, Arc<ProviderLock>> {
+        let current = read_locks_with(&self.root.module, NonCanonicalConstraints::Accept)
+            .unwrap_or_else(|error| {
                 tracing::info!("cannot read the lock file again: {error}");
                 Locks::default()
             });
-        let mut now = now.providers;
-        for (addr, lock) in &mut now {
-            let old = self.on_disk.providers.get(addr).map_or(&[][..], |old| &old.hashes);
-            Arc::make_mut(lock).hashes.retain(|hash| !old.contains(hash));
+        let mut current = current.providers;
+        for (addr, lock) in &mut current {
+            let old_locks = self
+                .locks_on_disk
+                .providers
+                .get(addr)
+                .map_or(&[][..], |old_locks| &old_locks.hashes);
+            Arc::make_mut(lock).hashes.retain(|hash| !old_locks.contains(hash));
         }
-        now.retain(|_, lock| !lock.hashes.is_empty());
-        now
+        current.retain(|_, lock| !lock.hashes.is_empty());
+        current
     }
 
     /// The packages that `--check` would lock.
@@ -282,29 +290,32 @@ impl<'r> RootAccount<'r> {
     }
 
     /// Records that the lock file was written.
-    pub(in crate::ops) fn note_written(&self) {
-        self.results.borrow_mut().summary.written.push(LOCK_FILE_NAME);
+    pub(in crate::ops) fn mark_written(&self) {
+        self.results.borrow_mut().summary.written_lock_files.push(LOCK_FILE_NAME);
     }
 
     /// Compares the platforms in written locks with those that the file had before.
-    pub(in crate::ops) fn compare_platforms(&self, new: &Locks) {
+    pub(in crate::ops) fn detect_lost_platforms(&self, new: &Locks) {
         let platforms = |lock: &ProviderLock| {
             lock.hashes.iter().filter(|hash| hash.scheme() == HashScheme::H1).count()
         };
         let has_lost_any = new.providers.iter().any(|(addr, new)| {
-            self.old.providers.get(addr).is_some_and(|old| platforms(old) > platforms(new))
+            self.old_locks
+                .providers
+                .get(addr)
+                .is_some_and(|old_locks| platforms(old_locks) > platforms(new))
         });
         self.results.borrow_mut().has_lost_platforms |= has_lost_any;
     }
 
     /// Takes back what was reported as locked, because the lock file does not change.
-    pub(in crate::ops) fn withdraw_locks(&self) {
+    pub(in crate::ops) fn revert_locked_outcomes(&self) {
         let packages = &mut self.results.borrow_mut().summary.packages;
         let locked = packages.iter_mut().filter(|outcome| outcome.action == Action::Locked);
-        let withdrawn = locked.map(|outcome| outcome.action = Action::Skipped).count();
-        if withdrawn > 0 {
+        let reverted = locked.map(|outcome| outcome.action = Action::Skipped).count();
+        if reverted > 0 {
             let text = "note: lock files are unchanged where a package could not be locked";
-            self.terms.reporter.note(text);
+            self.options.reporter.note(text);
         }
     }
 
@@ -315,9 +326,9 @@ impl<'r> RootAccount<'r> {
     }
 }
 
-impl Results {
+impl RootResults {
     /// Adds the hashes of `other` if the same version is locked.
-    fn join(&mut self, addr: &ProviderAddr, other: Arc<ProviderLock>) {
+    fn merge_if_same_version(&mut self, addr: &ProviderAddr, other: Arc<ProviderLock>) {
         if let Some(lock) = self.locks.providers.remove(addr) {
             if lock.version == other.version {
                 self.add_lock(addr, other);
@@ -328,9 +339,9 @@ impl Results {
 
     /// Adds a lock. Its hashes join those that are locked for the same version.
     fn add_lock(&mut self, addr: &ProviderAddr, mut lock: Arc<ProviderLock>) {
-        let earlier = self.locks.providers.remove(addr);
-        if let Some(earlier) = earlier.filter(|earlier| earlier.version == lock.version) {
-            let hashes: BTreeSet<_> = earlier.hashes.iter().chain(&lock.hashes).cloned().collect();
+        let existing = self.locks.providers.remove(addr);
+        if let Some(existing) = existing.filter(|existing| existing.version == lock.version) {
+            let hashes: BTreeSet<_> = existing.hashes.iter().chain(&lock.hashes).cloned().collect();
             Arc::make_mut(&mut lock).hashes = hashes.into_iter().collect();
         }
         self.locks.providers.insert(addr.clone(), lock);
@@ -338,43 +349,43 @@ impl Results {
 }
 
 /// Adds the root module's name to the results for its modules, if the run has several.
-fn of_root(modules: Summary, verb: &'static str, root: Option<&str>) -> Summary {
-    let named = |error: Diagnostic| error.in_root(verb, root);
+fn label_with_root(modules: Summary, verb: &'static str, root: Option<&str>) -> Summary {
+    let label = |error: Diagnostic| error.in_root(verb, root);
     let outcome = |module: ModuleOutcome| ModuleOutcome {
-        error: module.error.map(named),
+        error: module.error.map(label),
         root: root.map(str::to_owned),
         ..module
     };
     Summary {
         modules: modules.modules.into_iter().map(outcome).collect(),
-        failures: modules.failures.into_iter().map(named).collect(),
+        failures: modules.failures.into_iter().map(label).collect(),
         ..modules
     }
 }
 
 /// Warns once if any lock file lacks platforms that it had.
-pub(in crate::ops) fn warn_of_lost_platforms(accounts: &[&RootAccount<'_>]) {
-    if accounts.iter().any(|account| account.results.borrow().has_lost_platforms) {
-        let is_tree = accounts.iter().any(|account| account.root.name.is_some());
+pub(in crate::ops) fn warn_about_lost_platforms(states: &[&RootState<'_>]) {
+    if states.iter().any(|state| state.results.borrow().has_lost_platforms) {
+        let is_recursive = states.iter().any(|state| state.root.name.is_some());
         let hint = hint!("run ", ["lock", "--platform", "OS_ARCH"], " to add them");
-        let hint = if is_tree { hint.for_roots(&RootOption::Recursive) } else { hint };
+        let hint = if is_recursive { hint.for_roots(&RootOption::Recursive) } else { hint };
         tracing::warn!("hashes for other platforms were removed with the old versions; {hint}");
     }
 }
 
 /// Selects the versions of all providers, each with the number of its root module.
-pub(in crate::ops) async fn select_all(
-    accounts: &[&RootAccount<'_>],
+pub(in crate::ops) async fn select_all_versions(
+    states: &[&RootState<'_>],
     jobs: usize,
 ) -> Vec<(usize, ProviderAddr, Version)> {
-    let questions = accounts.iter().enumerate();
-    let questions = questions.flat_map(|(number, account)| account.questions(number));
-    let mut chosen = Vec::new();
-    for ((number, addr), version) in select_versions(questions, jobs).await {
+    let queries = states.iter().enumerate();
+    let queries = queries.flat_map(|(root_index, state)| state.version_queries(root_index));
+    let mut selected = Vec::new();
+    for ((root_index, addr), version) in select_versions(queries, jobs).await {
         match version {
-            Ok(version) => chosen.push((number, addr.clone(), version)),
-            Err(error) => accounts[number].fail(error),
+            Ok(version) => selected.push((root_index, addr.clone(), version)),
+            Err(error) => states[root_index].fail(error),
         }
     }
-    chosen
+    selected
 }

@@ -4,48 +4,48 @@ use std::path::Path;
 
 use crate::address::Tool;
 use crate::config::RootModule;
-use crate::disk::{self, Boundary, DiskError, RootedPath};
-use crate::document::lock_file::{OddConstraints, OtherBlocks};
+use crate::disk::{self, DiskError, ReadRoot, RootedPath};
+use crate::document::lock_file::{NonCanonicalConstraints, OtherBlocks};
 use crate::document::{LOCK_FILE_NAME, Locks};
 use crate::failure::Diagnostic;
-use crate::ops::lock_text::{LockFileError, LockText};
-use crate::ops::{Effect, Warnings};
+use crate::ops::lock_text::{LockFileError, LockFileText};
+use crate::ops::{Warnings, WriteMode};
 
 /// Reads the lock file of a root module. A missing file means no locks.
 pub(in crate::ops) fn read_locks(root: &RootModule) -> Result<Locks, Diagnostic> {
-    read_locks_with(root, OddConstraints::Refuse)
+    read_locks_with(root, NonCanonicalConstraints::Reject)
 }
 
 /// Like [`read_locks`], with a choice about `constraints`.
 pub(in crate::ops) fn read_locks_with(
     root: &RootModule,
-    odd: OddConstraints,
+    constraint_policy: NonCanonicalConstraints,
 ) -> Result<Locks, Diagnostic> {
-    Ok(read(&root.dir.join(LOCK_FILE_NAME), Some(&root.repository), root.tool, odd)?)
+    Ok(read(&root.dir.join(LOCK_FILE_NAME), Some(&root.repository), root.tool, constraint_policy)?)
 }
 
 pub(in crate::ops) fn read_lock_file(
     path: &Path,
-    within: Option<&Boundary>,
+    read_root: Option<&ReadRoot>,
     tool: Tool,
 ) -> Result<Locks, LockFileError> {
-    read(path, within, tool, OddConstraints::Refuse)
+    read(path, read_root, tool, NonCanonicalConstraints::Reject)
 }
 
 fn read(
     path: &Path,
-    within: Option<&Boundary>,
+    read_root: Option<&ReadRoot>,
     tool: Tool,
-    odd: OddConstraints,
+    constraint_policy: NonCanonicalConstraints,
 ) -> Result<Locks, LockFileError> {
-    let Some(file) = LockText::read(path, within)? else {
+    let Some(file) = LockFileText::read(path, read_root)? else {
         return Ok(Locks::default());
     };
-    let mut locks = match Locks::parse_with(&file.text, tool, odd) {
+    let mut locks = match Locks::parse_with(&file.text, tool, constraint_policy) {
         Ok(locks) => locks,
-        Err(error) => return Err(file.invalid("lock file", path, error)),
+        Err(error) => return Err(file.redact_error("lock file", path, error)),
     };
-    if file.outside.is_some() {
+    if file.outside_error.is_some() {
         // They would be copied into the repository (promise 5).
         locks.other_blocks = OtherBlocks::default();
     }
@@ -57,9 +57,13 @@ fn read(
 
 /// The locks that `tool` uses. OpenTofu adopts locks for `registry.terraform.io/hashicorp` for its
 /// own registry, without hashes (facts/providers 5.12).
-pub(in crate::ops) fn adopted(mut locks: Locks, tool: Tool, warnings: Warnings) -> Locks {
+pub(in crate::ops) fn adopt_terraform_locks(
+    mut locks: Locks,
+    tool: Tool,
+    warnings: Warnings,
+) -> Locks {
     if tool == Tool::Tofu {
-        for lock in locks.adopt_terraform_locks() {
+        for lock in locks.migrate_terraform_locks() {
             warnings.log(&format!(
                 "the version locked for `{}` is also used for `{}`",
                 lock.from, lock.to
@@ -71,26 +75,26 @@ pub(in crate::ops) fn adopted(mut locks: Locks, tool: Tool, warnings: Warnings) 
 
 /// What happened to a lock file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::ops) enum Settled {
-    Same,
+pub(in crate::ops) enum WriteOutcome {
+    Unchanged,
     Written,
-    Differs,
+    WouldChange,
 }
 
 /// Writes `text`, or compares the file with it. Line ends make no difference. Blocks.
-pub(in crate::ops) fn settle(
+pub(in crate::ops) fn write_if_changed(
     path: &Path,
     text: &str,
-    effect: Effect,
-) -> Result<Settled, DiskError> {
-    let on_disk = LockText::read(path, None);
+    write_mode: WriteMode,
+) -> Result<WriteOutcome, DiskError> {
+    let on_disk = LockFileText::read(path, None);
     let is_same = on_disk.is_ok_and(|file| file.is_some_and(|file| file.text == text));
-    match (is_same, effect) {
-        (true, _) => Ok(Settled::Same),
-        (false, Effect::Preview) => Ok(Settled::Differs),
-        (false, Effect::Write) => {
-            disk::write_atomically(&RootedPath::of_file(path), text.as_bytes())?;
-            Ok(Settled::Written)
+    match (is_same, write_mode) {
+        (true, _) => Ok(WriteOutcome::Unchanged),
+        (false, WriteMode::DryRun) => Ok(WriteOutcome::WouldChange),
+        (false, WriteMode::Write) => {
+            disk::write_atomically(&RootedPath::from_file(path), text.as_bytes())?;
+            Ok(WriteOutcome::Written)
         }
     }
 }

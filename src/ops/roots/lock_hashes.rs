@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::address::{ProviderAddr, Tool};
-use crate::document::{Locks, Published};
+use crate::document::{Locks, PublishedHashes};
 use crate::hash::{HashScheme, PackageHash};
 use crate::ops::RootRequirements;
 use crate::version::Prereleases;
@@ -17,18 +17,18 @@ use crate::version::Prereleases;
 /// the source.
 pub(in crate::ops) fn hashes_after_install(
     tool: Tool,
-    prior: &[PackageHash],
-    h1_of_directory: PackageHash,
-    published: &Published,
+    existing: &[PackageHash],
+    directory_h1: PackageHash,
+    published: &PublishedHashes,
     archive: &[PackageHash],
 ) -> Vec<PackageHash> {
-    let mut hashes = known_hashes(prior);
-    hashes.insert(h1_of_directory);
+    let mut hashes = known_hashes(existing);
+    hashes.insert(directory_h1);
     hashes.extend(published.signed.iter().cloned());
     if tool == Tool::Tofu {
-        let is_own = |hash: &&PackageHash| archive.contains(hash);
-        hashes.extend(published.listed.iter().filter(is_own).cloned());
-        hashes.extend(known_hashes(&published.vouched));
+        let matches_archive = |hash: &&PackageHash| archive.contains(hash);
+        hashes.extend(published.listed.iter().filter(matches_archive).cloned());
+        hashes.extend(known_hashes(&published.trusted));
     }
     hashes.into_iter().collect()
 }
@@ -36,22 +36,22 @@ pub(in crate::ops) fn hashes_after_install(
 /// The hashes to lock for a package from the tools' plugin cache, which has no information about
 /// other platforms.
 pub(in crate::ops) fn hashes_after_link(
-    prior: &[PackageHash],
-    h1_of_directory: PackageHash,
+    existing: &[PackageHash],
+    directory_h1: PackageHash,
 ) -> Vec<PackageHash> {
-    let mut hashes = known_hashes(prior);
-    hashes.insert(h1_of_directory);
+    let mut hashes = known_hashes(existing);
+    hashes.insert(directory_h1);
     hashes.into_iter().collect()
 }
 
 fn known_hashes<'h>(hashes: impl IntoIterator<Item = &'h PackageHash>) -> BTreeSet<PackageHash> {
-    let known = |hash: &&PackageHash| hash.scheme() != HashScheme::Other;
-    hashes.into_iter().filter(known).cloned().collect()
+    let has_known_scheme = |hash: &&PackageHash| hash.scheme() != HashScheme::Other;
+    hashes.into_iter().filter(has_known_scheme).cloned().collect()
 }
 
 /// Why the selections in a lock file have to change, for `--locked`, and the providers for which
 /// another version has to be selected.
-pub(in crate::ops) fn necessary_changes<'r>(
+pub(in crate::ops) fn required_changes<'r>(
     locks: &Locks,
     root: &'r RootRequirements,
 ) -> (Vec<String>, Vec<&'r ProviderAddr>) {
@@ -70,8 +70,8 @@ pub(in crate::ops) fn necessary_changes<'r>(
     }
     // Unread modules may require what seems unused.
     let unused = |addr: &&ProviderAddr| root.is_complete && !root.requirements.contains_key(*addr);
-    let gone = locks.providers.keys().filter(unused);
-    changes.extend(gone.map(|addr| format!("`{addr}` is locked but no longer required")));
+    let obsolete = locks.providers.keys().filter(unused);
+    changes.extend(obsolete.map(|addr| format!("`{addr}` is locked but no longer required")));
     (changes, outdated)
 }
 
@@ -82,7 +82,7 @@ mod tests {
 
     use super::*;
     use crate::document::ProviderLock;
-    use crate::source::{HashTrust, Owner, PackageLocation, PackageMeta, Proof};
+    use crate::source::{ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust};
     use crate::version::VersionConstraints;
 
     fn locks(entries: &[(&str, &str, &[&str])]) -> Locks {
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_mirror_only_tofu_locks_what_matched() {
+    fn only_tofu_locks_matching_hashes_from_a_mirror() {
         let hash = |text: &str| text.parse::<PackageHash>().unwrap();
         let meta = |host: &str, trust| PackageMeta {
             id: crate::document::PackageId {
@@ -112,18 +112,19 @@ mod tests {
             location: PackageLocation::Archive(std::path::PathBuf::from("x").into()),
             protocols: Vec::new(),
             size: None,
-            proof: Proof::Mirror {
+            checksums: ExpectedChecksums::Mirror {
                 hashes: ["zh:own", "zh:other", "h9:x"].map(hash).to_vec(),
                 digest: None,
                 trust,
             },
-            owner: Owner::Chosen,
+            trust: SourceTrust::Trusted,
         };
-        let prior = ["h1:old", "h7:x"].map(hash);
+        let existing = ["h1:old", "h7:x"].map(hash);
         let archive = ["zh:own", "h1:zip"].map(hash);
         let locked = |tool, host, trust| {
-            let published = meta(host, trust).published();
-            let hashes = hashes_after_install(tool, &prior, hash("h1:dir"), &published, &archive);
+            let published = meta(host, trust).published_hashes();
+            let hashes =
+                hashes_after_install(tool, &existing, hash("h1:dir"), &published, &archive);
             hashes.iter().map(ToString::to_string).collect::<Vec<_>>()
         };
         let (own, other) = ("registry.opentofu.org", "example.com");
@@ -137,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn necessary_changes_name_what_does_not_fit() {
+    fn required_changes_list_each_mismatch() {
         let addr = |text| ProviderAddr::parse_canonical(text).unwrap();
         let locks = locks(&[("example.com/a/b", "1.0.0", &[]), ("example.com/a/d", "1.0.0", &[])]);
         let mut root = RootRequirements {
@@ -150,19 +151,19 @@ mod tests {
             is_complete: true,
             failures: Vec::new(),
             not_installed: Vec::new(),
-            of_state: BTreeSet::new(),
-            hosts_of_others: BTreeSet::new(),
-            places: BTreeMap::new(),
+            state_only: BTreeSet::new(),
+            third_party_hosts: BTreeSet::new(),
+            locations: BTreeMap::new(),
         };
         let expected = [
             "`example.com/a/b` is locked at 1.0.0, but `> 1.0.0` is required",
             "`example.com/a/c` is not locked",
             "`example.com/a/d` is locked but no longer required",
         ];
-        let (changes, outdated) = necessary_changes(&locks, &root);
+        let (changes, outdated) = required_changes(&locks, &root);
         assert_eq!(changes, expected);
         assert_eq!(outdated, [&addr("example.com/a/b")]);
         root.is_complete = false;
-        assert_eq!(necessary_changes(&locks, &root).0, expected[..2]);
+        assert_eq!(required_changes(&locks, &root).0, expected[..2]);
     }
 }

@@ -2,10 +2,10 @@
 
 use crate::address::Tool;
 use crate::failure::{Diagnostic, ExitCode};
-use crate::ops::{SourcedRoot, Summary};
+use crate::ops::{RootContext, Summary};
 
 #[derive(Debug, Default)]
-pub struct TreeSummary {
+pub struct RootsSummary {
     /// In the order of the request.
     pub roots: Vec<RootOutcome>,
 }
@@ -18,15 +18,15 @@ pub struct RootOutcome {
     pub summary: Summary,
 }
 
-impl TreeSummary {
+impl RootsSummary {
     /// Combines the results for `roots`, in the same order. `verb` is for error messages.
-    pub fn of(
+    pub fn new(
         verb: &'static str,
-        roots: &[SourcedRoot<'_>],
+        roots: &[RootContext<'_>],
         results: Vec<Result<Summary, Diagnostic>>,
     ) -> Self {
         let outcome =
-            |(root, result): (&SourcedRoot<'_>, Result<Summary, Diagnostic>)| RootOutcome {
+            |(root, result): (&RootContext<'_>, Result<Summary, Diagnostic>)| RootOutcome {
                 name: root.name.clone().unwrap_or_default(),
                 tool: root.module.tool,
                 summary: result.unwrap_or_else(|error| Summary {

@@ -11,16 +11,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use crate::address::{Hostname, ProviderAddr};
-use crate::config::scan::StatePlace;
+use crate::config::scan::StateLocation;
 use crate::config::{
-    ModuleFailure, ModuleProblem, ModuleWalk, OpenCall, RootModule, providers_in_state, state_files,
+    ModuleCallError, ModuleCallErrorKind, ModuleWalk, RootModule, UnresolvedCall,
+    read_state_providers, state_files,
 };
 use crate::document::LOCK_FILE_NAME;
 use crate::failure::{Diagnostic, Location, ResultExt};
 use crate::ops::Warnings;
 use crate::ops::modules::install::start_walk;
-use crate::ops::modules::place::ModulesPlace;
-use crate::ops::roots::lock_file::{adopted, read_locks};
+use crate::ops::modules::place::ModulesDir;
+use crate::ops::roots::lock_file::{adopt_terraform_locks, read_locks};
 use crate::version::{ModuleVersion, VersionConstraints};
 
 #[derive(Debug)]
@@ -28,11 +29,11 @@ pub struct RootRequirements {
     /// Every required provider, with the constraints of all modules.
     pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Where they are required.
-    pub places: BTreeMap<ProviderAddr, Location>,
+    pub locations: BTreeMap<ProviderAddr, Location>,
     /// Those that only the state needs.
-    pub of_state: BTreeSet<ProviderAddr>,
+    pub state_only: BTreeSet<ProviderAddr>,
     /// The hosts of registries that only modules of others need.
-    pub hosts_of_others: BTreeSet<Hostname>,
+    pub third_party_hosts: BTreeSet<Hostname>,
     /// The root module's lock file; may not exist.
     pub lock_path: PathBuf,
     /// Whether every module and the state were read; otherwise there may be more requirements.
@@ -40,16 +41,16 @@ pub struct RootRequirements {
     /// Module calls whose source or version cannot be evaluated.
     pub failures: Vec<Diagnostic>,
     /// The calls of modules that are not installed, if only installed modules were read.
-    pub not_installed: Vec<OpenCall>,
+    pub not_installed: Vec<UnresolvedCall>,
 }
 
 impl RootRequirements {
     /// The error for commands that need the providers of all modules, as the tools' `providers`
     /// commands do.
-    pub(in crate::ops) fn missing_module(&self) -> Option<Diagnostic> {
-        let OpenCall { key, place, .. } = self.not_installed.first()?;
-        let problem = ModuleProblem::not_installed();
-        let failure = ModuleFailure { key: key.to_string(), place: place.clone(), problem };
+    pub(in crate::ops) fn missing_module_error(&self) -> Option<Diagnostic> {
+        let UnresolvedCall { key, location, .. } = self.not_installed.first()?;
+        let problem = ModuleCallErrorKind::not_installed();
+        let failure = ModuleCallError { key: key.to_string(), location: location.clone(), problem };
         Some(Diagnostic::from(failure))
     }
 }
@@ -60,7 +61,7 @@ pub fn root_requirements(
     warnings: Warnings,
 ) -> Result<RootRequirements, Diagnostic> {
     let InstalledTree { walk, not_installed, .. } = InstalledTree::walk(root)?;
-    let required = requirements_of_tree(walk, completeness(&not_installed), root, warnings)?;
+    let required = requirements_with_state(walk, completeness(&not_installed), root, warnings)?;
     Ok(RootRequirements { not_installed, ..required })
 }
 
@@ -75,13 +76,14 @@ pub(in crate::ops) fn configuration_requirements(
 /// file.
 pub fn requires_providers(root: &RootModule) -> Result<bool, Diagnostic> {
     let InstalledTree { walk, not_installed, .. } = InstalledTree::walk(root)?;
-    let required = requirements_of_calls(walk, completeness(&not_installed), root, Warnings::Hide)?;
+    let required =
+        requirements_from_walk(walk, completeness(&not_installed), root, Warnings::Hide)?;
     Ok(!required.requirements.is_empty())
 }
 
 /// The hosts of the registries that the user's own modules need.
-pub(in crate::ops) fn own_hosts(root: &RootModule) -> Result<BTreeSet<Hostname>, Diagnostic> {
-    Ok(InstalledTree::walk(root)?.walk.own_hosts().into_iter().cloned().collect())
+pub(in crate::ops) fn trusted_hosts(root: &RootModule) -> Result<BTreeSet<Hostname>, Diagnostic> {
+    Ok(InstalledTree::walk(root)?.walk.first_party_hosts().into_iter().cloned().collect())
 }
 
 /// Like [`configuration_requirements`], and returns the calls of modules that are not local.
@@ -89,13 +91,14 @@ pub(in crate::ops) fn requirements_and_calls(
     root: &RootModule,
 ) -> Result<(RootRequirements, Vec<CalledModule>), Diagnostic> {
     let InstalledTree { walk, not_installed, calls } = InstalledTree::walk(root)?;
-    let required = requirements_of_calls(walk, completeness(&not_installed), root, Warnings::Show)?;
+    let required =
+        requirements_from_walk(walk, completeness(&not_installed), root, Warnings::Show)?;
     Ok((RootRequirements { not_installed, ..required }, calls))
 }
 
 /// A call of a module that is not local.
 pub(in crate::ops) struct CalledModule {
-    pub(in crate::ops) call: OpenCall,
+    pub(in crate::ops) call: UnresolvedCall,
     /// The version that is installed from the same source, even if the call no longer allows it.
     pub(in crate::ops) installed: Option<ModuleVersion>,
 }
@@ -103,62 +106,63 @@ pub(in crate::ops) struct CalledModule {
 /// The installed modules of a root module.
 struct InstalledTree {
     walk: ModuleWalk,
-    not_installed: Vec<OpenCall>,
+    not_installed: Vec<UnresolvedCall>,
     calls: Vec<CalledModule>,
 }
 
 impl InstalledTree {
     fn walk(root: &RootModule) -> Result<Self, Diagnostic> {
-        let place = ModulesPlace::of(root);
-        let manifest = place.read(root.tool)?;
+        let modules_dir = ModulesDir::for_root(root);
+        let manifest = modules_dir.read_manifest(root.tool)?;
         let mut walk = start_walk(root)?;
         let mut not_installed = Vec::new();
         let mut calls = Vec::new();
         walk.run(|call| {
             let record = manifest.records.get(&call.key);
-            let record = record.filter(|it| place.is_dir(&call.key, &it.dir, &it.source));
+            let record =
+                record.filter(|it| modules_dir.is_trusted_dir(&call.key, &it.dir, &it.source));
             let record = record.filter(|it| it.source == call.source.to_string());
             calls.push(CalledModule {
                 call: call.clone(),
                 installed: record.and_then(|it| it.version.clone()),
             });
-            let record = record.filter(|it| it.serves(&call.source, call.constraints.as_ref()));
+            let record = record.filter(|it| it.satisfies(&call.source, call.constraints.as_ref()));
             if record.is_none() {
                 not_installed.push(call.clone());
             }
             let record = record?;
-            let package = place.own_package(&call.key, &record.dir);
+            let package = modules_dir.own_package(&call.key, &record.dir);
             Some((package, record.dir.clone(), record.version.clone()))
         });
         Ok(Self { walk, not_installed, calls })
     }
 }
 
-fn completeness(not_installed: &[OpenCall]) -> Completeness {
-    if not_installed.is_empty() { Completeness::Whole } else { Completeness::ModulesMissing }
+fn completeness(not_installed: &[UnresolvedCall]) -> Completeness {
+    if not_installed.is_empty() { Completeness::Complete } else { Completeness::ModulesMissing }
 }
 
 /// Whether all modules of a tree are installed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::ops) enum Completeness {
-    Whole,
+    Complete,
     /// Callers report these.
     ModulesMissing,
 }
 
-pub(in crate::ops) fn requirements_of_tree(
+pub(in crate::ops) fn requirements_with_state(
     walk: ModuleWalk,
     completeness: Completeness,
     root: &RootModule,
     warnings: Warnings,
 ) -> Result<RootRequirements, Diagnostic> {
     let root_scan = walk.modules.get("").map(|root| &root.scan);
-    let place = root_scan.and_then(|scan| scan.declared.state.clone());
-    let mut required = requirements_of_calls(walk, completeness, root, warnings)?;
-    if place == Some(StatePlace::Unknown) {
+    let state_location = root_scan.and_then(|scan| scan.declarations.state.clone());
+    let mut required = requirements_from_walk(walk, completeness, root, warnings)?;
+    if state_location == Some(StateLocation::Unknown) {
         warnings.log("the path of the local backend is not a plain string, so the providers in its state are unknown");
     }
-    for state in state_files(root, place.as_ref())? {
+    for state in state_files(root, state_location.as_ref())? {
         add_state(&mut required, state, root, warnings)?;
     }
     allow_locked_prereleases(&mut required, root)?;
@@ -171,19 +175,21 @@ fn allow_locked_prereleases(
     required: &mut RootRequirements,
     root: &RootModule,
 ) -> Result<(), Diagnostic> {
-    if required.of_state.is_empty() {
+    if required.state_only.is_empty() {
         return Ok(());
     }
-    for (addr, lock) in adopted(read_locks(root)?, root.tool, Warnings::Hide).providers {
-        if lock.version.is_prerelease() && required.of_state.contains(&addr) {
+    for (addr, lock) in
+        adopt_terraform_locks(read_locks(root)?, root.tool, Warnings::Hide).providers
+    {
+        if lock.version.is_prerelease() && required.state_only.contains(&addr) {
             required.requirements.insert(addr, VersionConstraints::exactly(&lock.version));
         }
     }
     Ok(())
 }
 
-/// Like [`requirements_of_tree`], but without the state.
-pub(in crate::ops) fn requirements_of_calls(
+/// Like [`requirements_with_state`], but without the state.
+pub(in crate::ops) fn requirements_from_walk(
     walk: ModuleWalk,
     completeness: Completeness,
     root: &RootModule,
@@ -191,26 +197,26 @@ pub(in crate::ops) fn requirements_of_calls(
 ) -> Result<RootRequirements, Diagnostic> {
     let mut required = RootRequirements {
         requirements: walk.requirements(),
-        places: walk.places(),
-        of_state: BTreeSet::new(),
-        hosts_of_others: walk.hosts_of_others(),
+        locations: walk.locations(),
+        state_only: BTreeSet::new(),
+        third_party_hosts: walk.third_party_hosts(),
         lock_path: root.dir.join(LOCK_FILE_NAME),
-        is_complete: completeness == Completeness::Whole,
+        is_complete: completeness == Completeness::Complete,
         failures: Vec::new(),
         not_installed: Vec::new(),
     };
     let hosts = required.requirements.keys().map(ProviderAddr::hostname);
-    let assumption = hosts.into_iter().find_map(|host| root.choice().assumption(host));
+    let assumption = hosts.into_iter().find_map(|host| root.tool_choice().default_tool_note(host));
     if let Some(text) = assumption {
         warnings.log(&text);
     }
     for failure in walk.failures {
-        if let ModuleProblem::Scan(error) = failure.problem {
+        if let ModuleCallErrorKind::Scan(error) = failure.problem {
             return Err(error.into());
         }
-        let has_no_value = failure.problem.is_of_value();
+        let is_unevaluated = failure.problem.is_evaluation_error();
         let error = Diagnostic::from(failure);
-        if !has_no_value {
+        if !is_unevaluated {
             return Err(error);
         }
         required.is_complete = false;
@@ -230,17 +236,17 @@ fn add_state(
         required.is_complete = false;
         return Ok(());
     };
-    let state = providers_in_state(&path, &root.repository, root.tool)
+    let state = read_state_providers(&path, &root.repository, root.tool)
         .context("cannot read providers from the state file")?;
     for warning in &state.warnings {
         warnings.log(warning);
     }
     for addr in state.providers {
         if !required.requirements.contains_key(&addr) {
-            let addr = root.state_addresses.meaning(addr);
+            let addr = root.state_addresses.translate(addr);
             if let Entry::Vacant(entry) = required.requirements.entry(addr.clone()) {
                 entry.insert(VersionConstraints::default());
-                required.of_state.insert(addr);
+                required.state_only.insert(addr);
             }
         }
     }

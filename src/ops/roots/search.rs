@@ -4,24 +4,24 @@ use std::path::Path;
 
 use crate::address::DirPattern;
 use crate::config::{
-    Environment, FoundRootModules, RootModuleSearch, RootModulesError, ToolChoice, data_dir,
+    DiscoveredRootModules, Environment, RootModuleSearch, RootModulesError, ToolChoice, data_dir,
     find_root_modules,
 };
-use crate::ops::blocking::on_blocking_pool;
+use crate::ops::blocking::run_blocking;
 
 /// Finds the root modules in `top` and below, except in excluded directories, for `tool` or for the
 /// tool that is detected.
-pub async fn root_modules_below(
-    top: &Path,
+pub async fn discover_root_modules(
+    search_dir: &Path,
     tool: ToolChoice,
     environment: &Environment,
     excluded: &[DirPattern],
-) -> Result<FoundRootModules, RootModulesError> {
+) -> Result<DiscoveredRootModules, RootModulesError> {
     let search = RootModuleSearch {
-        top: top.to_owned(),
+        top: search_dir.to_owned(),
         tool,
         data_dir: data_dir(environment),
         excluded: excluded.to_vec(),
     };
-    on_blocking_pool(move || find_root_modules(&search)).await
+    run_blocking(move || find_root_modules(&search)).await
 }

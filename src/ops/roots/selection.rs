@@ -10,18 +10,18 @@ use tracing::Instrument;
 use crate::address::{ProviderAddr, Tool};
 use crate::document::ReleaseRules;
 use crate::failure::{Citation, Diagnostic, ExitCode, Location, hint};
-use crate::ops::SourcedRoot;
-use crate::ops::packages::selection::{Candidates, versions_error};
+use crate::ops::RootContext;
+use crate::ops::packages::selection::{VersionCandidates, versions_error};
 use crate::ops::spans::provider_span;
-use crate::ops::versions::tell_oddities;
+use crate::ops::versions::report_registry_warnings;
 use crate::source::SourceError;
 use crate::version::{Prereleases, Version, VersionConstraints};
 
 /// A provider that a root module requires, and what decides its version.
-pub(in crate::ops) struct Question<'r> {
+pub(in crate::ops) struct VersionQuery<'r> {
     /// The number of the root module.
-    pub(in crate::ops) number: usize,
-    pub(in crate::ops) root: &'r SourcedRoot<'r>,
+    pub(in crate::ops) root_index: usize,
+    pub(in crate::ops) root: &'r RootContext<'r>,
     pub(in crate::ops) addr: &'r ProviderAddr,
     pub(in crate::ops) constraints: &'r VersionConstraints,
     /// Where the root module requires each of its providers.
@@ -33,15 +33,15 @@ pub(in crate::ops) struct Question<'r> {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum LockedVersions {
+pub enum UpgradePolicy {
     /// Locked versions stay.
-    Stay,
+    KeepLocked,
     /// `--upgrade`: the newest versions that the constraints allow.
-    Newest,
+    Upgrade,
 }
 
 /// The version of each required provider, or why there is none, by root module number and address.
-pub(in crate::ops) type Selected<'r> =
+pub(in crate::ops) type SelectedVersions<'r> =
     BTreeMap<(usize, &'r ProviderAddr), Result<Version, Diagnostic>>;
 
 /// The version that the lock file selects, if it has one.
@@ -74,81 +74,86 @@ pub(in crate::ops) fn locked_version(
 
 /// Answers the questions of all root modules, with up to `jobs` requests at once.
 pub(in crate::ops) async fn select_versions<'r>(
-    questions: impl Iterator<Item = Question<'r>>,
+    queries: impl Iterator<Item = VersionQuery<'r>>,
     jobs: usize,
-) -> Selected<'r> {
-    let mut selected = Selected::new();
-    let mut open: BTreeMap<(Tool, &ProviderAddr), Vec<Question<'r>>> = BTreeMap::new();
-    for mut question in questions {
-        let locked = std::mem::replace(&mut question.locked, Ok(None));
+) -> SelectedVersions<'r> {
+    let mut selected = SelectedVersions::new();
+    let mut unresolved: BTreeMap<(Tool, &ProviderAddr), Vec<VersionQuery<'r>>> = BTreeMap::new();
+    for mut query in queries {
+        let locked = std::mem::replace(&mut query.locked, Ok(None));
         if let Some(locked) = locked.transpose() {
-            selected.insert((question.number, question.addr), locked);
+            selected.insert((query.root_index, query.addr), locked);
         } else {
-            let key = (question.root.module.tool, question.addr);
-            open.entry(key).or_default().push(question);
+            let key = (query.root.module.tool, query.addr);
+            unresolved.entry(key).or_default().push(query);
         }
     }
-    let answers = stream::iter(open)
-        .map(|((_, addr), askers)| ask(addr, askers).instrument(provider_span(addr)))
+    let results = stream::iter(unresolved)
+        .map(|((_, addr), queries)| {
+            select_for_provider(addr, queries).instrument(provider_span(addr))
+        })
         .buffered(jobs)
         .collect::<Vec<_>>()
         .await;
-    selected.extend(answers.into_iter().flatten());
+    selected.extend(results.into_iter().flatten());
     selected
 }
 
-/// Makes one request for all `askers`, which have the same source.
-async fn ask<'r>(addr: &'r ProviderAddr, askers: Vec<Question<'r>>) -> Selected<'r> {
-    let Some(first) = askers.first() else {
-        return Selected::new();
+/// Makes one request for all `queries`, which have the same source.
+async fn select_for_provider<'r>(
+    addr: &'r ProviderAddr,
+    queries: Vec<VersionQuery<'r>>,
+) -> SelectedVersions<'r> {
+    let Some(first) = queries.first() else {
+        return SelectedVersions::new();
     };
     match first.root.source.available_versions(addr).await {
-        Ok(answer) => {
-            tell_oddities(addr, &answer);
-            let mut selected = Selected::new();
-            for asker in askers {
-                let source = asker.root.source;
-                let candidates = Candidates::of(source, addr, &answer, asker.previous);
-                let version = candidates.newest(asker.constraints).await;
+        Ok(available) => {
+            report_registry_warnings(addr, &available);
+            let mut selected = SelectedVersions::new();
+            for query in queries {
+                let source = query.root.source;
+                let candidates = VersionCandidates::new(source, addr, &available, query.previous);
+                let version = candidates.select_newest(query.constraints).await;
                 if let Ok(version) = &version {
-                    warn_of_withdrawal(&asker, version);
+                    warn_about_downgrade(&query, version);
                 }
-                selected.insert((asker.number, addr), version);
+                selected.insert((query.root_index, addr), version);
             }
             selected
         }
         Err(source) => {
-            let is_missing = (source.is_absence()
-                || matches!(source, SourceError::ProviderNowhere(_)))
+            let is_missing = (source.is_not_found()
+                || matches!(source, SourceError::ProviderNotFound(_)))
                 && !matches!(source, SourceError::Offline);
             let error = versions_error(addr, source);
-            let failure = |asker: &Question<'_>| {
-                if is_missing { asker.locate(error.clone()) } else { error.clone() }
+            let failure = |query: &VersionQuery<'_>| {
+                if is_missing { query.locate(error.clone()) } else { error.clone() }
             };
-            askers.iter().map(|asker| ((asker.number, addr), Err(failure(asker)))).collect()
+            queries.iter().map(|query| ((query.root_index, addr), Err(failure(query)))).collect()
         }
     }
 }
 
 /// Warns if a root module goes back to an older release, because the registry withdrew or hid the
 /// newer one.
-fn warn_of_withdrawal(asker: &Question<'_>, chosen: &Version) {
-    let rules = &asker.root.source.policy().rules;
+fn warn_about_downgrade(query: &VersionQuery<'_>, selected: &Version) {
+    let rules = &query.root.source.policy().rules;
     let is_allowed = |it: &&Version| {
-        asker.constraints.allows(it, Prereleases::ExactOnly)
-            && rules.check_provider(asker.addr, it).is_ok()
+        query.constraints.allows(it, Prereleases::ExactOnly)
+            && rules.check_provider(query.addr, it).is_ok()
     };
-    if let Some(previous) = asker.previous.filter(is_allowed)
-        && chosen < previous
+    if let Some(previous) = query.previous.filter(is_allowed)
+        && selected < previous
     {
         tracing::warn!(
-            "`{}` is downgraded from {previous} to {chosen}, because the locked version is no longer available",
-            asker.addr
+            "`{}` is downgraded from {previous} to {selected}, because the locked version is no longer available",
+            query.addr
         );
     }
 }
 
-impl Question<'_> {
+impl VersionQuery<'_> {
     /// Adds where a provider that does not exist is required, which may be a typo.
     fn locate(&self, mut error: Diagnostic) -> Diagnostic {
         let Some(place) = self.places.get(self.addr) else {

@@ -5,23 +5,23 @@ use std::path::PathBuf;
 
 use crate::address::ProviderAddr;
 use crate::config::RootModule;
-use crate::ops::ModuleOrigins;
-use crate::source::Source;
+use crate::ops::ModuleResolver;
+use crate::source::PackageSource;
 use crate::store::PluginCache;
 
 #[derive(Debug)]
-pub struct SourcedRoot<'s> {
+pub struct RootContext<'s> {
     /// Name in reports; `None` if the run has only one root module.
     pub name: Option<String>,
     /// Its tool decides how the lock file is read and written.
     pub module: RootModule,
     /// Shared by all root modules of one tool.
-    pub source: &'s dyn Source,
+    pub source: &'s dyn PackageSource,
     /// Shared by all root modules of one tool.
-    pub modules: &'s ModuleOrigins,
+    pub module_resolver: &'s ModuleResolver,
     /// Providers under development and their directories (`dev_overrides`). They are not installed,
     /// and their locks stay.
-    pub overridden: &'s BTreeMap<ProviderAddr, PathBuf>,
+    pub dev_overrides: &'s BTreeMap<ProviderAddr, PathBuf>,
     /// The tools' plugin cache, if the user has one.
     pub plugin_cache: Option<&'s PluginCache>,
 }

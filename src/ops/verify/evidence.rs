@@ -6,8 +6,8 @@ use std::sync::Arc;
 use crate::address::ProviderAddr;
 use crate::document::ProviderLock;
 use crate::hash::{HashScheme, PackageHash};
-use crate::ops::verify::lock_file::comparable;
-use crate::ops::{Finding, FindingKind, Subject};
+use crate::ops::verify::lock_file::comparable_hashes;
+use crate::ops::{Finding, FindingKind, FindingSubject};
 use crate::store::MirrorStore;
 use crate::version::Version;
 
@@ -16,26 +16,32 @@ pub(in crate::ops) type NamedLock = (Option<String>, ProviderAddr, Arc<ProviderL
 
 /// The `zh` hashes that are not in the signed document of their version, although that contains
 /// other hashes of the same lock. If nothing is proved, nothing is reported. Blocks.
-pub(in crate::ops) fn invented_hashes(store: &MirrorStore, locks: &[NamedLock]) -> Vec<Finding> {
+pub(in crate::ops) fn find_unpublished_hashes(
+    store: &MirrorStore,
+    locks: &[NamedLock],
+) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (name, addr, lock) in locks {
         let Some(published) = signed_hashes(store, addr, &lock.version) else {
             continue;
         };
-        let locked = comparable(lock, |hash| hash.scheme() == HashScheme::Zh);
+        let locked = comparable_hashes(lock, |hash| hash.scheme() == HashScheme::Zh);
         let is_published = |hash: &PackageHash| published.contains(hash);
         if !locked.iter().any(|hash| is_published(hash)) {
             continue;
         }
-        let invented = locked.iter().filter(|hash| hash.is_possible() && !is_published(hash));
-        findings.extend(invented.map(|hash| {
+        let unpublished = locked.iter().filter(|hash| hash.is_well_formed() && !is_published(hash));
+        findings.extend(unpublished.map(|hash| {
             Finding {
-                lock: name.clone(),
-                ..Finding::new(FindingKind::UnpublishedHash, Subject::version(addr, &lock.version))
-                    .got(hash)
-                    .because(
-                        "the publisher's signed SHA256SUMS document in the mirror does not contain it",
-                    )
+                lock_name: name.clone(),
+                ..Finding::new(
+                    FindingKind::UnpublishedHash,
+                    FindingSubject::version(addr, &lock.version),
+                )
+                .actual(hash)
+                .because(
+                    "the publisher's signed SHA256SUMS document in the mirror does not contain it",
+                )
             }
         }));
     }
@@ -48,9 +54,9 @@ fn signed_hashes(
     addr: &ProviderAddr,
     version: &Version,
 ) -> Option<Vec<PackageHash>> {
-    let proofs = store.proofs(addr).ok()?;
-    let proof = proofs.prove(version);
+    let proofs = store.verifier(addr).ok()?;
+    let proof = proofs.verify_version(version);
     let document =
-        proof.document.as_ref().filter(|it| it.signer.is_some() && proof.flaws.is_empty())?;
+        proof.document.as_ref().filter(|it| it.signer.is_some() && proof.issues.is_empty())?;
     document.sums.package_hashes()
 }

@@ -14,14 +14,15 @@ use crate::address::{Platform, ProviderAddr, Tool};
 use crate::document::PackageId;
 use crate::failure::Diagnostic;
 use crate::http::SpecifiedBy;
-use crate::ops::blocking::on_blocking_pool;
+use crate::ops::blocking::run_blocking;
 use crate::ops::mirror::lock::lock_mirror;
 use crate::ops::{
-    Choice, Exceptions, Fetcher, FindingKind, MirrorNotes, MirrorRequest, MissingPlatformPolicy,
-    NewKeys, PackageOutcome, PlatformChoice, SignerFiles, Verification, Wish, mirror,
+    AlreadyPresent, FindingKind, MirrorRequest, MirrorRequirement, MirrorStatus,
+    MissingPlatformPolicy, NewKeyPolicy, PackageOutcome, PlatformChoice, ProviderFetcher,
+    SignerFiles, VerifyReport, VersionChoice, mirror,
 };
-use crate::source::Source;
-use crate::store::{MirrorError, MirrorStore, PresentCheck, ProviderProofs, SignerFile};
+use crate::source::PackageSource;
+use crate::store::{KnownSignersFile, MirrorError, MirrorStore, PresentCheck, ProviderVerifier};
 use crate::version::{Prereleases, Version, VersionConstraints};
 
 #[derive(Debug, Clone)]
@@ -45,18 +46,18 @@ pub enum MissingPackages {
 
 /// Repairs the problems that were found in a mirror, and returns the errors.
 pub async fn fix_mirror(
-    source: &dyn Source,
-    fetcher: &Fetcher<'_>,
+    source: &dyn PackageSource,
+    fetcher: &ProviderFetcher<'_>,
     request: &FixMirrorRequest,
-    found: &Verification,
+    found: &VerifyReport,
 ) -> Vec<Diagnostic> {
     let (mut failures, mut away) = (Vec::new(), BTreeMap::<ProviderAddr, Vec<PackageId>>::new());
     failures.extend(clear(fetcher, request, found).await.err().map(Diagnostic::from));
     // `mirror` writes their views itself, with the keys that their registries use.
     let mut mirrored = BTreeSet::new();
-    for (platforms, wishes) in to_fetch(request, found, &mut failures) {
-        mirrored.extend(wishes.iter().map(|wish| wish.addr.clone()));
-        let order = request.order(platforms, wishes);
+    for (platforms, requirements) in to_fetch(request, found, &mut failures) {
+        mirrored.extend(requirements.iter().map(|requirement| requirement.addr.clone()));
+        let order = request.order(platforms, requirements);
         let summary = mirror(source, fetcher, &request.store, &order).await;
         for PackageOutcome { id, error, is_refused, .. } in &summary.packages {
             if error.is_some() && !is_refused {
@@ -68,24 +69,29 @@ pub async fn fix_mirror(
     }
     mirrored.retain(|addr| !away.contains_key(addr));
     failures.extend(delete_damaged(fetcher, request, away).await.err().map(Diagnostic::from));
-    failures
-        .extend(write_views(fetcher, request, found, &mirrored).await.err().map(Diagnostic::from));
+    failures.extend(
+        write_index_files(fetcher, request, found, &mirrored).await.err().map(Diagnostic::from),
+    );
     failures
 }
 
 impl FixMirrorRequest {
     /// The request for missing packages. `mirror` makes sure that they match the records.
-    fn order(&self, platforms: BTreeSet<Platform>, wishes: Vec<Wish>) -> MirrorRequest {
+    fn order(
+        &self,
+        platforms: BTreeSet<Platform>,
+        requirements: Vec<MirrorRequirement>,
+    ) -> MirrorRequest {
         MirrorRequest {
-            wishes,
+            requirements,
             platforms: PlatformChoice::Listed(platforms),
-            except: Exceptions::default(),
-            notes: MirrorNotes::default(),
+            except: AlreadyPresent::default(),
+            notes: MirrorStatus::default(),
             prereleases: Prereleases::ExactOnly,
             missing_platform: MissingPlatformPolicy::Error,
             present: PresentCheck::Bytes,
             jobs: self.jobs,
-            new_keys: NewKeys::Refuse,
+            new_keys: NewKeyPolicy::Refuse,
             signers: self.signers.clone(),
             tool: self.tool,
         }
@@ -94,9 +100,9 @@ impl FixMirrorRequest {
 
 /// Deletes leftovers of `terraform providers mirror`.
 async fn clear(
-    fetcher: &Fetcher<'_>,
+    fetcher: &ProviderFetcher<'_>,
     request: &FixMirrorRequest,
-    found: &Verification,
+    found: &VerifyReport,
 ) -> Result<(), MirrorError> {
     let doomed = found.findings.iter().filter(|it| it.kind == FindingKind::Leftover);
     let doomed: Vec<_> = doomed.filter_map(|finding| finding.path.clone()).collect();
@@ -106,23 +112,23 @@ async fn clear(
     let _lock = lock_mirror(&request.store, fetcher.reporter).await?;
     let (root, tree) = (request.store.root(), Arc::clone(request.store.tree()));
     let remove = move |path: &PathBuf| tree.remove(path.strip_prefix(&root).unwrap_or(path));
-    on_blocking_pool(move || doomed.iter().try_for_each(remove)).await?;
+    run_blocking(move || doomed.iter().try_for_each(remove)).await?;
     Ok(())
 }
 
 /// Deletes those of the packages that are damaged.
 async fn delete_damaged(
-    fetcher: &Fetcher<'_>,
+    fetcher: &ProviderFetcher<'_>,
     request: &FixMirrorRequest,
     away: BTreeMap<ProviderAddr, Vec<PackageId>>,
 ) -> Result<(), MirrorError> {
     for (addr, ids) in away {
         let lock = lock_mirror(&request.store, fetcher.reporter).await?;
         let store = request.store.clone();
-        let deleted = on_blocking_pool(move || {
-            let (proofs, mut deleted) = (store.proofs(&addr)?, Vec::new());
+        let deleted = run_blocking(move || {
+            let (verifier, mut deleted) = (store.verifier(&addr)?, Vec::new());
             for id in ids {
-                if store.delete_damaged(&lock, &id, &proofs)? {
+                if store.delete_damaged(&lock, &id, &verifier)? {
                     deleted.push(id);
                 }
             }
@@ -137,30 +143,30 @@ async fn delete_damaged(
     Ok(())
 }
 
-type Fetches = BTreeMap<BTreeSet<Platform>, Vec<Wish>>;
+type Fetches = BTreeMap<BTreeSet<Platform>, Vec<MirrorRequirement>>;
 
 /// The packages whose bytes or proofs are wrong or missing, by the platforms that each version
 /// lacks.
 fn to_fetch(
     request: &FixMirrorRequest,
-    found: &Verification,
+    found: &VerifyReport,
     failures: &mut Vec<Diagnostic>,
 ) -> Fetches {
     let wants_all = request.missing == MissingPackages::All;
-    let mut proofs: BTreeMap<ProviderAddr, Option<ProviderProofs>> = BTreeMap::new();
+    let mut verifier: BTreeMap<ProviderAddr, Option<ProviderVerifier>> = BTreeMap::new();
     let mut wanted: BTreeMap<(ProviderAddr, Version), BTreeSet<Platform>> = BTreeMap::new();
     for finding in found.findings.iter().filter(|it| needs_fetch(it.kind)) {
         let Some(id) = finding.package() else {
             continue;
         };
-        let proofs = proofs.entry(id.addr.clone()).or_insert_with(|| {
-            let read = request.store.proofs(&id.addr);
+        let verifier = verifier.entry(id.addr.clone()).or_insert_with(|| {
+            let read = request.store.verifier(&id.addr);
             read.map_err(|error| failures.push(error.into())).ok()
         });
-        let is_wanted = proofs.as_ref().is_some_and(|proofs| {
-            let is_there = finding.kind != FindingKind::Missing || finding.is_about_record();
-            let is_known = is_there || proofs.record_of(&id).is_some();
-            wants_all || (!proofs.records().is_empty() && is_known)
+        let is_wanted = verifier.as_ref().is_some_and(|verifier| {
+            let is_there = finding.kind != FindingKind::Missing || finding.is_in_record();
+            let is_known = is_there || verifier.package_entry(&id).is_some();
+            wants_all || (!verifier.catalog().is_empty() && is_known)
         });
         if is_wanted {
             wanted.entry((id.addr, id.version)).or_default().insert(id.platform);
@@ -168,14 +174,14 @@ fn to_fetch(
     }
     let mut fetches = Fetches::new();
     for ((addr, version), platforms) in wanted {
-        fetches.entry(platforms).or_default().push(Wish {
+        fetches.entry(platforms).or_default().push(MirrorRequirement {
             addr,
             constraints: VersionConstraints::default(),
-            choice: Choice::Exactly(version),
+            choice: VersionChoice::Exactly(version),
             previous: None,
             locked: Vec::new(),
             by: None,
-            host_by: SpecifiedBy::Others,
+            host_by: SpecifiedBy::ThirdParty,
         });
     }
     fetches
@@ -193,10 +199,10 @@ fn needs_fetch(kind: FindingKind) -> bool {
 }
 
 /// Writes the views of all providers with a problem, except those that are `done`.
-async fn write_views(
-    fetcher: &Fetcher<'_>,
+async fn write_index_files(
+    fetcher: &ProviderFetcher<'_>,
     request: &FixMirrorRequest,
-    found: &Verification,
+    found: &VerifyReport,
     done: &BTreeSet<ProviderAddr>,
 ) -> Result<(), MirrorError> {
     let mut providers: BTreeSet<&ProviderAddr> =
@@ -205,15 +211,21 @@ async fn write_views(
     for finding in found.findings.iter().filter(|it| it.kind == FindingKind::Unreadable) {
         finding.subject.addr.iter().for_each(|addr| _ = providers.remove(addr));
     }
-    let learnt =
-        request.signers.remembered.as_ref().map(SignerFile::read).transpose()?.unwrap_or_default();
+    let learnt = request
+        .signers
+        .remembered
+        .as_ref()
+        .map(KnownSignersFile::read)
+        .transpose()?
+        .unwrap_or_default();
     for addr in providers.into_iter().filter(|addr| !done.contains(addr)) {
         let _lock = lock_mirror(&request.store, fetcher.reporter).await?;
-        let rules = request.store.rules();
-        let is_new = rules.signers_of(addr).is_empty();
-        let rules = rules.accepting(addr, learnt.of(addr).into_iter().filter(|_| is_new));
-        let (store, addr) = (request.store.clone().judged_by(rules.into()), addr.clone());
-        on_blocking_pool(move || store.write_views(&addr, &BTreeSet::new())).await?;
+        let rules = request.store.trust_policy();
+        let is_new = rules.allowed_signers(addr).is_empty();
+        let rules = rules
+            .with_accepted_keys(addr, learnt.fingerprints(addr).into_iter().filter(|_| is_new));
+        let (store, addr) = (request.store.clone().with_trust_policy(rules.into()), addr.clone());
+        run_blocking(move || store.write_index_files(&addr, &BTreeSet::new())).await?;
     }
     Ok(())
 }

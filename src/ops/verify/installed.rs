@@ -15,58 +15,58 @@ use futures_util::StreamExt;
 use futures_util::stream;
 
 use crate::address::{Platform, ProviderAddr};
-use crate::disk::{self, FileStamp, RootedPath};
+use crate::disk::{self, FileFingerprint, RootedPath};
 use crate::document::{MODULE_LOCK_NAME, PackageId, ProviderLock};
 use crate::failure::{Classify, Diagnostic, ExitCode, with_causes};
 use crate::hash::{HashScheme, PackageHash};
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::lock::hashes::{HashedPackage, Hasher};
-use crate::ops::packages::ahead::Contents;
-use crate::ops::packages::obtain::Obtainer;
-use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
-use crate::ops::results::verification::{Known, LookedAt};
+use crate::ops::blocking::run_blocking;
+use crate::ops::lock::hashes::{HashedPackage, PackageHasher};
+use crate::ops::packages::ahead::UnpackMode;
+use crate::ops::packages::obtain::CachedFetcher;
+use crate::ops::packages::pipeline::{Prepared, WorkerSlot, run_largest_first};
+use crate::ops::results::verification::{CheckedDetails, CheckedPackage};
 use crate::ops::spans::package_span;
-use crate::ops::verify::lock_file::{LockUnderTest, comparable, listed};
+use crate::ops::verify::lock_file::{ParsedLockFile, comparable_hashes, format_hashes};
 use crate::ops::verify::modules::verify_modules;
 use crate::ops::verify::published_hashes::hash_package;
 use crate::ops::{
-    Fetcher, Finding, FindingKind, LockSite, PackageFailure, SourcedRoot, Subject, Verification,
-    Warnings, root_requirements,
+    Finding, FindingKind, FindingSubject, LockFileLocation, PackageError, ProviderFetcher,
+    RootContext, VerifyReport, Warnings, root_requirements,
 };
-use crate::package::{DirectoryHashError, h1_of_directory};
-use crate::store::InstallStore;
+use crate::package::{DirectoryHashError, hash_directory};
+use crate::store::ProvidersDir;
 
 #[derive(Debug)]
 pub struct VerifyInstalledRequest<'s> {
-    pub roots: Vec<SourcedRoot<'s>>,
+    pub roots: Vec<RootContext<'s>>,
     /// The platforms that have to be installed.
     pub platforms: BTreeSet<Platform>,
     /// How many directories are read at once.
     pub jobs: usize,
     /// Directory for packages that no cache stores.
-    pub temporary: PathBuf,
+    pub temp_dir: PathBuf,
 }
 
 /// Compares the lock files of each root module, for providers and for modules, with what is
 /// installed.
 pub async fn verify_installed(
-    fetcher: &Fetcher<'_>,
+    fetcher: &ProviderFetcher<'_>,
     request: &VerifyInstalledRequest<'_>,
-) -> Verification {
+) -> VerifyReport {
     let mut has_unchecked = false;
     let (mut findings, mut failures) = (Vec::new(), Vec::new());
     let (mut checks, mut modules) = (Vec::new(), Vec::new());
-    for (number, root) in request.roots.iter().enumerate() {
+    for (root_index, root) in request.roots.iter().enumerate() {
         let name = root.name.as_deref();
         let verified = verify_modules(&root.module, name, request.jobs).await;
         findings.extend(verified.findings);
         failures.extend(verified.failures);
         modules.extend(verified.outcomes);
         has_unchecked |= verified.has_unchecked;
-        match list(number, root, &request.platforms) {
-            Ok(listed) => {
-                findings.extend(listed.findings);
-                checks.extend(listed.checks);
+        match plan_checks(root_index, root, &request.platforms) {
+            Ok(plan) => {
+                findings.extend(plan.findings);
+                checks.extend(plan.checks);
             }
             Err(error) => failures.push(error.in_root("verify", name)),
         }
@@ -74,20 +74,20 @@ pub async fn verify_installed(
     if has_unchecked {
         fetcher.reporter.note("skipped modules that are not locked; `provender lock` locks them");
     }
-    let looked_at: Vec<_> = checks.iter().map(Check::looked_at).collect();
-    let groups = stream::iter(grouped(checks).into_values());
-    let examining = groups.map(|group| on_blocking_pool(move || examined(group)));
+    let checked: Vec<_> = checks.iter().map(DirCheck::to_checked_package).collect();
+    let groups = stream::iter(group_by_dir(checks).into_values());
+    let checking = groups.map(|group| run_blocking(move || check_group(group)));
     let mut unmatched = Vec::new();
-    for examined in examining.buffer_unordered(request.jobs).collect::<Vec<_>>().await {
-        findings.extend(examined.findings);
-        failures.extend(examined.failure);
-        unmatched.extend(examined.unmatched);
+    for result in checking.buffer_unordered(request.jobs).collect::<Vec<_>>().await {
+        findings.extend(result.findings);
+        failures.extend(result.failure);
+        unmatched.extend(result.unmatched);
     }
-    let prepare = async |work| Prepared::Work { work, weight: 0 };
-    let compare = async |(check, h1): (Check, PackageHash), slot| {
+    let prepare = async |work| Prepared::Work { work, size: 0 };
+    let compare = async |(check, h1): (DirCheck, PackageHash), slot| {
         compare_by_archive(fetcher, request, &check, &h1, &slot).await
     };
-    let compared = heaviest_first(
+    let compared = run_largest_first(
         unmatched,
         request.jobs,
         |(check, _)| package_span(&check.id),
@@ -96,103 +96,105 @@ pub async fn verify_installed(
     )
     .await;
     findings.extend(compared.into_iter().flatten());
-    let mut verification = Verification::of_roots(looked_at, findings, failures);
+    let mut verification = VerifyReport::for_roots(checked, findings, failures);
     verification.summary.modules = modules;
     verification
 }
 
 /// The packages of a root module, before their files are read.
 #[derive(Default)]
-struct Listed {
-    checks: Vec<Check>,
+struct CheckPlan {
+    checks: Vec<DirCheck>,
     findings: Vec<Finding>,
 }
 
 /// A directory to read, and the lock of its package.
-struct Check {
+struct DirCheck {
     id: PackageId,
-    store: InstallStore,
+    store: ProvidersDir,
     dir: PathBuf,
     lock: ProviderLock,
     /// The position of its root module in the request, and the name.
-    number: usize,
+    root_index: usize,
     root: Option<String>,
 }
 
 /// The providers that `install` installs for a root module.
-struct Needed {
+struct RequiredProviders {
     providers: BTreeSet<ProviderAddr>,
     /// Whether configuration that could not be read may require any other provider.
-    is_open: bool,
+    is_incomplete: bool,
 }
 
-impl Needed {
-    fn of_root(root: &SourcedRoot<'_>) -> Self {
+impl RequiredProviders {
+    fn for_root(root: &RootContext<'_>) -> Self {
         match root_requirements(&root.module, Warnings::Hide) {
             Ok(required) => Self {
-                is_open: !(required.not_installed.is_empty() && required.failures.is_empty()),
+                is_incomplete: !(required.not_installed.is_empty() && required.failures.is_empty()),
                 providers: (required.requirements.into_keys())
-                    .filter(|addr| !root.overridden.contains_key(addr))
+                    .filter(|addr| !root.dev_overrides.contains_key(addr))
                     .collect(),
             },
             Err(error) => {
                 tracing::info!("cannot find the required providers: {}", with_causes(&error));
-                Self { providers: BTreeSet::new(), is_open: true }
+                Self { providers: BTreeSet::new(), is_incomplete: true }
             }
         }
     }
 }
 
 /// Compares the locks with the requirements, and with the directories that exist. Blocks.
-fn list(
-    number: usize,
-    root: &SourcedRoot<'_>,
+fn plan_checks(
+    root_index: usize,
+    root: &RootContext<'_>,
     platforms: &BTreeSet<Platform>,
-) -> Result<Listed, Diagnostic> {
-    let site = LockSite::of_root(root.name.clone(), &root.module);
-    let needed = Needed::of_root(root);
+) -> Result<CheckPlan, Diagnostic> {
+    let location = LockFileLocation::for_root(root.name.clone(), &root.module);
+    let required = RequiredProviders::for_root(root);
     let has_module_lock = || root.module.dir.join(MODULE_LOCK_NAME).exists();
-    if !site.path.exists() && needed.providers.is_empty() && (!needed.is_open || has_module_lock())
+    if !location.path.exists()
+        && required.providers.is_empty()
+        && (!required.is_incomplete || has_module_lock())
     {
-        return Ok(Listed::default());
+        return Ok(CheckPlan::default());
     }
-    let lock = LockUnderTest::read(&site)?;
-    let store = InstallStore::new(root.module.data_dir.join("providers"));
-    let (mut checks, mut findings) = (Vec::new(), strays(&store)?);
+    let lock = ParsedLockFile::read(&location)?;
+    let store = ProvidersDir::new(root.module.data_dir.join("providers"));
+    let (mut checks, mut findings) = (Vec::new(), find_unexpected_dirs(&store)?);
     let packages = lock.packages(platforms).into_iter();
-    for (id, locked) in packages.filter(|(id, _)| !root.overridden.contains_key(&id.addr)) {
+    for (id, locked) in packages.filter(|(id, _)| !root.dev_overrides.contains_key(&id.addr)) {
         let dir = store.dir(&id).unchecked().to_owned();
         if dir.is_dir() {
             let (store, lock, root) = (store.clone(), locked.clone(), root.name.clone());
-            checks.push(Check { id, store, dir, lock, number, root });
-        } else if needed.is_open || needed.providers.contains(&id.addr) {
-            findings.push(missing(&id, &dir));
+            checks.push(DirCheck { id, store, dir, lock, root_index, root });
+        } else if required.is_incomplete || required.providers.contains(&id.addr) {
+            findings.push(missing_finding(&id, &dir));
         }
     }
     if let Some(locks) = &lock.locks {
-        let addrs = needed.providers.iter().filter(|addr| !locks.providers.contains_key(*addr));
-        findings.extend(addrs.map(unlocked));
+        let addrs = required.providers.iter().filter(|addr| !locks.providers.contains_key(*addr));
+        findings.extend(addrs.map(unlocked_finding));
     }
     let findings = findings.into_iter().map(|finding| lock.label(finding));
-    Ok(Listed { checks, findings: findings.chain(lock.findings.clone()).collect() })
+    Ok(CheckPlan { checks, findings: findings.chain(lock.findings.clone()).collect() })
 }
 
 /// Reports the directories that `install` removes. Blocks.
-fn strays(store: &InstallStore) -> Result<Vec<Finding>, Diagnostic> {
-    let stray = |(id, dir): (Option<PackageId>, RootedPath)| {
+fn find_unexpected_dirs(store: &ProvidersDir) -> Result<Vec<Finding>, Diagnostic> {
+    let to_finding = |(id, dir): (Option<PackageId>, RootedPath)| {
         let reason = match id {
             Some(_) => {
                 "its name is equivalent to that of the installed package, and the tools may run either"
             }
             None => "its name is invalid, and the tools may take it for that of a provider",
         };
-        let subject = id.as_ref().map(Subject::from).unwrap_or_default();
-        Finding::new(FindingKind::Stray, subject).at(dir.unchecked()).because(reason)
+        let subject = id.as_ref().map(FindingSubject::from).unwrap_or_default();
+        Finding::new(FindingKind::UnexpectedFile, subject).at(dir.unchecked()).because(reason)
     };
-    Ok(store.doubles()?.into_iter().map(stray).collect())
+    Ok(store.find_ambiguous_dirs()?.into_iter().map(to_finding).collect())
 }
 
-fn missing(id: &PackageId, dir: &Path) -> Finding {
+fn missing_finding(id: &PackageId, dir: &Path) -> Finding {
     let finding = Finding::new(FindingKind::Missing, id).at(dir);
     if dir.is_symlink() {
         finding.because("it is a link that does not lead to a directory")
@@ -201,19 +203,19 @@ fn missing(id: &PackageId, dir: &Path) -> Finding {
     }
 }
 
-fn unlocked(addr: &ProviderAddr) -> Finding {
-    let finding = Finding::new(FindingKind::Unlocked, Subject::provider(addr));
+fn unlocked_finding(addr: &ProviderAddr) -> Finding {
+    let finding = Finding::new(FindingKind::Unlocked, FindingSubject::provider(addr));
     finding.because("the provider is required, but not in the lock file")
 }
 
 /// Groups checks of the same directory, which may belong to several root modules.
-fn grouped(checks: Vec<Check>) -> BTreeMap<PathBuf, Vec<Check>> {
-    let mut groups: BTreeMap<PathBuf, Vec<Check>> = BTreeMap::new();
-    let mut seen: Vec<(BTreeMap<String, FileStamp>, PathBuf)> = Vec::new();
+fn group_by_dir(checks: Vec<DirCheck>) -> BTreeMap<PathBuf, Vec<DirCheck>> {
+    let mut groups: BTreeMap<PathBuf, Vec<DirCheck>> = BTreeMap::new();
+    let mut seen: Vec<(BTreeMap<String, FileFingerprint>, PathBuf)> = Vec::new();
     for check in checks {
         let key = match disk::real_path(&check.dir) {
             Ok(real) if groups.contains_key(&real) => real,
-            Ok(real) => same_files(&mut seen, real),
+            Ok(real) => find_identical_dir(&mut seen, real),
             Err(_) => check.dir.clone(),
         };
         groups.entry(key).or_default().push(check);
@@ -223,8 +225,11 @@ fn grouped(checks: Vec<Check>) -> BTreeMap<PathBuf, Vec<Check>> {
 
 /// If an earlier directory has the very same files as `dir` under other names, returns that one;
 /// otherwise `dir`.
-fn same_files(seen: &mut Vec<(BTreeMap<String, FileStamp>, PathBuf)>, dir: PathBuf) -> PathBuf {
-    let stamps = disk::stamps_below(&dir).unwrap_or_default();
+fn find_identical_dir(
+    seen: &mut Vec<(BTreeMap<String, FileFingerprint>, PathBuf)>,
+    dir: PathBuf,
+) -> PathBuf {
+    let stamps = disk::fingerprint_files(&dir).unwrap_or_default();
     // Without an inode number, a stamp does not prove that it is the same file.
     if stamps.is_empty() || stamps.values().any(|stamp| stamp.inode == 0) {
         return dir;
@@ -238,62 +243,66 @@ fn same_files(seen: &mut Vec<(BTreeMap<String, FileStamp>, PathBuf)>, dir: PathB
 
 /// The result for the checks of one directory.
 #[derive(Default)]
-struct Examined {
+struct GroupResult {
     findings: Vec<Finding>,
     failure: Option<Diagnostic>,
     /// The checks whose lock does not have the hash of the directory, with that hash.
-    unmatched: Vec<(Check, PackageHash)>,
+    unmatched: Vec<(DirCheck, PackageHash)>,
 }
 
 /// Hashes the directory of a group, and compares it with the locks of each root module.
-fn examined(group: Vec<Check>) -> Examined {
-    let mut examined = Examined::default();
-    match group.first().map(|first| h1_of_directory(&first.dir)) {
+fn check_group(group: Vec<DirCheck>) -> GroupResult {
+    let mut result = GroupResult::default();
+    match group.first().map(|first| hash_directory(&first.dir)) {
         None => {}
         Some(Ok(h1)) => {
             for check in group {
                 if check.lock.hashes.contains(&h1) {
-                    examined.findings.extend(not_executable(&check));
+                    result.findings.extend(check_executable(&check));
                 } else {
-                    examined.unmatched.push((check, h1.clone()));
+                    result.unmatched.push((check, h1.clone()));
                 }
             }
         }
-        Some(Err(error)) if is_wrong(&error) => {
+        Some(Err(error)) if is_corruption(&error) => {
             let text = with_causes(&error);
-            let damaged = |check: &Check| check.finding(FindingKind::Damaged).got(&text);
-            examined.findings.extend(group.iter().map(damaged));
+            let damaged = |check: &DirCheck| check.finding(FindingKind::Damaged).actual(&text);
+            result.findings.extend(group.iter().map(damaged));
         }
-        Some(Err(error)) => examined.failure = Some(error.into()),
+        Some(Err(error)) => result.failure = Some(error.into()),
     }
-    examined
+    result
 }
 
 /// Whether the directory is at fault, e.g. because of a broken link, and not the permissions of
 /// this process.
-fn is_wrong(error: &DirectoryHashError) -> bool {
+fn is_corruption(error: &DirectoryHashError) -> bool {
     match error {
         DirectoryHashError::Read { path, .. } => path.is_symlink(),
-        DirectoryHashError::NoFile { .. }
+        DirectoryHashError::NotRegularFile { .. }
         | DirectoryHashError::TooLarge { .. }
-        | DirectoryHashError::Name { .. }
+        | DirectoryHashError::InvalidName { .. }
         | DirectoryHashError::Module(_) => error.exit_code() == ExitCode::Verification,
     }
 }
 
-impl Check {
-    fn looked_at(&self) -> LookedAt {
-        LookedAt { id: self.id.clone(), root: self.root.clone(), known: Known::default() }
+impl DirCheck {
+    fn to_checked_package(&self) -> CheckedPackage {
+        CheckedPackage {
+            id: self.id.clone(),
+            root: self.root.clone(),
+            details: CheckedDetails::default(),
+        }
     }
 
     fn finding(&self, kind: FindingKind) -> Finding {
-        Finding { lock: self.root.clone(), ..Finding::new(kind, &self.id).at(&self.dir) }
+        Finding { lock_name: self.root.clone(), ..Finding::new(kind, &self.id).at(&self.dir) }
     }
 }
 
 /// Reports a package whose files are correct but whose plugin is not executable.
-fn not_executable(check: &Check) -> Option<Finding> {
-    let plugin = check.store.unexecutable_plugin(&check.id)?;
+fn check_executable(check: &DirCheck) -> Option<Finding> {
+    let plugin = check.store.non_executable_plugin(&check.id)?;
     let finding = check.finding(FindingKind::NotExecutable).at(plugin.unchecked());
     Some(finding.because("the files are correct, but the tools cannot start the plugin"))
 }
@@ -301,18 +310,19 @@ fn not_executable(check: &Check) -> Option<Finding> {
 /// Checks a directory whose hash `h1` is not locked. `install --locked` leaves such a directory if the
 /// lock file only has a hash of the archive, so the archive decides.
 async fn compare_by_archive(
-    fetcher: &Fetcher<'_>,
+    fetcher: &ProviderFetcher<'_>,
     request: &VerifyInstalledRequest<'_>,
-    check: &Check,
+    check: &DirCheck,
     h1: &PackageHash,
-    slot: &Slot,
+    slot: &WorkerSlot,
 ) -> Option<Finding> {
-    let source = request.roots[check.number].source;
-    let obtainer = Obtainer { source, fetcher, contents: Contents::Hashes };
-    let hasher = Hasher { obtainer, temporary: &request.temporary };
-    let locked = comparable(&check.lock, |hash| hash.scheme() == HashScheme::H1);
-    let mismatch = check.finding(FindingKind::Mismatch).got(h1).expected(&listed(&locked));
-    match package(hasher, check, slot).await {
+    let source = request.roots[check.root_index].source;
+    let cached_fetcher = CachedFetcher { source, fetcher, unpack_mode: UnpackMode::HashesOnly };
+    let hasher = PackageHasher { cached_fetcher, temp_dir: &request.temp_dir };
+    let locked = comparable_hashes(&check.lock, |hash| hash.scheme() == HashScheme::H1);
+    let mismatch =
+        check.finding(FindingKind::Mismatch).actual(h1).expected(&format_hashes(&locked));
+    match lookup_or_hash(hasher, check, slot).await {
         Ok(package)
             if package.h1 == *h1 && package.hashes().any(|it| check.lock.hashes.contains(it)) =>
         {
@@ -321,7 +331,7 @@ async fn compare_by_archive(
                 check.id,
                 check.id.platform
             );
-            not_executable(check)
+            check_executable(check)
         }
         Ok(_) => Some(mismatch),
         Err(failure) => {
@@ -335,14 +345,14 @@ async fn compare_by_archive(
 }
 
 /// The hashes of the package, from the cache or its source.
-async fn package(
-    hasher: Hasher<'_>,
-    check: &Check,
-    slot: &Slot,
-) -> Result<HashedPackage, PackageFailure> {
-    if let Some(cached) = hasher.cached(&check.id, &check.lock.hashes).await? {
+async fn lookup_or_hash(
+    hasher: PackageHasher<'_>,
+    check: &DirCheck,
+    slot: &WorkerSlot,
+) -> Result<HashedPackage, PackageError> {
+    if let Some(cached) = hasher.lookup_cached(&check.id, &check.lock.hashes).await? {
         return Ok(cached);
     }
-    let meta = hasher.obtainer.source.package_meta(&check.id).await?;
+    let meta = hasher.cached_fetcher.source.package_meta(&check.id).await?;
     hash_package(hasher, &meta, slot).await
 }

@@ -7,15 +7,15 @@ use std::path::PathBuf;
 use crate::address::Platform;
 use crate::document::{PackageId, ProviderLock};
 use crate::failure::Diagnostic;
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::verify::evidence::{NamedLock, invented_hashes};
-use crate::ops::verify::lock_file::LockUnderTest;
-use crate::ops::{Finding, LockSite};
+use crate::ops::blocking::run_blocking;
+use crate::ops::verify::evidence::{NamedLock, find_unpublished_hashes};
+use crate::ops::verify::lock_file::ParsedLockFile;
+use crate::ops::{Finding, LockFileLocation};
 use crate::store::MirrorStore;
 
 #[derive(Debug, Clone)]
 pub struct VerifyLocksRequest {
-    pub locks: Vec<LockSite>,
+    pub locks: Vec<LockFileLocation>,
     /// The platforms for which each locked provider has to be available.
     pub platforms: BTreeSet<Platform>,
     /// How many packages are processed at once.
@@ -23,31 +23,31 @@ pub struct VerifyLocksRequest {
 }
 
 #[derive(Debug, Clone)]
-pub enum MirrorPlace {
+pub enum MirrorToVerify {
     Directory(MirrorStore),
     /// A network mirror, whose packages have to be downloaded.
     Network {
         /// Directory for temporary files.
-        scratch: PathBuf,
+        temp_dir: PathBuf,
     },
 }
 
-pub(in crate::ops) struct ReadLocks {
-    pub(in crate::ops) locks: Vec<LockUnderTest>,
+pub(in crate::ops) struct LockFileSet {
+    pub(in crate::ops) locks: Vec<ParsedLockFile>,
     pub(in crate::ops) findings: Vec<Finding>,
     pub(in crate::ops) failures: Vec<Diagnostic>,
 }
 
 /// The locks of a package, each with its lock file.
-pub(in crate::ops) type LocksOf<'l> = Vec<(&'l LockUnderTest, &'l ProviderLock)>;
+pub(in crate::ops) type PackageLocks<'l> = Vec<(&'l ParsedLockFile, &'l ProviderLock)>;
 
-impl ReadLocks {
-    pub(in crate::ops) fn of(request: &VerifyLocksRequest) -> Self {
+impl LockFileSet {
+    pub(in crate::ops) fn read(request: &VerifyLocksRequest) -> Self {
         let (mut locks, mut findings, mut failures) = (Vec::new(), Vec::new(), Vec::new());
-        for site in &request.locks {
-            match LockUnderTest::read(site) {
+        for location in &request.locks {
+            match ParsedLockFile::read(location) {
                 Ok(lock) => {
-                    findings.extend(lock.findings.iter().cloned().chain(lock.suspicions()));
+                    findings.extend(lock.findings.iter().cloned().chain(lock.lint()));
                     locks.push(lock);
                 }
                 Err(error) => failures.push(error),
@@ -57,32 +57,35 @@ impl ReadLocks {
     }
 
     /// Locked hashes that the records in a mirror directory disprove.
-    pub(in crate::ops) async fn invented_hashes(&self, place: &MirrorPlace) -> Vec<Finding> {
-        let MirrorPlace::Directory(store) = place else {
+    pub(in crate::ops) async fn find_unpublished_hashes(
+        &self,
+        mirror: &MirrorToVerify,
+    ) -> Vec<Finding> {
+        let MirrorToVerify::Directory(store) = mirror else {
             return Vec::new();
         };
-        let named = |lock: &LockUnderTest| {
+        let named_locks = |lock: &ParsedLockFile| {
             let providers = lock.locks.iter().flat_map(|locks| &locks.providers);
-            let name = lock.site.name.clone();
-            let named = providers.map(|(addr, lock)| (name.clone(), addr.clone(), lock.clone()));
-            named.collect::<Vec<NamedLock>>()
+            let name = lock.location.name.clone();
+            let entries = providers.map(|(addr, lock)| (name.clone(), addr.clone(), lock.clone()));
+            entries.collect::<Vec<NamedLock>>()
         };
-        let locks: Vec<NamedLock> = self.locks.iter().flat_map(named).collect();
+        let locks: Vec<NamedLock> = self.locks.iter().flat_map(named_locks).collect();
         let store = store.clone();
-        on_blocking_pool(move || invented_hashes(&store, &locks)).await
+        run_blocking(move || find_unpublished_hashes(&store, &locks)).await
     }
 
     /// Every locked package, with its locks.
-    pub(in crate::ops) fn wanted(
+    pub(in crate::ops) fn locked_packages(
         &self,
         platforms: &BTreeSet<Platform>,
-    ) -> BTreeMap<PackageId, LocksOf<'_>> {
-        let mut wanted: BTreeMap<PackageId, LocksOf<'_>> = BTreeMap::new();
+    ) -> BTreeMap<PackageId, PackageLocks<'_>> {
+        let mut packages: BTreeMap<PackageId, PackageLocks<'_>> = BTreeMap::new();
         for lock in &self.locks {
             for (id, locked) in lock.packages(platforms) {
-                wanted.entry(id).or_default().push((lock, locked));
+                packages.entry(id).or_default().push((lock, locked));
             }
         }
-        wanted
+        packages
     }
 }

@@ -15,68 +15,69 @@ use crate::address::ProviderAddr;
 use crate::document::PackageId;
 use crate::failure::{Classify, ExitCode, with_causes};
 use crate::http::AccessRules;
-use crate::ops::lock::hashes::Hasher;
-use crate::ops::packages::ahead::Contents;
-use crate::ops::packages::obtain::Obtainer;
-use crate::ops::packages::pipeline::{Prepared, heaviest_first};
-use crate::ops::results::verification::Known;
-use crate::ops::roots::requirements::own_hosts;
+use crate::ops::lock::hashes::PackageHasher;
+use crate::ops::packages::ahead::UnpackMode;
+use crate::ops::packages::obtain::CachedFetcher;
+use crate::ops::packages::pipeline::{Prepared, run_largest_first};
+use crate::ops::results::verification::CheckedDetails;
+use crate::ops::roots::requirements::trusted_hosts;
 use crate::ops::spans::{package_span, release_span};
-use crate::ops::verify::lock_file::LockUnderTest;
-use crate::ops::verify::locks_read::{LocksOf, ReadLocks};
-use crate::ops::verify::mirror::lock_files::{Account, kind_of};
+use crate::ops::verify::lock_file::ParsedLockFile;
+use crate::ops::verify::locks_read::{LockFileSet, PackageLocks};
+use crate::ops::verify::mirror::lock_files::{Results, finding_kind};
 use crate::ops::verify::published_hashes::{LockedRelease, check_metadata};
 use crate::ops::verify::published_modules::verify_published_modules;
 use crate::ops::{
-    Fetcher, Finding, FindingKind, PackageFailure, PackageOutcome, SourcedRoot, Subject,
-    Verification, VerifyLocksRequest,
+    Finding, FindingKind, FindingSubject, PackageError, PackageOutcome, ProviderFetcher,
+    RootContext, VerifyLocksRequest, VerifyReport,
 };
-use crate::source::{PackageMeta, Source, SourceError};
+use crate::source::{PackageMeta, PackageSource, SourceError};
 use crate::version::Version;
 
 #[derive(Debug)]
 pub struct VerifyPublishedRequest<'s> {
     pub providers: VerifyLocksRequest,
     /// The root modules that have a module lock.
-    pub modules: Vec<SourcedRoot<'s>>,
+    pub modules: Vec<RootContext<'s>>,
     /// Directory for packages that no cache stores.
-    pub temporary: PathBuf,
+    pub temp_dir: PathBuf,
 }
 
 /// Compares the hashes in lock files with those of the packages that `source` publishes, and module
 /// locks with the sources of their modules.
 pub async fn verify_published(
-    source: &dyn Source,
-    fetcher: &Fetcher<'_>,
+    source: &dyn PackageSource,
+    fetcher: &ProviderFetcher<'_>,
     request: VerifyPublishedRequest<'_>,
-) -> Verification {
-    let VerifyPublishedRequest { providers, modules, temporary } = request;
-    let obtainer = Obtainer { source, fetcher, contents: Contents::Hashes };
-    let mut account =
-        verify_providers(Hasher { obtainer, temporary: &temporary }, &providers).await;
+) -> VerifyReport {
+    let VerifyPublishedRequest { providers, modules, temp_dir } = request;
+    let cached_fetcher = CachedFetcher { source, fetcher, unpack_mode: UnpackMode::HashesOnly };
+    let mut results =
+        verify_providers(PackageHasher { cached_fetcher, temp_dir: &temp_dir }, &providers).await;
     let mut outcomes = Vec::new();
-    for verified in verify_published_modules(fetcher, modules, providers.jobs, temporary).await {
-        account.findings.extend(verified.findings);
-        account.failures.extend(verified.failures);
+    for verified in verify_published_modules(fetcher, modules, providers.jobs, temp_dir).await {
+        results.findings.extend(verified.findings);
+        results.failures.extend(verified.failures);
         outcomes.extend(verified.outcomes);
     }
-    let mut verification = Verification::of(account.looked_at, account.findings, account.failures);
+    let mut verification = VerifyReport::new(results.looked_at, results.findings, results.failures);
     verification.summary.modules = outcomes;
     verification
 }
 
-async fn verify_providers(hasher: Hasher<'_>, request: &VerifyLocksRequest) -> Account {
-    let mut read = ReadLocks::of(request);
-    let mut account = Account {
-        findings: std::mem::take(&mut read.findings),
-        failures: std::mem::take(&mut read.failures),
-        ..Account::default()
+async fn verify_providers(hasher: PackageHasher<'_>, request: &VerifyLocksRequest) -> Results {
+    let mut lock_files = LockFileSet::read(request);
+    let mut account = Results {
+        findings: std::mem::take(&mut lock_files.findings),
+        failures: std::mem::take(&mut lock_files.failures),
+        ..Results::default()
     };
-    let releases = releases(hasher.obtainer, &read, request, &mut account).await;
-    let prepare = async |work| Prepared::Work { work, weight: 0 };
+    let releases =
+        fetch_locked_releases(hasher.cached_fetcher, &lock_files, request, &mut account).await;
+    let prepare = async |work| Prepared::Work { work, size: 0 };
     let verify =
         async |(_, release): (_, LockedRelease<'_>), slot| release.verify(hasher, &slot).await;
-    let results = heaviest_first(
+    let results = run_largest_first(
         releases,
         request.jobs,
         |((addr, version), _)| release_span(addr, version),
@@ -93,20 +94,20 @@ async fn verify_providers(hasher: Hasher<'_>, request: &VerifyLocksRequest) -> A
 }
 
 /// The locked versions with valid metadata. Adds the problems of the others to `account`.
-async fn releases<'l>(
-    Obtainer { source, fetcher, .. }: Obtainer<'_>,
-    read: &'l ReadLocks,
+async fn fetch_locked_releases<'l>(
+    CachedFetcher { source, fetcher, .. }: CachedFetcher<'_>,
+    lock_files: &'l LockFileSet,
     request: &VerifyLocksRequest,
-    account: &mut Account,
+    results: &mut Results,
 ) -> BTreeMap<(ProviderAddr, Version), LockedRelease<'l>> {
-    for lock in &read.locks {
-        note_registries(lock, fetcher.http.rules());
+    for lock in &lock_files.locks {
+        register_hosts(lock, fetcher.http.access_rules());
     }
-    let wanted = read.wanted(&request.platforms);
-    fetcher.reporter.planned(wanted.len());
-    let responses = stream::iter(wanted)
+    let packages = lock_files.locked_packages(&request.platforms);
+    fetcher.reporter.on_plan(packages.len());
+    let responses = stream::iter(packages)
         .map(|(id, locks)| async move {
-            (ask(source, &id).instrument(package_span(&id)).await, id, locks)
+            (fetch_metadata(source, &id).instrument(package_span(&id)).await, id, locks)
         })
         .buffered(request.jobs)
         .collect::<Vec<_>>()
@@ -115,37 +116,40 @@ async fn releases<'l>(
     for (response, id, locks) in responses {
         match response {
             Ok(Some(meta)) => {
-                if enter(account, &meta, &locks, fetcher) {
+                if record_published(results, &meta, &locks, fetcher) {
                     let new = LockedRelease { requested: Vec::new(), locks };
                     releases.entry((id.addr, id.version)).or_insert(new).requested.push(meta);
                 }
             }
-            Ok(None) => enter_unlisted(account, &id, &locks),
-            Err(error) => enter_absent(account, id, &locks, error),
+            Ok(None) => record_unlisted(results, &id, &locks),
+            Err(error) => record_source_error(results, id, &locks, error),
         }
     }
     releases
 }
 
 /// The lock file of a root module also has the registries that only modules of others need.
-fn note_registries(lock: &LockUnderTest, rules: &AccessRules) {
-    let (Some(root), Some(locks)) = (&lock.site.root, &lock.locks) else {
+fn register_hosts(lock: &ParsedLockFile, rules: &AccessRules) {
+    let (Some(root), Some(locks)) = (&lock.location.root, &lock.locks) else {
         return;
     };
     for addr in locks.providers.keys() {
-        rules.note_registry_of_others(&addr.hostname().url("/"));
+        rules.add_third_party_registry(&addr.hostname().url("/"));
     }
-    match own_hosts(root) {
-        Ok(hosts) => hosts.iter().for_each(|host| rules.note_own(&host.url("/"))),
+    match trusted_hosts(root) {
+        Ok(hosts) => hosts.iter().for_each(|host| rules.add_user_origin(&host.url("/"))),
         Err(error) => tracing::info!("cannot find your own registries: {}", with_causes(&error)),
     }
 }
 
 /// The metadata of a published package; `None` if its version is not listed. Some registries keep
 /// the documents of versions that they no longer list, but the tools reject such versions.
-async fn ask(source: &dyn Source, id: &PackageId) -> Result<Option<PackageMeta>, SourceError> {
-    let offered = source.available_versions(&id.addr).await?;
-    if offered.versions.iter().any(|it| it.version == id.version) {
+async fn fetch_metadata(
+    source: &dyn PackageSource,
+    id: &PackageId,
+) -> Result<Option<PackageMeta>, SourceError> {
+    let available = source.available_versions(&id.addr).await?;
+    if available.versions.iter().any(|it| it.version == id.version) {
         source.package_meta(id).await.map(Some)
     } else {
         Ok(None)
@@ -153,34 +157,39 @@ async fn ask(source: &dyn Source, id: &PackageId) -> Result<Option<PackageMeta>,
 }
 
 /// Records a published package, and returns whether its metadata is valid.
-fn enter(
-    account: &mut Account,
+fn record_published(
+    results: &mut Results,
     meta: &PackageMeta,
-    locks: &LocksOf<'_>,
-    fetcher: &Fetcher<'_>,
+    locks: &PackageLocks<'_>,
+    fetcher: &ProviderFetcher<'_>,
 ) -> bool {
-    account.looked_at.insert(meta.id.clone(), Known { verdict: None, size: meta.size });
+    results.looked_at.insert(meta.id.clone(), CheckedDetails { verdict: None, size: meta.size });
     let Err(failure) = check_metadata(meta, fetcher) else {
         return true;
     };
-    let finding = Finding::new(kind_of(&failure), &meta.id).because(with_causes(&failure));
-    account.findings.extend(locks.iter().map(|(lock, _)| lock.label(finding.clone())));
+    let finding = Finding::new(finding_kind(&failure), &meta.id).because(with_causes(&failure));
+    results.findings.extend(locks.iter().map(|(lock, _)| lock.label(finding.clone())));
     false
 }
 
-fn enter_unlisted(account: &mut Account, id: &PackageId, locks: &LocksOf<'_>) {
-    let found = |lock: &LockUnderTest| {
-        let subject = Subject::version(&id.addr, &id.version);
+fn record_unlisted(results: &mut Results, id: &PackageId, locks: &PackageLocks<'_>) {
+    let to_finding = |lock: &ParsedLockFile| {
+        let subject = FindingSubject::version(&id.addr, &id.version);
         let finding = Finding::new(FindingKind::NotPublished, subject);
         lock.label(finding.because("the registry no longer lists it"))
     };
-    account.findings.extend(locks.iter().map(|(lock, _)| found(lock)));
-    account.looked_at.insert(id.clone(), Known::default());
+    results.findings.extend(locks.iter().map(|(lock, _)| to_finding(lock)));
+    results.looked_at.insert(id.clone(), CheckedDetails::default());
 }
 
-fn enter_absent(account: &mut Account, id: PackageId, locks: &LocksOf<'_>, error: SourceError) {
+fn record_source_error(
+    results: &mut Results,
+    id: PackageId,
+    locks: &PackageLocks<'_>,
+    error: SourceError,
+) {
     let lacks_platform = error.is_missing_platform();
-    let lacks_version = error.is_absence() && !matches!(error, SourceError::Offline);
+    let lacks_version = error.is_not_found() && !matches!(error, SourceError::Offline);
     let kind = if lacks_platform || lacks_version {
         FindingKind::NotPublished
     } else if matches!(error, SourceError::Signature(_))
@@ -188,21 +197,21 @@ fn enter_absent(account: &mut Account, id: PackageId, locks: &LocksOf<'_>, error
     {
         FindingKind::BadSignature
     } else {
-        let outcome = PackageOutcome::failed("verify", id, PackageFailure::Source(error));
-        account.failures.extend(outcome.error);
+        let outcome = PackageOutcome::failed("verify", id, PackageError::Source(error));
+        results.failures.extend(outcome.error);
         return;
     };
     // A withdrawn version is missing for all platforms.
     let subject = if lacks_version && !lacks_platform {
-        Subject::version(&id.addr, &id.version)
+        FindingSubject::version(&id.addr, &id.version)
     } else {
-        Subject::from(&id)
+        FindingSubject::from(&id)
     };
     let text = with_causes(&error);
-    let found =
-        |lock: &LockUnderTest| lock.label(Finding::new(kind, subject.clone()).because(&text));
-    account.findings.extend(locks.iter().map(|(lock, _)| found(lock)));
-    account.looked_at.insert(id, Known::default());
+    let to_finding =
+        |lock: &ParsedLockFile| lock.label(Finding::new(kind, subject.clone()).because(&text));
+    results.findings.extend(locks.iter().map(|(lock, _)| to_finding(lock)));
+    results.looked_at.insert(id, CheckedDetails::default());
 }
 
 #[cfg(test)]
@@ -211,24 +220,28 @@ mod tests {
     use crate::address::Tool;
     use crate::config::{Environment, RootModule, ToolChoice};
     use crate::http::SpecifiedBy;
-    use crate::ops::LockSite;
+    use crate::ops::LockFileLocation;
 
     #[test]
-    fn a_registry_that_only_the_lock_file_names_is_not_the_users() {
+    fn registry_named_only_in_the_lock_file_is_untrusted() {
         let (dir, tool) = (tempfile::tempdir().unwrap(), Tool::Terraform);
         let own = "terraform {\nrequired_providers {\nb = { source = \"own.corp/a/b\" }\n}\n}\n";
         std::fs::write(dir.path().join("main.tf"), own).unwrap();
-        let hosts = [("other.corp", SpecifiedBy::Others), ("own.corp", SpecifiedBy::User)];
+        let hosts = [("other.corp", SpecifiedBy::ThirdParty), ("own.corp", SpecifiedBy::User)];
         let locks =
             hosts.map(|(it, _)| format!("provider \"{it}/a/b\" {{\nversion = \"1.0.0\"\n}}\n"));
         let path = dir.path().join("lock");
         std::fs::write(&path, locks.concat()).unwrap();
-        let root = RootModule::new(dir.path(), &Environment::default(), ToolChoice::named(tool));
-        let site = LockSite { name: None, path, tool, root: Some(root), within: None };
+        let root = RootModule::new(dir.path(), &Environment::default(), ToolChoice::explicit(tool));
+        let location =
+            LockFileLocation { name: None, path, tool, root: Some(root), read_root: None };
         let rules = AccessRules::default();
-        note_registries(&LockUnderTest::read(&site).unwrap(), &rules);
-        for (host, by) in hosts {
-            assert_eq!(rules.namer_of_registry(&format!("https://{host}").parse().unwrap()), by);
+        register_hosts(&ParsedLockFile::read(&location).unwrap(), &rules);
+        for (host, specified_by) in hosts {
+            assert_eq!(
+                rules.registry_specified_by(&format!("https://{host}").parse().unwrap()),
+                specified_by
+            );
         }
     }
 }

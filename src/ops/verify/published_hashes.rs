@@ -10,37 +10,39 @@ use crate::address::Platform;
 use crate::document::{PackageId, ProviderLock};
 use crate::failure::Diagnostic;
 use crate::hash::{HashScheme, PackageHash};
-use crate::ops::lock::hashes::{HashedPackage, Hasher};
-use crate::ops::packages::pipeline::Slot;
+use crate::ops::lock::hashes::{HashedPackage, PackageHasher};
+use crate::ops::packages::pipeline::WorkerSlot;
 use crate::ops::results::outcome::package_error;
-use crate::ops::verify::lock_file::{comparable, listed};
-use crate::ops::verify::locks_read::LocksOf;
-use crate::ops::{Action, Fetcher, Finding, FindingKind, PackageFailure, PackageOutcome, Subject};
-use crate::package::Expectation;
+use crate::ops::verify::lock_file::{comparable_hashes, format_hashes};
+use crate::ops::verify::locks_read::PackageLocks;
+use crate::ops::{
+    Action, Finding, FindingKind, FindingSubject, PackageError, PackageOutcome, ProviderFetcher,
+};
+use crate::package::PackageExpectation;
 use crate::source::PackageMeta;
 
 /// The platforms that lock files usually have, most frequent first.
-const USUAL_PLATFORMS: [&str; 5] =
+const COMMON_PLATFORMS: [&str; 5] =
     ["linux_amd64", "darwin_arm64", "darwin_amd64", "linux_arm64", "windows_amd64"];
 
 /// A provider version and its locks.
 pub(super) struct LockedRelease<'l> {
     /// The packages for the platforms that have to be locked.
     pub(super) requested: Vec<PackageMeta>,
-    pub(super) locks: LocksOf<'l>,
+    pub(super) locks: PackageLocks<'l>,
 }
 
 impl LockedRelease<'_> {
     /// Returns the problems of the locks, or the failures that leave the question open.
     pub(super) async fn verify(
         &self,
-        hasher: Hasher<'_>,
-        slot: &Slot,
+        hasher: PackageHasher<'_>,
+        slot: &WorkerSlot,
     ) -> Result<Vec<Finding>, Vec<Diagnostic>> {
         let Some(first) = self.requested.first() else {
             return Ok(Vec::new());
         };
-        let mut search = Search {
+        let mut search = HashSearch {
             hasher,
             slot,
             locks: &self.locks,
@@ -48,8 +50,8 @@ impl LockedRelease<'_> {
             by_platform: BTreeMap::new(),
             failures: Vec::new(),
         };
-        search.in_requested(&self.requested).await;
-        search.in_other_platforms(&first.id).await;
+        search.search_requested(&self.requested).await;
+        search.search_other_platforms(&first.id).await;
         let findings = self.locks.iter().flat_map(|(file, lock)| {
             search.findings(&first.id, &self.requested, lock).into_iter().map(|it| file.label(it))
         });
@@ -66,40 +68,40 @@ impl LockedRelease<'_> {
 /// enough.
 pub(super) fn check_metadata(
     meta: &PackageMeta,
-    fetcher: &Fetcher<'_>,
-) -> Result<(), PackageFailure> {
-    let Expectation::Registry(registry) = meta.expectation() else {
+    fetcher: &ProviderFetcher<'_>,
+) -> Result<(), PackageError> {
+    let PackageExpectation::Registry(registry) = meta.expectation() else {
         return Ok(());
     };
-    fetcher.require_verdict(&meta.id, &registry.verdict()?)
+    fetcher.enforce_verdict(&meta.id, &registry.verdict()?)
 }
 
 /// Hashes a published package, and ends its progress bar.
 pub(super) async fn hash_package(
-    hasher: Hasher<'_>,
+    hasher: PackageHasher<'_>,
     meta: &PackageMeta,
-    slot: &Slot,
-) -> Result<HashedPackage, PackageFailure> {
-    let package = hasher.hash_of_any_age(meta, slot).await?;
+    slot: &WorkerSlot,
+) -> Result<HashedPackage, PackageError> {
+    let package = hasher.hash_ignoring_age(meta, slot).await?;
     let verdict = Some(package.verdict.clone());
-    let outcome = PackageOutcome::done(meta.id.clone(), Action::Verified, verdict, package.size);
-    hasher.obtainer.fetcher.reporter.finished(&outcome);
+    let outcome = PackageOutcome::new(meta.id.clone(), Action::Verified, verdict, package.size);
+    hasher.cached_fetcher.fetcher.reporter.on_finish(&outcome);
     Ok(package)
 }
 
 /// The hashes of a version that are known so far.
-struct Search<'s> {
-    hasher: Hasher<'s>,
-    slot: &'s Slot,
-    locks: &'s LocksOf<'s>,
+struct HashSearch<'s> {
+    hasher: PackageHasher<'s>,
+    slot: &'s WorkerSlot,
+    locks: &'s PackageLocks<'s>,
     published: BTreeSet<PackageHash>,
     /// Those whose platform is known.
     by_platform: BTreeMap<Platform, BTreeSet<PackageHash>>,
     failures: Vec<Diagnostic>,
 }
 
-impl Search<'_> {
-    async fn in_requested(&mut self, requested: &[PackageMeta]) {
+impl HashSearch<'_> {
+    async fn search_requested(&mut self, requested: &[PackageMeta]) {
         for meta in requested {
             self.add_metadata(meta);
         }
@@ -107,87 +109,90 @@ impl Search<'_> {
             let may_cover = |lock: &ProviderLock| {
                 !self.covers(lock, &meta.id.platform) && lock.hashes.iter().any(is_h1)
             };
-            if self.lacks_h1() || self.locks.iter().any(|(_, lock)| may_cover(lock)) {
+            if self.has_unmatched_h1() || self.locks.iter().any(|(_, lock)| may_cover(lock)) {
                 let added = self.add_contents(meta).await;
-                self.note_failure(&meta.id, added);
+                self.record_failure(&meta.id, added);
             }
         }
     }
 
-    async fn in_other_platforms(&mut self, id: &PackageId) {
+    async fn search_other_platforms(&mut self, id: &PackageId) {
         for platform in self.other_platforms(id).await {
-            if self.locks.iter().all(|(_, lock)| self.unknown(lock).is_empty()) {
+            if self.locks.iter().all(|(_, lock)| self.unmatched_hashes(lock).is_empty()) {
                 return;
             }
             let id = PackageId { platform, ..id.clone() };
             let added = self.add_package(&id).await;
-            self.note_failure(&id, added);
+            self.record_failure(&id, added);
         }
     }
 
     /// The platforms that are not searched yet. Registries need not list theirs.
     async fn other_platforms(&mut self, id: &PackageId) -> Vec<Platform> {
         let mut platforms: Vec<Platform> =
-            USUAL_PLATFORMS.iter().filter_map(|name| name.parse().ok()).collect();
-        match self.hasher.obtainer.source.available_versions(&id.addr).await {
-            Ok(offered) => {
-                let listed = offered.offer(&id.version).map_or(&[][..], |it| &it.platforms);
+            COMMON_PLATFORMS.iter().filter_map(|name| name.parse().ok()).collect();
+        match self.hasher.cached_fetcher.source.available_versions(&id.addr).await {
+            Ok(available) => {
+                let listed = available.get(&id.version).map_or(&[][..], |it| &it.platforms);
                 platforms.retain(|it| listed.is_empty() || listed.contains(it));
                 platforms.extend(listed.iter().cloned());
             }
-            Err(error) => self.note_failure(id, Err(error.into())),
+            Err(error) => self.record_failure(id, Err(error.into())),
         }
         let mut seen: BTreeSet<Platform> = self.by_platform.keys().cloned().collect();
         platforms.retain(|it| seen.insert(it.clone()));
         platforms
     }
 
-    async fn add_package(&mut self, id: &PackageId) -> Result<(), PackageFailure> {
-        let meta = match self.hasher.obtainer.source.package_meta(id).await {
-            Err(error) if error.is_absence() => return Ok(()),
+    async fn add_package(&mut self, id: &PackageId) -> Result<(), PackageError> {
+        let meta = match self.hasher.cached_fetcher.source.package_meta(id).await {
+            Err(error) if error.is_not_found() => return Ok(()),
             meta => meta?,
         };
-        check_metadata(&meta, self.hasher.obtainer.fetcher)?;
+        check_metadata(&meta, self.hasher.cached_fetcher.fetcher)?;
         self.add_metadata(&meta);
-        if self.lacks_h1() { self.add_contents(&meta).await } else { Ok(()) }
+        if self.has_unmatched_h1() { self.add_contents(&meta).await } else { Ok(()) }
     }
 
     fn add_metadata(&mut self, meta: &PackageMeta) {
-        let published = self.hasher.obtainer.fetcher.lockable(&meta.id, meta.published());
-        let own = self.by_platform.entry(meta.id.platform.clone()).or_default();
-        own.extend(published.listed.iter().chain(meta.vouched_h1()).cloned());
-        self.published.extend([published.signed, published.listed, published.vouched].concat());
+        let published =
+            self.hasher.cached_fetcher.fetcher.lockable_hashes(&meta.id, meta.published_hashes());
+        let platform_hashes = self.by_platform.entry(meta.id.platform.clone()).or_default();
+        platform_hashes.extend(published.listed.iter().chain(meta.reported_h1()).cloned());
+        self.published.extend([published.signed, published.listed, published.trusted].concat());
     }
 
-    async fn add_contents(&mut self, meta: &PackageMeta) -> Result<(), PackageFailure> {
+    async fn add_contents(&mut self, meta: &PackageMeta) -> Result<(), PackageError> {
         let hashed = hash_package(self.hasher, meta, self.slot).await?;
-        let own = self.by_platform.entry(meta.id.platform.clone()).or_default();
-        own.extend(hashed.hashes().cloned());
+        let platform_hashes = self.by_platform.entry(meta.id.platform.clone()).or_default();
+        platform_hashes.extend(hashed.hashes().cloned());
         self.published.extend(hashed.hashes().cloned());
         Ok(())
     }
 
-    fn note_failure(&mut self, id: &PackageId, result: Result<(), PackageFailure>) {
+    fn record_failure(&mut self, id: &PackageId, result: Result<(), PackageError>) {
         self.failures.extend(result.err().map(|it| package_error("verify", id, it)));
     }
 
     /// The hashes of `lock` whose package is not found yet. The tools ignore other schemes, and
     /// impossible hashes are reported when the file is read.
-    fn unknown<'l>(&self, lock: &'l ProviderLock) -> Vec<&'l PackageHash> {
-        comparable(lock, |hash| {
+    fn unmatched_hashes<'l>(&self, lock: &'l ProviderLock) -> Vec<&'l PackageHash> {
+        comparable_hashes(lock, |hash| {
             hash.scheme() != HashScheme::Other
-                && hash.is_possible()
+                && hash.is_well_formed()
                 && !self.published.contains(hash)
         })
     }
 
-    fn lacks_h1(&self) -> bool {
-        self.locks.iter().any(|(_, lock)| self.unknown(lock).into_iter().any(is_h1))
+    fn has_unmatched_h1(&self) -> bool {
+        self.locks.iter().any(|(_, lock)| self.unmatched_hashes(lock).into_iter().any(is_h1))
     }
 
     fn covers(&self, lock: &ProviderLock, platform: &Platform) -> bool {
-        let own = self.by_platform.get(platform);
-        own.is_some_and(|own| lock.hashes.iter().any(|hash| own.contains(hash)))
+        let platform_hashes = self.by_platform.get(platform);
+        platform_hashes.is_some_and(|platform_hashes| {
+            lock.hashes.iter().any(|hash| platform_hashes.contains(hash))
+        })
     }
 
     fn findings(
@@ -196,19 +201,19 @@ impl Search<'_> {
         requested: &[PackageMeta],
         lock: &ProviderLock,
     ) -> Vec<Finding> {
-        let unknown = self.unknown(lock);
-        if !unknown.is_empty() {
-            let subject = Subject::version(&id.addr, &id.version);
-            let finding =
-                Finding::new(FindingKind::UnpublishedHash, subject).got(&listed(&unknown));
+        let unmatched = self.unmatched_hashes(lock);
+        if !unmatched.is_empty() {
+            let subject = FindingSubject::version(&id.addr, &id.version);
+            let finding = Finding::new(FindingKind::UnpublishedHash, subject)
+                .actual(&format_hashes(&unmatched));
             return vec![finding.because("no package that the registry publishes has such a hash")];
         }
         let unlocked = requested.iter().filter(|meta| !self.covers(lock, &meta.id.platform));
         let finding = |meta: &PackageMeta| {
-            let own = self.by_platform.get(&meta.id.platform).into_iter().flatten();
+            let platform_hashes = self.by_platform.get(&meta.id.platform).into_iter().flatten();
             Finding::new(FindingKind::Unlocked, &meta.id)
-                .got(&listed(&own.collect::<Vec<_>>()))
-                .expected(&listed(&lock.sorted_hashes()))
+                .actual(&format_hashes(&platform_hashes.collect::<Vec<_>>()))
+                .expected(&format_hashes(&lock.sorted_hashes()))
                 .because("the lock file has no hash of the package for this platform")
         };
         unlocked.map(finding).collect()

@@ -7,33 +7,34 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use crate::failure::Diagnostic;
-use crate::ops::lock::modules::{LockedTree, ModuleLocker};
-use crate::ops::verify::modules::VerifiedModules;
+use crate::ops::lock::modules::{LockedModules, ModuleLocker};
+use crate::ops::verify::modules::ModuleVerification;
 use crate::ops::{
-    Action, Effect, Fetcher, Finding, FindingKind, Kinds, LockTreeRequest, LockedVersions,
-    MissingPlatformPolicy, ModuleOutcome, ModuleSubject, SilentReporter, SourcedRoot, Subject,
+    Action, DependencyScope, Finding, FindingKind, FindingSubject, LockRequest,
+    MissingPlatformPolicy, ModuleOutcome, ModuleSubject, ProviderFetcher, RootContext,
+    SilentReporter, UpgradePolicy, WriteMode,
 };
 
 /// Verifies the module lock of each root module.
 pub(super) async fn verify_published_modules(
-    fetcher: &Fetcher<'_>,
-    roots: Vec<SourcedRoot<'_>>,
+    fetcher: &ProviderFetcher<'_>,
+    roots: Vec<RootContext<'_>>,
     jobs: usize,
-    temporary: PathBuf,
-) -> Vec<VerifiedModules> {
-    let request = LockTreeRequest {
+    temp_dir: PathBuf,
+) -> Vec<ModuleVerification> {
+    let request = LockRequest {
         roots,
         platforms: BTreeSet::new(),
-        only: BTreeSet::new(),
+        only_providers: BTreeSet::new(),
         only_modules: Vec::new(),
-        kinds: Kinds::Modules,
-        versions: LockedVersions::Stay,
-        effect: Effect::Preview,
+        scope: DependencyScope::Modules,
+        versions: UpgradePolicy::KeepLocked,
+        write_mode: WriteMode::DryRun,
         missing_platform: MissingPlatformPolicy::Error,
         jobs,
-        temporary,
+        temp_dir,
     };
-    let fetcher = Fetcher {
+    let fetcher = ProviderFetcher {
         cache: None,
         reporter: &SilentReporter,
         sizes: fetcher.sizes.clone(),
@@ -43,7 +44,7 @@ pub(super) async fn verify_published_modules(
     let locker = ModuleLocker::new(&request, &fetcher).strict("verify");
     let mut all = Vec::new();
     for root in &request.roots {
-        let mut verified = VerifiedModules::default();
+        let mut verified = ModuleVerification::default();
         match locker.lock(root).await {
             Ok(tree) => tree.into_iter().for_each(|tree| add_tree(&mut verified, tree)),
             Err(error) => verified.failures.push(error),
@@ -53,32 +54,35 @@ pub(super) async fn verify_published_modules(
     all
 }
 
-fn add_tree(verified: &mut VerifiedModules, tree: LockedTree) {
+fn add_tree(verified: &mut ModuleVerification, tree: LockedModules) {
     // `lock` keeps the entries of calls that it cannot evaluate, without comparing them.
-    let unknown: Vec<String> = tree.walk.failures.iter().map(|it| format!("{}.", it.key)).collect();
+    let unevaluated: Vec<String> =
+        tree.walk.failures.iter().map(|it| format!("{}.", it.key)).collect();
     let failures = tree.walk.failures.into_iter();
     verified.failures.extend(failures.map(Diagnostic::from));
     for mut outcome in tree.outcomes {
         let key = format!("{}.", outcome.key);
-        if unknown.iter().any(|above| key.starts_with(above)) {
+        if unevaluated.iter().any(|prefix| key.starts_with(prefix)) {
             continue;
         }
-        let finding = finding(&outcome, tree.mismatches.get(&outcome.key));
+        let finding = to_finding(&outcome, tree.mismatches.get(&outcome.key));
         if finding.is_some() {
             outcome.error = None;
         }
-        let is_right = finding.is_none() && outcome.error.is_none();
-        outcome.action = if is_right { Action::Verified } else { Action::Failed };
+        let is_ok = finding.is_none() && outcome.error.is_none();
+        outcome.action = if is_ok { Action::Verified } else { Action::Failed };
         verified.findings.extend(finding);
         verified.outcomes.push(outcome);
     }
 }
 
-fn finding(outcome: &ModuleOutcome, mismatch: Option<&String>) -> Option<Finding> {
+fn to_finding(outcome: &ModuleOutcome, mismatch: Option<&String>) -> Option<Finding> {
     let ModuleOutcome { key, source, version, .. } = outcome;
     let module =
         ModuleSubject { key: key.clone(), source: source.clone(), version: version.clone() };
-    let new = |kind| Finding::new(kind, Subject { module: Some(module), ..Subject::default() });
+    let new = |kind| {
+        Finding::new(kind, FindingSubject { module: Some(module), ..FindingSubject::default() })
+    };
     if let Some(mismatch) = mismatch {
         return Some(new(FindingKind::UnpublishedHash).because(mismatch));
     }

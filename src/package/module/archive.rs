@@ -26,13 +26,13 @@ use parking_lot::Mutex;
 
 use super::archive_error::ModuleArchiveError;
 use super::format::ModuleFormat;
-use super::target::ModuleTarget;
+use super::target::ModuleWriter;
 use super::{tar, zip};
 use crate::disk::{RootedPath, SafePath};
 use crate::package::archive_error::ArchiveError;
 
 /// Held while an xz stream is read, since each may need so much memory.
-static XZ_TURN: Mutex<()> = Mutex::new(());
+static XZ_LOCK: Mutex<()> = Mutex::new(());
 
 /// Limits for unpacking a module archive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,7 +45,7 @@ pub struct ModuleLimits {
 
 impl ModuleLimits {
     /// The maximum number of components in a path.
-    pub const DEPTH: usize = SafePath::MAX_DEPTH;
+    pub const MAX_DEPTH: usize = SafePath::MAX_DEPTH;
 }
 
 impl Default for ModuleLimits {
@@ -63,16 +63,16 @@ pub fn unpack_module(
     dest: &RootedPath,
     limits: ModuleLimits,
 ) -> Result<(), ModuleArchiveError> {
-    let mut target = ModuleTarget::new(dest, limits)?;
-    let turn = || XZ_TURN.lock();
-    let _turn = (format == ModuleFormat::TarXz).then(turn);
+    let mut writer = ModuleWriter::new(dest, limits)?;
+    let lock = || XZ_LOCK.lock();
+    let _guard = (format == ModuleFormat::TarXz).then(lock);
     match format {
-        ModuleFormat::Zip => zip::unpack(path, &mut target)?,
+        ModuleFormat::Zip => zip::unpack(path, &mut writer)?,
         ModuleFormat::TarGz | ModuleFormat::TarBz2 | ModuleFormat::TarXz => {
-            tar::unpack(path, format, &mut target)?;
+            tar::unpack(path, format, &mut writer)?;
         }
     }
-    target.finish()
+    writer.finish()
 }
 
 impl From<ArchiveError> for ModuleArchiveError {

@@ -16,23 +16,23 @@ pub enum ModuleArchiveError {
     #[error("cannot write `{}`", path.display())]
     Write { path: PathBuf, source: io::Error },
     #[error("the archive is not a valid {format} file")]
-    Damaged { format: ModuleFormat, source: io::Error },
+    Corrupt { format: ModuleFormat, source: io::Error },
     #[error(transparent)]
     Zip { source: Box<ArchiveError> },
     #[error("the package has no files")]
     Empty,
     #[error("the name of entry `{entry}` {problem}")]
-    Name {
+    InvalidName {
         entry: String,
         /// Completes the sentence "the name of entry `x` …".
         problem: String,
     },
     #[error("entry `{entry}` is not a file, directory or link")]
-    Special { entry: String },
+    UnsupportedEntryType { entry: String },
     #[error("the archive has an extended header that is too large or not supported")]
-    Extension,
+    UnsupportedExtendedHeader,
     #[error("the archive has a header that programs read in different ways")]
-    Ambiguous,
+    AmbiguousHeader,
     #[error("the package has more than {limit} bytes")]
     TooLarge { limit: u64 },
     /// Also counts the parent directories of the entries.
@@ -44,17 +44,17 @@ impl Classify for ModuleArchiveError {
     fn classify(&self) -> Classification {
         match self {
             Self::Read { source, .. } | Self::Write { source, .. } => {
-                ExitCode::Local.hints(disk::hint(source))
+                ExitCode::Local.hints(disk::io_error_hint(source))
             }
             Self::Zip { source } => source.classify(),
-            Self::Damaged { format, .. } => ExitCode::Verification.hint(format!(
+            Self::Corrupt { format, .. } => ExitCode::Verification.hint(format!(
                 "if the archive has a format other than `{format}`, add `?archive=FORMAT` to the module source"
             )),
-            Self::Ambiguous => ExitCode::Verification.hint("if this is your module, pack it again with `tar` or `git archive`"),
+            Self::AmbiguousHeader => ExitCode::Verification.hint("if this is your module, pack it again with `tar` or `git archive`"),
             Self::Empty
-            | Self::Name { .. }
-            | Self::Special { .. }
-            | Self::Extension
+            | Self::InvalidName { .. }
+            | Self::UnsupportedEntryType { .. }
+            | Self::UnsupportedExtendedHeader
             | Self::TooLarge { .. }
             | Self::TooManyEntries { .. } => ExitCode::Verification.into(),
         }

@@ -4,10 +4,10 @@ use std::io::Write as _;
 use std::path::Path;
 
 use crate::disk::RootedPath;
-use crate::package::*;
+use crate::package::{ModuleArchiveError, ModuleFormat, ModuleLimits, unpack_module};
 
 /// A tar archive of entries `(name, kind, mode, content)`.
-fn tar_of(entries: &[(&str, tar::EntryType, u32, &[u8])]) -> Vec<u8> {
+fn build_tar(entries: &[(&str, tar::EntryType, u32, &[u8])]) -> Vec<u8> {
     let mut bytes = Vec::new();
     for (name, kind, mode, content) in entries {
         let mut header = tar::Header::new_gnu();
@@ -24,30 +24,33 @@ fn tar_of(entries: &[(&str, tar::EntryType, u32, &[u8])]) -> Vec<u8> {
     bytes
 }
 
-fn gz(bytes: &[u8]) -> Vec<u8> {
+fn gzip(bytes: &[u8]) -> Vec<u8> {
     let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     encoder.write_all(bytes).unwrap();
     encoder.finish().unwrap()
 }
 
-fn small() -> ModuleLimits {
+fn small_limits() -> ModuleLimits {
     ModuleLimits { bytes: 1 << 20, entries: 100 }
 }
 
-fn unpacked(bytes: &[u8], format: ModuleFormat) -> Result<tempfile::TempDir, ModuleArchiveError> {
+fn unpack_bytes(
+    bytes: &[u8],
+    format: ModuleFormat,
+) -> Result<tempfile::TempDir, ModuleArchiveError> {
     let dir = tempfile::tempdir().unwrap();
     let archive = dir.path().join("archive");
     std::fs::write(&archive, bytes).unwrap();
     let dest = dir.path().join("out");
     std::fs::create_dir(&dest).unwrap();
-    unpack_module(&archive, format, &RootedPath::new(&dest), small())?;
+    unpack_module(&archive, format, &RootedPath::new(&dest), small_limits())?;
     Ok(dir)
 }
 
-fn tar_gz(
+fn unpack_tar_gz(
     entries: &[(&str, tar::EntryType, u32, &[u8])],
 ) -> Result<tempfile::TempDir, ModuleArchiveError> {
-    unpacked(&gz(&tar_of(entries)), ModuleFormat::TarGz)
+    unpack_bytes(&gzip(&build_tar(entries)), ModuleFormat::TarGz)
 }
 
 const FILE: tar::EntryType = tar::EntryType::Regular;
@@ -60,8 +63,8 @@ fn mode(path: &Path) -> u32 {
 
 #[cfg(unix)]
 #[test]
-fn only_the_right_to_execute_is_taken_from_the_archive() {
-    let dir = tar_gz(&[
+fn only_the_executable_bit_is_taken_from_the_archive() {
+    let dir = unpack_tar_gz(&[
         ("suid", FILE, 0o4777, b"x"),
         ("none", FILE, 0o0, b"x"),
         ("d/", tar::EntryType::Directory, 0o1777, b""),
@@ -85,7 +88,7 @@ fn only_the_right_to_execute_is_taken_from_the_archive() {
 }
 
 #[test]
-fn other_names_for_the_directory_of_git_are_refused() {
+fn aliases_of_dot_git_are_rejected() {
     for name in [
         "a/b/.GIT/hooks/x",
         "git~1/config",
@@ -97,24 +100,24 @@ fn other_names_for_the_directory_of_git_are_refused() {
         ".git::$INDEX_ALLOCATION/config",
         "a\\.git\\main.tf",
     ] {
-        let result = tar_gz(&[(name, FILE, 0o644, b"x")]);
-        assert!(matches!(result, Err(ModuleArchiveError::Name { .. })), "{name}");
+        let result = unpack_tar_gz(&[(name, FILE, 0o644, b"x")]);
+        assert!(matches!(result, Err(ModuleArchiveError::InvalidName { .. })), "{name}");
     }
 }
 
 #[test]
-fn what_belongs_to_git_is_left_out() {
+fn dot_git_is_skipped() {
     let names = [".git/config", "a/.git", "./.git"];
     let mut entries: Vec<_> = names.iter().map(|&name| (name, FILE, 0o644, &b"x"[..])).collect();
     entries.push((".git/", tar::EntryType::Directory, 0o755, b""));
-    assert!(matches!(tar_gz(&entries), Err(ModuleArchiveError::Empty)));
+    assert!(matches!(unpack_tar_gz(&entries), Err(ModuleArchiveError::Empty)));
     for name in [".gitignore", ".github/x", "x.git/y", "git/y", "git~10"] {
         entries.push((name, FILE, 0o644, b"x"));
     }
-    let dir = tar_gz(&entries).unwrap();
-    let mut found = crate::disk::file_names(&dir.path().join("out")).unwrap();
-    found.sort();
-    assert_eq!(found, [".github", ".gitignore", "git", "git~10", "x.git"]);
+    let dir = unpack_tar_gz(&entries).unwrap();
+    let mut names_on_disk = crate::disk::file_names(&dir.path().join("out")).unwrap();
+    names_on_disk.sort();
+    assert_eq!(names_on_disk, [".github", ".gitignore", "git", "git~10", "x.git"]);
 }
 
 #[test]
@@ -125,40 +128,41 @@ fn a_repository_in_a_zip_archive_is_left_out() {
         writer.start_file(name, options).unwrap();
         writer.write_all(name.as_bytes()).unwrap();
     }
-    let dir = unpacked(&writer.finish().unwrap().into_inner(), ModuleFormat::Zip).unwrap();
+    let dir = unpack_bytes(&writer.finish().unwrap().into_inner(), ModuleFormat::Zip).unwrap();
     let out = dir.path().join("out");
     assert_eq!(crate::disk::file_names(&out).unwrap(), ["main.tf"]);
     assert_eq!(std::fs::read(out.join("main.tf")).unwrap(), b"main.tf");
 }
 
 #[test]
-fn refuses_few_names_with_many_directories_on_their_way() {
+fn parent_directories_count_toward_the_entry_limit() {
     let names: Vec<String> = (0..4).map(|it| format!("{it}/{}x", "a/".repeat(30))).collect();
     let entries: Vec<_> = names.iter().map(|name| (name.as_str(), FILE, 0o644, &b""[..])).collect();
-    let error = tar_gz(&entries).unwrap_err();
+    let error = unpack_tar_gz(&entries).unwrap_err();
     assert!(matches!(error, ModuleArchiveError::TooManyEntries { .. }), "{error}");
-    tar_gz(&entries[..2]).unwrap();
+    unpack_tar_gz(&entries[..2]).unwrap();
 }
 
 #[test]
 fn links_become_files_and_nothing_is_written_through_them() {
     let dir =
-        tar_gz(&[("a.tf", FILE, 0o644, b"x"), ("l", tar::EntryType::Symlink, 0o777, b"")]).unwrap();
+        unpack_tar_gz(&[("a.tf", FILE, 0o644, b"x"), ("l", tar::EntryType::Symlink, 0o777, b"")])
+            .unwrap();
     let link = dir.path().join("out/l");
     assert!(link.symlink_metadata().unwrap().is_file());
     assert_eq!(std::fs::read(link).unwrap(), b"");
     let through =
-        tar_gz(&[("l", tar::EntryType::Symlink, 0o777, b""), ("l/evil", FILE, 0o644, b"x")]);
-    assert!(matches!(through, Err(ModuleArchiveError::Name { .. })));
+        unpack_tar_gz(&[("l", tar::EntryType::Symlink, 0o777, b""), ("l/evil", FILE, 0o644, b"x")]);
+    assert!(matches!(through, Err(ModuleArchiveError::InvalidName { .. })));
 }
 
 #[test]
-fn refuses_names_that_climb_out() {
+fn rejects_path_traversal() {
     for name in ["../evil", "a/../../evil", "..\\evil", "a/..", "/../x"] {
-        let error = tar_gz(&[(name, FILE, 0o644, b"x")]).unwrap_err();
-        assert!(matches!(error, ModuleArchiveError::Name { .. }), "{name}: {error}");
+        let error = unpack_tar_gz(&[(name, FILE, 0o644, b"x")]).unwrap_err();
+        assert!(matches!(error, ModuleArchiveError::InvalidName { .. }), "{name}: {error}");
     }
-    let dir = tar_gz(&[("/abs/f", FILE, 0o644, b"x"), ("a..b", FILE, 0o644, b"x")]).unwrap();
+    let dir = unpack_tar_gz(&[("/abs/f", FILE, 0o644, b"x"), ("a..b", FILE, 0o644, b"x")]).unwrap();
     assert!(dir.path().join("out/abs/f").is_file());
 }
 
@@ -168,23 +172,26 @@ fn refuses_a_name_that_is_a_file_and_a_directory() {
         [("a", FILE, 0o644, &b"x"[..]), ("a/b", FILE, 0o644, b"x")],
         [("a/b", FILE, 0o644, b"x"), ("a", FILE, 0o644, b"x")],
     ] {
-        let error = tar_gz(&entries).unwrap_err();
-        assert!(matches!(error, ModuleArchiveError::Name { .. }), "{error}");
+        let error = unpack_tar_gz(&entries).unwrap_err();
+        assert!(matches!(error, ModuleArchiveError::InvalidName { .. }), "{error}");
     }
 }
 
 #[test]
-fn refuses_names_with_line_feeds_and_no_names() {
+fn rejects_empty_names_and_line_feeds() {
     for name in ["a\nb", ".", "/."] {
         let entry = (name, tar::EntryType::Continuous, 0o644, &b"x"[..]);
-        assert!(matches!(tar_gz(&[entry]), Err(ModuleArchiveError::Name { .. })), "{name:?}");
+        assert!(
+            matches!(unpack_tar_gz(&[entry]), Err(ModuleArchiveError::InvalidName { .. })),
+            "{name:?}"
+        );
     }
 }
 
 #[test]
-fn odd_names_are_unpacked_as_they_are() {
+fn unusual_names_are_unpacked_unchanged() {
     for name in ["Icon\r", "docs\\a.md", "aux.md"] {
-        let dir = tar_gz(&[(name, tar::EntryType::Regular, 0o644, b"x")]).unwrap();
+        let dir = unpack_tar_gz(&[(name, tar::EntryType::Regular, 0o644, b"x")]).unwrap();
         assert!(dir.path().join("out").join(name).is_file(), "{name:?}");
     }
 }
@@ -197,8 +204,8 @@ fn refuses_devices_pipes_and_sparse_files() {
         tar::EntryType::Fifo,
         tar::EntryType::GNUSparse,
     ] {
-        let result = tar_gz(&[("x", kind, 0o644, b"")]);
-        assert!(matches!(result, Err(ModuleArchiveError::Special { .. })), "{kind:?}");
+        let result = unpack_tar_gz(&[("x", kind, 0o644, b"")]);
+        assert!(matches!(result, Err(ModuleArchiveError::UnsupportedEntryType { .. })), "{kind:?}");
     }
 }
 
@@ -208,30 +215,35 @@ fn refuses_bombs_of_bytes_entries_and_headers() {
 
     let zeros = vec![0; (1 << 20) + 1];
     for name in ["a", ".git/a"] {
-        let error = tar_gz(&[(name, FILE, 0o644, &zeros)]).unwrap_err();
+        let error = unpack_tar_gz(&[(name, FILE, 0o644, &zeros)]).unwrap_err();
         assert!(matches!(error, ModuleArchiveError::TooLarge { .. }), "{name}: {error}");
     }
     let many = vec![("a", FILE, 0o644, &b""[..]); 101];
-    let error = tar_gz(&many).unwrap_err();
+    let error = unpack_tar_gz(&many).unwrap_err();
     assert!(matches!(error, ModuleArchiveError::TooManyEntries { .. }), "{error}");
     let name = vec![b'a'; 100 << 10];
-    let error = tar_gz(&[("x", tar::EntryType::GNULongName, 0o644, &name)]).unwrap_err();
-    assert!(matches!(error, ModuleArchiveError::Extension), "{error}");
+    let error = unpack_tar_gz(&[("x", tar::EntryType::GNULongName, 0o644, &name)]).unwrap_err();
+    assert!(matches!(error, ModuleArchiveError::UnsupportedExtendedHeader), "{error}");
     // Contents that are not written are not decompressed either.
     for kind in [GNULongLink, XGlobalHeader, Directory] {
-        let error = tar_gz(&[("x", kind, 0o644, &name)]).unwrap_err();
-        assert!(matches!(error, ModuleArchiveError::Extension), "{kind:?}: {error}");
+        let error = unpack_tar_gz(&[("x", kind, 0o644, &name)]).unwrap_err();
+        assert!(
+            matches!(error, ModuleArchiveError::UnsupportedExtendedHeader),
+            "{kind:?}: {error}"
+        );
     }
 }
 
 #[test]
 fn refuses_extended_headers_that_are_not_supported() {
     let pax = tar::EntryType::XHeader;
-    let dir = tar_gz(&[("p", pax, 0o644, b"15 path=a/b.tf\n"), ("x", FILE, 0o644, b"x")]).unwrap();
+    let dir =
+        unpack_tar_gz(&[("p", pax, 0o644, b"15 path=a/b.tf\n"), ("x", FILE, 0o644, b"x")]).unwrap();
     assert!(dir.path().join("out/a/b.tf").is_file());
     for record in [&b"22 GNU.sparse.major=1\n"[..], b"nonsense"] {
-        let error = tar_gz(&[("p", pax, 0o644, record), ("x", FILE, 0o644, b"x")]).unwrap_err();
-        assert!(matches!(error, ModuleArchiveError::Extension), "{error}");
+        let error =
+            unpack_tar_gz(&[("p", pax, 0o644, record), ("x", FILE, 0o644, b"x")]).unwrap_err();
+        assert!(matches!(error, ModuleArchiveError::UnsupportedExtendedHeader), "{error}");
     }
 }
 
@@ -254,24 +266,24 @@ fn refuses_headers_that_programs_read_in_different_ways() {
         &[path, extra(XGlobalHeader, b"")],
         &[path, extra(XHeader, b"")],
     ] {
-        let result = tar_gz(&[entries, &[file]].concat());
-        assert!(matches!(result, Err(ModuleArchiveError::Ambiguous)), "{entries:?}");
+        let result = unpack_tar_gz(&[entries, &[file]].concat());
+        assert!(matches!(result, Err(ModuleArchiveError::AmbiguousHeader)), "{entries:?}");
     }
-    for (magic, prefix, is_clear) in [
+    for (magic, prefix, is_unambiguous) in [
         (b"ustar\x0000", "dir", true),
         (b"ustar  \0", "14000000000", true),
         (b"ustar  \0", "dir", false),
         (b"ustar\x0001", "dir", false),
     ] {
-        let mut bytes = tar_of(&[file]);
+        let mut bytes = build_tar(&[file]);
         bytes[257..265].copy_from_slice(magic);
         bytes[345..][..prefix.len()].copy_from_slice(prefix.as_bytes());
         let mut header = tar::Header::from_byte_slice(&bytes[..512]).clone();
         header.set_cksum();
         bytes[..512].copy_from_slice(header.as_bytes());
         assert_eq!(
-            unpacked(&gz(&bytes), ModuleFormat::TarGz).is_ok(),
-            is_clear,
+            unpack_bytes(&gzip(&bytes), ModuleFormat::TarGz).is_ok(),
+            is_unambiguous,
             "{magic:?} {prefix}"
         );
     }
@@ -279,13 +291,16 @@ fn refuses_headers_that_programs_read_in_different_ways() {
 
 #[test]
 fn an_archive_without_files_or_of_another_format_is_refused() {
-    let empty = tar_gz(&[("d/", tar::EntryType::Directory, 0o755, b"")]);
+    let empty = unpack_tar_gz(&[("d/", tar::EntryType::Directory, 0o755, b"")]);
     assert!(matches!(empty, Err(ModuleArchiveError::Empty)));
     for format in [ModuleFormat::TarGz, ModuleFormat::TarBz2, ModuleFormat::TarXz] {
-        let error = unpacked(b"PK\x03\x04 and so on", format).unwrap_err();
-        assert!(matches!(error, ModuleArchiveError::Damaged { .. }), "{error}");
+        let error = unpack_bytes(b"PK\x03\x04 and so on", format).unwrap_err();
+        assert!(matches!(error, ModuleArchiveError::Corrupt { .. }), "{error}");
     }
-    assert!(matches!(unpacked(b"no zip", ModuleFormat::Zip), Err(ModuleArchiveError::Zip { .. })));
+    assert!(matches!(
+        unpack_bytes(b"no zip", ModuleFormat::Zip),
+        Err(ModuleArchiveError::Zip { .. })
+    ));
 }
 
 #[test]
@@ -295,7 +310,7 @@ fn links_in_zip_archives_become_files_with_their_targets() {
     writer.start_file("ro.tf", options.unix_permissions(0o400)).unwrap();
     writer.write_all(b"x").unwrap();
     writer.add_symlink("l", "/etc/passwd", options).unwrap();
-    let dir = unpacked(&writer.finish().unwrap().into_inner(), ModuleFormat::Zip).unwrap();
+    let dir = unpack_bytes(&writer.finish().unwrap().into_inner(), ModuleFormat::Zip).unwrap();
     let link = dir.path().join("out/l");
     assert!(link.symlink_metadata().unwrap().is_file());
     assert_eq!(std::fs::read(link).unwrap(), b"/etc/passwd");

@@ -14,12 +14,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::archive::ModuleLimits;
-use crate::address::{passes_git, plain_name};
+use crate::address::{contains_git_dir, normalize_file_name};
 use crate::disk::{DiskError, WalkLimits, walk};
 use crate::failure::{Classification, Classify, ExitCode};
 
 /// Git's own files. They are not part of the module, and differ between equal clones.
-pub(super) const OF_GIT: &str = ".git";
+pub(super) const GIT_DIR_NAME: &str = ".git";
 /// Why the files of a module cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum ModuleFilesError {
@@ -29,7 +29,7 @@ pub enum ModuleFilesError {
     TooLarge { path: PathBuf, limits: ModuleLimits },
     /// Git would obey settings that came with the module.
     #[error("its directory `{}` looks like a git repository, which could make git run commands", path.display())]
-    Repository {
+    EmbeddedRepository {
         /// Relative to the package.
         path: PathBuf,
     },
@@ -42,7 +42,7 @@ impl Classify for ModuleFilesError {
             Self::TooLarge { .. } => {
                 ExitCode::Verification.hint("use a source that contains little besides the module")
             }
-            Self::Repository { .. } => ExitCode::Verification.hint(
+            Self::EmbeddedRepository { .. } => ExitCode::Verification.hint(
                 "if this is your module, remove the directory or rename the file `HEAD` in it",
             ),
         }
@@ -66,47 +66,48 @@ pub(super) struct ModuleFiles {
 
 /// Fails if the package in `dir` exceeds the limits (promise 8). Blocks.
 pub fn check_size(dir: &Path) -> Result<(), ModuleFilesError> {
-    ModuleFiles::below(dir, ModuleLimits::default()).map(drop)
+    ModuleFiles::list(dir, ModuleLimits::default()).map(drop)
 }
 
 /// Like [`check_size`], but also fails if git would take a part of it for a repository (promise 1).
-pub fn check_placeable(dir: &Path) -> Result<(), ModuleFilesError> {
-    let found = ModuleFiles::below(dir, ModuleLimits::default())?;
-    if let Some(repository) = found.repository {
+pub fn check_installable(dir: &Path) -> Result<(), ModuleFilesError> {
+    let listing = ModuleFiles::list(dir, ModuleLimits::default())?;
+    if let Some(repository) = listing.repository {
         let path = repository.strip_prefix(dir).unwrap_or(&repository);
         let path = Path::new(".").join(path);
-        return Err(ModuleFilesError::Repository { path });
+        return Err(ModuleFilesError::EmbeddedRepository { path });
     }
     Ok(())
 }
 
 /// Whether the files below `dir` are within the limits so far; more may be arriving. Blocks.
-pub fn are_within(dir: &Path, limits: ModuleLimits) -> bool {
-    let found = ModuleFiles::below(dir, limits);
-    !matches!(found, Err(ModuleFilesError::TooLarge { .. }))
+pub fn is_within_limits(dir: &Path, limits: ModuleLimits) -> bool {
+    let listing = ModuleFiles::list(dir, limits);
+    !matches!(listing, Err(ModuleFilesError::TooLarge { .. }))
 }
 
 impl ModuleFiles {
     /// Walks the directory `root`.
-    pub(super) fn below(root: &Path, limits: ModuleLimits) -> Result<Self, ModuleFilesError> {
+    pub(super) fn list(root: &Path, limits: ModuleLimits) -> Result<Self, ModuleFilesError> {
         let too_large = || ModuleFilesError::TooLarge { path: root.to_owned(), limits };
-        let failed = |error: DiskError| {
+        let read_error = |error: DiskError| {
             if error.is_over_limit() {
                 return too_large();
             }
             ModuleFilesError::Read { path: error.path, source: error.source }
         };
-        let (mut files, mut bytes, mut signs) = (Vec::new(), 0_u64, RepositorySigns::default());
+        let (mut files, mut bytes, mut markers) = (Vec::new(), 0_u64, RepositoryMarkers::default());
         let mut entries =
             walk(root, WalkLimits { entries: limits.entries, ..WalkLimits::default() });
-        while let Some(entry) = entries.next().transpose().map_err(failed)? {
+        while let Some(entry) = entries.next().transpose().map_err(read_error)? {
             let dir = entry.path().parent().unwrap_or(root);
-            signs.add(dir, &plain_name(&entry.file_name().to_string_lossy()));
-            if entry.file_name() == OF_GIT {
+            markers.add(dir, &normalize_file_name(&entry.file_name().to_string_lossy()));
+            if entry.file_name() == GIT_DIR_NAME {
                 entries.exclude(&entry);
             } else if !entry.file_type().is_dir() {
                 let metadata = entry.path().symlink_metadata();
-                let metadata = metadata.map_err(DiskError::on("read", dir)).map_err(failed)?;
+                let metadata =
+                    metadata.map_err(DiskError::wrap("read", dir)).map_err(read_error)?;
                 bytes = bytes.saturating_add(metadata.len());
                 if bytes > limits.bytes {
                     return Err(too_large());
@@ -120,31 +121,31 @@ impl ModuleFiles {
                 });
             }
         }
-        Ok(Self { files, repository: signs.repository() })
+        Ok(Self { files, repository: markers.find_repository() })
     }
 }
 
 /// The directories that have one of the names by which git recognises a repository.
 #[derive(Default)]
-struct RepositorySigns {
+struct RepositoryMarkers {
     git: BTreeSet<PathBuf>,
     head: BTreeSet<PathBuf>,
     refs: BTreeSet<PathBuf>,
 }
 
-impl RepositorySigns {
+impl RepositoryMarkers {
     fn add(&mut self, dir: &Path, name: &str) {
         let dirs = match name {
             "head" => &mut self.head,
             "refs" | "commondir" => &mut self.refs,
-            name if passes_git(name) => &mut self.git,
+            name if contains_git_dir(name) => &mut self.git,
             _ => return,
         };
         dirs.insert(dir.to_owned());
     }
 
     /// A directory that git may take for a repository, or for the parent directory of one.
-    fn repository(&self) -> Option<PathBuf> {
+    fn find_repository(&self) -> Option<PathBuf> {
         self.head.intersection(&self.refs).chain(&self.git).next().cloned()
     }
 }
@@ -165,16 +166,16 @@ mod tests {
         root
     }
 
-    fn repository_in(files: &[&str]) -> Option<String> {
-        match check_placeable(package(files).path()) {
+    fn find_embedded_repository(files: &[&str]) -> Option<String> {
+        match check_installable(package(files).path()) {
             Ok(()) => None,
-            Err(ModuleFilesError::Repository { path }) => Some(path.display().to_string()),
+            Err(ModuleFilesError::EmbeddedRepository { path }) => Some(path.display().to_string()),
             Err(error) => panic!("{error}"),
         }
     }
 
     #[test]
-    fn nothing_is_placed_that_git_takes_for_a_repository() {
+    fn embedded_git_repositories_are_not_installed() {
         for (files, expected) in [
             (&["HEAD", "config", "objects/x", "refs/x"][..], "./"),
             (&["a/b/head", "a/b/Objects/x", "a/b/REFS/x"], "./a/b"),
@@ -184,27 +185,27 @@ mod tests {
             (&["a/Git~1/config"], "./a"),
             (&[".g\u{200c}it/config"], "./"),
         ] {
-            assert_eq!(repository_in(files).as_deref(), Some(expected), "{files:?}");
+            assert_eq!(find_embedded_repository(files).as_deref(), Some(expected), "{files:?}");
         }
         for files in [
             &["main.tf", ".gitignore", ".github/x", "docs/HEAD"][..],
             &["refs/x", "objects/x", "config", "x/HEAD"],
         ] {
-            assert_eq!(repository_in(files), None, "{files:?}");
+            assert_eq!(find_embedded_repository(files), None, "{files:?}");
         }
     }
 
     #[test]
-    fn every_file_counts_before_one_is_read() {
+    fn limits_are_checked_before_any_file_is_read() {
         let root = package(&["a", "d/b"]);
-        let below = |bytes, entries| {
+        let count_files = |bytes, entries| {
             let limits = ModuleLimits { bytes, entries };
-            ModuleFiles::below(root.path(), limits).map(|found| found.files.len())
+            ModuleFiles::list(root.path(), limits).map(|listing| listing.files.len())
         };
-        assert_eq!(below(8, 3).unwrap(), 2);
+        assert_eq!(count_files(8, 3).unwrap(), 2);
         for (bytes, entries) in [(7, 3), (8, 2)] {
-            let refused = below(bytes, entries);
-            assert!(matches!(refused, Err(ModuleFilesError::TooLarge { .. })));
+            let result = count_files(bytes, entries);
+            assert!(matches!(result, Err(ModuleFilesError::TooLarge { .. })));
         }
     }
 }

@@ -19,20 +19,23 @@ pub enum ModuleFormat {
 
 impl ModuleFormat {
     /// The format of a file that starts with these bytes.
-    pub fn of_content(start: &[u8]) -> Option<Self> {
-        const MARKS: [(&[u8], ModuleFormat); 4] = [
+    pub fn from_magic_bytes(start: &[u8]) -> Option<Self> {
+        const MAGIC_BYTES: [(&[u8], ModuleFormat); 4] = [
             (b"PK", ModuleFormat::Zip),
             (b"\x1f\x8b", ModuleFormat::TarGz),
             (b"BZh", ModuleFormat::TarBz2),
             (b"\xfd7zXZ", ModuleFormat::TarXz),
         ];
-        MARKS.into_iter().find(|(mark, _)| start.starts_with(mark)).map(|(_, format)| format)
+        MAGIC_BYTES
+            .into_iter()
+            .find(|(magic, _)| start.starts_with(magic))
+            .map(|(_, format)| format)
     }
 }
 
 /// What a URL says about its content.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum FormatChoice {
+pub enum UrlFormat {
     Archive(ModuleFormat),
     /// A single compressed file, which cannot be a module: `gz`, `bz2`, `xz`.
     SingleFile,
@@ -41,37 +44,38 @@ pub enum FormatChoice {
 }
 
 /// The keys and their meanings. Longer keys precede those that they end with.
-const KEYS: [(&str, FormatChoice); 11] = [
-    ("tar.gz", FormatChoice::Archive(ModuleFormat::TarGz)),
-    ("tar.bz2", FormatChoice::Archive(ModuleFormat::TarBz2)),
-    ("tar.tbz2", FormatChoice::Archive(ModuleFormat::TarBz2)),
-    ("tar.xz", FormatChoice::Archive(ModuleFormat::TarXz)),
-    ("tgz", FormatChoice::Archive(ModuleFormat::TarGz)),
-    ("tbz2", FormatChoice::Archive(ModuleFormat::TarBz2)),
-    ("txz", FormatChoice::Archive(ModuleFormat::TarXz)),
-    ("zip", FormatChoice::Archive(ModuleFormat::Zip)),
-    ("gz", FormatChoice::SingleFile),
-    ("bz2", FormatChoice::SingleFile),
-    ("xz", FormatChoice::SingleFile),
+const EXTENSIONS: [(&str, UrlFormat); 11] = [
+    ("tar.gz", UrlFormat::Archive(ModuleFormat::TarGz)),
+    ("tar.bz2", UrlFormat::Archive(ModuleFormat::TarBz2)),
+    ("tar.tbz2", UrlFormat::Archive(ModuleFormat::TarBz2)),
+    ("tar.xz", UrlFormat::Archive(ModuleFormat::TarXz)),
+    ("tgz", UrlFormat::Archive(ModuleFormat::TarGz)),
+    ("tbz2", UrlFormat::Archive(ModuleFormat::TarBz2)),
+    ("txz", UrlFormat::Archive(ModuleFormat::TarXz)),
+    ("zip", UrlFormat::Archive(ModuleFormat::Zip)),
+    ("gz", UrlFormat::SingleFile),
+    ("bz2", UrlFormat::SingleFile),
+    ("xz", UrlFormat::SingleFile),
 ];
 
 /// OpenTofu's table lacks only `tbz2`.
-const NOT_OF_TOFU: &str = "tbz2";
+const TERRAFORM_ONLY_EXTENSION: &str = "tbz2";
 
-impl FormatChoice {
+impl UrlFormat {
     /// The choice for a URL's path and the value of its `archive` key, if present.
-    pub fn of(path: &str, archive: Option<&str>, tool: Tool) -> Self {
-        let mut keys =
-            KEYS.iter().filter(|(key, _)| tool == Tool::Terraform || *key != NOT_OF_TOFU);
-        let found = match archive.filter(|value| !value.is_empty()) {
+    pub fn detect(path: &str, archive: Option<&str>, tool: Tool) -> Self {
+        let mut extensions = EXTENSIONS.iter().filter(|(extension, _)| {
+            tool == Tool::Terraform || *extension != TERRAFORM_ONLY_EXTENSION
+        });
+        let entry = match archive.filter(|value| !value.is_empty()) {
             // Any value that is not a key means no archive: `false` and `0`, but also `true` and
-            // `ZIP`.
-            Some(value) => keys.find(|(key, _)| *key == value),
-            None => keys.find(|(key, _)| {
-                path.strip_suffix(key).is_some_and(|before| before.ends_with('.'))
+            // `ZIP_MEDIA_TYPE`.
+            Some(value) => extensions.find(|(extension, _)| *extension == value),
+            None => extensions.find(|(extension, _)| {
+                path.strip_suffix(extension).is_some_and(|before| before.ends_with('.'))
             }),
         };
-        found.map_or(Self::None, |(_, choice)| *choice)
+        entry.map_or(Self::None, |(_, format)| *format)
     }
 }
 
@@ -91,8 +95,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_longest_ending_and_the_archive_key_decide() {
-        use FormatChoice::{Archive, None as No, SingleFile};
+    fn the_longest_extension_and_the_archive_parameter_decide() {
+        use UrlFormat::{Archive, None as No, SingleFile};
         for (path, archive, tool, expected) in [
             ("/a.tar.gz", None, Tool::Tofu, Archive(ModuleFormat::TarGz)),
             ("/a.gz", None, Tool::Tofu, SingleFile),
@@ -106,7 +110,7 @@ mod tests {
             ("/a.zip", Some("true"), Tool::Tofu, No),
             ("/a.tar", None, Tool::Tofu, No),
         ] {
-            assert_eq!(FormatChoice::of(path, archive, tool), expected, "{path} {archive:?}");
+            assert_eq!(UrlFormat::detect(path, archive, tool), expected, "{path} {archive:?}");
         }
     }
 }

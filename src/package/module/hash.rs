@@ -35,7 +35,7 @@ use super::archive::ModuleLimits;
 use super::files::{ModuleFile, ModuleFiles, ModuleFilesError};
 use super::line_ends::TextHasher;
 use crate::package::h1::{
-    DirectoryHashError, component_bytes, digest_of_lines, h1_of_lines, name_below, read_file,
+    DirectoryHashError, component_bytes, digest_lines, hash_lines, read_file, relative_name,
 };
 
 /// The hashes of a package's files, with and without their line ends.
@@ -56,22 +56,22 @@ impl ModuleHashes {
 }
 
 /// A file or link of a package.
-struct Line {
+struct HashLine {
     name: Vec<u8>,
     is_hidden: bool,
-    exact: Content,
-    with_lf: Content,
+    exact: LineContent,
+    with_lf: LineContent,
 }
 
 /// The content column of a line.
 #[derive(Clone, Copy)]
-enum Content {
+enum LineContent {
     File(Sha256Digest),
     /// The digest of the link's target path.
     Link(Sha256Digest),
 }
 
-impl fmt::Display for Content {
+impl fmt::Display for LineContent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::File(digest) => digest.fmt(f),
@@ -83,12 +83,12 @@ impl fmt::Display for Content {
 
 /// Computes the hashes of the module package in the directory `path`, which may be a link. Blocks,
 /// and reads all files.
-pub fn hash_of_module(path: &Path) -> Result<ModuleHashes, DirectoryHashError> {
-    let lines = lines(path)?;
-    let hash = |content: fn(&Line) -> Content| {
+pub fn hash_module(path: &Path) -> Result<ModuleHashes, DirectoryHashError> {
+    let lines = read_lines(path)?;
+    let hash = |content: fn(&HashLine) -> LineContent| {
         let h1 = |with_hidden: bool| {
             let included = lines.iter().filter(|line| with_hidden || !line.is_hidden);
-            h1_of_lines(included.map(|line| (line.name.clone(), content(line))).collect())
+            hash_lines(included.map(|line| (line.name.clone(), content(line))).collect())
         };
         ModuleHash { visible: h1(false), all: h1(true) }
     };
@@ -97,48 +97,48 @@ pub fn hash_of_module(path: &Path) -> Result<ModuleHashes, DirectoryHashError> {
 
 /// The digest in the `h1:` hash of all files. It identifies a package that has neither an archive
 /// nor a commit. Blocks, and reads all files.
-pub fn digest_of_module(path: &Path) -> Result<Sha256Digest, DirectoryHashError> {
-    Ok(digest_of_lines(lines(path)?.into_iter().map(|line| (line.name, line.exact)).collect()))
+pub fn digest_module(path: &Path) -> Result<Sha256Digest, DirectoryHashError> {
+    Ok(digest_lines(read_lines(path)?.into_iter().map(|line| (line.name, line.exact)).collect()))
 }
 
-fn lines(path: &Path) -> Result<Vec<Line>, DirectoryHashError> {
-    let root = real_path(path).map_err(unreadable(path))?;
-    let mut buffer = ReadBuffer::new(ReadBuffer::USUAL);
+fn read_lines(path: &Path) -> Result<Vec<HashLine>, DirectoryHashError> {
+    let root = real_path(path).map_err(read_error(path))?;
+    let mut buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
     let mut lines = Vec::new();
-    for ModuleFile { path, kind, is_hidden } in files_below(&root)? {
-        let name = name_below(&root, &path)
-            .ok_or_else(|| DirectoryHashError::Name { path: path.clone() })?;
+    for ModuleFile { path, kind, is_hidden } in list_files(&root)? {
+        let name = relative_name(&root, &path)
+            .ok_or_else(|| DirectoryHashError::InvalidName { path: path.clone() })?;
         let [exact, with_lf] = if kind.is_symlink() {
-            [Content::Link(digest_of_link(&path)?); 2]
+            [LineContent::Link(digest_symlink(&path)?); 2]
         } else {
             let mut hasher = TextHasher::default();
             read_file(&path, &mut buffer, |bytes| hasher.update(bytes))?;
-            hasher.finish().map(Content::File)
+            hasher.finish().map(LineContent::File)
         };
-        lines.push(Line { name, is_hidden, exact, with_lf });
+        lines.push(HashLine { name, is_hidden, exact, with_lf });
     }
     Ok(lines)
 }
 
 /// Whether any visible file is a link. Packed as a regular file, it would change the hash of the
 /// package. Blocks.
-pub fn has_links(path: &Path) -> Result<bool, DirectoryHashError> {
-    let found = files_below(path)?;
-    Ok(found.iter().any(|it| !it.is_hidden && it.kind.is_symlink()))
+pub fn has_symlinks(path: &Path) -> Result<bool, DirectoryHashError> {
+    let files = list_files(path)?;
+    Ok(files.iter().any(|it| !it.is_hidden && it.kind.is_symlink()))
 }
 
-fn files_below(root: &Path) -> Result<Vec<ModuleFile>, ModuleFilesError> {
-    Ok(ModuleFiles::below(root, ModuleLimits::default())?.files)
+fn list_files(root: &Path) -> Result<Vec<ModuleFile>, ModuleFilesError> {
+    Ok(ModuleFiles::list(root, ModuleLimits::default())?.files)
 }
 
-fn digest_of_link(path: &Path) -> Result<Sha256Digest, DirectoryHashError> {
-    let target = fs::read_link(path).map_err(unreadable(path))?;
+fn digest_symlink(path: &Path) -> Result<Sha256Digest, DirectoryHashError> {
+    let target = fs::read_link(path).map_err(read_error(path))?;
     let text = component_bytes(target.as_os_str());
-    let text = text.ok_or_else(|| DirectoryHashError::Name { path: path.to_owned() })?;
+    let text = text.ok_or_else(|| DirectoryHashError::InvalidName { path: path.to_owned() })?;
     Ok(Sha256Digest(Sha256::digest(text).into()))
 }
 
-fn unreadable(path: &Path) -> impl Fn(io::Error) -> DirectoryHashError {
+fn read_error(path: &Path) -> impl Fn(io::Error) -> DirectoryHashError {
     move |source| DirectoryHashError::Read { path: path.to_owned(), source }
 }
 
@@ -147,7 +147,7 @@ fn unreadable(path: &Path) -> impl Fn(io::Error) -> DirectoryHashError {
 mod tests {
     use super::*;
     use crate::disk::{CopyOptions, RootedPath, copy_tree};
-    use crate::package::h1_of_directory;
+    use crate::package::hash_directory;
     use std::os::unix::fs::symlink;
 
     /// A package with these files.
@@ -162,32 +162,32 @@ mod tests {
     }
 
     fn hash(root: &tempfile::TempDir) -> ModuleHash {
-        hash_of_module(root.path()).unwrap().exact
+        hash_module(root.path()).unwrap().exact
     }
 
     #[test]
-    fn hash_of_plain_files_is_the_usual_one() {
+    fn hash_of_regular_files_equals_the_directory_h1() {
         let root = package(&[("main.tf", "a"), ("sub/x.tf", "b"), ("sub.tf", "")]);
-        assert_eq!(hash(&root).visible, h1_of_directory(root.path()).unwrap());
+        assert_eq!(hash(&root).visible, hash_directory(root.path()).unwrap());
         assert_eq!(hash(&root).visible, hash(&root).all);
         assert_ne!(hash(&root), hash(&package(&[("main.tf", "a")])));
     }
 
     #[test]
-    fn line_ends_count_only_in_archives() {
+    fn line_endings_matter_only_for_archives() {
         let [unix, windows] = ["a\nb\n", "a\r\nb\r\n"]
-            .map(|text| hash_of_module(package(&[("main.tf", text)]).path()).unwrap());
+            .map(|text| hash_module(package(&[("main.tf", text)]).path()).unwrap());
         for (identity, is_same) in [
             (PackageIdentity::Commit("1".repeat(40).parse().unwrap()), true),
             (PackageIdentity::Directory, true),
-            (PackageIdentity::Archive(Sha256Digest::of(b"")), false),
+            (PackageIdentity::Archive(Sha256Digest::compute(b"")), false),
         ] {
             assert_eq!(*windows.for_package(&identity) == unix.exact, is_same, "{identity:?}");
         }
     }
 
     #[test]
-    fn hidden_files_have_a_hash_of_their_own_and_those_of_git_none() {
+    fn hidden_files_are_hashed_separately_and_dot_git_is_ignored() {
         let plain = package(&[("main.tf", "a"), ("sub/x.tf", "b")]);
         let checkout = package(&[
             ("main.tf", "a"),
@@ -197,8 +197,8 @@ mod tests {
         ]);
         assert_eq!(hash(&plain).visible, hash(&checkout).visible);
         assert_ne!(hash(&plain), hash(&checkout));
-        assert!(hash(&checkout).is_of_copy(&hash(&plain)));
-        assert!(!hash(&plain).is_of_copy(&hash(&checkout)));
+        assert!(hash(&checkout).matches_copy(&hash(&plain)));
+        assert!(!hash(&plain).matches_copy(&hash(&checkout)));
         let clone = package(&[("main.tf", "a"), ("sub/x.tf", "b"), (".git/HEAD", "ref")]);
         assert_eq!(hash(&plain), hash(&clone));
     }
@@ -211,20 +211,20 @@ mod tests {
         let second = tempfile::tempdir().unwrap();
         copy_tree(first.path(), &RootedPath::new(second.path()), CopyOptions::VISIBLE_SHARED)
             .unwrap();
-        assert!(hash(&first).is_of_copy(&hash(&second)));
+        assert!(hash(&first).matches_copy(&hash(&second)));
     }
 
     #[test]
-    fn a_package_that_is_a_link_is_hashed_as_what_it_leads_to() {
+    fn a_symlinked_package_is_hashed_as_its_target() {
         let root = package(&[("there/main.tf", "a")]);
         symlink(root.path().join("there"), root.path().join("link")).unwrap();
-        let [there, link] =
-            ["there", "link"].map(|name| hash_of_module(&root.path().join(name)).unwrap());
-        assert_eq!(there, link);
+        let [target, link] =
+            ["there", "link"].map(|name| hash_module(&root.path().join(name)).unwrap());
+        assert_eq!(target, link);
     }
 
     #[test]
-    fn a_link_is_told_from_a_file_and_from_a_link_elsewhere() {
+    fn a_symlink_hashes_differently_from_files_and_other_symlinks() {
         let with_link = |target: &str| {
             let root = package(&[("a", "content"), ("c", "content")]);
             symlink(target, root.path().join("b")).unwrap();
@@ -233,9 +233,9 @@ mod tests {
         let file = hash(&package(&[("a", "content"), ("b", "content"), ("c", "content")]));
         let text = hash(&package(&[("a", "content"), ("b", "a"), ("c", "content")]));
         let plain = package(&[("a", "content")]);
-        assert!(!has_links(plain.path()).unwrap());
+        assert!(!has_symlinks(plain.path()).unwrap());
         symlink("a", plain.path().join("b")).unwrap();
-        assert!(has_links(plain.path()).unwrap());
+        assert!(has_symlinks(plain.path()).unwrap());
         let hashes = [with_link("a"), with_link("c"), file, text];
         for (index, one) in hashes.iter().enumerate() {
             assert!(!hashes[index + 1..].contains(one), "{index}");
@@ -247,23 +247,23 @@ mod tests {
         let root = package(&[("main.tf", "")]);
         symlink("..", root.path().join("above")).unwrap();
         symlink("/dev/zero", root.path().join("endless")).unwrap();
-        hash_of_module(root.path()).unwrap();
+        hash_module(root.path()).unwrap();
     }
 
     #[test]
-    fn refuses_a_name_with_a_line_feed_and_what_is_no_file() {
+    fn rejects_line_feeds_in_names_and_special_files() {
         let root = package(&[("a\nb", "")]);
-        let refused = hash_of_module(root.path());
-        assert!(matches!(refused, Err(DirectoryHashError::Name { .. })));
+        let result = hash_module(root.path());
+        assert!(matches!(result, Err(DirectoryHashError::InvalidName { .. })));
         let root = package(&[("main.tf", "")]);
         let _listener = std::os::unix::net::UnixListener::bind(root.path().join("pipe")).unwrap();
-        let refused = hash_of_module(root.path());
-        assert!(matches!(refused, Err(DirectoryHashError::NoFile { .. })));
+        let result = hash_module(root.path());
+        assert!(matches!(result, Err(DirectoryHashError::NotRegularFile { .. })));
     }
 
     #[test]
-    fn nesting_without_end_does_not_exhaust_the_stack() {
+    fn deep_nesting_does_not_overflow_the_stack() {
         let root = package(&[(&format!("{}main.tf", "d/".repeat(1000)), "")]);
-        hash_of_module(root.path()).unwrap();
+        hash_module(root.path()).unwrap();
     }
 }

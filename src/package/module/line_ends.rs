@@ -22,12 +22,12 @@ impl TextHasher {
             self.with_lf = None;
         } else if self.with_lf.is_some() || bytes.contains(&b'\r') {
             let with_lf = self.with_lf.get_or_insert_with(|| self.exact.clone());
-            for piece in bytes.split_inclusive(|byte| *byte == b'\r') {
-                if self.ends_with_cr && !piece.starts_with(b"\n") {
+            for chunk in bytes.split_inclusive(|byte| *byte == b'\r') {
+                if self.ends_with_cr && !chunk.starts_with(b"\n") {
                     with_lf.update(b"\r");
                 }
-                self.ends_with_cr = piece.ends_with(b"\r");
-                with_lf.update(piece.strip_suffix(b"\r").unwrap_or(piece));
+                self.ends_with_cr = chunk.ends_with(b"\r");
+                with_lf.update(chunk.strip_suffix(b"\r").unwrap_or(chunk));
             }
         }
         self.exact.update(bytes);
@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_crlf_in_text_becomes_lf_wherever_the_file_is_cut() {
+    fn only_crlf_in_text_becomes_lf_across_chunk_boundaries() {
         for (content, with_lf) in [
             ("", ""),
             ("a\nb", "a\nb"),
@@ -55,12 +55,13 @@ mod tests {
             ("\ra\r\r\nb\r", "\ra\r\nb\r"),
             ("a\r\n\0", "a\r\n\0"),
         ] {
-            for cut in 0..=content.len() {
+            for split in 0..=content.len() {
                 let mut hasher = TextHasher::default();
-                hasher.update(&content.as_bytes()[..cut]);
-                hasher.update(&content.as_bytes()[cut..]);
-                let expected = [content, with_lf].map(|text| Sha256Digest::of(text.as_bytes()));
-                assert_eq!(hasher.finish(), expected, "{content:?} {cut}");
+                hasher.update(&content.as_bytes()[..split]);
+                hasher.update(&content.as_bytes()[split..]);
+                let expected =
+                    [content, with_lf].map(|text| Sha256Digest::compute(text.as_bytes()));
+                assert_eq!(hasher.finish(), expected, "{content:?} {split}");
             }
         }
     }

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 
-use crate::address::passes_git;
+use crate::address::contains_git_dir;
 use crate::disk::{self, DiskError, SafePath, open_file};
 use crate::failure::{Diagnostic, ExitCode};
 use crate::package::ModuleLimits;
@@ -28,29 +28,29 @@ pub fn pack_module(
     out: impl Write,
     limits: ModuleLimits,
 ) -> Result<Vec<String>, Diagnostic> {
-    let mut search = Search::of(dir, limits)?;
-    search.take(dir, "")?;
-    if search.files.is_empty() {
+    let mut collector = FileCollector::new(dir, limits)?;
+    collector.collect_dir(dir, "")?;
+    if collector.files.is_empty() {
         return Err(ExitCode::Verification.error("the module has no files"));
     }
-    let mut out = DeferredErrors { writer: io::BufWriter::new(out), result: Ok(()) };
+    let mut out = DeferredErrorWriter { writer: io::BufWriter::new(out), result: Ok(()) };
     let mut archive = ZipWriter::new_stream(&mut out);
-    for (name, path) in &search.files {
-        add(&mut archive, name, path)?;
+    for (name, path) in &collector.files {
+        add_file(&mut archive, name, path)?;
     }
-    archive.finish().map_err(unwritable)?;
-    out.result.and_then(|()| out.writer.flush()).map_err(unwritable)?;
-    Ok(search.left_out)
+    archive.finish().map_err(write_error)?;
+    out.result.and_then(|()| out.writer.flush()).map_err(write_error)?;
+    Ok(collector.skipped)
 }
 
-fn add<W: Write + Seek>(
+fn add_file<W: Write + Seek>(
     archive: &mut ZipWriter<W>,
     name: &str,
     path: &Path,
 ) -> Result<(), Diagnostic> {
-    let mut file = open_file(path).map_err(DiskError::on("open", path))?;
+    let mut file = open_file(path).map_err(DiskError::wrap("open", path))?;
     let mode = if is_executable(file.get_ref()) { 0o755 } else { 0o644 };
-    let size = file.get_ref().metadata().map_err(DiskError::on("read", path))?.len();
+    let size = file.get_ref().metadata().map_err(DiskError::wrap("read", path))?.len();
     // A fixed date (1980-01-01) and system keep the archive reproducible.
     let options = SimpleFileOptions::default()
         .compression_method(CompressionMethod::Deflated)
@@ -59,25 +59,25 @@ fn add<W: Write + Seek>(
         .unix_permissions(mode)
         // Deflate can make a file larger.
         .large_file(size > ZIP64_BYTES_THR / 2);
-    archive.start_file(name, options).map_err(unwritable)?;
-    io::copy(&mut file, archive).map_err(unwritable)?;
+    archive.start_file(name, options).map_err(write_error)?;
+    io::copy(&mut file, archive).map_err(write_error)?;
     Ok(())
 }
 
-fn unwritable(error: impl Into<io::Error>) -> Diagnostic {
+fn write_error(error: impl Into<io::Error>) -> Diagnostic {
     let cause = error.into();
     let error = ExitCode::Local.error("cannot write the archive of the module");
-    error.caused_by(&cause).with_hints(disk::hint(&cause))
+    error.caused_by(&cause).with_hints(disk::io_error_hint(&cause))
 }
 
 /// Keeps the first write error for later and discards the rest of the output, because a
 /// [`ZipWriter`] that cannot write prints to standard error when it is dropped.
-struct DeferredErrors<W> {
+struct DeferredErrorWriter<W> {
     writer: W,
     result: io::Result<()>,
 }
 
-impl<W: Write> Write for DeferredErrors<W> {
+impl<W: Write> Write for DeferredErrorWriter<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.result.is_ok() {
             self.result = self.writer.write_all(bytes);
@@ -91,72 +91,72 @@ impl<W: Write> Write for DeferredErrors<W> {
 }
 
 /// Collects the files of a module.
-struct Search {
-    top: PathBuf,
+struct FileCollector {
+    root: PathBuf,
     limits: ModuleLimits,
     bytes: u64,
     /// Everything visited, once for each link that led there.
     entries: usize,
     /// By name in the archive, separated by `/`.
     files: BTreeMap<String, PathBuf>,
-    left_out: Vec<String>,
+    skipped: Vec<String>,
     /// The directories below the top down to the current one, with links resolved.
-    entered: Vec<PathBuf>,
+    ancestors: Vec<PathBuf>,
 }
 
-impl Search {
-    fn of(dir: &Path, limits: ModuleLimits) -> Result<Self, Diagnostic> {
+impl FileCollector {
+    fn new(dir: &Path, limits: ModuleLimits) -> Result<Self, Diagnostic> {
         Ok(Self {
-            top: resolved(dir)?,
+            root: canonicalize(dir)?,
             limits,
             bytes: 0,
             entries: 0,
             files: BTreeMap::new(),
-            left_out: Vec::new(),
-            entered: Vec::new(),
+            skipped: Vec::new(),
+            ancestors: Vec::new(),
         })
     }
 
-    /// Collects the files below `dir`, which is the top or the link with the name `above`.
-    fn take(&mut self, dir: &Path, above: &str) -> Result<(), Diagnostic> {
-        let outer = self.entered.len();
+    /// Collects the files below `dir`, which is the top or the link with the name `prefix`.
+    fn collect_dir(&mut self, dir: &Path, prefix: &str) -> Result<(), Diagnostic> {
+        let base_depth = self.ancestors.len();
         let mut entries = disk::walk(dir, disk::WalkLimits::default());
         while let Some(entry) = entries.next().transpose()? {
-            self.entered.truncate(outer + entry.depth() - 1);
-            let own = archivable(&entry.file_name().to_string_lossy(), entry.path())?;
-            let name = format!("{above}{}", disk::with_slashes(entry.relative_path()));
-            if passes_git(&own) || !self.take_entry(entry.path(), &name)? {
+            self.ancestors.truncate(base_depth + entry.depth() - 1);
+            let file_name = validate_name(&entry.file_name().to_string_lossy(), entry.path())?;
+            let name = format!("{prefix}{}", disk::to_slash_string(entry.relative_path()));
+            if contains_git_dir(&file_name) || !self.collect_entry(entry.path(), &name)? {
                 entries.exclude(&entry);
             } else if entry.file_type().is_symlink() {
-                self.take(entry.path(), &format!("{name}/"))?;
+                self.collect_dir(entry.path(), &format!("{name}/"))?;
             }
         }
         Ok(())
     }
 
     /// Returns whether `path` leads to a directory that has to be entered.
-    fn take_entry(&mut self, path: &Path, name: &str) -> Result<bool, Diagnostic> {
-        let found = path.symlink_metadata().map_err(DiskError::on("read", path))?;
-        self.entries += disk::lookups(&found);
+    fn collect_entry(&mut self, path: &Path, name: &str) -> Result<bool, Diagnostic> {
+        let link_metadata = path.symlink_metadata().map_err(DiskError::wrap("read", path))?;
+        self.entries += disk::lookup_cost(&link_metadata);
         if self.entries > self.limits.entries {
             let message = format!("the module has more than {} files", self.limits.entries);
             return Err(ExitCode::Verification.error(message));
         }
-        let is_inside = |real: &PathBuf| real.starts_with(&self.top) && !self.is_bookkeeping(real);
-        if found.is_symlink() && !path.canonicalize().is_ok_and(|real| is_inside(&real)) {
-            self.left_out.push(name.to_owned());
+        let is_inside = |real: &PathBuf| real.starts_with(&self.root) && !self.is_in_git_dir(real);
+        if link_metadata.is_symlink() && !path.canonicalize().is_ok_and(|real| is_inside(&real)) {
+            self.skipped.push(name.to_owned());
             return Ok(false);
         }
-        let metadata = path.metadata().map_err(DiskError::on("read", path))?;
+        let metadata = path.metadata().map_err(DiskError::wrap("read", path))?;
         if metadata.is_dir() {
-            let real = resolved(path)?;
-            if real != self.top && !self.entered.contains(&real) {
-                self.entered.push(real);
+            let real = canonicalize(path)?;
+            if real != self.root && !self.ancestors.contains(&real) {
+                self.ancestors.push(real);
                 return Ok(true);
             }
         }
         if !metadata.is_file() {
-            self.left_out.push(name.to_owned());
+            self.skipped.push(name.to_owned());
             return Ok(false);
         }
         self.bytes = self.bytes.saturating_add(metadata.len());
@@ -170,19 +170,19 @@ impl Search {
 
     /// Whether a file belongs to git. Such files are left out, since they differ between equal
     /// clones; links may point to them.
-    fn is_bookkeeping(&self, real: &Path) -> bool {
-        passes_git(&real.strip_prefix(&self.top).unwrap_or(real).to_string_lossy())
+    fn is_in_git_dir(&self, real: &Path) -> bool {
+        contains_git_dir(&real.strip_prefix(&self.root).unwrap_or(real).to_string_lossy())
     }
 }
 
-fn resolved(dir: &Path) -> Result<PathBuf, DiskError> {
-    dir.canonicalize().map_err(DiskError::on("read", dir))
+fn canonicalize(dir: &Path) -> Result<PathBuf, DiskError> {
+    dir.canonicalize().map_err(DiskError::wrap("read", dir))
 }
 
-fn archivable(name: &str, path: &Path) -> Result<String, Diagnostic> {
-    let is_plain = path.file_name().and_then(|name| name.to_str()) == Some(name);
+fn validate_name(name: &str, path: &Path) -> Result<String, Diagnostic> {
+    let is_utf8 = path.file_name().and_then(|name| name.to_str()) == Some(name);
     // The zip writer takes only UTF-8, and Windows reads a backslash as a separator.
-    if !is_plain || name.contains('\\') || SafePath::from_entry(name.as_bytes()).is_err() {
+    if !is_utf8 || name.contains('\\') || SafePath::from_entry(name.as_bytes()).is_err() {
         let name = name.escape_debug();
         let message =
             format!("the module has a file `{name}`, whose name is not allowed in an archive");
@@ -213,13 +213,13 @@ mod tests {
     use std::fs;
     use std::os::unix::fs::{PermissionsExt, symlink};
 
-    fn packed(dir: &Path) -> (tempfile::NamedTempFile, Vec<String>) {
+    fn pack_dir(dir: &Path) -> (tempfile::NamedTempFile, Vec<String>) {
         let out = tempfile::NamedTempFile::new().unwrap();
-        let left_out = pack_module(dir, out.as_file(), ModuleLimits::default()).unwrap();
-        (out, left_out)
+        let skipped = pack_module(dir, out.as_file(), ModuleLimits::default()).unwrap();
+        (out, skipped)
     }
 
-    fn unpacked(archive: &Path) -> tempfile::TempDir {
+    fn unpack_zip(archive: &Path) -> tempfile::TempDir {
         let dir = tempfile::tempdir().unwrap();
         let limits = ModuleLimits::default();
         unpack_module(archive, ModuleFormat::Zip, &RootedPath::new(dir.path()), limits).unwrap();
@@ -244,7 +244,7 @@ mod tests {
         let (first, second) = (module(), module());
         let mode = fs::Permissions::from_mode(0o600);
         fs::set_permissions(second.path().join("main.tf"), mode).unwrap();
-        let bytes = |dir: &Path| fs::read(packed(dir).0.path()).unwrap();
+        let bytes = |dir: &Path| fs::read(pack_dir(dir).0.path()).unwrap();
         assert_eq!(bytes(first.path()), bytes(second.path()));
         fs::write(second.path().join("main.tf"), "# other").unwrap();
         assert_ne!(bytes(first.path()), bytes(second.path()));
@@ -257,10 +257,10 @@ mod tests {
     }
 
     #[test]
-    fn files_come_back_flat_with_plain_modes_and_without_bookkeeping() {
-        let (archive, left_out) = packed(module().path());
-        assert!(left_out.is_empty());
-        let dir = unpacked(archive.path());
+    fn files_round_trip_with_normalized_modes_and_without_dot_git() {
+        let (archive, skipped) = pack_dir(module().path());
+        assert!(skipped.is_empty());
+        let dir = unpack_zip(archive.path());
         assert!(!dir.path().join(".git").exists());
         assert_eq!(fs::read(dir.path().join("main.tf")).unwrap(), b"# main");
         let mode = |name: &str| dir.path().join(name).metadata().unwrap().permissions().mode();
@@ -279,19 +279,19 @@ mod tests {
         symlink(".git/config", dir.join("config")).unwrap();
         symlink("nowhere", dir.join("broken")).unwrap();
         symlink("..", dir.join("modules/circle")).unwrap();
-        let (archive, mut left_out) = packed(dir);
-        left_out.sort();
+        let (archive, mut skipped) = pack_dir(dir);
+        skipped.sort();
         assert_eq!(
-            left_out,
+            skipped,
             ["also/circle", "also/up", "broken", "config", "evil", "modules/circle", "modules/up",]
         );
-        let out = unpacked(archive.path());
+        let out = unpack_zip(archive.path());
         assert_eq!(fs::read(out.path().join("same.tf")).unwrap(), b"# main");
         assert!(out.path().join("also/x/run.sh").is_file());
     }
 
     #[test]
-    fn links_to_directories_of_links_have_an_end() {
+    fn symlink_expansion_is_limited() {
         let root = module();
         for number in 0..40 {
             let dir = root.path().join(format!("d{number}"));

@@ -7,15 +7,15 @@ use std::path::{Path, PathBuf};
 
 use super::archive::ModuleLimits;
 use super::archive_error::ModuleArchiveError;
-use super::files::OF_GIT;
-use crate::address::passes_git;
-use crate::disk::{NameProblem, RootedPath, SafePath, create_new_file};
+use super::files::GIT_DIR_NAME;
+use crate::address::contains_git_dir;
+use crate::disk::{RootedPath, SafePath, UnsafePathReason, create_new_file};
 use crate::package::archive::display_name;
 
 const ANY_EXECUTE: u32 = 0o111;
 
 /// Writes files and directories, and counts them against the limits.
-pub struct ModuleTarget<'d> {
+pub struct ModuleWriter<'d> {
     dest: &'d Path,
     limits: ModuleLimits,
     entries: usize,
@@ -23,7 +23,7 @@ pub struct ModuleTarget<'d> {
     files: usize,
 }
 
-impl<'d> ModuleTarget<'d> {
+impl<'d> ModuleWriter<'d> {
     /// Fails if `dest` is a link or there is one on the way. Only files and directories are created
     /// below it, so that one check is enough.
     pub fn new(dest: &'d RootedPath, limits: ModuleLimits) -> Result<Self, ModuleArchiveError> {
@@ -45,26 +45,26 @@ impl<'d> ModuleTarget<'d> {
         Ok(())
     }
 
-    pub(super) fn directory(&mut self, name: &[u8]) -> Result<(), ModuleArchiveError> {
-        match self.path(name)? {
-            Some(path) => self.make_directories(name, &path),
+    pub(super) fn create_dir(&mut self, name: &[u8]) -> Result<(), ModuleArchiveError> {
+        match self.entry_path(name)? {
+            Some(path) => self.create_dir_all(name, &path),
             None => Ok(()),
         }
     }
 
     /// Creates a directory and its missing parents, and counts them.
-    fn make_directories(&mut self, name: &[u8], path: &Path) -> Result<(), ModuleArchiveError> {
+    fn create_dir_all(&mut self, name: &[u8], path: &Path) -> Result<(), ModuleArchiveError> {
         let mut missing = vec![path];
         while let Some(path) = missing.last().copied() {
             match fs::create_dir(path) {
                 Ok(()) => self.count_entry()?,
                 Err(_) if path.is_dir() => {}
                 Err(error) => match path.parent() {
-                    Some(above) if error.kind() == io::ErrorKind::NotFound => {
-                        missing.push(above);
+                    Some(parent) if error.kind() == io::ErrorKind::NotFound => {
+                        missing.push(parent);
                         continue;
                     }
-                    _ => return Err(refused_or_failed(name, path)(error)),
+                    _ => return Err(create_error(name, path)(error)),
                 },
             }
             missing.pop();
@@ -74,14 +74,14 @@ impl<'d> ModuleTarget<'d> {
 
     /// Writes a file. If several have the same name, the last one wins, as in `terraform` and
     /// `tofu`.
-    pub(super) fn file(
+    pub(super) fn write_file(
         &mut self,
         name: &[u8],
         mode: u32,
         content: &mut dyn Read,
-        unreadable: impl Fn(io::Error) -> ModuleArchiveError,
+        read_error: impl Fn(io::Error) -> ModuleArchiveError,
     ) -> Result<(), ModuleArchiveError> {
-        let Some((path, mut file)) = self.open(name, mode)? else {
+        let Some((path, mut file)) = self.create_file(name, mode)? else {
             return Ok(());
         };
         let mut buffer = vec![0; 64 << 10];
@@ -90,7 +90,7 @@ impl<'d> ModuleTarget<'d> {
                 Ok(0) => break,
                 Ok(count) => count,
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-                Err(error) => return Err(unreadable(error)),
+                Err(error) => return Err(read_error(error)),
             };
             self.add_bytes(count as u64)?;
             file.write_all(&buffer[..count]).map_err(write_error(&path))?;
@@ -99,23 +99,23 @@ impl<'d> ModuleTarget<'d> {
     }
 
     /// Creates a file. Returns `None` for files that are left out.
-    pub fn open(
+    pub fn create_file(
         &mut self,
         name: &[u8],
         mode: u32,
     ) -> Result<Option<(PathBuf, File)>, ModuleArchiveError> {
-        let Some(path) = self.path(name)? else {
+        let Some(path) = self.entry_path(name)? else {
             return Ok(None);
         };
         if path == self.dest {
-            return Err(bad_name(name, NameProblem::Empty));
+            return Err(invalid_name(name, UnsafePathReason::Empty));
         }
-        self.make_directories(name, path.parent().unwrap_or(self.dest))?;
+        self.create_dir_all(name, path.parent().unwrap_or(self.dest))?;
         if path.symlink_metadata().is_ok_and(|it| it.is_file()) {
             fs::remove_file(&path).map_err(write_error(&path))?;
         }
         let file = create_new_file(&path, mode & ANY_EXECUTE != 0);
-        let file = file.map_err(refused_or_failed(name, &path))?;
+        let file = file.map_err(create_error(name, &path))?;
         self.files += 1;
         Ok(Some((path, file)))
     }
@@ -138,35 +138,35 @@ impl<'d> ModuleTarget<'d> {
     }
 
     /// The destination of an entry: the target itself for `./`, and `None` for git's own files.
-    fn path(&self, name: &[u8]) -> Result<Option<PathBuf>, ModuleArchiveError> {
-        let path = SafePath::from_entry(name).map_err(|problem| bad_name(name, problem))?;
+    fn entry_path(&self, name: &[u8]) -> Result<Option<PathBuf>, ModuleArchiveError> {
+        let path = SafePath::from_entry(name).map_err(|problem| invalid_name(name, problem))?;
         let text = String::from_utf8_lossy(path.as_bytes());
-        if text.split('/').any(|part| part == OF_GIT) {
+        if text.split('/').any(|part| part == GIT_DIR_NAME) {
             return Ok(None);
         }
         // It cannot be left out, because the tools may read it: `git~1:main.tf`.
-        if passes_git(&text) {
-            return Err(bad_name(name, "is another name for `.git` on some systems"));
+        if contains_git_dir(&text) {
+            return Err(invalid_name(name, "is another name for `.git` on some systems"));
         }
-        Ok(Some(path.under(self.dest)))
+        Ok(Some(path.to_path(self.dest)))
     }
 }
 
-pub(super) fn bad_name(name: &[u8], problem: impl Display) -> ModuleArchiveError {
-    ModuleArchiveError::Name { entry: display_name(name), problem: problem.to_string() }
+pub(super) fn invalid_name(name: &[u8], problem: impl Display) -> ModuleArchiveError {
+    ModuleArchiveError::InvalidName { entry: display_name(name), problem: problem.to_string() }
 }
 
 /// Only this process writes here, so anything in the way comes from the archive itself.
-fn refused_or_failed(name: &[u8], path: &Path) -> impl FnOnce(io::Error) -> ModuleArchiveError {
+fn create_error(name: &[u8], path: &Path) -> impl FnOnce(io::Error) -> ModuleArchiveError {
     use io::ErrorKind::{AlreadyExists, InvalidFilename, IsADirectory, NotADirectory};
 
     let (name, path) = (name.to_owned(), path.to_owned());
     move |source| {
         let kind = source.kind();
         if matches!(kind, AlreadyExists | IsADirectory | NotADirectory) {
-            bad_name(&name, "needs a directory where another entry is a file")
+            invalid_name(&name, "needs a directory where another entry is a file")
         } else if kind == InvalidFilename {
-            bad_name(&name, "is longer than this file system allows")
+            invalid_name(&name, "is longer than this file system allows")
         } else {
             ModuleArchiveError::Write { path, source }
         }

@@ -6,38 +6,38 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use super::archive_error::ModuleArchiveError;
-use super::target::ModuleTarget;
-use crate::package::archive::Archive;
+use super::target::ModuleWriter;
+use crate::package::archive::ZipReader;
 use crate::package::archive_error::ArchiveError;
-use crate::package::archive_walk::Place;
+use crate::package::archive_walk::EntrySink;
 
-pub(super) fn unpack(path: &Path, target: &mut ModuleTarget<'_>) -> Result<(), ModuleArchiveError> {
-    let archive = Archive::open(path)?;
+pub(super) fn unpack(path: &Path, writer: &mut ModuleWriter<'_>) -> Result<(), ModuleArchiveError> {
+    let archive = ZipReader::open(path)?;
     // The walk verifies that the archive has exactly the declared size.
-    target.add_bytes(archive.size())?;
-    let mut opened = Vec::with_capacity(archive.entries().len());
+    writer.add_bytes(archive.unpacked_size())?;
+    let mut paths = Vec::with_capacity(archive.entries().len());
     for entry in archive.entries() {
-        target.count_entry()?;
-        opened.push(if entry.is_directory() {
-            target.directory(&entry.name)?;
+        writer.count_entry()?;
+        paths.push(if entry.is_directory() {
+            writer.create_dir(&entry.name)?;
             None
         } else {
             // Created now and opened again later, since a hundred thousand files cannot be open at
             // once.
-            target.open(&entry.name, entry.mode)?.map(|(path, _)| path)
+            writer.create_file(&entry.name, entry.mode)?.map(|(path, _)| path)
         });
     }
-    let mut place = Opened { paths: &opened };
-    archive.walk(&mut place)?;
+    let mut sink = CreatedFiles { paths: &paths };
+    archive.extract(&mut sink)?;
     Ok(())
 }
 
 /// The files created for the entries; `None` for entries that are left out.
-struct Opened<'o> {
+struct CreatedFiles<'o> {
     paths: &'o [Option<PathBuf>],
 }
 
-impl Place for Opened<'_> {
+impl EntrySink for CreatedFiles<'_> {
     type Writer = Box<dyn Write + Send>;
 
     fn open(&mut self, index: usize) -> Result<Self::Writer, ArchiveError> {
@@ -46,11 +46,11 @@ impl Place for Opened<'_> {
         };
         match File::create(path) {
             Ok(file) => Ok(Box::new(file)),
-            Err(source) => Err(self.failed(index, source)),
+            Err(source) => Err(self.write_error(index, source)),
         }
     }
 
-    fn failed(&self, index: usize, source: io::Error) -> ArchiveError {
+    fn write_error(&self, index: usize, source: io::Error) -> ArchiveError {
         ArchiveError::Write { path: self.paths[index].clone().unwrap_or_default(), source }
     }
 }

@@ -20,7 +20,7 @@ impl Challenge {
         if scheme.eq_ignore_ascii_case("basic") {
             return Some(Self::Basic);
         }
-        let mut parameters = parameters(rest);
+        let mut parameters = parse_parameters(rest);
         let realm = parameters.remove("realm").filter(|_| scheme.eq_ignore_ascii_case("bearer"))?;
         let (service, scope) = (parameters.remove("service"), parameters.remove("scope"));
         Some(Self::Bearer { realm, service, scope })
@@ -28,18 +28,19 @@ impl Challenge {
 }
 
 /// `name="value"` or `name=value`, separated by commas.
-fn parameters(text: &str) -> BTreeMap<String, String> {
-    let (mut found, mut rest) = (BTreeMap::new(), text);
+fn parse_parameters(text: &str) -> BTreeMap<String, String> {
+    let (mut parameters, mut rest) = (BTreeMap::new(), text);
     while let Some((name, value)) = rest.split_once('=') {
         let quoted = value.trim_start().strip_prefix('"');
         let (value, after) = match quoted {
             Some(value) => value.split_once('"').unwrap_or((value, "")),
             None => value.split_once(',').unwrap_or((value, "")),
         };
-        found.insert(name.trim_matches([' ', ',']).to_ascii_lowercase(), value.trim().to_owned());
+        parameters
+            .insert(name.trim_matches([' ', ',']).to_ascii_lowercase(), value.trim().to_owned());
         rest = after;
     }
-    found
+    parameters
 }
 
 #[cfg(test)]
@@ -47,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn challenges_name_the_token_server() {
+    fn parses_basic_and_bearer_challenges() {
         let text = |it: &str| Some(it.to_owned());
         let bearer = |service, scope| {
             let realm = "https://auth.example/token".to_owned();

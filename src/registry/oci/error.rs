@@ -6,7 +6,7 @@ use url::Url;
 use crate::address::{OciNameError, OciRepository};
 use crate::document::json;
 use crate::failure::{Classification, Classify, Diagnostic, ExitCode, hint};
-use crate::http::{Answer, HttpError};
+use crate::http::{HttpError, Response};
 use crate::secret::RedactedUrl;
 
 /// Why a registry gave no usable answer.
@@ -18,10 +18,10 @@ pub enum OciError {
     #[error(transparent)]
     Unauthorized(Diagnostic),
     /// The registry gives a reason, or at least a status.
-    #[error("the registry refuses {what}: {reason}")]
-    Refused {
+    #[error("the registry refuses {action}: {reason}")]
+    Rejected {
         /// Completes "the registry refuses …".
-        what: &'static str,
+        action: &'static str,
         reason: String,
         /// The code of the registry's first error, such as `DENIED`.
         code: String,
@@ -32,13 +32,13 @@ pub enum OciError {
 }
 
 #[derive(Deserialize)]
-struct Report {
+struct ErrorResponse {
     #[serde(default)]
-    errors: Vec<Reason>,
+    errors: Vec<ErrorDetail>,
 }
 
 #[derive(Default, Deserialize)]
-struct Reason {
+struct ErrorDetail {
     #[serde(default)]
     code: String,
     #[serde(default)]
@@ -47,21 +47,21 @@ struct Reason {
 
 impl OciError {
     /// The error that an answer describes.
-    pub(super) fn of_answer(what: &'static str, answer: &Answer) -> Self {
-        let report = json::from_slice::<Report>(&answer.body).ok();
-        let first = report.and_then(|it| it.errors.into_iter().next()).unwrap_or_default();
-        let (status, code, message) = (answer.status, short(&first.code), first.message);
+    pub(super) fn from_response(action: &'static str, response: &Response) -> Self {
+        let body = json::from_slice::<ErrorResponse>(&response.body).ok();
+        let first = body.and_then(|it| it.errors.into_iter().next()).unwrap_or_default();
+        let (status, code, message) = (response.status, sanitize(&first.code), first.message);
         let reason = match (code.as_str(), message.as_str()) {
             ("", _) => format!("status {status}"),
             (code, "") => code.to_owned(),
             (code, message) => format!("{message} ({code})"),
         };
-        Self::Refused { what, reason: short(&reason), code, status }
+        Self::Rejected { action, reason: sanitize(&reason), code, status }
     }
 
     /// The error for content from `url` that does not have the requested digest.
     pub(super) fn mismatch(url: &Url) -> Self {
-        let url = RedactedUrl::of(url);
+        let url = RedactedUrl::new(url);
         let hint = hint!(
             "the registry's copy is damaged or exchanged: delete its tag, let the registry collect its garbage, and run ",
             again["mirror"]
@@ -78,7 +78,7 @@ impl OciError {
     }
 
     /// Whether the registry does not have what it was asked for.
-    pub fn is_absence(&self) -> bool {
+    pub fn is_not_found(&self) -> bool {
         matches!(self, Self::Http(HttpError::UnexpectedStatus { status: 404, .. }))
     }
 }
@@ -89,7 +89,7 @@ impl From<OciNameError> for OciError {
     }
 }
 
-fn short(text: &str) -> String {
+fn sanitize(text: &str) -> String {
     crate::secret::excerpt(text, 200).replace(char::is_control, "")
 }
 
@@ -98,15 +98,15 @@ impl Classify for OciError {
         match self {
             Self::Http(error) => error.classify(),
             Self::Unauthorized(error) | Self::Other(error) => error.classify(),
-            Self::Refused { status: 401 | 403, .. } => ExitCode::Authentication
+            Self::Rejected { status: 401 | 403, .. } => ExitCode::Authentication
                 .hint("the login needs permission to read the repository, and to write and delete for a mirror"),
-            Self::Refused { code, .. } if code == "NAME_UNKNOWN" => {
+            Self::Rejected { code, .. } if code == "NAME_UNKNOWN" => {
                 ExitCode::NotFound.hint("create the repository first, if the registry does not do that itself")
             }
-            Self::Refused { what: "to delete a manifest", .. } => ExitCode::Remote
+            Self::Rejected { action: "to delete a manifest", .. } => ExitCode::Remote
                 .hint("allow deletions in the settings of the registry; Docker's needs `REGISTRY_STORAGE_DELETE_ENABLED=true`"),
-            Self::Refused { status: 404, .. } => ExitCode::NotFound.into(),
-            Self::Refused { .. } => ExitCode::Remote.into(),
+            Self::Rejected { status: 404, .. } => ExitCode::NotFound.into(),
+            Self::Rejected { .. } => ExitCode::Remote.into(),
         }
     }
 }

@@ -16,5 +16,5 @@ mod client;
 mod error;
 mod transfer;
 
-pub use client::{OciRegistry, PulledManifest};
+pub use client::{OciClient, PulledManifest};
 pub use error::OciError;

@@ -22,12 +22,12 @@ pub(super) const CHANGES: &str = "changes";
 /// The name for the change `text`, which follows the `known` ones. Names have the order of the changes, and
 /// other changes have other names.
 pub(super) fn next_name<'n>(known: impl Iterator<Item = &'n str>, text: &str) -> String {
-    let number = known.filter_map(number_of).max().unwrap_or_default().saturating_add(1);
-    format!("{number:016x}-{}", Sha256Digest::of(text.as_bytes()))
+    let number = known.filter_map(parse_number).max().unwrap_or_default().saturating_add(1);
+    format!("{number:016x}-{}", Sha256Digest::compute(text.as_bytes()))
 }
 
 /// The number in the name of a change; `None` for other names.
-pub(super) fn number_of(name: &str) -> Option<u64> {
+pub(super) fn parse_number(name: &str) -> Option<u64> {
     let (number, digest) = name.split_once('-')?;
     let number = u64::from_str_radix(number, 16).ok()?;
     let digest = digest.parse::<Sha256Digest>().ok()?;
@@ -45,7 +45,7 @@ mod tests {
             let next = next_name(names.iter().map(String::as_str), &text.to_string());
             names.push(next);
         }
-        assert!(names.is_sorted() && number_of(&names[19]) == Some(20), "{names:#?}");
+        assert!(names.is_sorted() && parse_number(&names[19]) == Some(20), "{names:#?}");
         let last = names[0].replace(&format!("{:016x}", 1), &format!("{:016x}", u64::MAX));
         assert_eq!(next_name([last.as_str(), "x", "../y"].into_iter(), "0"), last);
     }
@@ -55,7 +55,7 @@ mod tests {
         let name = next_name([].into_iter(), "");
         let upper = name.to_uppercase();
         for other in ["", "-", "x", &name[1..], &name.replace('-', "_"), &upper] {
-            assert_eq!(number_of(other), None, "{other}");
+            assert_eq!(parse_number(other), None, "{other}");
         }
     }
 }

@@ -15,101 +15,102 @@ use std::path::Path;
 use std::pin::pin;
 use std::time::Duration;
 
-use super::command::Workspace;
-use super::lfs::warn_of_pointers;
-use super::repository::{Repository, exact};
+use super::command::GitWorkspace;
+use super::lfs::warn_if_lfs_pointers;
+use super::repository::{GitRepository, require_utf8};
 use super::source::GitSource;
-use crate::address::OutsidePackage;
-use crate::disk::{self, DiskError, RootedPath, SafePath, on_blocking_pool};
+use crate::address::OutsidePackageError;
+use crate::disk::{self, DiskError, RootedPath, SafePath, run_blocking};
 use crate::document::CommitId;
 use crate::failure::ExitCode;
-use crate::package::{ModuleLimits, are_within};
+use crate::package::{ModuleLimits, is_within_limits};
 use crate::source::ModuleFetchError;
 
 /// The maximum nesting depth of submodules.
-const DEEPEST: usize = 10;
+const MAX_SUBMODULE_DEPTH: usize = 10;
 /// The maximum number of submodules in a package.
-const MOST: usize = 1000;
+const MAX_SUBMODULES: usize = 1000;
 /// No system has longer paths.
-const LONGEST_PATH: usize = 4096;
+const MAX_PATH_LEN: usize = 4096;
 /// Where a common filter (git-lfs) stores its downloads, below a repository.
-const FETCHED_BY_FILTER: &str = "lfs";
+const LFS_DIR: &str = "lfs";
 /// How often to check what git has written.
-const LOOK_AGAIN: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A directory that receives the files of a repository and then those of its submodules.
 #[derive(Debug)]
-pub struct Checkout {
+pub struct GitCheckout {
     dest: RootedPath,
-    count: Count,
-    open: Vec<CheckoutPart>,
-    parts: usize,
+    usage: SizeCounter,
+    pending: Vec<CheckoutJob>,
+    submodule_count: usize,
 }
 
 /// A repository that still has to be checked out.
 #[derive(Debug, Clone)]
-pub struct CheckoutPart {
+pub struct CheckoutJob {
     /// The repository and the wanted commit.
     pub source: GitSource,
     /// The directory of a submodule; `None` for the main repository.
-    place: Option<String>,
+    submodule_path: Option<String>,
     depth: usize,
 }
 
-impl CheckoutPart {
+impl CheckoutJob {
     /// The part for the main repository.
-    pub fn of(source: GitSource) -> Self {
-        Self { source, place: None, depth: 0 }
+    pub fn root(source: GitSource) -> Self {
+        Self { source, submodule_path: None, depth: 0 }
     }
 
     pub fn is_submodule(&self) -> bool {
-        self.place.is_some()
+        self.submodule_path.is_some()
     }
 }
 
 /// The totals for all parts.
 #[derive(Debug)]
-struct Count {
+struct SizeCounter {
     limits: ModuleLimits,
     entries: usize,
     bytes: u64,
 }
 
-impl Checkout {
+impl GitCheckout {
     /// Starts with the repository of `source`, to be written to the empty directory `dest`.
     pub fn new(source: GitSource, dest: &RootedPath, limits: ModuleLimits) -> Self {
         Self {
             dest: dest.to_owned(),
-            count: Count::new(limits),
-            open: vec![CheckoutPart::of(source)],
-            parts: 0,
+            usage: SizeCounter::new(limits),
+            pending: vec![CheckoutJob::root(source)],
+            submodule_count: 0,
         }
     }
 
     /// The next part. The caller has to find its repository and commit.
-    pub fn next_part(&mut self) -> Option<CheckoutPart> {
-        self.open.pop()
+    pub fn next_job(&mut self) -> Option<CheckoutJob> {
+        self.pending.pop()
     }
 
-    pub async fn fill(
+    pub async fn check_out(
         &mut self,
-        part: CheckoutPart,
-        repository: Repository,
+        job: CheckoutJob,
+        repository: GitRepository,
         commit: &CommitId,
     ) -> Result<(), ModuleFetchError> {
-        let Tree { submodules, has_names, .. } =
-            Tree::read(&repository, commit, &mut self.count).await?;
-        let dir = self.directory_of(part.place.clone()).await?;
-        self.write(&repository.workspace, dir.unchecked(), &commit.to_string()).await?;
-        if repository.workspace.lfs.is_empty() {
-            warn_of_pointers(&part.source, dir.unchecked());
+        let TreeListing { submodules, has_gitmodules, .. } =
+            TreeListing::read(&repository, commit, &mut self.usage).await?;
+        let dir = self.prepare_dir(job.submodule_path.clone()).await?;
+        self.write_files_limited(&repository.workspace, dir.unchecked(), &commit.to_string())
+            .await?;
+        if repository.workspace.lfs_config.is_empty() {
+            warn_if_lfs_pointers(&job.source, dir.unchecked());
         }
-        if has_names && !submodules.is_empty() {
-            let described = repository.submodules_in(dir.unchecked()).await?;
+        if has_gitmodules && !submodules.is_empty() {
+            let gitmodules = repository.read_submodules(dir.unchecked()).await?;
             for (path, commit) in submodules {
-                if let Some(url) = described.url_of(&path)? {
-                    let source = part.source.submodule(url, &commit)?;
-                    self.open_part(&part, &path, source)?;
+                if let Some(url) = gitmodules.url(&path)? {
+                    let source = job.source.submodule(url, &commit)?;
+                    self.queue_submodule(&job, &path, source)?;
                 }
             }
         }
@@ -118,19 +119,20 @@ impl Checkout {
     }
 
     /// Lets git write files to `dir`, and stops it if there are too many.
-    async fn write(
+    async fn write_files_limited(
         &self,
-        workspace: &Workspace,
+        workspace: &GitWorkspace,
         dir: &Path,
         commit: &str,
     ) -> Result<(), ModuleFetchError> {
         let mut writing = pin!(workspace.write_files(dir, commit));
         loop {
-            let written = tokio::time::timeout(LOOK_AGAIN, &mut writing).await;
-            let fetched = workspace.repository().join(FETCHED_BY_FILTER);
-            let (dirs, limits) = ([self.dest.clone(), fetched], self.count.limits);
-            let is_within = move || dirs.iter().all(|dir| are_within(dir.unchecked(), limits));
-            if !on_blocking_pool(is_within).await {
+            let written = tokio::time::timeout(POLL_INTERVAL, &mut writing).await;
+            let lfs_dir = workspace.git_dir().join(LFS_DIR);
+            let (dirs, limits) = ([self.dest.clone(), lfs_dir], self.usage.limits);
+            let is_within =
+                move || dirs.iter().all(|dir| is_within_limits(dir.unchecked(), limits));
+            if !run_blocking(is_within).await {
                 return Err(too_large(limits));
             }
             if let Ok(written) = written {
@@ -139,112 +141,120 @@ impl Checkout {
         }
     }
 
-    fn open_part(
+    fn queue_submodule(
         &mut self,
-        above: &CheckoutPart,
+        parent: &CheckoutJob,
         path: &str,
         source: GitSource,
     ) -> Result<(), ModuleFetchError> {
-        self.parts += 1;
-        if self.parts > MOST || above.depth == DEEPEST {
-            let error =
-                format!("the repository exceeds {MOST} submodules or {DEEPEST} levels of nesting");
+        self.submodule_count += 1;
+        if self.submodule_count > MAX_SUBMODULES || parent.depth == MAX_SUBMODULE_DEPTH {
+            let error = format!(
+                "the repository exceeds {MAX_SUBMODULES} submodules or {MAX_SUBMODULE_DEPTH} levels of nesting"
+            );
             return Err(ExitCode::Verification.error(error).into());
         }
-        let place = match &above.place {
-            Some(above) => format!("{above}/{path}"),
+        let submodule_path = match &parent.submodule_path {
+            Some(parent_path) => format!("{parent_path}/{path}"),
             None => path.to_owned(),
         };
-        self.open.push(CheckoutPart { source, place: Some(place), depth: above.depth + 1 });
+        self.pending.push(CheckoutJob {
+            source,
+            submodule_path: Some(submodule_path),
+            depth: parent.depth + 1,
+        });
         Ok(())
     }
 
     /// The directory for a part. Git created it empty for a submodule.
-    async fn directory_of(&self, place: Option<String>) -> Result<RootedPath, ModuleFetchError> {
-        let Some(place) = place else {
+    async fn prepare_dir(
+        &self,
+        submodule_path: Option<String>,
+    ) -> Result<RootedPath, ModuleFetchError> {
+        let Some(submodule_path) = submodule_path else {
             return Ok(self.dest.clone());
         };
-        let outside = || ModuleFetchError::from(OutsidePackage(place.clone()));
-        let path: SafePath = place.parse().map_err(|_| outside())?;
-        let dir = self.dest.join(path.under(Path::new("")));
-        let prepared = on_blocking_pool(move || {
-            let is_free = !dir.is_there()? || disk::is_free_for_dir(dir.unchecked())?;
+        let outside_error = || ModuleFetchError::from(OutsidePackageError(submodule_path.clone()));
+        let path: SafePath = submodule_path.parse().map_err(|_| outside_error())?;
+        let dir = self.dest.join(path.to_path(Path::new("")));
+        let prepared = run_blocking(move || {
+            let is_free = !dir.checked_exists()? || disk::is_empty_or_missing(dir.unchecked())?;
             disk::create_dir_all(&dir)?;
             Ok::<_, DiskError>((dir, is_free))
         });
         match prepared.await? {
             (dir, true) => Ok(dir),
-            (_, false) => Err(outside()),
+            (_, false) => Err(outside_error()),
         }
     }
 }
 
 /// The entries of a commit, as listed by `git ls-tree -l -z`.
-struct Tree<'c> {
-    count: &'c mut Count,
+struct TreeListing<'c> {
+    usage: &'c mut SizeCounter,
     /// An incomplete entry from the last piece.
-    rest: Vec<u8>,
+    partial_entry: Vec<u8>,
     submodules: Vec<(String, CommitId)>,
     /// Whether there is a file `.gitmodules`.
-    has_names: bool,
+    has_gitmodules: bool,
 }
 
-impl<'c> Tree<'c> {
-    fn new(count: &'c mut Count) -> Self {
-        Self { count, rest: Vec::new(), submodules: Vec::new(), has_names: false }
+impl<'c> TreeListing<'c> {
+    fn new(usage: &'c mut SizeCounter) -> Self {
+        Self { usage, partial_entry: Vec::new(), submodules: Vec::new(), has_gitmodules: false }
     }
 
     /// Fails as soon as the entries exceed the limits.
     async fn read(
-        repository: &Repository,
+        repository: &GitRepository,
         commit: &CommitId,
-        count: &'c mut Count,
+        usage: &'c mut SizeCounter,
     ) -> Result<Self, ModuleFetchError> {
-        let mut tree = Self::new(count);
+        let mut tree = Self::new(usage);
         let list = ["ls-tree", "-r", "-t", "-l", "-z", "--full-tree", &commit.to_string()];
-        repository.workspace.stream(&list, &mut |piece: &[u8]| tree.take(piece)).await?;
+        repository.workspace.stream(&list, &mut |chunk: &[u8]| tree.feed(chunk)).await?;
         Ok(tree)
     }
 
-    fn take(&mut self, piece: &[u8]) -> Result<(), ModuleFetchError> {
-        let mut parts = piece.split(|byte| *byte == 0).peekable();
-        while let Some(part) = parts.next() {
-            self.rest.extend_from_slice(part);
-            if self.rest.len() > 2 * LONGEST_PATH {
+    fn feed(&mut self, chunk: &[u8]) -> Result<(), ModuleFetchError> {
+        let mut segments = chunk.split(|byte| *byte == 0).peekable();
+        while let Some(segment) = segments.next() {
+            self.partial_entry.extend_from_slice(segment);
+            if self.partial_entry.len() > 2 * MAX_PATH_LEN {
                 return Err(ModuleFetchError::bad_git_source(
                     "it has a file whose path is too long",
                 ));
             }
-            if parts.peek().is_some() {
-                let entry = std::mem::take(&mut self.rest);
-                self.entry(&entry)?;
+            if segments.peek().is_some() {
+                let entry = std::mem::take(&mut self.partial_entry);
+                self.parse_entry(&entry)?;
             }
         }
         Ok(())
     }
 
     /// Parses `MODE TYPE OBJECT SIZE<tab>PATH`.
-    fn entry(&mut self, bytes: &[u8]) -> Result<(), ModuleFetchError> {
+    fn parse_entry(&mut self, bytes: &[u8]) -> Result<(), ModuleFetchError> {
         let entry = &*String::from_utf8_lossy(bytes);
         let (head, path) = entry.split_once('\t').unwrap_or((entry, ""));
-        if path.split('/').count() > ModuleLimits::DEPTH {
+        if path.split('/').count() > ModuleLimits::MAX_DEPTH {
             return Err(ModuleFetchError::bad_git_source(
                 "it has a file with too many parent directories",
             ));
         }
-        self.has_names |= path == ".gitmodules" && head.starts_with("100");
-        let mut words = head.split_whitespace().skip(1);
-        let (kind, object, size) = (words.next(), words.next(), words.next());
-        self.count.add(size.and_then(|size| size.parse().ok()))?;
+        self.has_gitmodules |= path == ".gitmodules" && head.starts_with("100");
+        let mut fields = head.split_whitespace().skip(1);
+        let (kind, object, size) = (fields.next(), fields.next(), fields.next());
+        self.usage.add(size.and_then(|size| size.parse().ok()))?;
         if let (Some("commit"), Some(Ok(commit))) = (kind, object.map(str::parse)) {
-            exact(bytes)?;
+            require_utf8(bytes)?;
             self.submodules.push((path.to_owned(), commit));
         }
         Ok(())
     }
 }
 
-impl Count {
+impl SizeCounter {
     fn new(limits: ModuleLimits) -> Self {
         Self { limits, entries: 0, bytes: 0 }
     }
@@ -272,28 +282,28 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::source::git::command::{GitProgram, Input, Reach};
+    use crate::source::git::command::{CommandKind, GitClient, GitInput};
 
     const COMMIT: &str = "1111111111111111111111111111111111111111";
 
-    fn submodules(pieces: &[&str], limits: ModuleLimits) -> Option<Vec<(String, CommitId)>> {
-        let mut count = Count::new(limits);
-        let mut tree = Tree::new(&mut count);
-        pieces.iter().try_for_each(|piece| tree.take(piece.as_bytes())).ok()?;
+    fn submodules(chunks: &[&str], limits: ModuleLimits) -> Option<Vec<(String, CommitId)>> {
+        let mut usage = SizeCounter::new(limits);
+        let mut tree = TreeListing::new(&mut usage);
+        chunks.iter().try_for_each(|chunk| tree.feed(chunk.as_bytes())).ok()?;
         Some(tree.submodules)
     }
 
     #[test]
-    fn only_the_path_of_a_submodule_has_to_be_text() {
-        for (kind, is_taken) in [("100644 blob", true), ("160000 commit", false)] {
+    fn only_submodule_paths_must_be_utf8() {
+        for (kind, is_accepted) in [("100644 blob", true), ("160000 commit", false)] {
             let entry = [format!("{kind} {COMMIT} 1\t").as_bytes(), b"s\xff\0"].concat();
-            let mut count = Count::new(ModuleLimits::default());
-            assert_eq!(Tree::new(&mut count).take(&entry).is_ok(), is_taken, "{kind}");
+            let mut usage = SizeCounter::new(ModuleLimits::default());
+            assert_eq!(TreeListing::new(&mut usage).feed(&entry).is_ok(), is_accepted, "{kind}");
         }
     }
 
     #[test]
-    fn entries_are_counted_wherever_the_output_is_cut() {
+    fn entries_are_counted_across_chunk_boundaries() {
         let text = format!(
             "100644 blob {COMMIT}      12\ta\0160000 commit {COMMIT}       -\tx/y z\0040000 tree {COMMIT}       -\td\0"
         );
@@ -301,8 +311,8 @@ mod tests {
         let expected = vec![("x/y z".to_owned(), COMMIT.parse().unwrap())];
         for cut in 0..text.len() {
             let (head, tail) = text.split_at(cut);
-            let found = submodules(&[head, tail], limits(3, 12));
-            assert_eq!(found, Some(expected.clone()), "{cut}");
+            let actual = submodules(&[head, tail], limits(3, 12));
+            assert_eq!(actual, Some(expected.clone()), "{cut}");
         }
         assert_eq!(submodules(&[&text], limits(2, 12)), None);
         assert_eq!(submodules(&[&text], limits(3, 11)), None);
@@ -313,29 +323,29 @@ mod tests {
     }
 
     /// A repository with one text file, to which the attributes apply, and its commit.
-    async fn repository(attributes: &str, text: &str) -> (Repository, CommitId) {
-        let workspace = GitProgram::default().workspace(None).await.unwrap();
+    async fn repository(attributes: &str, text: &str) -> (GitRepository, CommitId) {
+        let workspace = GitClient::default().create_workspace(None).await.unwrap();
 
         let git = async |arguments: &[&str], input| {
-            let output = workspace.git(Reach::Local, arguments, input).await.unwrap();
+            let output = workspace.git(CommandKind::Local, arguments, input).await.unwrap();
             String::from_utf8(output).unwrap()
         };
-        git(&["init", "--quiet", "--template="], Input::Nothing).await;
+        git(&["init", "--quiet", "--template="], GitInput::Nothing).await;
         let file = |name: &str, text: &str| {
             format!("M 100644 inline {name}\ndata {}\n{text}\n", text.len())
         };
         let commit = "commit refs/heads/main\ncommitter t <t@example.test> 0 +0000\ndata 0\n";
         let files = file(".gitattributes", attributes) + &file("main.tf", text);
-        let import = Input::of(format!("{commit}{files}"));
+        let import = GitInput::from_text(format!("{commit}{files}"));
         git(&["fast-import", "--quiet"], import).await;
-        let commit = git(&["rev-parse", "refs/heads/main"], Input::Nothing).await;
+        let commit = git(&["rev-parse", "refs/heads/main"], GitInput::Nothing).await;
         let commit = commit.trim().parse().unwrap();
         let head = None;
-        (Repository { workspace, head, mirrored: BTreeSet::new() }, commit)
+        (GitRepository { workspace, head, mirrored_packs: BTreeSet::new() }, commit)
     }
 
     #[tokio::test]
-    async fn attributes_by_which_git_writes_more_than_is_stored_are_within_the_limits() {
+    async fn files_expanded_by_attributes_count_toward_the_limits() {
         let text = "$Id$\n".repeat(100);
         for (attributes, is_refused) in [
             ("", false),
@@ -348,13 +358,13 @@ mod tests {
             let limits =
                 ModuleLimits { bytes: (text.len() + 50) as u64, ..ModuleLimits::default() };
             let source = GitSource::parse("https://h.example/a.git").unwrap();
-            let mut checkout = Checkout::new(source, &RootedPath::new(root.path()), limits);
-            let part = checkout.next_part().unwrap();
-            let filled = checkout.fill(part, repository, &commit).await;
-            let is_too_large = filled
+            let mut checkout = GitCheckout::new(source, &RootedPath::new(root.path()), limits);
+            let job = checkout.next_job().unwrap();
+            let result = checkout.check_out(job, repository, &commit).await;
+            let is_too_large = result
                 .as_ref()
                 .is_err_and(|it| it.to_string().starts_with("the repository exceeds"));
-            assert_eq!(is_too_large, is_refused, "{attributes}: {filled:?}");
+            assert_eq!(is_too_large, is_refused, "{attributes}: {result:?}");
         }
     }
 }

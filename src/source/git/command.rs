@@ -19,12 +19,12 @@ use tokio::process::{ChildStdin, Command};
 use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::Instant;
 
-use super::on_disk::make_view;
-use super::prompt::Terminal;
-use super::remote::{BEYOND_FENCE, Credentials, Remote};
-use super::user_settings::{UserSettings, quoted, secrets_in_address};
-use super::words::Words;
-use crate::disk::{self, DiskError, RootedPath, TempDir, WalkLimits, on_blocking_pool, walk};
+use super::on_disk::create_sanitized_view;
+use super::prompt::PromptTerminal;
+use super::remote::{FOREIGN_URL_MARKER, GitCredentials, GitRemote};
+use super::user_settings::{GitUserConfig, quote, secrets_in_address};
+use super::words::Stderr;
+use crate::disk::{self, DiskError, RootedPath, TempDir, WalkLimits, run_blocking, walk};
 use crate::failure::ExitCode;
 use crate::http::Client;
 use crate::process::ProcessTree;
@@ -33,7 +33,7 @@ use crate::source::ModuleFetchError;
 use crate::source::module::STALL_HINT;
 
 /// Settings for every call. Nothing is synced to disk, since lost data can be fetched again.
-const SETTINGS: [&str; 15] = [
+const BASE_CONFIG: [&str; 15] = [
     "safe.bareRepository=explicit",
     "core.hooksPath=/dev/null",
     "core.fsmonitor=false",
@@ -51,7 +51,7 @@ const SETTINGS: [&str; 15] = [
     "maintenance.auto=false",
 ];
 /// Settings for writing files, so that these are the same on every machine.
-const CHECKOUT_SETTINGS: [&str; 4] = [
+const CHECKOUT_CONFIG: [&str; 4] = [
     "core.autocrlf=false",
     "core.eol=lf",
     "core.attributesFile=/dev/null",
@@ -75,7 +75,7 @@ const LOCAL_VARIABLES: [&str; 14] = [
     "GIT_WORK_TREE",
     "GIT_DIR",
 ];
-/// The variables with the user's credentials and settings, which [`Credentials::Anonymous`] removes.
+/// The variables with the user's credentials and settings, which [`GitCredentials::Anonymous`] removes.
 const CREDENTIAL_VARIABLES: [&str; 10] = [
     "GIT_ASKPASS",
     "GIT_CONFIG_COUNT",
@@ -94,16 +94,16 @@ const OUTPUT_CAP: usize = 64 << 20;
 /// Servers with ssh drop some of the connections if more than ten begin at once.
 static CONNECTIONS: Semaphore = Semaphore::const_new(8);
 /// How often to check the progress.
-const LOOK_AGAIN: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Enough for the headers of a few answers.
 const TRACE_CAP: u64 = 4 << 20;
 
 /// The directory that git clones into, relative to the workspace.
-const CLONE: &str = "clone";
+const CLONE_DIR: &str = "clone";
 
 /// The git program and how to run it.
 #[derive(Debug, Clone)]
-pub struct GitProgram {
+pub struct GitClient {
     /// Knows the access rules for addresses; `None` with `--offline`.
     pub http: Option<Client>,
     /// Where the user runs the command. Relative paths in the user's settings start here.
@@ -114,18 +114,18 @@ pub struct GitProgram {
     /// Passwords from `.netrc` and from the proxy variables, to mask in git's messages.
     pub secrets: Vec<Secret>,
     /// `None` if git cannot prompt.
-    pub terminal: Option<Terminal>,
+    pub terminal: Option<PromptTerminal>,
     /// Listed on first use. Clones share them.
-    pub settings: Arc<OnceCell<UserSettings>>,
+    pub user_config: Arc<OnceCell<GitUserConfig>>,
     /// The directory for temporary repositories.
-    pub temporary: PathBuf,
+    pub temp_dir: PathBuf,
     /// How long a server may send nothing.
-    pub silence: Duration,
+    pub stall_timeout: Duration,
     /// The maximum size of a repository with its history, in bytes.
-    pub largest: u64,
+    pub max_repository_size: u64,
 }
 
-impl Default for GitProgram {
+impl Default for GitClient {
     fn default() -> Self {
         Self {
             http: None,
@@ -134,28 +134,28 @@ impl Default for GitProgram {
             ssh_command: None,
             secrets: Vec::new(),
             terminal: None,
-            settings: Arc::default(),
-            temporary: std::env::temp_dir(),
-            silence: Duration::from_secs(30),
+            user_config: Arc::default(),
+            temp_dir: std::env::temp_dir(),
+            stall_timeout: Duration::from_secs(30),
             // GitHub strongly recommends staying below this size.
-            largest: 5 << 30,
+            max_repository_size: 5 << 30,
         }
     }
 }
 
 /// A private directory for one repository, with everything that git needs to fetch it.
 #[derive(Debug)]
-pub(super) struct Workspace {
+pub(super) struct GitWorkspace {
     dir: TempDir,
     /// The current directory of git while it talks to a server.
     working_dir: PathBuf,
     access: ServerAccess,
-    silence: Duration,
-    largest: u64,
+    stall_timeout: Duration,
+    max_repository_size: u64,
     /// The settings that turn the user's filters off.
-    without_filters: Vec<String>,
+    disabled_filters: Vec<String>,
     /// The settings that turn git-lfs on again. Empty if it must not run.
-    pub(super) lfs: Vec<String>,
+    pub(super) lfs_config: Vec<String>,
 }
 
 /// How git accesses the server of a source.
@@ -164,52 +164,52 @@ struct ServerAccess {
     /// The address to fetch from; for a repository on the local disk, that of its view, see `on_disk`.
     address: Option<Secret>,
     /// `None` without a server.
-    credentials: Option<Credentials>,
+    credentials: Option<GitCredentials>,
     /// A git configuration file.
-    settings: Option<PathBuf>,
+    config_file: Option<PathBuf>,
     environment: Vec<(&'static str, OsString)>,
     /// What git or a server could repeat in its messages.
     secrets: Vec<Secret>,
 }
 
 #[derive(Debug)]
-pub(super) enum Input {
+pub(super) enum GitInput {
     Nothing,
     Bytes(Vec<u8>),
     File(File),
 }
 
-impl Input {
-    pub(super) fn of(text: String) -> Self {
+impl GitInput {
+    pub(super) fn from_text(text: String) -> Self {
         Self::Bytes(text.into_bytes())
     }
 }
 
 /// Whether git talks to a server, which may stop responding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Reach {
+pub(super) enum CommandKind {
     Local,
     Remote,
 }
 
 /// Receives output piece by piece.
-pub(super) type Sink<'s> = &'s mut (dyn FnMut(&[u8]) -> Result<(), ModuleFetchError> + Send);
+pub(super) type OutputSink<'s> = &'s mut (dyn FnMut(&[u8]) -> Result<(), ModuleFetchError> + Send);
 
-impl GitProgram {
+impl GitClient {
     /// Creates a workspace, prepared to fetch from `remote` if there is one.
-    pub(super) async fn workspace(
+    pub(super) async fn create_workspace(
         &self,
-        remote: Option<&Remote>,
-    ) -> Result<Workspace, ModuleFetchError> {
-        let mut workspace = self.empty_workspace().await?;
-        let filters = self.user_settings().await?.keys_below("filter.");
+        remote: Option<&GitRemote>,
+    ) -> Result<GitWorkspace, ModuleFetchError> {
+        let mut workspace = self.create_empty_workspace().await?;
+        let filters = self.user_config().await?.keys_with_prefix("filter.");
         let disabled = |key: &str| {
             format!(
                 "{key}={}",
                 if key.rsplit('.').next() == Some("required") { "false" } else { "" }
             )
         };
-        workspace.without_filters = filters.map(disabled).collect();
+        workspace.disabled_filters = filters.map(disabled).collect();
         if let Some(remote) = remote {
             self.prepare(&mut workspace, remote).await?;
         }
@@ -219,44 +219,46 @@ impl GitProgram {
     /// Prepares `workspace` for fetching from `remote`.
     pub(super) async fn prepare(
         &self,
-        workspace: &mut Workspace,
-        remote: &Remote,
+        workspace: &mut GitWorkspace,
+        remote: &GitRemote,
     ) -> Result<(), ModuleFetchError> {
-        let user = self.user_settings().await?;
-        let settings = match remote.credentials {
-            Credentials::User | Credentials::Prompted => user.for_checkout(),
-            Credentials::Anonymous => String::new(),
+        let user_config = self.user_config().await?;
+        let config = match remote.credentials {
+            GitCredentials::User | GitCredentials::Interactive => {
+                user_config.render_checkout_config()
+            }
+            GitCredentials::Anonymous => String::new(),
         };
         let (program, remote, dir) = (self.clone(), remote.clone(), workspace.dir.path().clone());
         workspace.access =
-            on_blocking_pool(move || program.access_of(&remote, settings, &dir)).await?;
-        workspace.access.secrets.extend(user.secrets());
+            run_blocking(move || program.write_server_access(&remote, config, &dir)).await?;
+        workspace.access.secrets.extend(user_config.secrets());
         Ok(())
     }
 
     /// A workspace that knows nothing of the user's settings yet.
-    pub(super) async fn empty_workspace(&self) -> Result<Workspace, ModuleFetchError> {
+    pub(super) async fn create_empty_workspace(&self) -> Result<GitWorkspace, ModuleFetchError> {
         let program = self.clone();
-        on_blocking_pool(move || program.make_workspace()).await
+        run_blocking(move || program.create_workspace_blocking()).await
     }
 
-    fn make_workspace(&self) -> Result<Workspace, ModuleFetchError> {
+    fn create_workspace_blocking(&self) -> Result<GitWorkspace, ModuleFetchError> {
         static CLEANED: Once = Once::new();
-        let temporary = std::path::absolute(&self.temporary);
-        let temporary = RootedPath::new(&temporary.map_err(DiskError::on("use", &self.temporary))?);
+        let temp_dir = std::path::absolute(&self.temp_dir);
+        let temp_dir = RootedPath::new(&temp_dir.map_err(DiskError::wrap("use", &self.temp_dir))?);
         CLEANED.call_once(|| {
-            if let Err(error) = disk::remove_stale_temps(&temporary) {
+            if let Err(error) = disk::remove_stale_temps(&temp_dir) {
                 tracing::info!("{error}: {}", error.source);
             }
         });
-        let dir = TempDir::create_private_in(&temporary)?;
-        disk::create_dir_all(&dir.path().join(CLONE))?;
+        let dir = TempDir::create_private_in(&temp_dir)?;
+        disk::create_dir_all(&dir.path().join(CLONE_DIR))?;
         // Promise 1: `git clone` prefers a directory such as `https:/HOST/PATH` to the server.
-        let names = fs::read_dir(&self.working_dir).map(|entries| {
+        let has_no_colon = fs::read_dir(&self.working_dir).map(|entries| {
             entries.flatten().all(|entry| !entry.file_name().as_encoded_bytes().contains(&b':'))
         });
-        let is_safe = names.unwrap_or(false);
-        Ok(Workspace {
+        let is_safe = has_no_colon.unwrap_or(false);
+        Ok(GitWorkspace {
             working_dir: if is_safe {
                 self.working_dir.clone()
             } else {
@@ -264,54 +266,54 @@ impl GitProgram {
             },
             dir,
             access: ServerAccess::default(),
-            silence: self.silence,
-            largest: self.largest,
-            without_filters: Vec::new(),
-            lfs: Vec::new(),
+            stall_timeout: self.stall_timeout,
+            max_repository_size: self.max_repository_size,
+            disabled_filters: Vec::new(),
+            lfs_config: Vec::new(),
         })
     }
 
     /// Writes what git needs for fetching from `remote` to the private directory `dir`. Its settings
     /// follow `settings`.
-    fn access_of(
+    fn write_server_access(
         &self,
-        remote: &Remote,
-        mut settings: String,
+        remote: &GitRemote,
+        mut config: String,
         dir: &RootedPath,
     ) -> Result<ServerAccess, ModuleFetchError> {
         let mut address = remote.address.clone();
-        settings.push_str(remote.settings.expose());
+        config.push_str(remote.config.expose());
         if address.expose().starts_with("https:") {
             // Keeps a server from redirecting to an unencrypted connection.
-            settings.push_str("[protocol \"http\"]\n\tallow = user\n");
+            config.push_str("[protocol \"http\"]\n\tallow = user\n");
         }
         let view = dir.join("view");
         disk::remove_dir_all(&view)?;
-        if make_view(&remote.source, &view)? {
+        if create_sanitized_view(&remote.source, &view)? {
             let url = format!("file://{}", view.unchecked().to_string_lossy().replace('%', "%25"));
             // The longest match wins, so the user's `insteadOf` does not apply to the view.
-            let unchanged = format!("[url {0}]\n\tinsteadOf = {0}\n", quoted(&url));
-            settings.push_str(&unchanged);
+            let unchanged = format!("[url {0}]\n\tinsteadOf = {0}\n", quote(&url));
+            config.push_str(&unchanged);
             address = Secret::new(url);
         }
         let file = dir.join("settings");
-        write_private(&file, &settings)?;
+        write_private(&file, &config)?;
         Ok(ServerAccess {
             secrets: [self.secrets.clone(), secrets_in_address(address.expose())].concat(),
             address: Some(address),
             credentials: Some(remote.credentials),
-            settings: Some(file.unchecked().to_owned()),
-            environment: self.environment_of(remote, dir)?,
+            config_file: Some(file.unchecked().to_owned()),
+            environment: self.remote_environment(remote, dir)?,
         })
     }
 
-    fn environment_of(
+    fn remote_environment(
         &self,
-        remote: &Remote,
+        remote: &GitRemote,
         dir: &RootedPath,
     ) -> Result<Vec<(&'static str, OsString)>, DiskError> {
         let mut environment = Vec::new();
-        if let Some(key) = &remote.source.key {
+        if let Some(key) = &remote.source.ssh_key {
             let file = dir.join("key");
             write_private(&file, key.expose())?;
             let file = file.unchecked().to_string_lossy().replace('\'', r"'\''");
@@ -321,7 +323,7 @@ impl GitProgram {
         if self.http.is_none() {
             environment.push(("GIT_ALLOW_PROTOCOL", "file".into()));
         }
-        if remote.credentials == Credentials::Anonymous {
+        if remote.credentials == GitCredentials::Anonymous {
             let home = dir.join("home");
             disk::create_dir_all(&home)?;
             let homes =
@@ -337,12 +339,12 @@ fn write_private(path: &RootedPath, text: &str) -> Result<(), DiskError> {
     disk::write_atomically_private(path, text.as_bytes())
 }
 
-impl Workspace {
+impl GitWorkspace {
     pub(super) fn clone_dir(&self) -> RootedPath {
-        self.dir.path().join(CLONE)
+        self.dir.path().join(CLONE_DIR)
     }
 
-    pub(super) fn repository(&self) -> RootedPath {
+    pub(super) fn git_dir(&self) -> RootedPath {
         self.clone_dir().join(".git")
     }
 
@@ -358,11 +360,11 @@ impl Workspace {
     /// Runs git and returns its standard output.
     pub(super) async fn git(
         &self,
-        reach: Reach,
+        kind: CommandKind,
         arguments: &[&str],
-        input: Input,
+        input: GitInput,
     ) -> Result<Vec<u8>, ModuleFetchError> {
-        self.output_of(&mut self.command(arguments), reach, input).await
+        self.capture_output(&mut self.command(arguments), kind, input).await
     }
 
     /// Runs git in the user's directory, with `repository` as the path of the private repository.
@@ -373,25 +375,25 @@ impl Workspace {
     ) -> Result<Vec<u8>, ModuleFetchError> {
         let mut command = self.command(arguments);
         command.current_dir(&self.working_dir).env("GIT_DIR", repository);
-        self.output_of(&mut command, Reach::Local, Input::Nothing).await
+        self.capture_output(&mut command, CommandKind::Local, GitInput::Nothing).await
     }
 
-    async fn output_of(
+    async fn capture_output(
         &self,
         command: &mut Command,
-        reach: Reach,
-        input: Input,
+        kind: CommandKind,
+        input: GitInput,
     ) -> Result<Vec<u8>, ModuleFetchError> {
         let mut output = Vec::new();
-        let mut collect = |piece: &[u8]| {
-            if output.len() + piece.len() > OUTPUT_CAP {
+        let mut collect = |chunk: &[u8]| {
+            if output.len() + chunk.len() > OUTPUT_CAP {
                 let error = "the output of `git` exceeded the size limit";
                 return Err(ExitCode::Remote.error(error).into());
             }
-            output.extend_from_slice(piece);
+            output.extend_from_slice(chunk);
             Ok(())
         };
-        self.run(command, reach, input, &mut collect).await?;
+        self.run(command, kind, input, &mut collect).await?;
         Ok(output)
     }
 
@@ -399,10 +401,10 @@ impl Workspace {
     pub(super) async fn stream(
         &self,
         arguments: &[&str],
-        sink: Sink<'_>,
+        sink: OutputSink<'_>,
     ) -> Result<(), ModuleFetchError> {
         let mut command = self.command(arguments);
-        self.run(&mut command, Reach::Local, Input::Nothing, sink).await
+        self.run(&mut command, CommandKind::Local, GitInput::Nothing, sink).await
     }
 
     /// Runs git and returns the headers of its HTTP requests and responses, even if git fails.
@@ -411,8 +413,8 @@ impl Workspace {
         let mut command = self.command(arguments);
         command.env("GIT_TRACE_CURL", file.unchecked());
         command.env("GIT_TRACE_CURL_NO_DATA", "1");
-        let sink: Sink<'_> = &mut |_| Ok(());
-        let run = self.run(&mut command, Reach::Remote, Input::Nothing, sink);
+        let sink: OutputSink<'_> = &mut |_| Ok(());
+        let run = self.run(&mut command, CommandKind::Remote, GitInput::Nothing, sink);
         if let Err(error) = run.await {
             tracing::debug!("{error}");
         }
@@ -426,45 +428,47 @@ impl Workspace {
         work_tree: &Path,
         commit: &str,
     ) -> Result<(), ModuleFetchError> {
-        let filters = self.without_filters.iter().chain(&self.lfs).map(String::as_str);
+        let filters = self.disabled_filters.iter().chain(&self.lfs_config).map(String::as_str);
         let links = cfg!(unix).then_some("core.symlinks=true");
-        let settings = CHECKOUT_SETTINGS.into_iter().chain(links).chain(filters);
+        let config = CHECKOUT_CONFIG.into_iter().chain(links).chain(filters);
         let mut command = self.command(&[]);
-        command.args(settings.flat_map(|setting| ["-c", setting]));
+        command.args(config.flat_map(|setting| ["-c", setting]));
         command.args(["read-tree", "--reset", "-u", commit]).env("GIT_WORK_TREE", work_tree);
         command.env("GIT_ATTR_NOSYSTEM", "1").env_remove("GIT_ATTR_SOURCE");
         command.env_remove("GIT_LFS_SKIP_SMUDGE");
-        let sink: Sink<'_> = &mut |_| Ok(());
+        let sink: OutputSink<'_> = &mut |_| Ok(());
         tokio::select! {
-            written = self.run(&mut command, Reach::Local, Input::Nothing, sink) => written,
-            error = self.lfs_stalled(work_tree), if !self.lfs.is_empty() => Err(error),
+            written = self.run(&mut command, CommandKind::Local, GitInput::Nothing, sink) => written,
+            error = self.wait_for_lfs_stall(work_tree), if !self.lfs_config.is_empty() => Err(error),
         }
     }
 
     /// Returns an error once neither `work_tree` nor the downloads of git-lfs grow (promise 8).
-    async fn lfs_stalled(&self, work_tree: &Path) -> ModuleFetchError {
+    async fn wait_for_lfs_stall(&self, work_tree: &Path) -> ModuleFetchError {
         let mut last = None;
         loop {
-            tokio::time::sleep(self.silence).await;
-            let dirs = [work_tree.to_owned(), self.repository().join("lfs").unchecked().to_owned()];
-            let size = on_blocking_pool(move || dirs.map(|dir| size_below(&dir, 1))).await;
+            tokio::time::sleep(self.stall_timeout).await;
+            let dirs = [work_tree.to_owned(), self.git_dir().join("lfs").unchecked().to_owned()];
+            let size = run_blocking(move || dirs.map(|dir| dir_size(&dir, 1))).await;
             if last.replace(size) == Some(size) {
-                return self.stalled("lfs");
+                return self.stall_error("lfs");
             }
         }
     }
 
-    fn stalled(&self, step: &str) -> ModuleFetchError {
-        let seconds = self.silence.as_secs();
+    fn stall_error(&self, subcommand_name: &str) -> ModuleFetchError {
+        let seconds = self.stall_timeout.as_secs();
         let unit = if seconds == 1 { "second" } else { "seconds" };
-        let error = format!("stopped `git {step}`: the server sent nothing for {seconds} {unit}");
+        let error = format!(
+            "stopped `git {subcommand_name}`: the server sent nothing for {seconds} {unit}"
+        );
         ExitCode::Remote.error(error).hint(STALL_HINT).into()
     }
 
     #[expect(clippy::disallowed_methods, reason = "every run of git starts here")]
     fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new("git");
-        let is_anonymous = self.access.credentials == Some(Credentials::Anonymous);
+        let is_anonymous = self.access.credentials == Some(GitCredentials::Anonymous);
         let credentials = CREDENTIAL_VARIABLES.iter().filter(|_| is_anonymous);
         for variable in LOCAL_VARIABLES.iter().chain(credentials) {
             command.env_remove(variable);
@@ -474,16 +478,16 @@ impl Workspace {
             command.env("GIT_TERMINAL_PROMPT", "0").env("GCM_INTERACTIVE", "never");
             command.env("SSH_ASKPASS_REQUIRE", "force");
         }
-        for setting in SETTINGS {
+        for setting in BASE_CONFIG {
             command.args(["-c", setting]);
         }
-        if let Some(settings) = &self.access.settings {
-            command.arg("-c").arg(format!("include.path={}", settings.display()));
+        if let Some(config) = &self.access.config_file {
+            command.arg("-c").arg(format!("include.path={}", config.display()));
         }
         command
             .args(arguments)
             .current_dir(self.dir.path().unchecked())
-            .env("GIT_DIR", self.repository().unchecked())
+            .env("GIT_DIR", self.git_dir().unchecked())
             .env("GIT_NO_LAZY_FETCH", "1")
             .env("GIT_NO_REPLACE_OBJECTS", "1")
             .env("GIT_DEFAULT_REF_FORMAT", "files")
@@ -496,74 +500,80 @@ impl Workspace {
     }
 
     fn may_prompt(&self) -> bool {
-        self.access.credentials == Some(Credentials::Prompted)
+        self.access.credentials == Some(GitCredentials::Interactive)
     }
 
     async fn run(
         &self,
         command: &mut Command,
-        reach: Reach,
-        input: Input,
-        sink: Sink<'_>,
+        kind: CommandKind,
+        input: GitInput,
+        sink: OutputSink<'_>,
     ) -> Result<(), ModuleFetchError> {
-        let step = subcommand(command);
+        let subcommand_name = subcommand(command);
         let (stdin, text) = match input {
-            Input::Nothing => (Stdio::null(), None),
-            Input::Bytes(bytes) => (Stdio::piped(), Some(bytes)),
-            Input::File(file) => (file.into(), None),
+            GitInput::Nothing => (Stdio::null(), None),
+            GitInput::Bytes(bytes) => (Stdio::piped(), Some(bytes)),
+            GitInput::File(file) => (file.into(), None),
         };
         command.stdin(stdin);
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
         let no_git = |source| ModuleFetchError::no_git(&source);
-        let _connection = match reach {
-            Reach::Local => None,
-            Reach::Remote => {
+        let _connection = match kind {
+            CommandKind::Local => None,
+            CommandKind::Remote => {
                 command.current_dir(&self.working_dir);
                 // The semaphore is never closed.
                 CONNECTIONS.acquire().await.ok()
             }
         };
         let start =
-            if self.may_prompt() { ProcessTree::start_in_foreground } else { ProcessTree::start };
+            if self.may_prompt() { ProcessTree::spawn_in_foreground } else { ProcessTree::spawn };
         let mut git = start(command).map_err(no_git)?;
         let stdin = git.child.stdin.take();
         let (stdout, stderr) = (git.child.stdout.take(), git.child.stderr.take());
-        let heard = Heard::now();
-        let mut words = Words::default();
+        let last_activity = LastActivity::now();
+        let mut stderr_tail = Stderr::default();
         let work = async {
-            let mut listen = |piece: &[u8]| words.take(piece);
+            let mut collect_stderr = |chunk: &[u8]| stderr_tail.push(chunk);
             tokio::try_join!(
-                feed(stdin, text),
-                read(stdout, &heard, sink),
-                read(stderr, &heard, &mut listen),
+                write_stdin(stdin, text),
+                read_stream(stdout, &last_activity, sink),
+                read_stream(stderr, &last_activity, &mut collect_stderr),
             )?;
             git.child.wait().await.map_err(no_git)
         };
         let status = tokio::select! {
             status = work => status?,
-            error = self.limit_exceeded(&heard, &step), if reach == Reach::Remote => return Err(error),
+            error = self.wait_for_limit(&last_activity, &subcommand_name), if kind == CommandKind::Remote => return Err(error),
         };
         if status.success() {
             return Ok(());
         }
-        let words = Some(words.text(&self.access.secrets)).filter(|it| !it.is_empty());
-        let words = words.unwrap_or_else(|| status.to_string());
-        if words.contains(BEYOND_FENCE) {
-            let error = format!("stopped `git {step}`: the server sent it to another address");
+        let message =
+            Some(stderr_tail.into_message(&self.access.secrets)).filter(|it| !it.is_empty());
+        let message = message.unwrap_or_else(|| status.to_string());
+        if message.contains(FOREIGN_URL_MARKER) {
+            let error =
+                format!("stopped `git {subcommand_name}`: the server sent it to another address");
             let hint = "an honest server does not do that; report it to its owner";
             return Err(ExitCode::Verification.error(error).hint(hint).into());
         }
-        Err(ModuleFetchError::Git { step, words })
+        Err(ModuleFetchError::Git { subcommand: subcommand_name, stderr: message })
     }
 
     /// Returns an error once the server has sent too many objects, or neither output nor objects have
     /// arrived for too long. The user has any time to answer a prompt.
-    async fn limit_exceeded(&self, heard: &Heard, step: &str) -> ModuleFetchError {
+    async fn wait_for_limit(
+        &self,
+        last_activity: &LastActivity,
+        subcommand_name: &str,
+    ) -> ModuleFetchError {
         let mut size = 0;
         loop {
             let now = self.size().await;
-            if now > self.largest {
-                let gibibytes = self.largest >> 30;
+            if now > self.max_repository_size {
+                let gibibytes = self.max_repository_size >> 30;
                 return ExitCode::Verification
                     .error(format!("the repository exceeds {gibibytes} GiB including its history"))
                     .hint("add `depth=1` to the module source to fetch only the newest commit")
@@ -571,27 +581,25 @@ impl Workspace {
             }
             if now != size {
                 size = now;
-                heard.note();
+                last_activity.touch();
             }
-            if heard.last().elapsed() >= self.silence && !self.may_prompt() {
-                return self.stalled(step);
+            if last_activity.last().elapsed() >= self.stall_timeout && !self.may_prompt() {
+                return self.stall_error(subcommand_name);
             }
-            tokio::time::sleep(LOOK_AGAIN.min(self.silence)).await;
+            tokio::time::sleep(POLL_INTERVAL.min(self.stall_timeout)).await;
         }
     }
 
     /// The disk space for the objects, and for names, of which each part can be a directory.
     async fn size(&self) -> u64 {
         const BLOCK: u64 = 4 << 10;
-        let [objects, names] = ["objects", "refs"].map(|it| self.repository().join(it));
-        on_blocking_pool(move || {
-            size_below(objects.unchecked(), 0) + size_below(names.unchecked(), BLOCK)
-        })
-        .await
+        let [objects, refs] = ["objects", "refs"].map(|it| self.git_dir().join(it));
+        run_blocking(move || dir_size(objects.unchecked(), 0) + dir_size(refs.unchecked(), BLOCK))
+            .await
     }
 }
 
-impl Drop for Workspace {
+impl Drop for GitWorkspace {
     fn drop(&mut self) {
         // A helper that was just killed may still finish a write, so the first attempts may find
         // the directory not empty.
@@ -605,9 +613,9 @@ impl Drop for Workspace {
 }
 
 /// When git last produced output or objects.
-struct Heard(Mutex<Instant>);
+struct LastActivity(Mutex<Instant>);
 
-impl Heard {
+impl LastActivity {
     fn now() -> Self {
         Self(Mutex::new(Instant::now()))
     }
@@ -616,19 +624,22 @@ impl Heard {
         *self.0.lock()
     }
 
-    fn note(&self) {
+    fn touch(&self) {
         *self.0.lock() = Instant::now();
     }
 }
 
 /// The total size of all readable files below a directory, plus `extra` for each entry.
-fn size_below(dir: &Path, extra: u64) -> u64 {
+fn dir_size(dir: &Path, extra: u64) -> u64 {
     let entries = walk(dir, WalkLimits::default()).flatten();
-    let found = entries.filter_map(|entry| entry.metadata().ok());
-    found.map(|it| if it.is_dir() { extra } else { extra + it.len() }).sum()
+    let metadata = entries.filter_map(|entry| entry.metadata().ok());
+    metadata.map(|it| if it.is_dir() { extra } else { extra + it.len() }).sum()
 }
 
-async fn feed(stdin: Option<ChildStdin>, text: Option<Vec<u8>>) -> Result<(), ModuleFetchError> {
+async fn write_stdin(
+    stdin: Option<ChildStdin>,
+    text: Option<Vec<u8>>,
+) -> Result<(), ModuleFetchError> {
     if let (Some(mut stdin), Some(text)) = (stdin, text) {
         // If git does not read its input, its exit status explains why.
         let _ = stdin.write_all(&text).await;
@@ -636,10 +647,10 @@ async fn feed(stdin: Option<ChildStdin>, text: Option<Vec<u8>>) -> Result<(), Mo
     Ok(())
 }
 
-async fn read(
+async fn read_stream(
     stream: Option<impl AsyncRead + Unpin>,
-    heard: &Heard,
-    sink: Sink<'_>,
+    last_activity: &LastActivity,
+    sink: OutputSink<'_>,
 ) -> Result<(), ModuleFetchError> {
     let Some(mut stream) = stream else {
         return Ok(());
@@ -651,7 +662,7 @@ async fn read(
         if count == 0 {
             return Ok(());
         }
-        heard.note();
+        last_activity.touch();
         sink(&buffer[..count])?;
     }
 }
@@ -673,29 +684,29 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_server_that_sends_without_end_is_given_up_while_it_sends() {
+    async fn oversized_download_is_stopped_while_it_runs() {
         let root = tempfile::tempdir().unwrap();
-        let program = GitProgram {
-            temporary: root.path().to_owned(),
-            silence: Duration::from_millis(10),
-            largest: 3,
-            ..GitProgram::default()
+        let program = GitClient {
+            temp_dir: root.path().to_owned(),
+            stall_timeout: Duration::from_millis(10),
+            max_repository_size: 3,
+            ..GitClient::default()
         };
-        let workspace = program.workspace(None).await.unwrap();
-        let packs = workspace.repository().join("objects/pack");
+        let workspace = program.create_workspace(None).await.unwrap();
+        let packs = workspace.git_dir().join("objects/pack");
         fs::create_dir_all(packs.unchecked()).unwrap();
         for (sent, is_too_much) in [("abc", false), ("abcd", true)] {
             fs::write(packs.join("tmp_pack_1").unchecked(), sent).unwrap();
-            let error = workspace.limit_exceeded(&Heard::now(), "clone").await;
+            let error = workspace.wait_for_limit(&LastActivity::now(), "clone").await;
             let is_large = error.to_string().ends_with("including its history");
             assert_eq!(is_large, is_too_much, "{error}");
         }
     }
 
     #[tokio::test]
-    async fn directories_of_names_count_for_the_size() {
-        let workspace = GitProgram::default().workspace(None).await.unwrap();
-        fs::create_dir_all(workspace.repository().join("refs/tags/a/b").unchecked()).unwrap();
+    async fn ref_directories_count_toward_the_size() {
+        let workspace = GitClient::default().create_workspace(None).await.unwrap();
+        fs::create_dir_all(workspace.git_dir().join("refs/tags/a/b").unchecked()).unwrap();
         assert_eq!(workspace.size().await, 12 << 10);
     }
 }

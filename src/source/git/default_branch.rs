@@ -14,9 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::names::refused;
+use super::names::rejected_ref_error;
 use super::refs::Refs;
-use super::repository::Repository;
+use super::repository::GitRepository;
 use crate::failure::{ExitCode, hint};
 use crate::source::ModuleFetchError;
 
@@ -25,16 +25,16 @@ const ATTRIBUTES: &str = ":(glob,icase)**/.gitattributes";
 /// The option of `git diff-tree` that finds the attributes with which git changes more than line ends.
 const NAMES_REWRITING: &str = "-G[^a-z]ident([^a-z]|$)|working-tree-encoding";
 
-impl Repository {
+impl GitRepository {
     /// Fails if the default branch in `refs` can change what the tools get for the `known` names.
     pub(super) async fn check_default_branch(
         &self,
         refs: &Refs,
         known: &Refs,
     ) -> Result<(), ModuleFetchError> {
-        let mut heads = refs.first_checkouts(known);
+        let mut heads = refs.initial_checkouts(known);
         for (_, head) in &heads {
-            self.refuse_files_named_like_ids(head).await?;
+            self.reject_files_named_like_ids(head).await?;
         }
         heads.retain(|(before, after)| before.as_ref() != Some(after));
         if heads.is_empty() {
@@ -61,7 +61,7 @@ impl Repository {
             async |commit| self.output(&["ls-tree", "-r", "-t", "-z", "--name-only", commit]).await;
         let (before, after) = (paths(before).await?, paths(after).await?);
         twins(&after).difference(&twins(&before)).next().map_or(Ok(()), |path| {
-            Err(refused(format!(
+            Err(rejected_ref_error(format!(
                 "the default branch has another spelling of `{path}`, which can delete that file from other versions"
             )))
         })
@@ -77,7 +77,7 @@ impl Repository {
         }
         for commit in [before, after] {
             if self.may_rewrite_files(commit).await? {
-                return Err(refused(
+                return Err(rejected_ref_error(
                     "the default branch may change an `ident` or `working-tree-encoding`, which affects the files of all versions",
                 ));
             }

@@ -2,15 +2,15 @@
 
 use std::path::PathBuf;
 
-use super::command::GitProgram;
+use super::command::GitClient;
 use super::refs::Refs;
-use super::repository::Repository;
+use super::repository::GitRepository;
 use super::served::ServedRepository;
 use crate::source::ModuleFetchError;
 
 /// A problem in a mirrored repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum RepositoryFault {
+pub enum RepositoryFinding {
     /// An object is missing or has the wrong hash. Contains the output of git.
     Damaged(String),
     /// A file is missing, but can be written again.
@@ -21,14 +21,14 @@ pub enum RepositoryFault {
     Stray(PathBuf),
 }
 
-impl GitProgram {
+impl GitClient {
     /// Checks the mirrored repository `served`: its files against its branches, tags and objects, and
     /// that all objects exist. With `every_object`, also verifies each object. Makes no requests.
-    pub async fn examine(
+    pub async fn verify_mirrored(
         &self,
         served: &ServedRepository,
         every_object: bool,
-    ) -> Result<Vec<RepositoryFault>, ModuleFetchError> {
+    ) -> Result<Vec<RepositoryFinding>, ModuleFetchError> {
         let opened = async {
             let (repository, refs) = self.open_served(served).await?;
             repository.check(every_object).await?;
@@ -36,20 +36,20 @@ impl GitProgram {
         };
         let found = match opened.await {
             Ok(found) => found,
-            Err(ModuleFetchError::Git { words, .. }) => {
-                return Ok(vec![RepositoryFault::Damaged(words)]);
+            Err(ModuleFetchError::Git { stderr: words, .. }) => {
+                return Ok(vec![RepositoryFinding::Damaged(words)]);
             }
             Err(error) => return Err(error),
         };
-        let missing = found.missing.into_iter().map(RepositoryFault::Missing);
-        let changed = found.changed.into_iter().map(RepositoryFault::Changed);
-        let strays = found.strays.into_iter().map(RepositoryFault::Stray);
+        let missing = found.missing.into_iter().map(RepositoryFinding::Missing);
+        let changed = found.changed.into_iter().map(RepositoryFinding::Changed);
+        let strays = found.strays.into_iter().map(RepositoryFinding::Stray);
         Ok(missing.chain(changed).chain(strays).collect())
     }
 
     /// Rewrites all files of the mirrored repository `served` that can be derived from its packs,
     /// branches and tags.
-    pub async fn restate(&self, served: &ServedRepository) -> Result<(), ModuleFetchError> {
+    pub async fn regenerate(&self, served: &ServedRepository) -> Result<(), ModuleFetchError> {
         loop {
             let old = served.files().await?;
             let (repository, refs) = self.open_served(served).await?;
@@ -62,7 +62,7 @@ impl GitProgram {
     async fn open_served(
         &self,
         served: &ServedRepository,
-    ) -> Result<(Repository, Refs), ModuleFetchError> {
+    ) -> Result<(GitRepository, Refs), ModuleFetchError> {
         let refs = served.refs().await?.unwrap_or_default();
         let repository = served.open(self, &refs).await?;
         Ok((repository, refs))

@@ -8,11 +8,11 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use super::checkout::CheckoutPart;
-use super::command::{GitProgram, Input, Reach};
-use super::names::Shadowed;
+use super::checkout::CheckoutJob;
+use super::command::{CommandKind, GitClient, GitInput};
+use super::names::ShadowedRefs;
 use super::refs::Refs;
-use super::repository::{Repository, no_such_ref, remote_refs};
+use super::repository::{GitRepository, list_remote_refs, no_such_ref_error};
 use super::served::ServedRepository;
 use super::source::GitSource;
 use crate::document::CommitId;
@@ -52,7 +52,7 @@ pub enum Publication {
 
 /// When to contact the origin of a repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Requests {
+pub enum FetchPolicy {
     None,
     /// If the commit is missing or may have changed.
     IfNeeded,
@@ -65,7 +65,7 @@ pub enum Requests {
 /// The next state of a mirrored repository.
 #[derive(Debug)]
 pub struct RepositoryUpdate {
-    pub repository: Repository,
+    pub repository: GitRepository,
     /// The requested commit.
     pub commit: CommitId,
     pub change: RepositoryChange,
@@ -79,7 +79,7 @@ pub struct RepositoryUpdate {
     /// What the mirror had; `None` if it had no such repository.
     before: Option<Refs>,
     /// The names there that git already took for something else.
-    shadowed: Shadowed,
+    shadowed: ShadowedRefs,
     /// The files that the mirror had.
     old: BTreeSet<PathBuf>,
     state: MirrorState,
@@ -97,12 +97,12 @@ enum MirrorState {
 }
 
 /// The current state of a mirrored repository.
-struct Present {
-    repository: Repository,
+struct CurrentRepository {
+    repository: GitRepository,
     refs: Refs,
 }
 
-impl GitProgram {
+impl GitClient {
     /// Copies the packs, branches and tags of the mirrored repository `from` to the new one `to`. It may
     /// come from an untrusted place, so git does not work in it, and links are refused. Returns one of its commits,
     /// since it need not have a default branch.
@@ -114,7 +114,7 @@ impl GitProgram {
         let refs = from.refs().await?;
         let refs = refs.ok_or(ModuleFetchError::bad_git_source("it has no list of names"))?;
         let repository = from.open(self, &refs).await?;
-        repository.refuse_branches_without_commit(&refs).await?;
+        repository.reject_non_commit_branches(&refs).await?;
         to.write(&repository, &refs, None, &BTreeSet::new()).await?;
         Ok(refs.any_commit())
     }
@@ -123,25 +123,25 @@ impl GitProgram {
     /// the expected commit, if known. Writes nothing to the mirror.
     pub async fn update(
         &self,
-        part: &CheckoutPart,
+        part: &CheckoutJob,
         served: &ServedRepository,
         locked: Option<&CommitId>,
-        requests: Requests,
+        requests: FetchPolicy,
     ) -> Result<RepositoryUpdate, ModuleFetchError> {
         // Clients of the mirror may need more of the history than this call.
         let mut part = part.clone();
         part.source.depth = None;
         let update = self.next_state(&part, served, locked, requests).await?;
-        update.repository.refuse_hidden_name(&update.refs, &part.source, &update.commit).await?;
+        update.repository.reject_unserved_ref(&update.refs, &part.source, &update.commit).await?;
         Ok(update)
     }
 
     async fn next_state(
         &self,
-        part: &CheckoutPart,
+        part: &CheckoutJob,
         served: &ServedRepository,
         locked: Option<&CommitId>,
-        requests: Requests,
+        requests: FetchPolicy,
     ) -> Result<RepositoryUpdate, ModuleFetchError> {
         let (refs, old) = (served.refs().await?, served.files().await?);
         let present = match &refs {
@@ -149,21 +149,21 @@ impl GitProgram {
             None => None,
         };
         let Some(present) = present else {
-            if requests == Requests::None {
+            if requests == FetchPolicy::None {
                 return Err(ModuleFetchError::Offline);
             }
             return self.clone_anew(part, refs.as_ref(), old).await;
         };
         let source = &part.source;
-        let found = present.repository.find(source).await?;
+        let found = present.repository.find_commit(source).await?;
         let is_enough = |commit: &CommitId| match requests {
-            Requests::None => true,
-            Requests::IfNeeded => is_fixed(source, &present.refs) || locked == Some(commit),
-            Requests::Always | Requests::Confirming => false,
+            FetchPolicy::None => true,
+            FetchPolicy::IfNeeded => is_fixed(source, &present.refs) || locked == Some(commit),
+            FetchPolicy::Always | FetchPolicy::Confirming => false,
         };
         match found.clone().filter(is_enough) {
             Some(commit) => {
-                let state = if served.lists(&present.refs).await {
+                let state = if served.lists_match(&present.refs).await {
                     MirrorState::Current
                 } else {
                     MirrorState::Behind
@@ -177,14 +177,14 @@ impl GitProgram {
                     refs: present.refs,
                     offered: BTreeSet::new(),
                     before: refs,
-                    shadowed: Shadowed::new(),
+                    shadowed: ShadowedRefs::new(),
                     old,
                     state,
                 })
             }
-            None if requests == Requests::None => Err(no_such_ref(source)),
+            None if requests == FetchPolicy::None => Err(no_such_ref_error(source)),
             // The branch or tag exists, but its objects are missing.
-            None if found.is_none() && present.refs.names(source) => {
+            None if found.is_none() && present.refs.has_ref_for(source) => {
                 self.clone_anew(part, Some(&present.refs), old).await
             }
             None => self.extend(part, present, old, requests).await,
@@ -197,18 +197,18 @@ impl GitProgram {
         &self,
         served: &ServedRepository,
         refs: &Refs,
-        requests: Requests,
-    ) -> Result<Option<Present>, ModuleFetchError> {
+        requests: FetchPolicy,
+    ) -> Result<Option<CurrentRepository>, ModuleFetchError> {
         let opened = async {
             let repository = served.open(self, refs).await?;
-            if requests >= Requests::Always {
+            if requests >= FetchPolicy::Always {
                 repository.check(true).await?;
             }
             Ok(repository)
         };
         match opened.await {
-            Ok(repository) => Ok(Some(Present { repository, refs: refs.clone() })),
-            Err(ModuleFetchError::Git { words, .. }) if requests != Requests::None => {
+            Ok(repository) => Ok(Some(CurrentRepository { repository, refs: refs.clone() })),
+            Err(ModuleFetchError::Git { stderr: words, .. }) if requests != FetchPolicy::None => {
                 tracing::info!(
                     "cloning a repository again, because the mirror's copy is damaged: {words}"
                 );
@@ -222,12 +222,12 @@ impl GitProgram {
     /// are readable.
     async fn clone_anew(
         &self,
-        part: &CheckoutPart,
+        part: &CheckoutJob,
         before: Option<&Refs>,
         old: BTreeSet<PathBuf>,
     ) -> Result<RepositoryUpdate, ModuleFetchError> {
-        let (repository, commit) = self.clone_part(part).await?;
-        repository.refuse_other_meanings(&part.source, &commit).await?;
+        let (repository, commit) = self.clone_for_job(part).await?;
+        repository.reject_ambiguous_ref(&part.source, &commit).await?;
         let refs = repository.refs().await?;
         let moved = before.map(|before| before.moved_tags(&refs));
         if let Some(tag) = moved.into_iter().flatten().next() {
@@ -242,7 +242,7 @@ impl GitProgram {
             refs,
             offered: BTreeSet::new(),
             before: before.cloned(),
-            shadowed: Shadowed::new(),
+            shadowed: ShadowedRefs::new(),
             old,
             state: MirrorState::Lost,
         })
@@ -251,14 +251,14 @@ impl GitProgram {
     /// Fetches what the mirror lacks.
     async fn extend(
         &self,
-        part: &CheckoutPart,
-        mut present: Present,
+        part: &CheckoutJob,
+        mut present: CurrentRepository,
         old: BTreeSet<PathBuf>,
-        requests: Requests,
+        requests: FetchPolicy,
     ) -> Result<RepositoryUpdate, ModuleFetchError> {
         let before = present.refs.clone();
-        let shadowed = present.repository.shadowed(&before).await?;
-        let mut attempts = self.attempts(&part.source).await?;
+        let shadowed = present.repository.shadowed_refs(&before).await?;
+        let mut attempts = self.start_attempts(&part.source).await?;
         let (commit, moved_tags, conflicts) = loop {
             let workspace = &mut present.repository.workspace;
             self.prepare(workspace, attempts.remote()).await?;
@@ -269,9 +269,9 @@ impl GitProgram {
         };
         if present.refs != before {
             let is_known = |name: &str| before.has_tag(name) && !shadowed.contains_key(name);
-            present.repository.refuse_shadowed(&present.refs, is_known).await?;
+            present.repository.reject_shadowed_refs(&present.refs, is_known).await?;
         }
-        let change = if present.refs.look_like(&before) {
+        let change = if present.refs.serves_same_as(&before) {
             RepositoryChange::Kept
         } else {
             RepositoryChange::Fetched
@@ -292,19 +292,19 @@ impl GitProgram {
     }
 }
 
-impl Present {
+impl CurrentRepository {
     /// Fetches what this repository lacks. Returns the commit of `part`, the tags that moved, and other names
     /// that conflict with what is here.
     async fn extend(
         &mut self,
-        part: &CheckoutPart,
-        requests: Requests,
+        part: &CheckoutJob,
+        requests: FetchPolicy,
     ) -> Result<(CommitId, Vec<String>, Vec<String>), ModuleFetchError> {
         let (source, repository) = (&part.source, &mut self.repository);
         let names = ["HEAD", "refs/heads/*", "refs/tags/*"];
-        let origin = remote_refs(&repository.workspace, &["--symref"], &names).await?;
+        let origin = list_remote_refs(&repository.workspace, &["--symref"], &names).await?;
         let moved_tags = self.refs.moved_tags(&origin);
-        let is_wanted = |tag: &&String| source.may_name(tag);
+        let is_wanted = |tag: &&String| source.may_refer_to_tag(tag);
         if let Some(tag) = moved_tags.iter().find(is_wanted) {
             return Err(ModuleFetchError::moved_tag(tag));
         }
@@ -313,31 +313,32 @@ impl Present {
             return Err(ModuleFetchError::conflicting_name(tag));
         }
         let refused = moved_tags.iter().chain(&conflicting).cloned().collect();
-        let missing = self.refs.missing(&origin, &refused);
+        let missing = self.refs.missing_refspecs(&origin, &refused);
         if !missing.is_empty() {
-            repository.forget(&self.refs.replaced_branches(&origin)).await?;
+            repository.delete_refs(&self.refs.replaced_branches(&origin)).await?;
             repository.fetch(&missing).await?;
             self.refs = repository.refs().await?;
         }
         self.refs.head = origin.head.clone().or(self.refs.head.take());
         repository.head.clone_from(&self.refs.head);
-        let commit = repository.commit(part).await?;
-        repository.refuse_other_meanings(source, &commit).await?;
-        if requests >= Requests::Always {
-            let unknown = self.refs.unknown_to(&origin);
-            let (at_origin, mut planted) = repository.without(&unknown, source).await?;
-            planted.append(&mut repository.short_ids_of_others(&unknown).await?);
-            let shadowed = repository.shadowed(&self.refs).await?;
+        let commit = repository.resolve_commit(part).await?;
+        repository.reject_ambiguous_ref(source, &commit).await?;
+        if requests >= FetchPolicy::Always {
+            let unknown = self.refs.missing_from(&origin);
+            let (at_origin, mut planted) =
+                repository.resolve_without_refs(&unknown, source).await?;
+            planted.append(&mut repository.refs_named_like_short_ids(&unknown).await?);
+            let shadowed = repository.shadowed_refs(&self.refs).await?;
             let commits = shadowed.values().cloned().chain([commit.clone()]);
-            let foreign = repository.outside_of(&origin, commits).await?;
+            let foreign = repository.unreachable_commits(&origin, commits).await?;
             planted
                 .extend(shadowed.into_iter().filter(|it| foreign.contains(&it.1)).map(|it| it.0));
             // A full id needs no confirmation.
             let at_origin =
                 at_origin.filter(|it| source.commit().is_some() || !foreign.contains(it));
-            if let (Some(name), Requests::Confirming) = (&source.reference, requests)
-                && (planted.iter().any(|name| source.may_name(name))
-                    || at_origin.ok_or_else(|| no_such_ref(source))? != commit)
+            if let (Some(name), FetchPolicy::Confirming) = (&source.reference, requests)
+                && (planted.iter().any(|name| source.may_refer_to_tag(name))
+                    || at_origin.ok_or_else(|| no_such_ref_error(source))? != commit)
             {
                 return Err(ModuleFetchError::conflicting_name(name));
             }
@@ -361,35 +362,40 @@ impl RepositoryUpdate {
     /// Keeps what the mirrored repository knew, whatever its origin has now: the default branch,
     /// and all branches that did not just get new commits. No new name may hide a known one. Returns the
     /// names that the origin would change.
-    pub async fn keep_known(&mut self) -> Result<Vec<String>, ModuleFetchError> {
+    pub async fn preserve_existing_refs(&mut self) -> Result<Vec<String>, ModuleFetchError> {
         let Some(known) = self.before.clone() else {
             return Ok(Vec::new());
         };
         let offered = self.refs.clone();
         self.offered = offered.tips();
         let mut refused = self.refs.remove_ambiguous(&known);
-        for name in self.repository.short_ids_of_others(&self.refs.unknown_to(&known)).await? {
+        for name in
+            self.repository.refs_named_like_short_ids(&self.refs.missing_from(&known)).await?
+        {
             self.refs.remove(&name);
             refused.push(name);
         }
-        self.repository.forget(offered.unknown_to(&self.refs).objects_in_clone().keys()).await?;
+        self.repository
+            .delete_refs(offered.missing_from(&self.refs).objects_in_clone().keys())
+            .await?;
         refused.append(&mut self.moved_tags);
         refused.append(&mut self.conflicts);
         if self.state != MirrorState::Lost {
-            self.refs.restore(&known);
+            self.refs.add_missing(&known);
         }
-        let is_known = |name: &str| known.has_name(name) && !self.shadowed.contains_key(name);
-        self.repository.refuse_shadowed(&self.refs, is_known).await?;
+        let is_known = |name: &str| known.has_short_name(name) && !self.shadowed.contains_key(name);
+        self.repository.reject_shadowed_refs(&self.refs, is_known).await?;
         for (branch, [before, after]) in self.refs.changed_branches(&known) {
             // Commits that only the mirror has.
             let exclude = format!("^{after}");
             let arguments = ["rev-list", "--max-count=1", &before, &exclude, "--"];
-            let lost = self.repository.workspace.git(Reach::Local, &arguments, Input::Nothing);
+            let lost =
+                self.repository.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing);
             if !lost.await.is_ok_and(|lost| lost.is_empty()) {
                 if self.state == MirrorState::Lost {
                     return Err(ModuleFetchError::moved_tag(&branch));
                 }
-                self.refs.keep(&branch, &known);
+                self.refs.reset_to(&branch, &known);
                 refused.push(branch);
             }
         }
@@ -398,7 +404,7 @@ impl RepositoryUpdate {
             refused.push("HEAD".to_owned());
         }
         self.repository.check_default_branch(&self.refs, &known).await?;
-        if self.refs.look_like(&known) && self.state != MirrorState::Lost {
+        if self.refs.serves_same_as(&known) && self.state != MirrorState::Lost {
             self.change = RepositoryChange::Kept;
         }
         if !refused.is_empty() {
@@ -415,11 +421,11 @@ impl RepositoryUpdate {
         let repository = &self.repository;
         let promised = self.before.iter().flat_map(Refs::tips).chain(self.offered.clone());
         let promised: Vec<_> = promised.chain([self.commit.clone()]).collect();
-        let unnamed = repository.outside_of(&self.refs, promised).await?;
+        let unnamed = repository.unreachable_commits(&self.refs, promised).await?;
         if self.state == MirrorState::Current && unnamed.is_empty() {
             return Ok(Publication::Complete);
         }
-        if served.refs_now().await? != self.before {
+        if served.reload_refs().await? != self.before {
             return Ok(Publication::Outdated);
         }
         let refs = &self.refs.clone().with_tags_for(unnamed);
@@ -431,12 +437,12 @@ impl RepositoryUpdate {
     }
 }
 
-impl Repository {
+impl GitRepository {
     async fn refs(&self) -> Result<Refs, ModuleFetchError> {
         let arguments = ["show-ref", "--dereference"];
-        let shown = self.workspace.git(Reach::Local, &arguments, Input::Nothing);
+        let shown = self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing);
         let shown = String::from_utf8_lossy(&shown.await?).into_owned();
-        Ok(Refs::of_clone(&shown, self.head.clone()))
+        Ok(Refs::parse_show_ref(&shown, self.head.clone()))
     }
 
     /// Checks that all objects of branches and tags exist. With `every_object`, also verifies each
@@ -450,7 +456,7 @@ impl Repository {
         if !every_object {
             arguments.push("--connectivity-only");
         }
-        let checked = self.workspace.git(Reach::Local, &arguments, Input::Nothing);
+        let checked = self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing);
         checked.await.map(drop)
     }
 }

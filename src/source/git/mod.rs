@@ -23,12 +23,12 @@ mod submodules;
 mod user_settings;
 mod words;
 
-pub use checkout::{Checkout, CheckoutPart};
-pub use command::GitProgram;
-pub use examined::RepositoryFault;
-pub use mirrored::{Publication, RepositoryChange, RepositoryUpdate, Requests};
-pub use prompt::Terminal;
-pub use repository::Repository;
+pub use checkout::{CheckoutJob, GitCheckout};
+pub use command::GitClient;
+pub use examined::RepositoryFinding;
+pub use mirrored::{FetchPolicy, Publication, RepositoryChange, RepositoryUpdate};
+pub use prompt::PromptTerminal;
+pub use repository::GitRepository;
 pub use served::ServedRepository;
 pub use source::GitSource;
 pub use user_settings::secrets_in_address;

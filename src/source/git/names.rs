@@ -13,9 +13,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::command::{Input, Reach};
+use super::command::{CommandKind, GitInput};
 use super::refs::{Refs, short_id};
-use super::repository::Repository;
+use super::repository::GitRepository;
 use super::source::GitSource;
 use crate::document::CommitId;
 use crate::failure::ExitCode;
@@ -26,10 +26,12 @@ pub(super) const DEFAULT_BRANCH: [&str; 2] = ["origin", "origin/HEAD"];
 
 /// Branches and tags whose names git takes for another commit than their own, with that commit. It prefers the
 /// tag `v1` to the tag `tags/v1`, and a commit `2024…` to the branches `2024` and `fix-g2024`.
-pub(super) type Shadowed = BTreeMap<String, CommitId>;
+pub(super) type ShadowedRefs = BTreeMap<String, CommitId>;
 
-fn taken_in_place_of(name: &str) -> ModuleFetchError {
-    refused(format!("git would take a new branch, tag, commit or file in place of `{name}`"))
+fn shadowed_ref_error(name: &str) -> ModuleFetchError {
+    rejected_ref_error(format!(
+        "git would take a new branch, tag, commit or file in place of `{name}`"
+    ))
 }
 
 fn ambiguous(name: &str) -> ModuleFetchError {
@@ -39,12 +41,12 @@ fn ambiguous(name: &str) -> ModuleFetchError {
     ExitCode::Verification.error(error).hint(hint).into()
 }
 
-pub(super) fn refused(error: impl Into<String>) -> ModuleFetchError {
+pub(super) fn rejected_ref_error(error: impl Into<String>) -> ModuleFetchError {
     let hint = "to accept that, first delete the repository from the mirror";
     ExitCode::Verification.error(error).hint(hint).into()
 }
 
-impl Repository {
+impl GitRepository {
     /// The new tags of `origin` that git would prefer to what their names mean here, such as a short commit
     /// or `origin/BRANCH`, or cannot have beside `known` ones.
     pub(super) async fn conflicting_tags(
@@ -53,16 +55,19 @@ impl Repository {
         origin: &Refs,
     ) -> Result<Vec<String>, ModuleFetchError> {
         let tags = known.new_tags(origin);
-        let meanings = self.commits_named(&tags).await?;
+        let meanings = self.resolve_names(&tags).await?;
         let conflicting = tags.into_iter().zip(meanings).filter(|(tag, meaning)| {
-            meaning.is_some() || DEFAULT_BRANCH.contains(tag) || known.blocks_tag(tag)
+            meaning.is_some() || DEFAULT_BRANCH.contains(tag) || known.conflicts_with_tag(tag)
         });
         Ok(conflicting.map(|(tag, _)| tag.to_owned()).collect())
     }
 
-    pub(super) async fn shadowed(&self, refs: &Refs) -> Result<Shadowed, ModuleFetchError> {
+    pub(super) async fn shadowed_refs(
+        &self,
+        refs: &Refs,
+    ) -> Result<ShadowedRefs, ModuleFetchError> {
         let (names, commits): (Vec<_>, Vec<_>) = refs.commits_by_name().unzip();
-        let meanings = self.commits_named(&names).await?;
+        let meanings = self.resolve_names(&names).await?;
         let other = |(name, (own, meaning)): (&str, (&CommitId, Option<CommitId>))| {
             Some((name.to_owned(), meaning.filter(|it| it != own)?))
         };
@@ -70,17 +75,17 @@ impl Repository {
     }
 
     /// Fails if git takes a known name for another commit than its own.
-    pub(super) async fn refuse_shadowed(
+    pub(super) async fn reject_shadowed_refs(
         &self,
         refs: &Refs,
         is_known: impl Fn(&str) -> bool,
     ) -> Result<(), ModuleFetchError> {
-        let shadowed = self.shadowed(refs).await?.into_keys().find(|it| is_known(it));
-        shadowed.map_or(Ok(()), |name| Err(taken_in_place_of(&name)))
+        let shadowed = self.shadowed_refs(refs).await?.into_keys().find(|it| is_known(it));
+        shadowed.map_or(Ok(()), |name| Err(shadowed_ref_error(&name)))
     }
 
     /// Fails if clients of a mirror may check out another commit than `commit` for `source`.
-    pub(super) async fn refuse_other_meanings(
+    pub(super) async fn reject_ambiguous_ref(
         &self,
         source: &GitSource,
         commit: &CommitId,
@@ -93,17 +98,17 @@ impl Repository {
         // Newer tools pass the id to `git checkout`, which prefers the default branch to all else.
         let like_id = format!("refs/heads/{commit}");
         let names = [name, &default, &like_id];
-        if self.commits_named(&names).await?.iter().flatten().any(|it| it != commit) {
+        if self.resolve_names(&names).await?.iter().flatten().any(|it| it != commit) {
             return Err(ambiguous(name));
         }
         // If a tag with the name is not a commit, `git checkout` takes the name for a branch or a file.
-        if source.commit().is_some() && self.commits_named(&[name]).await? == [None] {
+        if source.commit().is_some() && self.resolve_names(&[name]).await? == [None] {
             return Err(ambiguous(name));
         }
         // If any other object has a short id too, `git checkout` takes it for a branch or a file.
         if short_id(name).is_some()
             && self.first_ambiguous(&[name]).await?.is_some()
-            && self.commits_named(&[&branch]).await? != [Some(commit.clone())]
+            && self.resolve_names(&[&branch]).await? != [Some(commit.clone())]
         {
             return Err(ambiguous(name));
         }
@@ -111,7 +116,7 @@ impl Repository {
     }
 
     /// Fails if `source` only leads to `commit` by a name that a mirror with these `refs` does not serve.
-    pub(super) async fn refuse_hidden_name(
+    pub(super) async fn reject_unserved_ref(
         &self,
         refs: &Refs,
         source: &GitSource,
@@ -119,11 +124,11 @@ impl Repository {
     ) -> Result<(), ModuleFetchError> {
         // `HEAD` still leads to a default branch that is hidden.
         let is_head =
-            |name: &str| self.is_local_name(name) && (name == "HEAD" || refs.has_tag(name));
+            |name: &str| self.is_head_alias(name) && (name == "HEAD" || refs.has_tag(name));
         let (hidden, name) = (refs.hidden(), source.reference.as_deref().unwrap_or("HEAD"));
         if hidden.is_empty()
             || is_head(name)
-            || self.without(&hidden, source).await?.0.as_ref() == Some(commit)
+            || self.resolve_without_refs(&hidden, source).await?.0.as_ref() == Some(commit)
         {
             return Ok(());
         }
@@ -135,34 +140,36 @@ impl Repository {
 
     /// The first of the short `ids` that several objects have.
     async fn first_ambiguous(&self, ids: &[&str]) -> Result<Option<String>, ModuleFetchError> {
-        let input = Input::of(ids.iter().flat_map(|id| [id, "\n"]).collect());
-        let found = self.workspace.git(Reach::Local, &["cat-file", "--batch-check"], input).await?;
+        let input = GitInput::from_text(ids.iter().flat_map(|id| [id, "\n"]).collect());
+        let found =
+            self.workspace.git(CommandKind::Local, &["cat-file", "--batch-check"], input).await?;
         let found = String::from_utf8_lossy(&found);
         Ok(found.lines().find_map(|line| line.strip_suffix(" ambiguous")).map(str::to_owned))
     }
 
     /// The commit that git takes each of these names for.
-    pub(super) async fn commits_named(
+    pub(super) async fn resolve_names(
         &self,
         names: &[&str],
     ) -> Result<Vec<Option<CommitId>>, ModuleFetchError> {
         if names.is_empty() {
             return Ok(Vec::new());
         }
-        let input = Input::of(names.iter().flat_map(|name| [name, "^{commit}\n"]).collect());
+        let input =
+            GitInput::from_text(names.iter().flat_map(|name| [name, "^{commit}\n"]).collect());
         let arguments = ["cat-file", "--batch-check=%(objectname)"];
-        let found = self.workspace.git(Reach::Local, &arguments, input).await?;
+        let found = self.workspace.git(CommandKind::Local, &arguments, input).await?;
         Ok(String::from_utf8_lossy(&found).lines().map(|line| line.parse().ok()).collect())
     }
 
     /// Fails if a branch leads to another kind of object, such as a tag. Every clone would fail.
-    pub(super) async fn refuse_branches_without_commit(
+    pub(super) async fn reject_non_commit_branches(
         &self,
         refs: &Refs,
     ) -> Result<(), ModuleFetchError> {
-        let objects = refs.branches();
+        let objects = refs.branch_objects();
         let commits =
-            self.commits_named(&objects.iter().map(String::as_str).collect::<Vec<_>>()).await?;
+            self.resolve_names(&objects.iter().map(String::as_str).collect::<Vec<_>>()).await?;
         if commits.iter().flatten().map(CommitId::to_string).eq(objects) {
             return Ok(());
         }
@@ -172,12 +179,12 @@ impl Repository {
 
     /// The full names among `refs` that are short ids of other commits than their own. Anyone can make a second
     /// commit with the same short id, and git then takes the name in place of both.
-    pub(super) async fn short_ids_of_others(
+    pub(super) async fn refs_named_like_short_ids(
         &self,
         refs: &Refs,
     ) -> Result<Vec<String>, ModuleFetchError> {
         let mut found = Vec::new();
-        for (name, id, commit) in refs.named_like_commits() {
+        for (name, id, commit) in refs.hex_like_refs() {
             if self.commits_with_id(id).await?.iter().any(|it| it != commit) {
                 found.push(name.to_owned());
             }
@@ -186,31 +193,31 @@ impl Repository {
     }
 
     /// If an id is ambiguous, `git checkout ID` takes it for a file, and a clone stays at its `head`.
-    pub(super) async fn refuse_files_named_like_ids(
+    pub(super) async fn reject_files_named_like_ids(
         &self,
         head: &CommitId,
     ) -> Result<(), ModuleFetchError> {
         /// Git prints no shorter ids, and honest names such as `2024` are often ambiguous.
         const SHORTEST: usize = 7;
         let arguments = ["ls-tree", "-r", "-t", "-z", "--name-only", &head.to_string()];
-        let names = self.workspace.git(Reach::Local, &arguments, Input::Nothing).await?;
+        let names = self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await?;
         let names = String::from_utf8_lossy(&names);
         let ids = names.split('\0').filter_map(short_id).filter(|id| id.len() >= SHORTEST);
         let ambiguous = self.first_ambiguous(&ids.collect::<Vec<_>>()).await?;
-        ambiguous.map_or(Ok(()), |id| Err(taken_in_place_of(&id)))
+        ambiguous.map_or(Ok(()), |id| Err(shadowed_ref_error(&id)))
     }
 
     /// The commits that a short id can mean, also through tag objects.
     async fn commits_with_id(&self, short: &str) -> Result<Vec<CommitId>, ModuleFetchError> {
         let arguments = ["rev-parse", &format!("--disambiguate={short}")];
-        let objects = self.workspace.git(Reach::Local, &arguments, Input::Nothing).await?;
+        let objects = self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await?;
         let objects = String::from_utf8_lossy(&objects);
-        let found = self.commits_named(&objects.lines().collect::<Vec<_>>()).await?;
+        let found = self.resolve_names(&objects.lines().collect::<Vec<_>>()).await?;
         Ok(found.into_iter().flatten().collect())
     }
 
     /// Those of the `commits` that exist, but that a clone with these `refs` would not get.
-    pub(super) async fn outside_of(
+    pub(super) async fn unreachable_commits(
         &self,
         refs: &Refs,
         commits: impl IntoIterator<Item = CommitId>,
@@ -223,7 +230,8 @@ impl Repository {
         let wanted = commits.iter().map(|it| format!("{it}\n"));
         let lines: String = wanted.chain(tips.iter().map(|it| format!("^{it}\n"))).collect();
         let arguments = ["rev-list", "--ignore-missing", "--stdin"];
-        let outside = self.workspace.git(Reach::Local, &arguments, Input::of(lines));
+        let outside =
+            self.workspace.git(CommandKind::Local, &arguments, GitInput::from_text(lines));
         let outside = String::from_utf8_lossy(&outside.await?).into_owned();
         let outside = outside.lines().filter_map(|line| line.parse().ok());
         Ok(outside.filter(|it| commits.contains(it)).collect())
@@ -231,24 +239,27 @@ impl Repository {
 
     /// The commit of `source` if these `refs` did not exist, and the tags among them whose names would then mean
     /// another commit. Git prefers a tag to a short id and to `origin/BRANCH`.
-    pub(super) async fn without(
+    pub(super) async fn resolve_without_refs(
         &self,
         refs: &Refs,
         source: &GitSource,
     ) -> Result<(Option<CommitId>, Vec<String>), ModuleFetchError> {
         let (names, tags) = (refs.objects_in_clone(), Refs::default().new_tags(refs));
-        let with = self.commits_named(&tags).await?;
-        self.forget(names.keys()).await?;
-        let (found, without) = (self.find(source).await?, self.commits_named(&tags).await?);
+        let with = self.resolve_names(&tags).await?;
+        self.delete_refs(names.keys()).await?;
+        let (found, resolve_without_refs) =
+            (self.find_commit(source).await?, self.resolve_names(&tags).await?);
         self.change_refs(names.iter().map(|(name, id)| format!("create {name} {id}\n")).collect())
             .await?;
-        let hiding = tags.into_iter().zip(with.into_iter().zip(without));
-        let hiding = hiding.filter(|(_, (with, without))| without.is_some() && with != without);
+        let hiding = tags.into_iter().zip(with.into_iter().zip(resolve_without_refs));
+        let hiding = hiding.filter(|(_, (with, resolve_without_refs))| {
+            resolve_without_refs.is_some() && with != resolve_without_refs
+        });
         Ok((found, hiding.map(|(tag, _)| tag.to_owned()).collect()))
     }
 
     /// Removes names, so that others can take their place.
-    pub(super) async fn forget(
+    pub(super) async fn delete_refs(
         &self,
         names: impl IntoIterator<Item = &String>,
     ) -> Result<(), ModuleFetchError> {
@@ -259,7 +270,7 @@ impl Repository {
         if lines.is_empty() {
             return Ok(());
         }
-        let input = Input::of(lines.concat());
-        self.workspace.git(Reach::Local, &["update-ref", "--stdin"], input).await.map(drop)
+        let input = GitInput::from_text(lines.concat());
+        self.workspace.git(CommandKind::Local, &["update-ref", "--stdin"], input).await.map(drop)
     }
 }

@@ -14,89 +14,93 @@ use crate::failure::ExitCode;
 use crate::source::ModuleFetchError;
 
 /// The maximum size of a list of names.
-const CAP: u64 = 256 << 20;
+const MAX_FILE_SIZE: u64 = 256 << 20;
 
 /// The maximum size of a branch or tag file, and the maximum number of `/` in its name.
-const LONGEST_NAME: u64 = 4096;
-const DEEPEST_NAME: usize = 32;
+const MAX_REF_FILE_SIZE: u64 = 4096;
+const MAX_REF_DEPTH: usize = 32;
 
 /// What git appends to a path to find a repository.
 const SUFFIXES: [&str; 4] = ["/.git", "", ".git/.git", ".git"];
 
 /// Where git-lfs keeps its files.
-const LARGE_FILES: &str = "lfs/objects";
+const LFS_OBJECTS_DIR: &str = "lfs/objects";
 
 /// The files in a repository that list names or commits.
-const LISTS: [&str; 2] = ["packed-refs", "shallow"];
+const REF_LIST_FILES: [&str; 2] = ["packed-refs", "shallow"];
 
 /// Creates the directory `view` as a view of the repository of `source`. Fails if there
 /// is no repository that this program recognises, whatever git would find there. Returns `false` if
 /// the source is not on disk.
-pub(super) fn make_view(source: &GitSource, view: &RootedPath) -> Result<bool, ModuleFetchError> {
-    if !source.is_on_disk() {
+pub(super) fn create_sanitized_view(
+    source: &GitSource,
+    view: &RootedPath,
+) -> Result<bool, ModuleFetchError> {
+    if !source.is_local() {
         return Ok(false);
     }
-    let Some((repository, head)) = repository_of(source) else {
+    let Some((repository, head)) = find_git_dir(source) else {
         let error = format!("there is no git repository at `{}`", source.url);
         let hint = "check the path in the module source";
         return Err(ExitCode::NotFound.error(error).hint(hint).into());
     };
-    let repository = disk::real_path(&repository).map_err(DiskError::on("read", &repository))?;
+    let repository = disk::real_path(&repository).map_err(DiskError::wrap("read", &repository))?;
     disk::create_dir_all(&view.join("objects"))?;
     for name in disk::file_names(&repository.join("objects"))? {
         // `info` is skipped, since it can include the objects of other repositories.
-        let below = Path::new("objects").join(&name);
-        if (name == "pack" || name.len() == 2) && is_dir(&repository.join(&below)) {
-            disk::link_dir(&repository.join(&below), &view.join(&below))?;
+        let relative = Path::new("objects").join(&name);
+        if (name == "pack" || name.len() == 2) && is_dir(&repository.join(&relative)) {
+            disk::link_dir(&repository.join(&relative), &view.join(&relative))?;
         }
     }
-    if is_dir(&repository.join(LARGE_FILES)) {
+    if is_dir(&repository.join(LFS_OBJECTS_DIR)) {
         disk::create_dir_all(&view.join("lfs"))?;
-        disk::link_dir(&repository.join(LARGE_FILES), &view.join(LARGE_FILES))?;
+        disk::link_dir(&repository.join(LFS_OBJECTS_DIR), &view.join(LFS_OBJECTS_DIR))?;
     }
-    copy_names(&repository.join("refs"), &view.join("refs"))?;
+    copy_loose_refs(&repository.join("refs"), &view.join("refs"))?;
     for (list, file) in
-        LISTS.map(|it| (it, repository.join(it))).into_iter().chain([("HEAD", head)])
+        REF_LIST_FILES.map(|it| (it, repository.join(it))).into_iter().chain([("HEAD", head)])
     {
         if is_file(&file) {
-            disk::write_atomically(&view.join(list), &disk::read_capped(&file, CAP)?)?;
+            disk::write_atomically(&view.join(list), &disk::read_capped(&file, MAX_FILE_SIZE)?)?;
         }
     }
-    let own = disk::read_capped(&repository.join("config"), CAP).unwrap_or_default();
-    let own = String::from_utf8_lossy(&own).to_lowercase().replace(' ', "");
-    let is_sha256 = own.contains("objectformat=sha256");
+    let config = disk::read_capped(&repository.join("config"), MAX_FILE_SIZE).unwrap_or_default();
+    let config = String::from_utf8_lossy(&config).to_lowercase().replace(' ', "");
+    let is_sha256 = config.contains("objectformat=sha256");
     disk::write_atomically(&view.join("config"), settings(is_sha256).as_bytes())?;
     Ok(true)
 }
 
 /// Copies branches and tags, each of which is a file with a commit. Links are not followed, since
 /// they could point to any file.
-fn copy_names(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
+fn copy_loose_refs(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
     disk::create_dir_all(to)?;
     let mut entries = disk::walk(from, disk::WalkLimits::default());
     while let Some(entry) = entries.next().transpose()? {
         let (kind, copy) = (entry.file_type(), to.join(entry.relative_path()));
-        if entry.file_name().to_str().is_none() || (kind.is_dir() && entry.depth() > DEEPEST_NAME) {
+        if entry.file_name().to_str().is_none() || (kind.is_dir() && entry.depth() > MAX_REF_DEPTH)
+        {
             entries.exclude(&entry);
         } else if kind.is_dir() {
             disk::create_dir_all(&copy)?;
         } else if kind.is_file() {
-            disk::write_atomically(&copy, &disk::read_capped(entry.path(), LONGEST_NAME)?)?;
+            disk::write_atomically(&copy, &disk::read_capped(entry.path(), MAX_REF_FILE_SIZE)?)?;
         }
     }
     Ok(())
 }
 
 /// The directory with the objects and refs, and the file `HEAD`. A worktree has that elsewhere.
-fn repository_of(source: &GitSource) -> Option<(PathBuf, PathBuf)> {
+fn find_git_dir(source: &GitSource) -> Option<(PathBuf, PathBuf)> {
     let path = source.url.get("file://".len()..)?;
     let path = path.strip_prefix("localhost").filter(|it| it.starts_with('/')).unwrap_or(path);
     let path = String::from_utf8(unescape(path)?).ok()?;
     SUFFIXES.iter().find_map(|suffix| {
         let dir = PathBuf::from(format!("{path}{suffix}"));
-        let dir = path_in_file(&dir, "gitdir: ").unwrap_or(dir);
+        let dir = read_path_file(&dir, "gitdir: ").unwrap_or(dir);
         let head = dir.join("HEAD");
-        let dir = path_in_file(&dir.join("commondir"), "").unwrap_or(dir);
+        let dir = read_path_file(&dir.join("commondir"), "").unwrap_or(dir);
         let is_repository =
             is_file(&head) && is_dir(&dir.join("objects")) && is_dir(&dir.join("refs"));
         is_repository.then_some((dir, head))
@@ -104,8 +108,8 @@ fn repository_of(source: &GitSource) -> Option<(PathBuf, PathBuf)> {
 }
 
 /// The path after `prefix` in `file`, by which a worktree or submodule names its repository.
-fn path_in_file(file: &Path, prefix: &str) -> Option<PathBuf> {
-    let text = is_file(file).then(|| disk::read_capped(file, LONGEST_NAME))?.ok()?;
+fn read_path_file(file: &Path, prefix: &str) -> Option<PathBuf> {
+    let text = is_file(file).then(|| disk::read_capped(file, MAX_REF_FILE_SIZE))?.ok()?;
     let path = str::from_utf8(&text).ok()?.strip_prefix(prefix)?;
     Some(file.parent()?.join(path.trim_end()))
 }

@@ -8,21 +8,21 @@ use std::sync::Arc;
 
 use tokio::sync::{Mutex, MutexGuard};
 
-static IN_USE: Mutex<()> = Mutex::const_new(());
+static TERMINAL_LOCK: Mutex<()> = Mutex::const_new(());
 
 /// The user's terminal.
 #[derive(Clone)]
-pub struct Terminal {
+pub struct PromptTerminal {
     show_progress: Arc<dyn Fn(bool) + Send + Sync>,
 }
 
 /// The use of the terminal. Progress bars are hidden until it is dropped.
 pub(super) struct PromptGuard {
-    terminal: Terminal,
-    _in_use: MutexGuard<'static, ()>,
+    terminal: PromptTerminal,
+    _lock: MutexGuard<'static, ()>,
 }
 
-impl Terminal {
+impl PromptTerminal {
     /// `show_progress` hides the progress bars with `false`, and shows them again with `true`.
     pub fn new(show_progress: impl Fn(bool) + Send + Sync + 'static) -> Self {
         Self { show_progress: Arc::new(show_progress) }
@@ -30,13 +30,13 @@ impl Terminal {
 
     /// Waits until no other git uses the terminal.
     pub(super) async fn acquire(&self) -> PromptGuard {
-        let in_use = IN_USE.lock().await;
+        let lock = TERMINAL_LOCK.lock().await;
         (self.show_progress)(false);
-        PromptGuard { terminal: self.clone(), _in_use: in_use }
+        PromptGuard { terminal: self.clone(), _lock: lock }
     }
 }
 
-impl fmt::Debug for Terminal {
+impl fmt::Debug for PromptTerminal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Terminal")
     }

@@ -6,18 +6,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::source::{GitSource, pinned_commit};
+use super::source::{GitSource, parse_pinned_commit};
 use crate::document::CommitId;
 use crate::version::ModuleVersion;
 
-const BRANCHES: &str = "refs/heads/";
-const TAGS: &str = "refs/tags/";
+const BRANCH_PREFIX: &str = "refs/heads/";
+const TAG_PREFIX: &str = "refs/tags/";
 /// Where a clone keeps the branches of its origin.
-const BRANCHES_OF_CLONE: &str = "refs/remotes/origin/";
+const REMOTE_BRANCH_PREFIX: &str = "refs/remotes/origin/";
 /// A mirror adds a tag with this prefix and its id for a commit that would otherwise have no name.
-const KEPT: &str = "provender-kept-";
+const KEPT_TAG_PREFIX: &str = "provender-kept-";
 /// The suffix of a tag's name on the line with the tag's target.
-const PEELED: &str = "^{}";
+const PEELED_SUFFIX: &str = "^{}";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Head {
@@ -28,12 +28,12 @@ pub(super) enum Head {
 
 /// The object of a branch or tag and, for an annotated tag, the commit that it points to.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Target {
+struct RefTarget {
     object: CommitId,
     peeled: Option<CommitId>,
 }
 
-impl Target {
+impl RefTarget {
     fn commit(&self) -> &CommitId {
         self.peeled.as_ref().unwrap_or(&self.object)
     }
@@ -43,7 +43,7 @@ impl Target {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Refs {
     pub(super) head: Option<Head>,
-    named: BTreeMap<String, Target>,
+    by_name: BTreeMap<String, RefTarget>,
 }
 
 impl Refs {
@@ -55,14 +55,14 @@ impl Refs {
         let mut last = "";
         for line in text.lines() {
             if let Some(Ok(peeled)) = line.strip_prefix('^').map(str::parse) {
-                refs.add(&format!("{last}{PEELED}"), peeled);
+                refs.add(&format!("{last}{PEELED_SUFFIX}"), peeled);
             }
             let Some((object, name)) = line.split_once(['\t', ' ']) else {
                 continue;
             };
             last = name;
             if let Some(branch) = name.strip_suffix("\tHEAD").filter(|_| object == "ref:") {
-                refs.head = branch_of(branch);
+                refs.head = parse_branch(branch);
             } else if let Ok(object) = object.parse() {
                 refs.add(name, object);
             }
@@ -75,25 +75,25 @@ impl Refs {
             // If HEAD is a branch, the previous line has set it.
             self.head.get_or_insert(Head::Commit(object));
         } else if let Some(target) =
-            name.strip_suffix(PEELED).and_then(|name| self.named.get_mut(name))
+            name.strip_suffix(PEELED_SUFFIX).and_then(|name| self.by_name.get_mut(name))
         {
             target.peeled = Some(object);
-        } else if let Some(short) = short_name(name).filter(|_| is_name(name))
-            && (!short.starts_with(KEPT) || name == kept_tag(&object))
+        } else if let Some(short) = short_name(name).filter(|_| is_valid_ref_name(name))
+            && (!short.starts_with(KEPT_TAG_PREFIX) || name == kept_tag(&object))
         {
             let peeled = None;
-            self.named.insert(name.to_owned(), Target { object, peeled });
+            self.by_name.insert(name.to_owned(), RefTarget { object, peeled });
         }
     }
 
     /// Parses the output of `git show-ref` in a clone.
-    pub(super) fn of_clone(text: &str, head: Option<Head>) -> Self {
+    pub(super) fn parse_show_ref(text: &str, head: Option<Head>) -> Self {
         let lines = text.lines().filter_map(|line| {
             let (object, name) = line.split_once(' ')?;
-            match name.strip_prefix(BRANCHES_OF_CLONE) {
+            match name.strip_prefix(REMOTE_BRANCH_PREFIX) {
                 Some("HEAD") => None,
-                Some(branch) => Some(format!("{object} {BRANCHES}{branch}\n")),
-                None => name.starts_with(TAGS).then(|| format!("{line}\n")),
+                Some(branch) => Some(format!("{object} {BRANCH_PREFIX}{branch}\n")),
+                None => name.starts_with(TAG_PREFIX).then(|| format!("{line}\n")),
             }
         });
         Self::parse(&lines.collect::<String>()).with_head(head)
@@ -105,22 +105,22 @@ impl Refs {
     }
 
     pub(super) fn has_tag(&self, name: &str) -> bool {
-        self.named.contains_key(&format!("{TAGS}{name}"))
+        self.by_name.contains_key(&format!("{TAG_PREFIX}{name}"))
     }
 
     /// Whether objects are named by SHA-256.
     pub(super) fn is_sha256(&self) -> bool {
-        let mut objects = self.named.values().map(|target| &target.object);
+        let mut objects = self.by_name.values().map(|target| &target.object);
         objects.next().is_some_and(|it| it.to_string().len() == 64)
     }
 
     /// The commit that a clone would check out, if it is unambiguous. Only git can resolve short
     /// commits, and names that are both a branch and a tag.
-    pub(super) fn commit_of(&self, source: &GitSource) -> Option<CommitId> {
+    pub(super) fn resolve(&self, source: &GitSource) -> Option<CommitId> {
         let Some(reference) = &source.reference else {
             return self.head_commit();
         };
-        match (self.commit(BRANCHES, reference), self.commit(TAGS, reference)) {
+        match (self.commit(BRANCH_PREFIX, reference), self.commit(TAG_PREFIX, reference)) {
             (Some(commit), None) | (None, Some(commit)) => Some(commit),
             (None, None) | (Some(_), Some(_)) => None,
         }
@@ -128,12 +128,13 @@ impl Refs {
 
     /// The commits that a clone may check out first, each after its `known` one. Without a default branch, the
     /// settings of a client choose one.
-    pub(super) fn first_checkouts(&self, known: &Self) -> Vec<(Option<CommitId>, CommitId)> {
+    pub(super) fn initial_checkouts(&self, known: &Self) -> Vec<(Option<CommitId>, CommitId)> {
         if let Some(head) = self.head_commit() {
             return vec![(known.head_commit(), head)];
         }
-        let branches = self.named.keys().filter_map(|name| name.strip_prefix(BRANCHES));
-        let commits = |name| Some((known.commit(BRANCHES, name), self.commit(BRANCHES, name)?));
+        let branches = self.by_name.keys().filter_map(|name| name.strip_prefix(BRANCH_PREFIX));
+        let commits =
+            |name| Some((known.commit(BRANCH_PREFIX, name), self.commit(BRANCH_PREFIX, name)?));
         branches.filter_map(commits).collect()
     }
 
@@ -144,77 +145,78 @@ impl Refs {
 
     fn head_commit(&self) -> Option<CommitId> {
         match self.head.as_ref()? {
-            Head::Branch(name) => self.commit(BRANCHES, name),
+            Head::Branch(name) => self.commit(BRANCH_PREFIX, name),
             Head::Commit(commit) => Some(commit.clone()),
         }
     }
 
     fn commit(&self, kind: &str, name: &str) -> Option<CommitId> {
-        self.named.get(&format!("{kind}{name}")).map(|target| target.commit().clone())
+        self.by_name.get(&format!("{kind}{name}")).map(|target| target.commit().clone())
     }
 
     /// Whether the branch or tag of `source` exists.
-    pub(super) fn names(&self, source: &GitSource) -> bool {
+    pub(super) fn has_ref_for(&self, source: &GitSource) -> bool {
         let name = source.reference.as_deref();
-        self.commit_of(source).is_some() || name.is_some_and(|name| self.has_tag(name))
+        self.resolve(source).is_some() || name.is_some_and(|name| self.has_tag(name))
     }
 
     /// The tags that point elsewhere in `origin`, or whose name is a branch there.
     pub(super) fn moved_tags(&self, origin: &Self) -> Vec<String> {
-        let mine = self.named.iter();
-        let tags = mine.filter_map(|(name, target)| Some((name.strip_prefix(TAGS)?, name, target)));
-        let moved = tags.filter(|(tag, name, target)| match origin.named.get(*name) {
-            Some(there) => there.object != target.object,
-            None => origin.named.contains_key(&format!("{BRANCHES}{tag}")),
+        let local = self.by_name.iter();
+        let tags =
+            local.filter_map(|(name, target)| Some((name.strip_prefix(TAG_PREFIX)?, name, target)));
+        let moved = tags.filter(|(tag, name, target)| match origin.by_name.get(*name) {
+            Some(origin_target) => origin_target.object != target.object,
+            None => origin.by_name.contains_key(&format!("{BRANCH_PREFIX}{tag}")),
         });
         moved.map(|(tag, _, _)| tag.to_owned()).collect()
     }
 
     /// The tags that only `origin` has, without `refs/tags/`.
     pub(super) fn new_tags<'o>(&self, origin: &'o Self) -> Vec<&'o str> {
-        let tags = origin.named.keys().filter(|name| !self.named.contains_key(*name));
-        tags.filter_map(|name| name.strip_prefix(TAGS)).collect()
+        let tags = origin.by_name.keys().filter(|name| !self.by_name.contains_key(*name));
+        tags.filter_map(|name| name.strip_prefix(TAG_PREFIX)).collect()
     }
 
     /// Whether git cannot have the tag beside the others here, because one name is a directory of the other.
-    pub(super) fn blocks_tag(&self, name: &str) -> bool {
-        self.blocks(&format!("{TAGS}{name}"))
+    pub(super) fn conflicts_with_tag(&self, name: &str) -> bool {
+        self.conflicts_with(&format!("{TAG_PREFIX}{name}"))
     }
 
-    /// Like [`Self::blocks_tag`], for a full name.
-    fn blocks(&self, name: &str) -> bool {
-        let below = format!("{name}/");
+    /// Like [`Self::conflicts_with_tag`], for a full name.
+    fn conflicts_with(&self, name: &str) -> bool {
+        let prefix = format!("{name}/");
         let mut parents = name.match_indices('/').map(|(end, _)| &name[..end]);
-        let mut next = self.named.range(below.clone()..);
-        parents.any(|parent| self.named.contains_key(parent))
-            || next.next().is_some_and(|(next, _)| next.starts_with(&below))
+        let mut next = self.by_name.range(prefix.clone()..);
+        parents.any(|parent| self.by_name.contains_key(parent))
+            || next.next().is_some_and(|(next, _)| next.starts_with(&prefix))
     }
 
     /// The branches that `origin` has replaced with others, beside which git cannot have them. By their
     /// names in a clone.
     pub(super) fn replaced_branches(&self, origin: &Self) -> Vec<String> {
         let branches =
-            self.named.keys().filter_map(|name| Some((name, name.strip_prefix(BRANCHES)?)));
-        let replaced = branches.filter(|(name, _)| origin.blocks(name));
-        replaced.map(|(_, branch)| format!("{BRANCHES_OF_CLONE}{branch}")).collect()
+            self.by_name.keys().filter_map(|name| Some((name, name.strip_prefix(BRANCH_PREFIX)?)));
+        let replaced = branches.filter(|(name, _)| origin.conflicts_with(name));
+        replaced.map(|(_, branch)| format!("{REMOTE_BRANCH_PREFIX}{branch}")).collect()
     }
 
     /// The branches and tags that `origin` does not have.
-    pub(super) fn unknown_to(&self, origin: &Self) -> Self {
-        let mut named = self.named.clone();
-        named.retain(|name, _| !origin.has(name));
-        Self { head: None, named }
+    pub(super) fn missing_from(&self, origin: &Self) -> Self {
+        let mut refs = self.by_name.clone();
+        refs.retain(|name, _| !origin.contains(name));
+        Self { head: None, by_name: refs }
     }
 
     /// The objects of all branches and tags, by their names in a clone.
     pub(super) fn objects_in_clone(&self) -> BTreeMap<String, &CommitId> {
-        self.named.iter().map(|(name, target)| (name_in_clone(name), &target.object)).collect()
+        self.by_name.iter().map(|(name, target)| (name_in_clone(name), &target.object)).collect()
     }
 
     /// Adds the `known` branches and tags that are missing.
-    pub(super) fn restore(&mut self, known: &Self) {
-        for (name, target) in &known.named {
-            self.named.entry(name.clone()).or_insert_with(|| target.clone());
+    pub(super) fn add_missing(&mut self, known: &Self) {
+        for (name, target) in &known.by_name {
+            self.by_name.entry(name.clone()).or_insert_with(|| target.clone());
         }
     }
 
@@ -223,53 +225,55 @@ impl Refs {
     /// their names.
     pub(super) fn remove_ambiguous(&mut self, known: &Self) -> Vec<String> {
         let is_ambiguous = |name: &String| {
-            let other = match (name.strip_prefix(BRANCHES), name.strip_prefix(TAGS)) {
-                (Some(branch), _) => format!("{TAGS}{branch}"),
-                (None, tag) => format!("{BRANCHES}{}", tag.unwrap_or_default()),
+            let other = match (name.strip_prefix(BRANCH_PREFIX), name.strip_prefix(TAG_PREFIX)) {
+                (Some(branch), _) => format!("{TAG_PREFIX}{branch}"),
+                (None, tag) => format!("{BRANCH_PREFIX}{}", tag.unwrap_or_default()),
             };
-            let is_refused =
-                known.named.contains_key(&other) || known.blocks(name) || is_below_version(name);
-            is_refused && !known.named.contains_key(name)
+            let is_refused = known.by_name.contains_key(&other)
+                || known.conflicts_with(name)
+                || is_below_version(name);
+            is_refused && !known.by_name.contains_key(name)
         };
-        let names: Vec<String> = self.named.keys().filter(|it| is_ambiguous(it)).cloned().collect();
-        self.named.retain(|name, _| !names.contains(name));
+        let names: Vec<String> =
+            self.by_name.keys().filter(|it| is_ambiguous(it)).cloned().collect();
+        self.by_name.retain(|name, _| !names.contains(name));
         names
     }
 
     /// The branches and tags whose names can be short commit ids: the full name, the id, and their commit.
-    pub(super) fn named_like_commits(&self) -> impl Iterator<Item = (&str, &str, &CommitId)> {
-        let named = self.named.iter();
-        named.filter_map(|(name, it)| Some((&**name, short_id(short_name(name)?)?, it.commit())))
+    pub(super) fn hex_like_refs(&self) -> impl Iterator<Item = (&str, &str, &CommitId)> {
+        let refs = self.by_name.iter();
+        refs.filter_map(|(name, it)| Some((&**name, short_id(short_name(name)?)?, it.commit())))
     }
 
-    fn has(&self, name: &str) -> bool {
-        self.named.contains_key(name)
+    fn contains(&self, name: &str) -> bool {
+        self.by_name.contains_key(name)
     }
 
     pub(super) fn remove(&mut self, name: &str) {
-        self.named.remove(name);
+        self.by_name.remove(name);
     }
 
     /// Whether there is a branch or tag with this short name.
-    pub(super) fn has_name(&self, name: &str) -> bool {
-        self.has_tag(name) || self.has(&format!("{BRANCHES}{name}"))
+    pub(super) fn has_short_name(&self, name: &str) -> bool {
+        self.has_tag(name) || self.contains(&format!("{BRANCH_PREFIX}{name}"))
     }
 
     /// The short names of the branches and tags that clients may see, with their commits.
     pub(super) fn commits_by_name(&self) -> impl Iterator<Item = (&str, &CommitId)> {
-        self.served().filter_map(|(name, target)| Some((short_name(name)?, target.commit())))
+        self.visible().filter_map(|(name, target)| Some((short_name(name)?, target.commit())))
     }
 
     /// The objects of the branches.
-    pub(super) fn branches(&self) -> Vec<String> {
-        let branches = self.named.iter().filter(|(name, _)| name.starts_with(BRANCHES));
+    pub(super) fn branch_objects(&self) -> Vec<String> {
+        let branches = self.by_name.iter().filter(|(name, _)| name.starts_with(BRANCH_PREFIX));
         branches.map(|(_, target)| target.object.to_string()).collect()
     }
 
     /// The commits that clients get with their history.
     pub(super) fn tips(&self) -> BTreeSet<CommitId> {
-        let named = self.served().map(|(_, target)| target.commit().clone());
-        named.chain(self.head_commit()).collect()
+        let refs = self.visible().map(|(_, target)| target.commit().clone());
+        refs.chain(self.head_commit()).collect()
     }
 
     /// Adds a tag for each of the commits.
@@ -282,51 +286,51 @@ impl Refs {
 
     /// The `known` branches that lead elsewhere now, by their full names, with the old and the new commit.
     pub(super) fn changed_branches(&self, known: &Self) -> Vec<(String, [String; 2])> {
-        let branches = known.named.iter().filter(|(name, _)| name.starts_with(BRANCHES));
+        let branches = known.by_name.iter().filter(|(name, _)| name.starts_with(BRANCH_PREFIX));
         let changed = branches.filter_map(|(name, before)| {
-            let after = self.named.get(name).filter(|after| *after != before)?;
+            let after = self.by_name.get(name).filter(|after| *after != before)?;
             Some((name.clone(), [before.object.to_string(), after.object.to_string()]))
         });
         changed.collect()
     }
 
     /// Sets a branch or tag to what is `known` of it.
-    pub(super) fn keep(&mut self, name: &str, known: &Self) {
-        if let Some(target) = known.named.get(name) {
-            self.named.insert(name.to_owned(), target.clone());
+    pub(super) fn reset_to(&mut self, name: &str, known: &Self) {
+        if let Some(target) = known.by_name.get(name) {
+            self.by_name.insert(name.to_owned(), target.clone());
         }
     }
 
     /// The branches and tags that clients may see and that are not in `before` like this.
     pub(super) fn changed_since(&self, before: &Self) -> Self {
-        let before = before.served().collect::<BTreeMap<_, _>>();
-        let changed = self.served().filter(|(name, target)| before.get(name) != Some(target));
+        let before = before.visible().collect::<BTreeMap<_, _>>();
+        let changed = self.visible().filter(|(name, target)| before.get(name) != Some(target));
         let changed = changed.map(|(name, target)| (name.clone(), target.clone()));
-        Self { head: None, named: changed.collect() }
+        Self { head: None, by_name: changed.collect() }
     }
 
     /// Whether clients see no difference.
-    pub(super) fn look_like(&self, other: &Self) -> bool {
-        self.served().eq(other.served()) && self.head_text() == other.head_text()
+    pub(super) fn serves_same_as(&self, other: &Self) -> bool {
+        self.visible().eq(other.visible()) && self.render_head() == other.render_head()
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.named.is_empty()
+        self.by_name.is_empty()
     }
 
     /// Adds a later `change`. It counts if git cannot have two names beside each other.
     pub(super) fn apply(&mut self, change: Self) {
-        for (name, target) in change.named {
+        for (name, target) in change.by_name {
             for (end, _) in name.match_indices('/') {
-                self.named.remove(&name[..end]);
+                self.by_name.remove(&name[..end]);
             }
-            let below = format!("{name}/");
-            let blocked = self.named.range(below.clone()..);
-            let blocked = blocked.take_while(|(name, _)| name.starts_with(&below));
-            for name in blocked.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
-                self.named.remove(&name);
+            let prefix = format!("{name}/");
+            let conflicting = self.by_name.range(prefix.clone()..);
+            let conflicting = conflicting.take_while(|(name, _)| name.starts_with(&prefix));
+            for name in conflicting.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
+                self.by_name.remove(&name);
             }
-            self.named.insert(name, target);
+            self.by_name.insert(name, target);
         }
     }
 
@@ -334,30 +338,34 @@ impl Refs {
     /// Existing tags keep their commits, and the `refused` ones are left out.
     ///
     /// A single pattern covers all new tags, since git searches all names once per pattern.
-    pub(super) fn missing(&self, origin: &Self, refused: &BTreeSet<String>) -> Vec<String> {
-        let mut missing = Vec::new();
-        let is_new = |name: &str, target: &Target| self.named.get(name) != Some(target);
-        let mut branches = origin.named.iter().filter(|it| it.0.starts_with(BRANCHES));
+    pub(super) fn missing_refspecs(
+        &self,
+        origin: &Self,
+        refused: &BTreeSet<String>,
+    ) -> Vec<String> {
+        let mut refspecs = Vec::new();
+        let is_new = |name: &str, target: &RefTarget| self.by_name.get(name) != Some(target);
+        let mut branches = origin.by_name.iter().filter(|it| it.0.starts_with(BRANCH_PREFIX));
         if branches.any(|(name, target)| is_new(name, target)) {
-            missing.push(format!("+{BRANCHES}*:{BRANCHES_OF_CLONE}*"));
+            refspecs.push(format!("+{BRANCH_PREFIX}*:{REMOTE_BRANCH_PREFIX}*"));
         }
         if self.new_tags(origin).into_iter().any(|tag| !refused.contains(tag)) {
-            missing.push(format!("{TAGS}*:{TAGS}*"));
-            missing.extend(refused.iter().map(|tag| format!("^{TAGS}{tag}")));
+            refspecs.push(format!("{TAG_PREFIX}*:{TAG_PREFIX}*"));
+            refspecs.extend(refused.iter().map(|tag| format!("^{TAG_PREFIX}{tag}")));
         }
-        missing
+        refspecs
     }
 
     /// The branches and tags that clients may see.
-    fn served(&self) -> impl Iterator<Item = (&String, &Target)> {
-        self.named.iter().filter(|(name, _)| !self.is_hidden(name))
+    fn visible(&self) -> impl Iterator<Item = (&String, &RefTarget)> {
+        self.by_name.iter().filter(|(name, _)| !self.is_hidden(name))
     }
 
     /// The branches and tags that clients do not see.
     pub(super) fn hidden(&self) -> Self {
-        let mut named = self.named.clone();
-        named.retain(|name, _| self.is_hidden(name));
-        Self { head: None, named }
+        let mut refs = self.by_name.clone();
+        refs.retain(|name, _| self.is_hidden(name));
+        Self { head: None, by_name: refs }
     }
 
     /// Whether the git of clients could prefer this ref to the tag or commit with the same name, or cannot have it
@@ -368,103 +376,103 @@ impl Refs {
     /// the names `heads/NAME`, `HEAD`, `origin` and `remotes/origin/HEAD`, and its own name comes before all others,
     /// such as `origin/BRANCH` and `tags/TAG`.
     fn is_hidden(&self, name: &str) -> bool {
-        let misleads = |name: &str| {
-            pinned_commit(name).is_some()
+        let is_misleading = |name: &str| {
+            parse_pinned_commit(name).is_some()
                 || name.rsplit('/').next() == Some("HEAD")
                 || ["refs/", "heads/"].iter().any(|it| name.starts_with(it))
         };
-        match name.strip_prefix(BRANCHES) {
+        match name.strip_prefix(BRANCH_PREFIX) {
             Some(branch) => {
                 let first = branch.split('/').next().unwrap_or_default();
                 let is_path = branch.contains('/') && ["HEAD", "tags", "remotes"].contains(&first);
-                self.has_tag(branch) || misleads(branch) || is_path || first == "origin"
+                self.has_tag(branch) || is_misleading(branch) || is_path || first == "origin"
             }
-            None => name.strip_prefix(TAGS).is_some_and(misleads),
+            None => name.strip_prefix(TAG_PREFIX).is_some_and(is_misleading),
         }
     }
 
     /// The content of the file `HEAD`. If clients do not see the default branch, it names the commit.
-    pub(super) fn head_text(&self) -> String {
+    pub(super) fn render_head(&self) -> String {
         match (&self.head, self.head_commit()) {
-            (Some(Head::Branch(name)), _) if !self.is_hidden(&format!("{BRANCHES}{name}")) => {
-                format!("ref: {BRANCHES}{name}\n")
+            (Some(Head::Branch(name)), _) if !self.is_hidden(&format!("{BRANCH_PREFIX}{name}")) => {
+                format!("ref: {BRANCH_PREFIX}{name}\n")
             }
             (_, Some(commit)) => format!("{commit}\n"),
-            (_, None) => format!("ref: {BRANCHES}main\n"),
+            (_, None) => format!("ref: {BRANCH_PREFIX}main\n"),
         }
     }
 
     /// The content of the file `info/refs`, which web servers provide.
-    pub(super) fn list(&self) -> String {
-        let lines = self.served().map(|(name, target)| {
+    pub(super) fn render_info_refs(&self) -> String {
+        let lines = self.visible().map(|(name, target)| {
             let peeled = target.peeled.as_ref();
-            let peeled = peeled.map(|commit| format!("{commit}\t{name}{PEELED}\n"));
+            let peeled = peeled.map(|commit| format!("{commit}\t{name}{PEELED_SUFFIX}\n"));
             format!("{}\t{name}\n{}", target.object, peeled.unwrap_or_default())
         });
         lines.collect()
     }
 
     /// The content of the file `packed-refs`, which git reads.
-    pub(super) fn packed(&self) -> String {
-        packed(self.served(), str::to_owned)
+    pub(super) fn render_packed_refs(&self) -> String {
+        format_packed_refs(self.visible(), str::to_owned)
     }
 
-    /// Like [`Refs::packed`], but with the names that a clone uses.
-    pub(super) fn packed_for_clone(&self) -> String {
-        packed(self.named.iter(), name_in_clone)
+    /// Like [`Refs::render_packed_refs`], but with the names that a clone uses.
+    pub(super) fn render_clone_packed_refs(&self) -> String {
+        format_packed_refs(self.by_name.iter(), name_in_clone)
     }
 }
 
 /// The short id that git may read in a name: all of it, or the end of `NAME-gID`. `~1` or the like may follow.
 pub(super) fn short_id(name: &str) -> Option<&str> {
-    const SHORTEST: usize = 4;
+    const MIN_LEN: usize = 4;
     let id = name.split(['~', '^']).next()?.rsplit("-g").next()?;
-    (id.len() >= SHORTEST && id.bytes().all(|it| it.is_ascii_hexdigit())).then_some(id)
+    (id.len() >= MIN_LEN && id.bytes().all(|it| it.is_ascii_hexdigit())).then_some(id)
 }
 
 fn kept_tag(commit: &CommitId) -> String {
-    format!("{TAGS}{KEPT}{commit}")
+    format!("{TAG_PREFIX}{KEPT_TAG_PREFIX}{commit}")
 }
 
 fn short_name(name: &str) -> Option<&str> {
-    name.strip_prefix(BRANCHES).or(name.strip_prefix(TAGS))
+    name.strip_prefix(BRANCH_PREFIX).or(name.strip_prefix(TAG_PREFIX))
 }
 
 fn name_in_clone(name: &str) -> String {
-    match name.strip_prefix(BRANCHES) {
-        Some(branch) => format!("{BRANCHES_OF_CLONE}{branch}"),
+    match name.strip_prefix(BRANCH_PREFIX) {
+        Some(branch) => format!("{REMOTE_BRANCH_PREFIX}{branch}"),
         None => name.to_owned(),
     }
 }
 
 /// The content of `packed-refs` with these refs, under new names.
-fn packed<'r>(
-    refs: impl Iterator<Item = (&'r String, &'r Target)>,
-    name_of: impl Fn(&str) -> String,
+fn format_packed_refs<'r>(
+    refs: impl Iterator<Item = (&'r String, &'r RefTarget)>,
+    rename: impl Fn(&str) -> String,
 ) -> String {
-    let named = refs.map(|(name, target)| {
+    let refs = refs.map(|(name, target)| {
         let peeled = target.peeled.as_ref();
         let peeled = peeled.map(|commit| format!("^{commit}\n"));
-        let name = name_of(name);
+        let name = rename(name);
         let line = format!("{} {name}\n{}", target.object, peeled.unwrap_or_default());
         (name, line)
     });
-    let sorted: BTreeMap<String, String> = named.collect();
+    let sorted: BTreeMap<String, String> = refs.collect();
     let lines = sorted.into_values().collect::<String>();
     format!("# pack-refs with: peeled fully-peeled sorted \n{lines}")
 }
 
 /// Parses the file `HEAD`.
-pub(super) fn head_of(text: &str) -> Option<Head> {
+pub(super) fn parse_head(text: &str) -> Option<Head> {
     let text = text.trim_ascii_end();
     match text.strip_prefix("ref: ") {
-        Some(name) => branch_of(name),
+        Some(name) => parse_branch(name),
         None => text.parse().ok().map(Head::Commit),
     }
 }
 
-fn branch_of(name: &str) -> Option<Head> {
-    let branch = name.strip_prefix(BRANCHES).filter(|_| is_name(name))?;
+fn parse_branch(name: &str) -> Option<Head> {
+    let branch = name.strip_prefix(BRANCH_PREFIX).filter(|_| is_valid_ref_name(name))?;
     Some(Head::Branch(branch.to_owned()))
 }
 
@@ -472,12 +480,12 @@ fn branch_of(name: &str) -> Option<Head> {
 fn is_below_version(name: &str) -> bool {
     let is_version =
         |part: &str| part.split('.').count() > 2 && part.parse::<ModuleVersion>().is_ok();
-    let parents = name.strip_prefix(TAGS).and_then(|tag| tag.rsplit_once('/'));
+    let parents = name.strip_prefix(TAG_PREFIX).and_then(|tag| tag.rsplit_once('/'));
     parents.is_some_and(|(parents, _)| parents.split('/').any(is_version))
 }
 
 /// Whether git accepts the name (`git check-ref-format`).
-fn is_name(name: &str) -> bool {
+fn is_valid_ref_name(name: &str) -> bool {
     let is_bad = |c: char| c.is_ascii_control() || " ~^:?*[\\\u{fffd}".contains(c);
     !name.contains(is_bad)
         && !name.contains("..")
@@ -501,8 +509,8 @@ mod tests {
     }
 
     #[test]
-    fn refs_lead_to_the_commit_of_their_exact_name() {
-        for (query, answer, expected) in [
+    fn refs_resolve_by_exact_name() {
+        for (query, lines, expected) in [
             ("", vec![(ONE, "HEAD"), (TWO, "refs/remotes/x/HEAD")], Some(ONE)),
             ("?ref=main", vec![(TWO, "refs/heads/a/main"), (ONE, "refs/heads/main")], Some(ONE)),
             ("?ref=v1", vec![(TWO, "refs/tags/v1"), (ONE, "refs/tags/v1^{}")], Some(ONE)),
@@ -513,14 +521,14 @@ mod tests {
             ("?ref=v1", vec![("nonsense", "refs/tags/v1")], None),
         ] {
             let source = GitSource::parse(&format!("https://h/a.git{query}")).unwrap();
-            let commit = refs(&answer).commit_of(&source);
+            let commit = refs(&lines).resolve(&source);
             let commit = commit.map(|commit| commit.to_string());
-            assert_eq!(commit.as_deref(), expected, "{query} {answer:?}");
+            assert_eq!(commit.as_deref(), expected, "{query} {lines:?}");
         }
     }
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn refs_round_trip() {
         let all = refs(&[
             ("ref:", "refs/heads/main\tHEAD"),
             (ONE, "HEAD"),
@@ -529,27 +537,27 @@ mod tests {
             (ONE, "refs/tags/v1^{}"),
             (ONE, "refs/pull/1/head"),
         ]);
-        let read = Refs::parse(&all.list()).with_head(head_of(&all.head_text()));
+        let read = Refs::parse(&all.render_info_refs()).with_head(parse_head(&all.render_head()));
         assert_eq!(read, all);
-        assert_eq!(Refs::parse(&all.packed()).named, all.named);
+        assert_eq!(Refs::parse(&all.render_packed_refs()).by_name, all.by_name);
         assert_eq!(all.head, Some(Head::Branch("main".to_owned())));
         let expected = format!(
             "# pack-refs with: peeled fully-peeled sorted \n{ONE} refs/heads/main\n{TWO} refs/tags/v1\n^{ONE}\n"
         );
-        assert_eq!(all.packed(), expected);
-        let shown = format!(
+        assert_eq!(all.render_packed_refs(), expected);
+        let show_ref = format!(
             "{ONE} refs/heads/main\n{ONE} refs/remotes/origin/HEAD\n{ONE} refs/remotes/origin/main\n{TWO} refs/tags/v1\n{ONE} refs/tags/v1^{{}}\n"
         );
-        assert_eq!(Refs::of_clone(&shown, all.head.clone()), all);
+        assert_eq!(Refs::parse_show_ref(&show_ref, all.head.clone()), all);
     }
 
     #[test]
-    fn branch_never_takes_the_place_of_a_tag() {
+    fn branch_never_shadows_a_tag() {
         let all =
             refs(&[("ref:", "refs/heads/v1\tHEAD"), (ONE, "refs/tags/v1"), (TWO, "refs/heads/v1")]);
-        assert_eq!(all.head_text(), format!("{TWO}\n"));
-        assert_eq!(all.list(), format!("{ONE}\trefs/tags/v1\n"));
-        assert!(!all.packed().contains("refs/heads/"));
+        assert_eq!(all.render_head(), format!("{TWO}\n"));
+        assert_eq!(all.render_info_refs(), format!("{ONE}\trefs/tags/v1\n"));
+        assert!(!all.render_packed_refs().contains("refs/heads/"));
     }
 
     #[test]
@@ -557,45 +565,47 @@ mod tests {
         let with_head =
             |head| refs(&[("ref:", head), (ONE, "refs/heads/a"), (TWO, "refs/heads/b")]);
         for (head, count) in [("refs/heads/a\tHEAD", 1), ("refs/heads/missing\tHEAD", 2)] {
-            assert_eq!(with_head(head).first_checkouts(&Refs::default()).len(), count);
+            assert_eq!(with_head(head).initial_checkouts(&Refs::default()).len(), count);
         }
     }
 
     #[test]
     fn branch_that_breaks_every_clone_is_not_served() {
-        assert_eq!(refs(&[(ONE, "refs/heads/HEAD/x")]).list(), "");
+        assert_eq!(refs(&[(ONE, "refs/heads/HEAD/x")]).render_info_refs(), "");
     }
 
     #[test]
-    fn no_name_takes_the_place_of_a_commit() {
+    fn no_ref_shadows_a_commit() {
         let ids = ["a".repeat(40), "A".repeat(40), "a".repeat(64), format!("v1-0-g{ONE}")];
-        for id in ids.into_iter().chain([TAGS, BRANCHES_OF_CLONE].map(|it| format!("{it}1234567")))
+        for id in ids
+            .into_iter()
+            .chain([TAG_PREFIX, REMOTE_BRANCH_PREFIX].map(|it| format!("{it}1234567")))
         {
-            let (branch, tag) = (format!("{BRANCHES}{id}"), format!("{TAGS}{id}"));
-            let of_head = refs(&[("ref:", &format!("{branch}\tHEAD")), (TWO, &branch)]);
-            assert_eq!(of_head.head_text(), format!("{TWO}\n"));
+            let (branch, tag) = (format!("{BRANCH_PREFIX}{id}"), format!("{TAG_PREFIX}{id}"));
+            let with_head = refs(&[("ref:", &format!("{branch}\tHEAD")), (TWO, &branch)]);
+            assert_eq!(with_head.render_head(), format!("{TWO}\n"));
             let others = refs(&[(TWO, &tag), (TWO, &format!("{branch}/HEAD"))]);
-            assert_eq!(of_head.list() + &others.list(), "");
+            assert_eq!(with_head.render_info_refs() + &others.render_info_refs(), "");
         }
     }
 
     #[test]
-    fn only_what_is_new_is_asked_for_and_tags_that_moved_stay() {
-        let mine = refs(&[(ONE, "refs/heads/main"), (ONE, "refs/tags/v1")]);
+    fn only_new_refs_are_fetched_and_moved_tags_stay() {
+        let local = refs(&[(ONE, "refs/heads/main"), (ONE, "refs/tags/v1")]);
         let origin =
             refs(&[(ONE, "refs/heads/main"), (TWO, "refs/tags/v1"), (TWO, "refs/tags/v2")]);
-        assert_eq!(mine.moved_tags(&origin), ["v1"]);
+        assert_eq!(local.moved_tags(&origin), ["v1"]);
         let moved = BTreeSet::from(["v1".to_owned()]);
-        let asked = ["refs/tags/*:refs/tags/*", "^refs/tags/v1"];
-        assert_eq!(mine.missing(&origin, &moved), asked);
-        assert_eq!(mine.missing(&mine, &BTreeSet::new()), [""; 0]);
+        let refspecs = ["refs/tags/*:refs/tags/*", "^refs/tags/v1"];
+        assert_eq!(local.missing_refspecs(&origin, &moved), refspecs);
+        assert_eq!(local.missing_refspecs(&local, &BTreeSet::new()), [""; 0]);
         let moved = refs(&[(TWO, "refs/heads/main")]);
         let branches = "+refs/heads/*:refs/remotes/origin/*";
-        assert_eq!(mine.missing(&moved, &BTreeSet::new()), [branches]);
+        assert_eq!(local.missing_refspecs(&moved, &BTreeSet::new()), [branches]);
     }
 
     #[test]
-    fn names_that_git_cannot_have_beside_known_ones_are_refused() {
+    fn refs_that_conflict_with_known_ones_are_rejected() {
         let known = refs(&[(ONE, "refs/heads/dev"), (ONE, "refs/tags/net/v1.0.0")]);
         for (name, is_refused) in [
             ("refs/tags/net", true),
@@ -628,21 +638,21 @@ mod tests {
             "refs/heads/a//b",
             "config",
         ] {
-            assert!(refs(&[(ONE, name)]).named.is_empty(), "{name:?}");
+            assert!(refs(&[(ONE, name)]).by_name.is_empty(), "{name:?}");
         }
     }
 
     #[test]
-    fn nothing_else_has_the_name_for_a_kept_commit() {
+    fn kept_tag_prefix_is_reserved() {
         let kept = Refs::default().with_tags_for(BTreeSet::from([ONE.parse().unwrap()]));
         let tag = format!("refs/tags/provender-kept-{ONE}");
         assert_eq!(kept, refs(&[(ONE, &tag)]));
-        let (below, branch) = (format!("{tag}/x"), tag.replace(TAGS, BRANCHES));
-        assert!(refs(&[(TWO, &tag), (ONE, &below), (ONE, &branch)]).is_empty());
+        let (prefix, branch) = (format!("{tag}/x"), tag.replace(TAG_PREFIX, BRANCH_PREFIX));
+        assert!(refs(&[(TWO, &tag), (ONE, &prefix), (ONE, &branch)]).is_empty());
     }
 
     #[test]
-    fn changes_lead_from_an_old_list_to_the_latest() {
+    fn applying_changes_to_any_old_state_gives_the_latest() {
         let first = refs(&[(ONE, "refs/heads/main"), (ONE, "refs/heads/a"), (ONE, "refs/tags/v1")]);
         let second =
             refs(&[(TWO, "refs/heads/main"), (ONE, "refs/heads/a"), (ONE, "refs/tags/v1")]);
@@ -650,7 +660,8 @@ mod tests {
             refs(&[(TWO, "refs/heads/main"), (TWO, "refs/heads/a/b"), (ONE, "refs/tags/v1")]);
         let states = [Refs::default(), first, second, third.clone()];
         let changes = states.windows(2).map(|pair| pair[1].changed_since(&pair[0]));
-        let changes: Vec<_> = changes.map(|change| Refs::parse(&change.list())).collect();
+        let changes: Vec<_> =
+            changes.map(|change| Refs::parse(&change.render_info_refs())).collect();
         assert_eq!(changes[1], refs(&[(TWO, "refs/heads/main")]));
         for old in &states {
             let mut state = old.clone();

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::checkout::{Checkout, CheckoutPart};
-use super::command::{GitProgram, Input, Reach, Workspace};
+use super::checkout::{CheckoutJob, GitCheckout};
+use super::command::{CommandKind, GitClient, GitInput, GitWorkspace};
 use super::names::DEFAULT_BRANCH;
-use super::refs::{Head, Refs, head_of};
-use super::remote::Remote;
+use super::refs::{Head, Refs, parse_head};
+use super::remote::GitRemote;
 use super::source::GitSource;
-use crate::disk::{self, RootedPath, on_blocking_pool};
+use crate::disk::{self, RootedPath, run_blocking};
 use crate::document::CommitId;
 use crate::failure::ExitCode;
 use crate::package::ModuleLimits;
@@ -19,44 +19,44 @@ const HEAD_CAP: u64 = 64 << 10;
 
 /// A repository that only this process uses.
 #[derive(Debug)]
-pub struct Repository {
-    pub(super) workspace: Workspace,
+pub struct GitRepository {
+    pub(super) workspace: GitWorkspace,
     /// The default branch or commit.
     pub(super) head: Option<Head>,
     /// The packs that are copies of those in a mirror.
-    pub(super) mirrored: BTreeSet<String>,
+    pub(super) mirrored_packs: BTreeSet<String>,
 }
 
-impl GitProgram {
+impl GitClient {
     /// Writes the files of `source` with all submodules to the empty directory `dest`, and returns
     /// their commit.
-    pub async fn get(
+    pub async fn fetch_module(
         &self,
         source: GitSource,
         dest: &RootedPath,
         limits: ModuleLimits,
     ) -> Result<CommitId, ModuleFetchError> {
-        let mut checkout = Checkout::new(source, dest, limits);
-        let mut whole = None;
-        while let Some(part) = checkout.next_part() {
-            let (repository, commit) = self.clone_part(&part).await?;
-            checkout.fill(part, repository, &commit).await?;
-            whole.get_or_insert(commit);
+        let mut checkout = GitCheckout::new(source, dest, limits);
+        let mut root_commit = None;
+        while let Some(job) = checkout.next_job() {
+            let (repository, commit) = self.clone_for_job(&job).await?;
+            checkout.check_out(job, repository, &commit).await?;
+            root_commit.get_or_insert(commit);
         }
-        whole.ok_or_else(ModuleFetchError::bad_url)
+        root_commit.ok_or_else(ModuleFetchError::bad_url)
     }
 
     /// Clones the repository of a part and finds its commit.
-    pub(super) async fn clone_part(
+    pub(super) async fn clone_for_job(
         &self,
-        part: &CheckoutPart,
-    ) -> Result<(Repository, CommitId), ModuleFetchError> {
-        let mut attempts = self.attempts(&part.source).await?;
+        job: &CheckoutJob,
+    ) -> Result<(GitRepository, CommitId), ModuleFetchError> {
+        let mut attempts = self.start_attempts(&job.source).await?;
         loop {
             let cloned = async {
-                let mut repository = self.clone_of(attempts.remote()).await?;
-                let commit = repository.commit(part).await?;
-                self.allow_lfs(&mut repository.workspace, &commit).await?;
+                let mut repository = self.clone_remote(attempts.remote()).await?;
+                let commit = repository.resolve_commit(job).await?;
+                self.enable_lfs(&mut repository.workspace, &commit).await?;
                 Ok((repository, commit))
             };
             match cloned.await {
@@ -66,8 +66,8 @@ impl GitProgram {
         }
     }
 
-    async fn clone_of(&self, remote: &Remote) -> Result<Repository, ModuleFetchError> {
-        let (workspace, source) = (self.workspace(Some(remote)).await?, &remote.source);
+    async fn clone_remote(&self, remote: &GitRemote) -> Result<GitRepository, ModuleFetchError> {
+        let (workspace, source) = (self.create_workspace(Some(remote)).await?, &remote.source);
         let mut arguments = vec!["clone", "--progress", "--no-checkout"];
         arguments.extend(["--template=", "--origin=origin", "--no-local"]);
         let depth = source.depth.filter(|_| source.commit().is_none());
@@ -80,15 +80,15 @@ impl GitProgram {
         let dir = workspace.clone_dir();
         let dir = dir.unchecked().to_string_lossy();
         arguments.extend(["--", workspace.address(), &dir]);
-        match workspace.git(Reach::Remote, &arguments, Input::Nothing).await {
-            Err(error) if branch.is_some() && error.is_about_git_ref() => {
-                return Err(not_a_branch_or_tag(source));
+        match workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await {
+            Err(error) if branch.is_some() && error.is_missing_git_ref() => {
+                return Err(not_a_branch_or_tag_error(source));
             }
             cloned => cloned?,
         };
-        let head = disk::read_capped(workspace.repository().join("HEAD").unchecked(), HEAD_CAP)?;
-        let head = head_of(exact(&head)?);
-        let repository = Repository { workspace, head, mirrored: BTreeSet::new() };
+        let head = disk::read_capped(workspace.git_dir().join("HEAD").unchecked(), HEAD_CAP)?;
+        let head = parse_head(require_utf8(&head)?);
+        let repository = GitRepository { workspace, head, mirrored_packs: BTreeSet::new() };
         repository.check_indexes().await?;
         Ok(repository)
     }
@@ -103,12 +103,12 @@ impl GitProgram {
         // The commit of a tag is listed only if requested by name.
         let peeled = format!("{reference}^{{}}");
         let names = [reference, &peeled];
-        let workspace = self.workspace(Some(&self.remote(source).await?)).await?;
-        Ok(remote_refs(&workspace, &["--quiet"], &names).await?.commit_of(source))
+        let workspace = self.create_workspace(Some(&self.prepare_remote(source).await?)).await?;
+        Ok(list_remote_refs(&workspace, &["--quiet"], &names).await?.resolve(source))
     }
 }
 
-fn not_a_branch_or_tag(source: &GitSource) -> ModuleFetchError {
+fn not_a_branch_or_tag_error(source: &GitSource) -> ModuleFetchError {
     let reference = source.reference.as_deref().unwrap_or_default();
     let error = format!("the repository has no branch or tag `{reference}`");
     let hint = "with `depth`, `ref` must be a branch or tag; remove `depth` to use a commit id";
@@ -116,24 +116,24 @@ fn not_a_branch_or_tag(source: &GitSource) -> ModuleFetchError {
 }
 
 /// Text in which git compares names by their bytes. Replacing invalid ones would confuse these names.
-pub(super) fn exact(text: &[u8]) -> Result<&str, ModuleFetchError> {
-    let what = "the name of its default branch or of a submodule is not UTF-8";
-    str::from_utf8(text).map_err(|_| ModuleFetchError::bad_git_source(what))
+pub(super) fn require_utf8(text: &[u8]) -> Result<&str, ModuleFetchError> {
+    let reason = "the name of its default branch or of a submodule is not UTF-8";
+    str::from_utf8(text).map_err(|_| ModuleFetchError::bad_git_source(reason))
 }
 
-fn false_index() -> ModuleFetchError {
+fn bad_index_error() -> ModuleFetchError {
     let error = "the server sent a pack that does not match its index";
     ExitCode::Verification.error(error).hint("ask the owner of the server to run `git fsck`").into()
 }
 
-pub(super) fn no_such_ref(source: &GitSource) -> ModuleFetchError {
+pub(super) fn no_such_ref_error(source: &GitSource) -> ModuleFetchError {
     let reference = source.reference.as_deref().unwrap_or("HEAD");
-    ModuleFetchError::no_such_ref(reference)
+    ModuleFetchError::no_such_ref_error(reference)
 }
 
 /// The branches and tags of the origin that match `names`.
-pub(super) async fn remote_refs(
-    workspace: &Workspace,
+pub(super) async fn list_remote_refs(
+    workspace: &GitWorkspace,
     options: &[&str],
     names: &[&str],
 ) -> Result<Refs, ModuleFetchError> {
@@ -141,41 +141,45 @@ pub(super) async fn remote_refs(
     arguments.extend(options);
     arguments.extend(["--", workspace.address()]);
     arguments.extend(names);
-    let listed = workspace.git(Reach::Remote, &arguments, Input::Nothing).await?;
-    Ok(Refs::parse(&String::from_utf8_lossy(&listed)))
+    let output = workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await?;
+    Ok(Refs::parse(&String::from_utf8_lossy(&output)))
 }
 
-impl Repository {
+impl GitRepository {
     /// Finds the commit of a part by the rules of `git checkout`, except that a full commit never
     /// means a branch or tag with that name. As in git, a submodule's commit is fetched if no
     /// branch or tag leads to it.
-    pub(super) async fn commit(&self, part: &CheckoutPart) -> Result<CommitId, ModuleFetchError> {
-        let source = &part.source;
-        let mut found = self.find(source).await?;
-        if let (None, Some(commit), true) = (&found, source.commit(), part.is_submodule()) {
+    pub(super) async fn resolve_commit(
+        &self,
+        job: &CheckoutJob,
+    ) -> Result<CommitId, ModuleFetchError> {
+        let source = &job.source;
+        let mut resolved = self.find_commit(source).await?;
+        if let (None, Some(commit), true) = (&resolved, source.commit(), job.is_submodule()) {
             self.fetch(&[commit.to_string()]).await?;
-            found = self.find(source).await?;
+            resolved = self.find_commit(source).await?;
         }
-        found.ok_or_else(|| no_such_ref(source))
+        resolved.ok_or_else(|| no_such_ref_error(source))
     }
 
     /// The commit that `source` refers to, if it exists. If `source` has the id of an object, that must be
     /// the object's own: in a repository with ids of another length, a branch or tag can have that name.
-    pub(super) async fn find(
+    pub(super) async fn find_commit(
         &self,
         source: &GitSource,
     ) -> Result<Option<CommitId>, ModuleFetchError> {
-        let names = self.names_of(source);
+        let names = self.candidate_refs(source);
         let lines = names.iter().map(|name| format!("{name}\n{name}^{{commit}}\n"));
-        let input = Input::of(lines.collect());
+        let input = GitInput::from_text(lines.collect());
         let arguments = ["cat-file", "--batch-check"];
-        let found = self.workspace.git(Reach::Local, &arguments, input).await?;
-        let found = String::from_utf8_lossy(&found);
-        let found: Vec<&str> = found.lines().collect();
-        let mut commits = found.chunks(2).filter_map(|lines| {
+        let output = self.workspace.git(CommandKind::Local, &arguments, input).await?;
+        let output = String::from_utf8_lossy(&output);
+        let output: Vec<&str> = output.lines().collect();
+        let mut commits = output.chunks(2).filter_map(|lines| {
             let &[object, commit] = lines else { return None };
-            let is_named = source.commit().is_none_or(|id| object.starts_with(&format!("{id} ")));
-            let (commit, _) = commit.split_once(" commit ").filter(|_| is_named)?;
+            let is_requested_object =
+                source.commit().is_none_or(|id| object.starts_with(&format!("{id} ")));
+            let (commit, _) = commit.split_once(" commit ").filter(|_| is_requested_object)?;
             commit.parse().ok()
         });
         Ok(commits.next())
@@ -183,7 +187,7 @@ impl Repository {
 
     /// The names that git may have for the ref of `source`, in the order in which `git checkout`
     /// tries them.
-    fn names_of(&self, source: &GitSource) -> Vec<String> {
+    fn candidate_refs(&self, source: &GitSource) -> Vec<String> {
         let branch = |name: &str| format!("refs/remotes/origin/{name}");
         if let Some(commit) = source.commit() {
             return vec![commit.to_string()];
@@ -192,24 +196,24 @@ impl Repository {
             // A clone with a limited depth has only this ref.
             Some(_) if source.depth.is_some() => vec!["HEAD".to_owned()],
             // A repository from a mirror has neither `HEAD` nor a local branch.
-            Some(name) if self.is_local_name(name) => vec![self.name_of_head()],
+            Some(name) if self.is_head_alias(name) => vec![self.head_ref()],
             Some(name) if DEFAULT_BRANCH.contains(&&**name) => {
-                vec![name.clone(), self.name_of_head()]
+                vec![name.clone(), self.head_ref()]
             }
             Some(name) => vec![name.clone(), branch(name)],
-            None => vec![self.name_of_head()],
+            None => vec![self.head_ref()],
         }
     }
 
     /// Whether `name` means what a new clone has checked out.
-    pub(super) fn is_local_name(&self, name: &str) -> bool {
+    pub(super) fn is_head_alias(&self, name: &str) -> bool {
         let is_default =
             |branch| matches!(name.strip_suffix(branch), Some("" | "heads/" | "refs/heads/"));
         ["HEAD", "@"].contains(&name)
             || matches!(&self.head, Some(Head::Branch(it)) if is_default(&**it))
     }
 
-    fn name_of_head(&self) -> String {
+    fn head_ref(&self) -> String {
         match &self.head {
             Some(Head::Branch(name)) => format!("refs/remotes/origin/{name}"),
             Some(Head::Commit(commit)) => commit.to_string(),
@@ -222,8 +226,8 @@ impl Repository {
     pub(super) async fn fetch(&self, refspecs: &[String]) -> Result<(), ModuleFetchError> {
         let address = self.workspace.address();
         let arguments = ["fetch", "--progress", "--no-tags", "--stdin", "--", address];
-        let input = Input::of(refspecs.join("\n"));
-        self.workspace.git(Reach::Remote, &arguments, input).await?;
+        let input = GitInput::from_text(refspecs.join("\n"));
+        self.workspace.git(CommandKind::Remote, &arguments, input).await?;
         self.check_indexes().await
     }
 
@@ -233,8 +237,8 @@ impl Repository {
         for pack in self.pack_files()? {
             if !pack.with_extension("idx").metadata().is_ok_and(|it| it.permissions().readonly()) {
                 let arguments = ["index-pack", "--verify", &pack.to_string_lossy()];
-                match self.workspace.git(Reach::Local, &arguments, Input::Nothing).await {
-                    Err(ModuleFetchError::Git { .. }) => return Err(false_index()),
+                match self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await {
+                    Err(ModuleFetchError::Git { .. }) => return Err(bad_index_error()),
                     checked => checked?,
                 };
             }
@@ -244,12 +248,12 @@ impl Repository {
 
     /// Removes the repository on the blocking pool, since it may have thousands of files.
     pub(super) async fn remove(self) {
-        on_blocking_pool(move || drop(self)).await;
+        run_blocking(move || drop(self)).await;
     }
 
     /// Runs git in the repository and returns its output without surrounding space.
     pub(super) async fn output(&self, arguments: &[&str]) -> Result<String, ModuleFetchError> {
-        let output = self.workspace.git(Reach::Local, arguments, Input::Nothing).await?;
+        let output = self.workspace.git(CommandKind::Local, arguments, GitInput::Nothing).await?;
         Ok(String::from_utf8_lossy(&output).trim().to_owned())
     }
 }

@@ -20,11 +20,11 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::changes::{CHANGES, next_name, number_of};
-use super::command::{GitProgram, Input, Reach};
-use super::refs::{Refs, head_of};
-use super::repository::Repository;
-use crate::disk::{self, DiskError, FileTree, RootedPath, TempDir, TempFile, on_blocking_pool};
+use super::changes::{CHANGES, next_name, parse_number};
+use super::command::{CommandKind, GitClient, GitInput};
+use super::refs::{Refs, parse_head};
+use super::repository::GitRepository;
+use crate::disk::{self, DiskError, FileTree, RootedPath, TempDir, TempFile, run_blocking};
 use crate::source::ModuleFetchError;
 
 const PACKS: &str = "objects/pack";
@@ -36,7 +36,7 @@ const REFS_LIST: &str = "info/refs";
 const PACKS_LIST: &str = "objects/info/packs";
 const HEAD: &str = "HEAD";
 /// What the mirror knows about the repository.
-const EVIDENCE: &str = "evidence.json";
+const CATALOG_ENTRY_NAME: &str = "evidence.json";
 /// The directories of a repository. Git does not recognise one without `refs`.
 const DIRECTORIES: [&str; 5] = ["info", "objects", "objects/info", PACKS, "refs"];
 /// A list of names has a few megabytes.
@@ -56,9 +56,9 @@ impl ServedRepository {
     }
 
     /// Whether the lists for web servers have exactly these branches and tags, and all packs.
-    pub(super) async fn lists(&self, refs: &Refs) -> bool {
-        let (served, text) = (self.clone(), refs.list());
-        on_blocking_pool(move || {
+    pub(super) async fn lists_match(&self, refs: &Refs) -> bool {
+        let (served, text) = (self.clone(), refs.render_info_refs());
+        run_blocking(move || {
             let packs = served.packs().map(|packs| packs_list(&packs));
             served.has_text(REFS_LIST, &text)
                 && packs.is_ok_and(|packs| served.has_text(PACKS_LIST, &packs))
@@ -69,7 +69,7 @@ impl ServedRepository {
     /// Whether clients of web servers get other names or packs than the repository has.
     pub async fn has_wrong_lists(&self) -> Result<bool, DiskError> {
         Ok(match self.refs().await? {
-            Some(refs) => !self.lists(&refs).await,
+            Some(refs) => !self.lists_match(&refs).await,
             None => false,
         })
     }
@@ -77,14 +77,14 @@ impl ServedRepository {
     /// The branches and tags; `None` if there is no list of them.
     pub(super) async fn refs(&self) -> Result<Option<Refs>, DiskError> {
         let served = self.clone();
-        on_blocking_pool(move || served.read_refs()).await
+        run_blocking(move || served.read_refs()).await
     }
 
     /// Like [`Self::refs`], with what other processes have just changed.
-    pub(super) async fn refs_now(&self) -> Result<Option<Refs>, DiskError> {
+    pub(super) async fn reload_refs(&self) -> Result<Option<Refs>, DiskError> {
         let served = self.clone();
-        on_blocking_pool(move || {
-            served.look_again()?;
+        run_blocking(move || {
+            served.invalidate()?;
             served.read_refs()
         })
         .await
@@ -93,12 +93,12 @@ impl ServedRepository {
     /// The paths of all files.
     pub(super) async fn files(&self) -> Result<BTreeSet<PathBuf>, DiskError> {
         let served = self.clone();
-        on_blocking_pool(move || Ok(served.tree.files(&served.dir)?.into_iter().collect())).await
+        run_blocking(move || Ok(served.tree.files(&served.dir)?.into_iter().collect())).await
     }
 
-    fn look_again(&self) -> Result<(), DiskError> {
-        self.tree.look_again(&self.dir);
-        self.tree.look_ahead(&self.dir)
+    fn invalidate(&self) -> Result<(), DiskError> {
+        self.tree.invalidate(&self.dir);
+        self.tree.prefetch(&self.dir)
     }
 
     fn read_refs(&self) -> Result<Option<Refs>, DiskError> {
@@ -106,7 +106,7 @@ impl ServedRepository {
             return Ok(None);
         };
         let head = self.read(HEAD, LIST_CAP)?.unwrap_or_default();
-        let mut refs = Refs::parse(&names).with_head(head_of(&head));
+        let mut refs = Refs::parse(&names).with_head(parse_head(&head));
         let mut room = LIST_CAP;
         for name in self.changes()? {
             let change = self.read(&format!("{CHANGES}/{name}"), room)?.unwrap_or_default();
@@ -119,7 +119,7 @@ impl ServedRepository {
     /// The names of what runs have changed without a lock, in its order.
     fn changes(&self) -> Result<Vec<String>, DiskError> {
         let entries = self.tree.entries(&self.dir.join(CHANGES))?.into_iter();
-        Ok(entries.map(|entry| entry.name).filter(|name| number_of(name).is_some()).collect())
+        Ok(entries.map(|entry| entry.name).filter(|name| parse_number(name).is_some()).collect())
     }
 
     /// The text of a regular file; `None` if it does not exist.
@@ -135,7 +135,7 @@ impl ServedRepository {
     fn has_text(&self, name: &str, text: &str) -> bool {
         let path = self.dir.join(name);
         let size = self.tree.size(&path).ok().flatten();
-        size == Some(text.len() as u64) && self.tree.holds(&path, text.as_bytes())
+        size == Some(text.len() as u64) && self.tree.has_content(&path, text.as_bytes())
     }
 
     /// The names of the packs.
@@ -148,38 +148,38 @@ impl ServedRepository {
     /// Copies packs and names to a private repository. Git hashes every object again.
     pub(super) async fn open(
         &self,
-        git: &GitProgram,
+        git: &GitClient,
         refs: &Refs,
-    ) -> Result<Repository, ModuleFetchError> {
-        let workspace = git.workspace(None).await?;
+    ) -> Result<GitRepository, ModuleFetchError> {
+        let workspace = git.create_workspace(None).await?;
         let dir = workspace.clone_dir();
-        on_blocking_pool(move || disk::create_dir_all(&dir)).await?;
+        run_blocking(move || disk::create_dir_all(&dir)).await?;
         let mut init = vec!["init", "--quiet", "--template="];
         if refs.is_sha256() {
             init.push("--object-format=sha256");
         }
-        workspace.git(Reach::Local, &init, Input::Nothing).await?;
-        let (names, text) = (workspace.repository().join(NAMES), refs.packed_for_clone());
+        workspace.git(CommandKind::Local, &init, GitInput::Nothing).await?;
+        let (names, text) = (workspace.git_dir().join(NAMES), refs.render_clone_packed_refs());
         let served = self.clone();
-        let packs = on_blocking_pool(move || {
+        let packs = run_blocking(move || {
             names.write(text)?;
             served.packs()
         });
         let mut mirrored = BTreeSet::new();
         for name in packs.await? {
             let (tree, pack) = (Arc::clone(&self.tree), self.dir.join(PACKS).join(&name));
-            let opened = on_blocking_pool(move || {
+            let opened = run_blocking(move || {
                 let copy = tree.fetch(&pack)?;
                 Ok::<_, DiskError>((open_file(&copy)?, copy))
             });
             let (pack, _copy) = opened.await?;
             let index = ["index-pack", "--stdin"];
-            let shown = workspace.git(Reach::Local, &index, Input::File(pack)).await?;
+            let shown = workspace.git(CommandKind::Local, &index, GitInput::File(pack)).await?;
             let digest = String::from_utf8_lossy(&shown).trim_end().replace("pack\t", "");
             mirrored.extend((name == format!("pack-{digest}.pack")).then_some(name));
         }
         let head = refs.head.clone();
-        Ok(Repository { workspace, head, mirrored })
+        Ok(GitRepository { workspace, head, mirrored_packs: mirrored })
     }
 
     /// Writes the contents of `repository`, except for files that already exist. `before` and `old` are the
@@ -187,7 +187,7 @@ impl ServedRepository {
     /// the same time.
     pub(super) async fn write(
         &self,
-        repository: &Repository,
+        repository: &GitRepository,
         refs: &Refs,
         before: Option<&Refs>,
         old: &BTreeSet<PathBuf>,
@@ -196,8 +196,8 @@ impl ServedRepository {
         let change = refs.changed_since(before.unwrap_or(&Refs::default()));
         let (served, refs, packs) = (self.clone(), refs.clone(), repository.packs());
         let old = old.clone();
-        let written = on_blocking_pool(move || {
-            if let Some(root) = served.tree.directory() {
+        let written = run_blocking(move || {
+            if let Some(root) = served.tree.local_dir() {
                 served.fill_directory(&root.join(&served.dir), &packs, &refs)?;
                 return Ok(true);
             }
@@ -238,7 +238,7 @@ impl ServedRepository {
     ) -> Result<bool, DiskError> {
         let is_new = self.fill_packs(packs)?;
         if is_new || !change.is_empty() {
-            let (others, text) = (self.changes()?, change.list());
+            let (others, text) = (self.changes()?, change.render_info_refs());
             let name = next_name(others.iter().map(String::as_str), &text);
             let path = self.dir.join(CHANGES).join(name);
             self.tree.write(&path, text.as_bytes())?;
@@ -247,7 +247,7 @@ impl ServedRepository {
         self.fill_texts(packs, refs)?;
         let own = names_of_packs(packs)?.into_iter();
         known.extend(own.map(|name| self.dir.join(PACKS).join(name)));
-        self.look_again()?;
+        self.invalidate()?;
         let added = [PACKS, CHANGES].map(|dir| self.tree.files(&self.dir.join(dir)));
         for added in added {
             if added?.iter().any(|path| !known.contains(path)) {
@@ -280,12 +280,13 @@ impl ServedRepository {
     fn has_pack(&self, packs: &OwnPacks, name: &str) -> Result<bool, DiskError> {
         let (own, path) = (packs.dir.join(name), self.dir.join(PACKS).join(name));
         let size =
-            own.unchecked().metadata().map_err(DiskError::on("read", own.unchecked()))?.len();
+            own.unchecked().metadata().map_err(DiskError::wrap("read", own.unchecked()))?.len();
         if self.tree.size(&path)? != Some(size) {
             return Ok(false);
         }
-        let is_same =
-            || Ok(disk::sha256(own.unchecked())? == disk::sha256(&self.tree.fetch(&path)?)?);
+        let is_same = || {
+            Ok(disk::sha256_file(own.unchecked())? == disk::sha256_file(&self.tree.fetch(&path)?)?)
+        };
         if packs.mirrored.contains(name) { Ok(true) } else { is_same() }
     }
 
@@ -300,9 +301,9 @@ impl ServedRepository {
 
     fn copy(&self, from: &Path, to: &Path) -> Result<(), DiskError> {
         let mut source = open_file(from)?;
-        let mut target = TempFile::create_beside(&self.tree.staging(to))?;
+        let mut target = TempFile::create_beside(&self.tree.staging_path(to))?;
         std::io::copy(&mut source, &mut target)
-            .map_err(DiskError::on("write", &self.tree.place(to)))?;
+            .map_err(DiskError::wrap("write", &self.tree.display_path(to)))?;
         self.tree.put(target, to)
     }
 
@@ -310,33 +311,33 @@ impl ServedRepository {
     /// may just have been added.
     pub(super) async fn remove_strays(
         &self,
-        repository: &Repository,
+        repository: &GitRepository,
         refs: &Refs,
         old: &BTreeSet<PathBuf>,
     ) -> Result<(), ModuleFetchError> {
-        let is_locked = self.tree.directory().is_some();
+        let is_locked = self.tree.local_dir().is_some();
         let is_old = |path: &PathBuf| is_locked || old.iter().any(|file| file.starts_with(path));
         let changes = self.dir.join(CHANGES);
         let changes = old.iter().filter(|file| file.starts_with(&changes)).cloned();
         let strays = self.compare(repository, refs).await?.strays.into_iter().filter(is_old);
         let (tree, gone) = (Arc::clone(&self.tree), changes.chain(strays).collect::<Vec<_>>());
         let remove = move || gone.iter().try_for_each(|path| tree.remove(path));
-        Ok(on_blocking_pool(remove).await?)
+        Ok(run_blocking(remove).await?)
     }
 
     /// Compares all files with what would be written.
     pub(super) async fn compare(
         &self,
-        repository: &Repository,
+        repository: &GitRepository,
         refs: &Refs,
     ) -> Result<Differences, ModuleFetchError> {
         let (served, refs, packs) = (self.clone(), refs.clone(), repository.packs());
-        Ok(on_blocking_pool(move || served.differences(&packs, &refs)).await?)
+        Ok(run_blocking(move || served.differences(&packs, &refs)).await?)
     }
 
     fn differences(&self, packs: &OwnPacks, refs: &Refs) -> Result<Differences, DiskError> {
         let mut found = Differences::default();
-        let mut expected = BTreeSet::from([self.dir.join(EVIDENCE)]);
+        let mut expected = BTreeSet::from([self.dir.join(CATALOG_ENTRY_NAME)]);
         let mut different = Vec::new();
         for name in names_of_packs(packs)? {
             let path = self.dir.join(PACKS).join(&name);
@@ -396,10 +397,10 @@ struct OwnPacks {
     mirrored: BTreeSet<String>,
 }
 
-impl Repository {
+impl GitRepository {
     fn packs(&self) -> OwnPacks {
-        let dir = self.workspace.repository().join(PACKS);
-        OwnPacks { dir, mirrored: self.mirrored.clone() }
+        let dir = self.workspace.git_dir().join(PACKS);
+        OwnPacks { dir, mirrored: self.mirrored_packs.clone() }
     }
 
     pub(super) fn pack_files(&self) -> Result<Vec<PathBuf>, DiskError> {
@@ -412,10 +413,10 @@ impl Repository {
 
     /// Packs loose objects, which come from plain web servers.
     async fn pack_loose_objects(&self) -> Result<(), ModuleFetchError> {
-        let names = disk::file_names(self.workspace.repository().join("objects").unchecked())?;
+        let names = disk::file_names(self.workspace.git_dir().join("objects").unchecked())?;
         if names.iter().any(|name| name.len() == 2) {
             let repack = ["repack", "-d", "-q"];
-            self.workspace.git(Reach::Local, &repack, Input::Nothing).await?;
+            self.workspace.git(CommandKind::Local, &repack, GitInput::Nothing).await?;
         }
         Ok(())
     }
@@ -436,9 +437,9 @@ fn texts(packs: &OwnPacks, refs: &Refs) -> Result<Vec<(&'static str, String)>, D
     Ok(vec![
         ("config", settings.to_owned()),
         (PACKS_LIST, packs_list(&packs_in(packs)?)),
-        (NAMES, refs.packed()),
-        (HEAD, refs.head_text()),
-        (REFS_LIST, refs.list()),
+        (NAMES, refs.render_packed_refs()),
+        (HEAD, refs.render_head()),
+        (REFS_LIST, refs.render_info_refs()),
     ])
 }
 
@@ -487,5 +488,5 @@ fn open_file(path: &Path) -> Result<File, DiskError> {
         }
         File::open(path)
     };
-    open().map_err(DiskError::on("read", path))
+    open().map_err(DiskError::wrap("read", path))
 }

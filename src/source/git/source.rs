@@ -18,8 +18,8 @@ use url::Url;
 use crate::address::{Organisation, encode_pairs, query_pairs, unescape};
 use crate::document::CommitId;
 use crate::http::SpecifiedBy;
-use crate::registry::NamedModule;
-use crate::secret::{Secret, masked_url};
+use crate::registry::SpecifiedModule;
+use crate::secret::{Secret, redact_url};
 use crate::source::ModuleFetchError;
 
 /// The transports that git may use.
@@ -35,29 +35,29 @@ pub struct GitSource {
     /// The number of commits to fetch.
     pub depth: Option<u64>,
     /// The credentials in an http(s) URL.
-    pub login: Option<GitLogin>,
+    pub credentials: Option<UrlCredentials>,
     /// The private key for ssh.
-    pub(super) key: Option<Secret>,
+    pub(super) ssh_key: Option<Secret>,
     /// The address to fetch from if it is not `url`: the target of a redirect, or a submodule's
     /// `USER@HOST:PATH`. Such a path is relative to the home directory, which a URL cannot express.
-    pub(super) asked_at: Option<String>,
+    pub(super) fetch_address: Option<String>,
     /// Who specified the source.
-    pub by: SpecifiedBy,
+    pub specified_by: SpecifiedBy,
 }
 
 /// The credentials in a URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct GitLogin {
+pub struct UrlCredentials {
     /// As in the URL, with its escapes.
-    text: Secret,
+    encoded: Secret,
     pub(super) user: String,
     /// If missing, git asks the user's credential helpers.
     pub(super) password: Option<Secret>,
 }
 
 impl GitSource {
-    pub fn of(module: &NamedModule) -> Result<Self, ModuleFetchError> {
-        Ok(Self { by: module.by, ..Self::parse(module.module.url())? })
+    pub fn from_module(module: &SpecifiedModule) -> Result<Self, ModuleFetchError> {
+        Ok(Self { specified_by: module.specified_by, ..Self::parse(module.module.url())? })
     }
 
     /// Parses the URL of a module source.
@@ -69,13 +69,13 @@ impl GitSource {
                 "its query is followed by a fragment; write `#` as `%23`",
             ));
         }
-        let (address, login) = without_login(address)?;
+        let (address, credentials) = split_credentials(address)?;
         let mut pairs = query_pairs(query)
             .ok_or_else(|| ModuleFetchError::bad_git_source("its query cannot be parsed"))?;
         let mut take = |key: &str| {
-            let found = pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.clone());
+            let first = pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.clone());
             pairs.retain(|(name, _)| name != key);
-            found.filter(|value| !value.is_empty())
+            first.filter(|value| !value.is_empty())
         };
         if take("checksum").is_some() {
             return Err(ModuleFetchError::checksum_of_directory());
@@ -94,7 +94,7 @@ impl GitSource {
         }
         // Git would take a branch that is named like the id.
         let start = reference.as_deref().and_then(|it| it.split_once(['~', '^', '@', ':']));
-        if start.is_some_and(|(start, _)| pinned_commit(start).is_some()) {
+        if start.is_some_and(|(start, _)| parse_pinned_commit(start).is_some()) {
             return Err(ModuleFetchError::bad_git_source(
                 "its ref is a commit id with a suffix; use the id alone",
             ));
@@ -105,9 +105,9 @@ impl GitSource {
         }
         // `terraform` and `tofu` also ignore a depth that is not a number.
         let depth = take("depth").and_then(|depth| depth.parse().ok());
-        let key = take("sshkey").map(|key| key_of(&key)).transpose()?;
+        let ssh_key = take("sshkey").map(|ssh_key| decode_ssh_key(&ssh_key)).transpose()?;
         let rest = encode_pairs(&pairs);
-        refuse_brackets(&rest)?;
+        check_no_brackets(&rest)?;
         // Git would read the query as a part of the host.
         if !rest.is_empty() && address.matches('/').count() < 3 {
             return Err(ModuleFetchError::bad_git_source("its URL has a query but no path"));
@@ -116,86 +116,89 @@ impl GitSource {
             url: if rest.is_empty() { address } else { format!("{address}?{rest}") },
             reference,
             depth: depth.filter(|depth| *depth > 0),
-            login,
-            key,
-            asked_at: None,
-            by: SpecifiedBy::User,
+            credentials,
+            ssh_key,
+            fetch_address: None,
+            specified_by: SpecifiedBy::User,
         })
     }
 
     /// The commit, if the source names a full one. Branches and tags with that name are ignored.
     pub fn commit(&self) -> Option<CommitId> {
-        pinned_commit(self.reference.as_ref()?)
+        parse_pinned_commit(self.reference.as_ref()?)
     }
 
     /// Whether the ref may depend on this tag, as `refs/tags/v1` and `v1~2` depend on `v1`.
-    pub(super) fn may_name(&self, tag: &str) -> bool {
+    pub(super) fn may_refer_to_tag(&self, tag: &str) -> bool {
         let name = self.reference.as_deref().and_then(|it| it.split(['~', '^']).next());
         matches!(name.and_then(|it| it.strip_suffix(tag)), Some("" | "tags/" | "refs/tags/"))
     }
 
     /// Whether the repository is on the local disk.
-    pub fn is_on_disk(&self) -> bool {
+    pub fn is_local(&self) -> bool {
         self.url.split_once(':').is_some_and(|(scheme, _)| scheme.eq_ignore_ascii_case("file"))
     }
 
     /// The URL with its user but without the password. A server's response depends on both.
     pub fn url_with_user(&self) -> String {
-        let with_user = |login: &GitLogin| {
+        let with_user = |credentials: &UrlCredentials| {
             let mut url = Url::parse(&self.url).ok()?;
-            url.set_username(&login.user).ok()?;
+            url.set_username(&credentials.user).ok()?;
             Some(url.to_string())
         };
-        let with_user = self.login.as_ref().and_then(with_user);
+        let with_user = self.credentials.as_ref().and_then(with_user);
         with_user.unwrap_or_else(|| self.url.clone())
     }
 
     /// The URL as clients of a mirror pass it to git; `None` if it has a secret. A user name is no
     /// secret if it is the organisation in the path, as in the URLs of Azure DevOps.
     pub fn public_url(&self) -> Option<String> {
-        let is_organisation = |login: &GitLogin| {
-            let organisation = self.asked_url().map(|url| Organisation::path_in(&url));
-            login.password.is_none()
-                && organisation == Some(format!("/{}", login.user.to_lowercase()))
+        let is_organisation = |credentials: &UrlCredentials| {
+            let organisation = self.fetch_url().map(|url| Organisation::url_path(&url));
+            credentials.password.is_none()
+                && organisation == Some(format!("/{}", credentials.user.to_lowercase()))
         };
-        let is_public =
-            masked_url(&self.url) == self.url && self.login.as_ref().is_none_or(is_organisation);
+        let is_public = redact_url(&self.url) == self.url
+            && self.credentials.as_ref().is_none_or(is_organisation);
         is_public.then(|| self.url_with_user())
     }
 
     /// The address for git to fetch from, with the login of the source.
-    pub(super) fn address_with_login(&self) -> Secret {
-        let address = self.asked_at.as_deref().unwrap_or(&self.url);
-        Secret::new(match &self.login {
-            Some(login) => address.replacen("://", &format!("://{}@", login.text.expose()), 1),
+    pub(super) fn address_with_credentials(&self) -> Secret {
+        let address = self.fetch_address.as_deref().unwrap_or(&self.url);
+        Secret::new(match &self.credentials {
+            Some(credentials) => {
+                address.replacen("://", &format!("://{}@", credentials.encoded.expose()), 1)
+            }
             None => address.to_owned(),
         })
     }
 
     /// This source after a redirect to `target`. As in git, its login stays with its server.
     pub(super) fn redirected_to(&self, target: &Url) -> Result<Self, ModuleFetchError> {
-        let (address, login) = without_login(target.as_str())?;
-        let is_same_server = self.asked_url().is_some_and(|it| it.origin() == target.origin());
-        let login = login.or_else(|| self.login.clone().filter(|_| is_same_server));
-        let next = Self { asked_at: Some(address), login, ..self.clone() };
-        Ok(Self { by: self.specifier_of(&next), ..next })
+        let (address, credentials) = split_credentials(target.as_str())?;
+        let is_same_server = self.fetch_url().is_some_and(|it| it.origin() == target.origin());
+        let credentials =
+            credentials.or_else(|| self.credentials.clone().filter(|_| is_same_server));
+        let next = Self { fetch_address: Some(address), credentials, ..self.clone() };
+        Ok(Self { specified_by: self.specified_by_for(&next), ..next })
     }
 
     /// Who counts as having specified `other`, to which this source leads.
-    fn specifier_of(&self, other: &Self) -> SpecifiedBy {
-        let owner = |it: &Self| Organisation::from_repository(&it.asked_url()?);
+    fn specified_by_for(&self, other: &Self) -> SpecifiedBy {
+        let owner = |it: &Self| Organisation::from_repository(&it.fetch_url()?);
         match (owner(self), owner(other)) {
-            (Some(own), Some(other)) if own.includes(&other) => self.by,
-            (_, _) => SpecifiedBy::Others,
+            (Some(own), Some(other)) if own.includes(&other) => self.specified_by,
+            (_, _) => SpecifiedBy::ThirdParty,
         }
     }
 
     /// The address to fetch from as a URL, without the login.
-    pub(super) fn asked_url(&self) -> Option<Url> {
+    pub(super) fn fetch_url(&self) -> Option<Url> {
         // For git, `https:/HOST` is a path on the ssh server `https`.
-        let asked = self.asked_at.as_deref().filter(|it| it.contains("://"));
-        let asked = asked.and_then(|it| Url::parse(it).ok());
-        asked.filter(Url::has_host).or_else(|| Url::parse(&self.url).ok())
+        let address = self.fetch_address.as_deref().filter(|it| it.contains("://"));
+        let address = address.and_then(|it| Url::parse(it).ok());
+        address.filter(Url::has_host).or_else(|| Url::parse(&self.url).ok())
     }
 
     /// The source of a submodule at `commit`. Its `url` may be relative to this source.
@@ -205,10 +208,10 @@ impl GitSource {
             return Err(bad());
         }
         let mut submodule = if url.starts_with("./") || url.starts_with("../") {
-            let url = self.beside(url).ok_or_else(bad)?;
+            let url = self.join_relative(url).ok_or_else(bad)?;
             // The host is the same, so the same credentials apply, as in git.
-            let (login, key) = (self.login.clone(), self.key.clone());
-            Self { login, key, ..Self::parse(&url)? }
+            let (credentials, ssh_key) = (self.credentials.clone(), self.ssh_key.clone());
+            Self { credentials, ssh_key, ..Self::parse(&url)? }
         } else if url.starts_with('/') {
             Self::parse(&format!("file://{}", url.replace('%', "%25")))?
         } else if url.contains("://") {
@@ -219,19 +222,19 @@ impl GitSource {
                 return Err(bad());
             }
             let full = format!("ssh://{host}/{}", path.trim_start_matches('/'));
-            Self { asked_at: Some(url.to_owned()), ..Self::parse(&full)? }
+            Self { fetch_address: Some(url.to_owned()), ..Self::parse(&full)? }
         };
-        if submodule.is_on_disk() && !self.is_on_disk() {
+        if submodule.is_local() && !self.is_local() {
             return Err(ModuleFetchError::bad_git_source("a submodule refers to the local disk"));
         }
         submodule.reference = Some(commit.to_string());
-        submodule.by = self.specifier_of(&submodule);
+        submodule.specified_by = self.specified_by_for(&submodule);
         Ok(submodule)
     }
 
     /// Resolves a relative URL like git, but never above the root of the path, where git would
     /// replace the host.
-    fn beside(&self, relative: &str) -> Option<String> {
+    fn join_relative(&self, relative: &str) -> Option<String> {
         let url = self.url.split_once('?').map_or(&*self.url, |(url, _)| url);
         let (scheme, rest) = url.split_once("://")?;
         let (host, path) = rest.split_at(rest.find('/')?);
@@ -247,19 +250,19 @@ impl GitSource {
                 break;
             }
         }
-        let below = relative.split('/').filter(|part| !part.is_empty());
-        parts.extend(below);
+        let segments = relative.split('/').filter(|part| !part.is_empty());
+        parts.extend(segments);
         (!parts.contains(&"..")).then(|| format!("{scheme}://{host}/{}", parts.join("/")))
     }
 }
 
 /// The commit whose full id is this name, or ends it as in the output of `git describe`: `NAME-gID`.
-pub(super) fn pinned_commit(name: &str) -> Option<CommitId> {
+pub(super) fn parse_pinned_commit(name: &str) -> Option<CommitId> {
     name.rsplit("-g").next()?.to_ascii_lowercase().parse().ok()
 }
 
 /// Separates the credentials from a URL.
-fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetchError> {
+fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), ModuleFetchError> {
     let (scheme, rest) = address
         .split_once("://")
         .map(|(scheme, rest)| (scheme.to_ascii_lowercase(), rest))
@@ -268,18 +271,18 @@ fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetc
     if address.contains(char::is_control) {
         return Err(ModuleFetchError::bad_git_source("its URL contains control characters"));
     }
-    let (is_on_disk, is_web) = (scheme == "file", scheme.starts_with("http"));
+    let (is_local, is_http) = (scheme == "file", scheme.starts_with("http"));
     // Git and URL parsers skip more slashes before a web server, and its login.
-    let rest = if is_web { rest.trim_start_matches('/') } else { rest };
+    let rest = if is_http { rest.trim_start_matches('/') } else { rest };
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
     // Promise 6: the path decides which organisation a repository belongs to.
-    if !is_on_disk && decoded(path)?.split(['/', '\\']).any(|part| part.starts_with("..")) {
+    if !is_local && percent_decode(path)?.split(['/', '\\']).any(|part| part.starts_with("..")) {
         return Err(ModuleFetchError::bad_git_source(
             "its path contains `..`; write the path without it",
         ));
     }
-    refuse_brackets(path)?;
-    if !(is_on_disk || is_web || is_plain(&decoded(authority)?)) {
+    check_no_brackets(path)?;
+    if !(is_local || is_http || is_safe_ssh_authority(&percent_decode(authority)?)) {
         return Err(ModuleFetchError::bad_git_source(
             "its user or host contains characters that ssh could interpret as commands",
         ));
@@ -289,7 +292,7 @@ fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetc
         return Ok((format!("{scheme}://{rest}"), None));
     };
     // Git ends the login at the first `@`.
-    let text = Secret::new(user.replace('@', "%40"));
+    let encoded = Secret::new(user.replace('@', "%40"));
     if user.contains(['#', '\\']) {
         // For a URL parser, the host ends there.
         return Err(ModuleFetchError::bad_git_source(
@@ -306,30 +309,30 @@ fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetc
             "it is unclear where its password ends; write `/` in a password as `%2F`, and `@` in a path as `%40`",
         ));
     }
-    if is_on_disk || scheme == "git" {
+    if is_local || scheme == "git" {
         // Git would take it for a part of the host, and print it.
         return Err(ModuleFetchError::bad_git_source(
             "its URL has a login, which `git://` and `file://` do not support",
         ));
     }
-    if !is_web {
+    if !is_http {
         // ssh takes the user from the URL, but never a password.
         return Ok((format!("{scheme}://{user}@{host}{path}"), None));
     }
     let url = format!("{scheme}://{host}{path}");
     check_host(&url)?;
-    let login = GitLogin {
-        user: decoded(user)?,
-        password: password.map(decoded).transpose()?.map(Secret::new),
-        text,
+    let credentials = UrlCredentials {
+        user: percent_decode(user)?,
+        password: password.map(percent_decode).transpose()?.map(Secret::new),
+        encoded,
     };
-    Ok((url, Some(login)))
+    Ok((url, Some(credentials)))
 }
 
 /// Over ssh, git takes what follows `@[` for the host, even in a path or query. The user's `insteadOf` can
 /// lead any URL to ssh.
-fn refuse_brackets(part: &str) -> Result<(), ModuleFetchError> {
-    if decoded(part)?.contains("@[") {
+fn check_no_brackets(part: &str) -> Result<(), ModuleFetchError> {
+    if percent_decode(part)?.contains("@[") {
         return Err(ModuleFetchError::bad_git_source(
             "its path contains `@[`, which git would read as the start of a host",
         ));
@@ -342,18 +345,18 @@ fn refuse_brackets(part: &str) -> Result<(), ModuleFetchError> {
 ///
 /// Git removes brackets, and looks for them before anything else. So they may only be around an IPv6
 /// address: `[git.example]@registry.example` would be another host for git than for a URL parser.
-fn is_plain(authority: &str) -> bool {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-+@:[]".contains(c);
+fn is_safe_ssh_authority(authority: &str) -> bool {
+    let is_safe_char = |c: char| c.is_ascii_alphanumeric() || "._-+@:[]".contains(c);
     let (user, host) = authority.rsplit_once('@').unwrap_or(("", authority));
     let address = host.strip_prefix('[').and_then(|rest| rest.split_once(']'));
-    let is_address = address.is_some_and(|(address, port)| {
+    let is_ipv6 = address.is_some_and(|(address, port)| {
         address.parse::<Ipv6Addr>().is_ok() && (port.is_empty() || port.starts_with(':'))
     });
-    authority.chars().all(is_plain)
+    authority.chars().all(is_safe_char)
         && !user.starts_with('-')
         && !host.starts_with('-')
         && !user.contains(['[', ']'])
-        && (is_address || !host.contains(['[', ']']))
+        && (is_ipv6 || !host.contains(['[', ']']))
 }
 
 /// Checks that the URL parses. An unencoded `/`, `?` or `#` in a password would end the host too
@@ -372,7 +375,7 @@ fn check_host(url: &str) -> Result<(), ModuleFetchError> {
     Ok(())
 }
 
-fn decoded(text: &str) -> Result<String, ModuleFetchError> {
+fn percent_decode(text: &str) -> Result<String, ModuleFetchError> {
     let text = unescape(text).and_then(|bytes| String::from_utf8(bytes).ok());
     text.filter(|text| !text.contains(char::is_control)).ok_or_else(|| {
         ModuleFetchError::bad_git_source(
@@ -381,7 +384,7 @@ fn decoded(text: &str) -> Result<String, ModuleFetchError> {
     })
 }
 
-fn key_of(text: &str) -> Result<Secret, ModuleFetchError> {
+fn decode_ssh_key(text: &str) -> Result<Secret, ModuleFetchError> {
     use base64::Engine as _;
 
     let engine = base64::engine::general_purpose::STANDARD;
@@ -397,16 +400,16 @@ mod tests {
 
     const COMMIT: &str = "1111111111111111111111111111111111111111";
 
-    fn parsed(url: &str) -> Result<GitSource, ModuleFetchError> {
+    fn parse(url: &str) -> Result<GitSource, ModuleFetchError> {
         GitSource::parse(url)
     }
 
     fn is_refused(url: &str) -> bool {
-        parsed(url).is_err_and(|error| error.to_string().starts_with("refused the git source"))
+        parse(url).is_err_and(|error| error.to_string().starts_with("refused the git source"))
     }
 
     #[test]
-    fn password_that_may_go_on_after_the_host_is_refused() {
+    fn password_with_an_ambiguous_end_is_rejected() {
         assert!(is_refused("https://u:p@ss/word@h/a.git"));
         for url in ["https://u:p@ss@h/a.git?ref=a@1", "https://u@h/@a/b.git"] {
             assert!(!is_refused(url), "{url}");
@@ -414,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn login_that_could_be_the_host_is_refused() {
+    fn credentials_that_could_be_the_host_are_rejected() {
         for url in ["https://a.example#@b.example/a.git", r"https://a.example:1\x@b.example/a.git"]
         {
             assert!(is_refused(url), "{url}");
@@ -422,7 +425,7 @@ mod tests {
     }
 
     #[test]
-    fn login_for_a_transport_without_logins_is_refused() {
+    fn credentials_are_rejected_for_git_and_file_urls() {
         for url in ["git://token@h/a", "GIT://u:pw@h/a", "file://token@localhost/a"] {
             assert!(is_refused(url), "{url}");
         }
@@ -430,26 +433,26 @@ mod tests {
     }
 
     #[test]
-    fn host_whose_address_cannot_be_fixed_is_refused() {
+    fn host_whose_address_cannot_be_pinned_is_rejected() {
         for host in ["-a.example", "u:p@%2Da.example", "－a.example", "+a.example"] {
             assert!(is_refused(&format!("http://{host}/a.git")), "{host}");
         }
     }
 
     #[test]
-    fn queries_are_taken_apart() {
-        let source = parsed("https://h/a.git?z=1&ref=feature/x&depth=3&sshkey=aGk=").unwrap();
+    fn query_parameters_are_parsed() {
+        let source = parse("https://h/a.git?z=1&ref=feature/x&depth=3&sshkey=aGk=").unwrap();
         let expected = GitSource {
             url: "https://h/a.git?z=1".to_owned(),
             reference: Some("feature/x".to_owned()),
             depth: Some(3),
-            login: None,
-            key: Some(Secret::new("hi")),
-            asked_at: None,
-            by: SpecifiedBy::User,
+            credentials: None,
+            ssh_key: Some(Secret::new("hi")),
+            fetch_address: None,
+            specified_by: SpecifiedBy::User,
         };
         assert_eq!(source, expected);
-        assert_eq!(parsed("ssh://git@h/a?depth=x").unwrap().depth, None);
+        assert_eq!(parse("ssh://git@h/a?depth=x").unwrap().depth, None);
     }
 
     #[test]
@@ -471,7 +474,7 @@ mod tests {
         {
             assert!(is_refused(url), "{url}");
         }
-        assert_eq!(parsed("https://h/a?ref=fix%231").unwrap().reference.unwrap(), "fix#1");
+        assert_eq!(parse("https://h/a?ref=fix%231").unwrap().reference.unwrap(), "fix#1");
     }
 
     #[test]
@@ -492,7 +495,7 @@ mod tests {
             assert!(is_refused(url), "{url}");
         }
         for url in ["https://[::1]/a.git", "https://[::1]:8443/a::b.git"] {
-            assert_eq!(parsed(url).unwrap().url, url);
+            assert_eq!(parse(url).unwrap().url, url);
         }
     }
 
@@ -527,33 +530,33 @@ mod tests {
             "ssh://me%40corp.example@h:2022/a",
             "ssh://first.last-1@[::1]/a",
         ] {
-            assert!(parsed(url).is_ok(), "{url}");
+            assert!(parse(url).is_ok(), "{url}");
         }
     }
 
     #[test]
-    fn a_login_is_no_part_of_the_url() {
+    fn credentials_are_split_from_the_url() {
         let parts = |url: &str| {
-            let source = parsed(url).unwrap();
-            let login = source.login.map(|login| {
-                let password = login.password.map(|it| it.expose().to_owned());
-                (login.user, password)
+            let source = parse(url).unwrap();
+            let credentials = source.credentials.map(|credentials| {
+                let password = credentials.password.map(|it| it.expose().to_owned());
+                (credentials.user, password)
             });
-            (source.url, login)
+            (source.url, credentials)
         };
-        let login = |user: &str, password: Option<&str>| {
+        let credentials = |user: &str, password: Option<&str>| {
             let password = password.map(str::to_owned);
             Some((user.to_owned(), password))
         };
-        for (url, expected, found) in [
-            ("https://ci:p%2Fw@h:8443/a", "https://h:8443/a", login("ci", Some("p/w"))),
-            ("https:///ci:pw@h:8443/a", "https://h:8443/a", login("ci", Some("pw"))),
-            ("https://ci@h:8443/a", "https://h:8443/a", login("ci", None)),
+        for (url, expected, expected_credentials) in [
+            ("https://ci:p%2Fw@h:8443/a", "https://h:8443/a", credentials("ci", Some("p/w"))),
+            ("https:///ci:pw@h:8443/a", "https://h:8443/a", credentials("ci", Some("pw"))),
+            ("https://ci@h:8443/a", "https://h:8443/a", credentials("ci", None)),
             ("ssh://git:pw@h/a", "ssh://git@h/a", None),
             ("HTTPS://h/a", "https://h/a", None),
             ("https://h/a@b", "https://h/a@b", None),
         ] {
-            assert_eq!(parts(url), (expected.to_owned(), found), "{url}");
+            assert_eq!(parts(url), (expected.to_owned(), expected_credentials), "{url}");
         }
         for url in
             ["https://ci:pa/ss@h/a.git", "https://ci:pass?x@h/a.git", "https://ci:a%0Ab@h/a.git"]
@@ -564,24 +567,24 @@ mod tests {
 
     #[test]
     fn only_a_user_name_that_the_path_repeats_is_public() {
-        for (login, is_public) in
+        for (credentials, is_public) in
             [("", true), ("Acme@", true), ("token@", false), ("acme:pw@", false)]
         {
-            let url = format!("https://{login}dev.azure.com/acme/p/_git/a");
-            assert_eq!(parsed(&url).unwrap().public_url(), is_public.then_some(url));
+            let url = format!("https://{credentials}dev.azure.com/acme/p/_git/a");
+            assert_eq!(parse(&url).unwrap().public_url(), is_public.then_some(url));
         }
     }
 
     #[test]
-    fn only_a_full_commit_names_itself() {
-        let named = |query: &str| parsed(&format!("https://h/a.git{query}")).unwrap().commit();
-        assert_eq!(named(&format!("?ref={COMMIT}")).unwrap().to_string(), COMMIT);
+    fn only_a_full_commit_id_pins_a_commit() {
+        let commit = |query: &str| parse(&format!("https://h/a.git{query}")).unwrap().commit();
+        assert_eq!(commit(&format!("?ref={COMMIT}")).unwrap().to_string(), COMMIT);
         let upper = "ABCDEF1111".repeat(4);
         for name in [&upper, &format!("v1-0-g{COMMIT}"), &format!("a/b-g{COMMIT}")] {
-            assert!(named(&format!("?ref={name}")).is_some(), "{name}");
+            assert!(commit(&format!("?ref={name}")).is_some(), "{name}");
         }
         for query in ["?ref=1111111", "?ref=main", ""] {
-            assert_eq!(named(query), None);
+            assert_eq!(commit(query), None);
         }
     }
 
@@ -589,7 +592,7 @@ mod tests {
     fn urls_of_submodules_are_relative_to_their_repository_and_stay_on_its_host() {
         let commit: CommitId = COMMIT.parse().unwrap();
         let resolved = |url: &str, sub: &str| {
-            let source = parsed(url).unwrap().submodule(sub, &commit);
+            let source = parse(url).unwrap().submodule(sub, &commit);
             source.ok().map(|it| it.url)
         };
         let remote = "https://h.example/acme/net.git";
@@ -619,11 +622,11 @@ mod tests {
     }
 
     #[test]
-    fn a_relative_submodule_has_the_login_of_its_repository_and_others_have_none() {
+    fn only_relative_submodules_inherit_credentials() {
         let commit: CommitId = COMMIT.parse().unwrap();
-        let source = parsed("https://ci:pw@h/a/b").unwrap();
-        let login = |sub: &str| source.submodule(sub, &commit).unwrap().login;
-        assert_eq!(login("../c"), source.login);
-        assert_eq!(login("https://h/a/c"), None);
+        let source = parse("https://ci:pw@h/a/b").unwrap();
+        let credentials = |sub: &str| source.submodule(sub, &commit).unwrap().credentials;
+        assert_eq!(credentials("../c"), source.credentials);
+        assert_eq!(credentials("https://h/a/c"), None);
     }
 }

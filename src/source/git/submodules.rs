@@ -8,14 +8,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use super::command::{Input, Reach};
-use super::repository::{Repository, exact};
+use super::command::{CommandKind, GitInput};
+use super::repository::{GitRepository, require_utf8};
 use crate::failure::ExitCode;
 use crate::source::ModuleFetchError;
 
 /// All values that `.gitmodules` has for one name.
 #[derive(Default)]
-struct Section<'t> {
+struct SubmoduleSection<'t> {
     paths: BTreeSet<&'t str>,
     urls: BTreeSet<&'t str>,
     updates: BTreeSet<&'t str>,
@@ -23,38 +23,38 @@ struct Section<'t> {
 
 /// What git does for a submodule.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Handling {
+enum SubmoduleAction {
     Fetch(String),
     Skip,
     /// Git may read the settings in another way.
-    Unclear,
+    Ambiguous,
 }
 
 /// The contents of `.gitmodules`, by path.
-pub(super) struct Submodules(BTreeMap<String, Handling>);
+pub(super) struct Submodules(BTreeMap<String, SubmoduleAction>);
 
-impl Repository {
+impl GitRepository {
     /// Reads `.gitmodules` in `dir`, which has the files of a commit.
-    pub(super) async fn submodules_in(&self, dir: &Path) -> Result<Submodules, ModuleFetchError> {
+    pub(super) async fn read_submodules(&self, dir: &Path) -> Result<Submodules, ModuleFetchError> {
         // Git writes no link with this name.
         let file = std::path::absolute(dir.join(".gitmodules")).unwrap_or_default();
         let file = format!("--file={}", file.display());
         let arguments = ["config", &file, "--no-includes", "--null", "--list"];
-        let listed = self.workspace.git(Reach::Local, &arguments, Input::Nothing);
-        Ok(Submodules::parse(exact(&listed.await?)?))
+        let output = self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing);
+        Ok(Submodules::parse(require_utf8(&output.await?)?))
     }
 }
 
 impl Submodules {
-    fn parse(listed: &str) -> Self {
-        let mut sections: BTreeMap<&str, Section<'_>> = BTreeMap::new();
-        for (key, value) in listed.split('\0').filter_map(|it| it.split_once('\n')) {
+    fn parse(output: &str) -> Self {
+        let mut sections: BTreeMap<&str, SubmoduleSection<'_>> = BTreeMap::new();
+        for (key, value) in output.split('\0').filter_map(|it| it.split_once('\n')) {
             let submodule = key.strip_prefix("submodule.");
-            let Some((name, member)) = submodule.and_then(|key| key.rsplit_once('.')) else {
+            let Some((name, field)) = submodule.and_then(|key| key.rsplit_once('.')) else {
                 continue;
             };
             let section = sections.entry(name).or_default();
-            match member {
+            match field {
                 "path" => section.paths.insert(value),
                 "url" => section.urls.insert(value),
                 "update" => section.updates.insert(value),
@@ -63,14 +63,15 @@ impl Submodules {
         }
         let mut by_path = BTreeMap::new();
         // Git ignores the others.
-        let is_name = |name: &str| !name.is_empty() && name.split(['/', '\\']).all(|it| it != "..");
-        for (_, section) in sections.iter().filter(|(name, _)| is_name(name)) {
-            let handling = section.handling();
+        let is_valid_name =
+            |name: &str| !name.is_empty() && name.split(['/', '\\']).all(|it| it != "..");
+        for (_, section) in sections.iter().filter(|(name, _)| is_valid_name(name)) {
+            let action = section.action();
             for path in &section.paths {
                 let path = path.trim_end_matches('/').to_owned();
-                let known = by_path.entry(path).or_insert_with(|| handling.clone());
-                if *known != handling {
-                    *known = Handling::Unclear;
+                let existing = by_path.entry(path).or_insert_with(|| action.clone());
+                if *existing != action {
+                    *existing = SubmoduleAction::Ambiguous;
                 }
             }
         }
@@ -78,11 +79,11 @@ impl Submodules {
     }
 
     /// The URL of the submodule at `path`, unless git skips it.
-    pub(super) fn url_of(&self, path: &str) -> Result<Option<&str>, ModuleFetchError> {
+    pub(super) fn url(&self, path: &str) -> Result<Option<&str>, ModuleFetchError> {
         match self.0.get(path) {
-            Some(Handling::Fetch(url)) => Ok(Some(url)),
-            Some(Handling::Skip) | None => Ok(None),
-            Some(Handling::Unclear) => {
+            Some(SubmoduleAction::Fetch(url)) => Ok(Some(url)),
+            Some(SubmoduleAction::Skip) | None => Ok(None),
+            Some(SubmoduleAction::Ambiguous) => {
                 let error = format!("`.gitmodules` has conflicting settings for `{path}`");
                 let hint = "if this is your module, give each submodule one section, with one `path` and one `url`";
                 Err(ExitCode::Verification.error(error).hint(hint).into())
@@ -91,13 +92,13 @@ impl Submodules {
     }
 }
 
-impl Section<'_> {
-    fn handling(&self) -> Handling {
+impl SubmoduleSection<'_> {
+    fn action(&self) -> SubmoduleAction {
         if [&self.paths, &self.urls, &self.updates].iter().any(|values| values.len() > 1) {
-            return Handling::Unclear;
+            return SubmoduleAction::Ambiguous;
         }
         let url = self.urls.first().filter(|_| !self.updates.contains("none"));
-        url.map_or(Handling::Skip, |url| Handling::Fetch((*url).to_owned()))
+        url.map_or(SubmoduleAction::Skip, |url| SubmoduleAction::Fetch((*url).to_owned()))
     }
 }
 
@@ -121,9 +122,9 @@ mod tests {
             ("a.path=s a.url=u b.path=s/ b.url=u b.update=none", refused),
         ] {
             let entries = settings.split(' ').map(|it| it.replace('=', "\n"));
-            let listed: String =
+            let output: String =
                 entries.flat_map(|it| ["submodule.".into(), it, "\0".into()]).collect();
-            assert_eq!(Submodules::parse(&listed).url_of("s").ok(), expected, "{settings}");
+            assert_eq!(Submodules::parse(&output).url("s").ok(), expected, "{settings}");
         }
     }
 }

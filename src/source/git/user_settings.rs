@@ -9,111 +9,117 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use url::Url;
 
-use super::command::{GitProgram, Input, Reach};
+use super::command::{CommandKind, GitClient, GitInput};
 use crate::address::unescape;
 use crate::disk;
-use crate::secret::{Secret, may_be_token};
+use crate::secret::{Secret, looks_like_token};
 use crate::source::ModuleFetchError;
 
-const LIST: [&str; 3] = ["config", "--null", "--list"];
+const LIST_ARGUMENTS: [&str; 3] = ["config", "--null", "--list"];
 
 /// The last parts of the `http.*` settings for trusted certificates, in lower case.
-const TRUST_SETTINGS: [&str; 4] = ["sslbackend", "sslcainfo", "sslcapath", "sslverify"];
+const TLS_TRUST_KEYS: [&str; 4] = ["sslbackend", "sslcainfo", "sslcapath", "sslverify"];
 
 /// A key in lower case except for its middle part, and the value.
-type Setting = (String, Secret);
+type ConfigEntry = (String, Secret);
 
 #[derive(Debug, Default)]
-pub struct UserSettings {
+pub struct GitUserConfig {
     /// All that apply in the user's working directory.
-    all: Vec<Setting>,
+    all: Vec<ConfigEntry>,
     /// Those among them that `includeIf "gitdir:…"` adds there.
-    of_checkout: Vec<Setting>,
+    checkout_only: Vec<ConfigEntry>,
 }
 
-impl GitProgram {
-    pub(super) async fn user_settings(&self) -> Result<&UserSettings, ModuleFetchError> {
-        self.settings.get_or_try_init(|| self.list_settings()).await
+impl GitClient {
+    pub(super) async fn user_config(&self) -> Result<&GitUserConfig, ModuleFetchError> {
+        self.user_config.get_or_try_init(|| self.load_user_config()).await
     }
 
-    async fn list_settings(&self) -> Result<UserSettings, ModuleFetchError> {
-        let workspace = self.empty_workspace().await?;
-        let all =
-            parse(&workspace.git_in_working_dir(&LIST, workspace.repository().unchecked()).await?);
+    async fn load_user_config(&self) -> Result<GitUserConfig, ModuleFetchError> {
+        let workspace = self.create_empty_workspace().await?;
+        let all = parse(
+            &workspace.git_in_working_dir(&LIST_ARGUMENTS, workspace.git_dir().unchecked()).await?,
+        );
         if !all.iter().any(|(key, _)| key.starts_with("includeif.gitdir")) {
-            return Ok(UserSettings { all, of_checkout: Vec::new() });
+            return Ok(GitUserConfig { all, checkout_only: Vec::new() });
         }
         // The tools clone into the checkout. Git also matches the condition against the unresolved
         // text of `GIT_DIR`, so it can name the private repository by way of the checkout.
-        workspace.git(Reach::Local, &["init", "--quiet", "--template="], Input::Nothing).await?;
-        let repository = workspace.repository();
-        let elsewhere = parse(&workspace.git_in_working_dir(&LIST, repository.unchecked()).await?);
-        let in_checkout = path_by_way_of(&self.working_dir, repository.unchecked());
-        let all = parse(&workspace.git_in_working_dir(&LIST, &in_checkout).await?);
-        let is_added = |it: &&Setting| !elsewhere.contains(it) && !it.0.starts_with("include");
-        let of_checkout = all.iter().filter(is_added).cloned().collect();
-        Ok(UserSettings { all, of_checkout })
+        workspace
+            .git(CommandKind::Local, &["init", "--quiet", "--template="], GitInput::Nothing)
+            .await?;
+        let repository = workspace.git_dir();
+        let outside_checkout =
+            parse(&workspace.git_in_working_dir(&LIST_ARGUMENTS, repository.unchecked()).await?);
+        let in_checkout = path_through(&self.working_dir, repository.unchecked());
+        let all = parse(&workspace.git_in_working_dir(&LIST_ARGUMENTS, &in_checkout).await?);
+        let is_added =
+            |it: &&ConfigEntry| !outside_checkout.contains(it) && !it.0.starts_with("include");
+        let checkout_only = all.iter().filter(is_added).cloned().collect();
+        Ok(GitUserConfig { all, checkout_only })
     }
 }
 
 /// A path to the absolute `target` that starts with `dir`.
-fn path_by_way_of(dir: &Path, target: &Path) -> PathBuf {
+fn path_through(dir: &Path, target: &Path) -> PathBuf {
     let dir = disk::real_path(dir).unwrap_or_else(|_| dir.to_owned());
     let is_name = |it: &Component<'_>| matches!(it, Component::Normal(_) | Component::ParentDir);
     let up = dir.components().filter(is_name).map(|_| Component::ParentDir);
     dir.components().chain(up).chain(target.components().filter(is_name)).collect()
 }
 
-fn parse(listed: &[u8]) -> Vec<Setting> {
-    let listed = String::from_utf8_lossy(listed);
+fn parse(output: &[u8]) -> Vec<ConfigEntry> {
+    let output = String::from_utf8_lossy(output);
     // A key without a value is true.
     let entries =
-        listed.split_terminator('\0').map(|it| it.split_once('\n').unwrap_or((it, "true")));
+        output.split_terminator('\0').map(|it| it.split_once('\n').unwrap_or((it, "true")));
     entries.map(|(key, value)| (key.to_owned(), Secret::new(value))).collect()
 }
 
-impl UserSettings {
+impl GitUserConfig {
     pub(super) fn value(&self, key: &str) -> Option<&str> {
         let value = self.all.iter().rfind(|(name, _)| name == key).map(|(_, it)| it.expose());
         value.filter(|it| !it.is_empty())
     }
 
     /// The keys that start with `prefix`.
-    pub(super) fn keys_below<'s>(&'s self, prefix: &'s str) -> impl Iterator<Item = &'s str> {
+    pub(super) fn keys_with_prefix<'s>(&'s self, prefix: &'s str) -> impl Iterator<Item = &'s str> {
         self.all.iter().map(|(key, _)| key.as_str()).filter(move |key| key.starts_with(prefix))
     }
 
     /// The URLs of all settings `http.URL.NAME`. `name` is in lower case.
-    pub(super) fn urls_with<'s>(&'s self, name: &'s str) -> impl Iterator<Item = &'s str> {
-        let keys = self.keys_below("http.");
+    pub(super) fn http_urls_with<'s>(&'s self, name: &'s str) -> impl Iterator<Item = &'s str> {
+        let keys = self.keys_with_prefix("http.");
         keys.filter_map(move |key| key.strip_prefix("http.")?.strip_suffix(name)?.strip_suffix('.'))
     }
 
     /// Whether a setting `url.BASE.insteadOf` names the server of `url`.
     pub(super) fn rewrites_to(&self, url: &Url) -> bool {
-        let keys = self.keys_below("url.");
+        let keys = self.keys_with_prefix("url.");
         let mut bases = keys.filter_map(|key| key.strip_prefix("url.")?.strip_suffix(".insteadof"));
         bases.any(|base| Url::parse(base).is_ok_and(|base| base.origin() == url.origin()))
     }
 
     /// The settings that apply only in the checkout, as a configuration file.
-    pub(super) fn for_checkout(&self) -> String {
-        self.of_checkout.iter().filter_map(render).collect()
+    pub(super) fn render_checkout_config(&self) -> String {
+        self.checkout_only.iter().filter_map(render).collect()
     }
 
     /// The settings for proxies and trusted certificates, as a configuration file for a git that
     /// runs without the user's `home`.
-    pub(super) fn for_network(&self, home: Option<&Path>) -> String {
-        let is_for_network = |(key, _): &&Setting| {
+    pub(super) fn render_network_config(&self, home: Option<&Path>) -> String {
+        let is_for_network = |(key, _): &&ConfigEntry| {
             let name = key.rsplit('.').next().unwrap_or_default();
             key.starts_with("http.")
-                && (name.starts_with("proxy") || TRUST_SETTINGS.contains(&name))
+                && (name.starts_with("proxy") || TLS_TRUST_KEYS.contains(&name))
         };
-        let expanded = |(key, value): &Setting| match home.zip(value.expose().strip_prefix("~/")) {
-            Some((home, path)) => (key.clone(), Secret::new(home.join(path).to_string_lossy())),
-            None => (key.clone(), value.clone()),
-        };
-        self.all.iter().filter(is_for_network).filter_map(|it| render(&expanded(it))).collect()
+        let expand_home =
+            |(key, value): &ConfigEntry| match home.zip(value.expose().strip_prefix("~/")) {
+                Some((home, path)) => (key.clone(), Secret::new(home.join(path).to_string_lossy())),
+                None => (key.clone(), value.clone()),
+            };
+        self.all.iter().filter(is_for_network).filter_map(|it| render(&expand_home(it))).collect()
     }
 
     /// The secrets in extra headers, and in the addresses of `url.*.insteadOf` and of proxies.
@@ -133,17 +139,18 @@ impl UserSettings {
 /// The last word of a header, and the password in it if it is a Basic login.
 fn secrets_in_header(header: &str) -> impl Iterator<Item = Secret> {
     let word = header.split_whitespace().next_back();
-    let login = word.and_then(|word| String::from_utf8(STANDARD.decode(word).ok()?).ok());
-    let password = login.and_then(|login| Some(Secret::new(login.split_once(':')?.1)));
+    let credentials = word.and_then(|word| String::from_utf8(STANDARD.decode(word).ok()?).ok());
+    let password =
+        credentials.and_then(|credentials| Some(Secret::new(credentials.split_once(':')?.1)));
     word.map(Secret::new).into_iter().chain(password)
 }
 
 /// What git or a server may print of the login in `address`, which need not be a valid URL.
 pub fn secrets_in_address(address: &str) -> Vec<Secret> {
     let rest = address.split_once("://").map_or(address, |(_, rest)| rest);
-    let (login, _) = rest.rsplit_once('@').unwrap_or_default();
-    let (user, password) = login.split_once(':').unwrap_or((login, ""));
-    let secrets = [password].into_iter().chain(may_be_token(user).then_some(user));
+    let (credentials, _) = rest.rsplit_once('@').unwrap_or_default();
+    let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
+    let secrets = [password].into_iter().chain(looks_like_token(user).then_some(user));
     let forms = secrets.flat_map(|secret| {
         let decoded = unescape(secret).map(|it| String::from_utf8_lossy(&it).into_owned());
         // Git takes what follows an unescaped delimiter for the host, and prints that.
@@ -153,17 +160,17 @@ pub fn secrets_in_address(address: &str) -> Vec<Secret> {
 }
 
 /// `text` as a value or subsection in a configuration file.
-pub(super) fn quoted(text: &str) -> String {
+pub(super) fn quote(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n"))
 }
 
-fn render((key, value): &Setting) -> Option<String> {
+fn render((key, value): &ConfigEntry) -> Option<String> {
     let (section, name) = key.rsplit_once('.')?;
     let section = match section.split_once('.') {
-        Some((section, subsection)) => &format!("{section} {}", quoted(subsection)),
+        Some((section, subsection)) => &format!("{section} {}", quote(subsection)),
         None => section,
     };
-    Some(format!("[{section}]\n\t{name} = {}\n", quoted(value.expose())))
+    Some(format!("[{section}]\n\t{name} = {}\n", quote(value.expose())))
 }
 
 #[cfg(test)]
@@ -171,36 +178,36 @@ mod tests {
     use super::*;
 
     #[test]
-    fn anonymous_git_gets_only_the_settings_for_the_network() {
-        let listed = "http.proxy\nhttp://p:1\0http.extraheader\nX: y\0http.sslcert\nme.pem\0\
+    fn anonymous_git_gets_only_the_network_config() {
+        let output = "http.proxy\nhttp://p:1\0http.extraheader\nX: y\0http.sslcert\nme.pem\0\
             http.https://a.b/.sslcainfo\n~/a \"b\".pem\0credential.helper\nstore\0";
-        let settings = UserSettings { all: parse(listed.as_bytes()), of_checkout: Vec::new() };
+        let config = GitUserConfig { all: parse(output.as_bytes()), checkout_only: Vec::new() };
         let expected = "[http]\n\tproxy = \"http://p:1\"\n\
             [http \"https://a.b/\"]\n\tsslcainfo = \"/me/a \\\"b\\\".pem\"\n";
-        assert_eq!(settings.for_network(Some(Path::new("/me/"))), expected);
+        assert_eq!(config.render_network_config(Some(Path::new("/me/"))), expected);
     }
 
     #[test]
-    fn replacement_names_only_the_server_in_its_setting() {
+    fn instead_of_matches_only_its_own_origin() {
         let all = parse(b"url.http://cache.insteadof\nhttps://github.com\0");
-        let settings = UserSettings { all, of_checkout: Vec::new() };
+        let config = GitUserConfig { all, checkout_only: Vec::new() };
         for (url, expected) in [
             ("http://cache/a", true),
             ("http://cache.inner/a", false),
             ("http://cache:81/a", false),
         ] {
-            assert_eq!(settings.rewrites_to(&url.parse().unwrap()), expected, "{url}");
+            assert_eq!(config.rewrites_to(&url.parse().unwrap()), expected, "{url}");
         }
     }
 
     #[test]
-    fn basic_login_in_a_header_is_a_secret_in_both_forms() {
+    fn basic_auth_header_is_a_secret_encoded_and_decoded() {
         let secrets: Vec<_> = secrets_in_header("Authorization: Basic Y2k6aHVudGVyMg==").collect();
         assert_eq!(secrets, ["Y2k6aHVudGVyMg==", "hunter2"].map(Secret::new));
     }
 
     #[test]
-    fn every_form_of_a_login_is_a_secret() {
+    fn every_form_of_url_credentials_is_a_secret() {
         for (address, expected) in [
             ("http://h:1", &[][..]),
             ("https://acme@dev.azure.com/", &[]),

@@ -1,80 +1,83 @@
 //! The parts of git's messages that explain a failure.
 
 use crate::failure::ExitCode;
-use crate::secret::{Secret, masked, masked_at};
+use crate::secret::{Secret, redact, redact_ranges};
 use crate::source::ModuleFetchError;
 
 /// How much of the end of the messages is kept, in bytes.
-const KEPT: usize = 16 << 10;
+const TAIL_SIZE: usize = 16 << 10;
 /// The maximum number of characters in an error message.
-const SHOWN: usize = 2000;
+const MAX_MESSAGE_CHARS: usize = 2000;
 /// Shorter parts of a password look like other words.
-const SHORTEST_PART: usize = 5;
+const MIN_SECRET_PREFIX_LEN: usize = 5;
 /// A server that sends more than this is not just reporting progress.
-const MOST: usize = 64 << 20;
+const MAX_STDERR_SIZE: usize = 64 << 20;
 
 /// The last messages of a git process.
 #[derive(Default)]
-pub(super) struct Words {
-    kept: Vec<u8>,
-    count: usize,
+pub(super) struct Stderr {
+    tail: Vec<u8>,
+    total_size: usize,
 }
 
-impl Words {
-    pub(super) fn take(&mut self, piece: &[u8]) -> Result<(), ModuleFetchError> {
-        self.count += piece.len();
-        if self.count > MOST {
+impl Stderr {
+    pub(super) fn push(&mut self, chunk: &[u8]) -> Result<(), ModuleFetchError> {
+        self.total_size += chunk.len();
+        if self.total_size > MAX_STDERR_SIZE {
             let error = "the messages of `git` exceeded the size limit";
             return Err(ExitCode::Remote.error(error).into());
         }
-        self.kept.extend_from_slice(piece);
-        if self.kept.len() > 2 * KEPT {
-            self.kept.drain(..self.kept.len() - KEPT);
+        self.tail.extend_from_slice(chunk);
+        if self.tail.len() > 2 * TAIL_SIZE {
+            self.tail.drain(..self.tail.len() - TAIL_SIZE);
         }
         Ok(())
     }
 
     /// The last messages as one line, without progress, control characters and secrets.
-    pub(super) fn text(self, passwords: &[Secret]) -> String {
+    pub(super) fn into_message(self, passwords: &[Secret]) -> String {
         // The rest of a line can start within a secret, which is then not recognised.
-        let is_cut = self.count > self.kept.len();
-        let kept = self.kept.splitn(2, |byte| is_cut && b"\n\r".contains(byte)).nth(is_cut.into());
-        let text = String::from_utf8_lossy(kept.unwrap_or_default());
+        let is_truncated = self.total_size > self.tail.len();
+        let tail = self
+            .tail
+            .splitn(2, |byte| is_truncated && b"\n\r".contains(byte))
+            .nth(is_truncated.into());
+        let text = String::from_utf8_lossy(tail.unwrap_or_default());
         let lines = text.split(['\n', '\r']).map(str::trim);
         let lines = lines.filter(|line| !line.is_empty() && !is_noise(line));
-        let lines = lines.map(|line| without_rest_of_url(without_passwords(line, passwords)));
+        let lines = lines.map(|line| redact_url_tail(redact_passwords(line, passwords)));
         let clean = |c: char| if c.is_control() { ' ' } else { c };
         let lines = lines.map(|line| line.chars().map(clean).collect::<String>());
-        let text = masked(&lines.collect::<Vec<_>>().join("; "));
-        let skipped = text.chars().count().saturating_sub(SHOWN);
+        let text = redact(&lines.collect::<Vec<_>>().join("; "));
+        let skipped = text.chars().count().saturating_sub(MAX_MESSAGE_CHARS);
         text.chars().skip(skipped).collect()
     }
 }
 
 /// Masks the rest of a line from where a secret can start in a URL. Git and git-lfs print the addresses that a server
 /// sends, whole or in parts, however malformed they are. So nothing shows where one ends.
-fn without_rest_of_url(line: String) -> String {
+fn redact_url_tail(line: String) -> String {
     let Some((before, url)) = line.split_once("//") else {
         return line;
     };
     // The address of the repository is valid, and the reason follows it.
-    let is_of_repository = before.starts_with("fatal: ") && before.contains(" 'http");
+    let is_repository_url = before.starts_with("fatal: ") && before.contains(" 'http");
     // A URL that was cut off in its password seems to have an invalid port.
-    let has_login = url.contains('@') || url.contains("invalid port");
-    let kept = if has_login { Some(0) } else { url.find(['?', '#']).map(|at| at + 1) };
-    match kept.filter(|_| !is_of_repository) {
-        Some(kept) => format!("{before}//{}***", &url[..kept]),
+    let has_credentials = url.contains('@') || url.contains("invalid port");
+    let visible_len = if has_credentials { Some(0) } else { url.find(['?', '#']).map(|at| at + 1) };
+    match visible_len.filter(|_| !is_repository_url) {
+        Some(visible_len) => format!("{before}//{}***", &url[..visible_len]),
         None => line,
     }
 }
 
 /// Masks the passwords in a line, and the start of one at its end.
-fn without_passwords(line: &str, passwords: &[Secret]) -> String {
-    let is_start = |end: &str| passwords.iter().any(|it| it.expose().starts_with(end));
+fn redact_passwords(line: &str, passwords: &[Secret]) -> String {
+    let is_password_prefix = |end: &str| passwords.iter().any(|it| it.expose().starts_with(end));
     let starts =
-        line.char_indices().map(|(at, _)| at).filter(|at| line.len() - at >= SHORTEST_PART);
-    let ends = starts.filter(|at| is_start(&line[*at..])).map(|at| at..line.len());
-    masked_at(line, passwords.iter().flat_map(|it| it.places_in(line)).chain(ends).collect())
+        line.char_indices().map(|(at, _)| at).filter(|at| line.len() - at >= MIN_SECRET_PREFIX_LEN);
+    let ends = starts.filter(|at| is_password_prefix(&line[*at..])).map(|at| at..line.len());
+    redact_ranges(line, passwords.iter().flat_map(|it| it.find_ranges(line)).chain(ends).collect())
 }
 
 fn is_noise(line: &str) -> bool {
@@ -92,10 +95,10 @@ fn is_noise(line: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn text(stderr: &str) -> String {
-        let mut words = Words::default();
-        words.take(stderr.as_bytes()).unwrap();
-        words.text(&[Secret::new("hunter2hunter2")])
+    fn message(stderr: &str) -> String {
+        let mut buffer = Stderr::default();
+        buffer.push(stderr.as_bytes()).unwrap();
+        buffer.into_message(&[Secret::new("hunter2hunter2")])
     }
 
     #[test]
@@ -116,7 +119,7 @@ mod tests {
                 "fatal: early EOF",
             ),
         ] {
-            assert_eq!(text(stderr), expected);
+            assert_eq!(message(stderr), expected);
         }
     }
 
@@ -137,35 +140,35 @@ mod tests {
                 "LFS: Get \"https://h/a\": EOF",
             ),
         ] {
-            assert_eq!(text(stderr), expected);
+            assert_eq!(message(stderr), expected);
         }
     }
 
     #[test]
     fn passwords_that_overlap_are_masked_together() {
-        let mut words = Words::default();
-        words.take(b"fatal: the wrong hunter2hunter2 again").unwrap();
+        let mut buffer = Stderr::default();
+        buffer.push(b"fatal: the wrong hunter2hunter2 again").unwrap();
         let passwords = ["the wrong hunt", "hunter2hunter2"].map(Secret::new);
-        assert_eq!(words.text(&passwords), "fatal: *** again");
+        assert_eq!(buffer.into_message(&passwords), "fatal: *** again");
     }
 
     #[test]
-    fn no_part_of_a_secret_is_left_by_the_cut() {
+    fn truncation_leaves_no_part_of_a_secret() {
         for line in ["hunter2hunter2", "https://h/a.git?token=hunter2hunter2"] {
-            for shown in 1..line.len() {
-                let end = format!("{}last", "\n".repeat(KEPT - shown - 4));
-                assert_eq!(text(&format!("{}{line}{end}", "\n".repeat(2 * KEPT))), "last");
+            for tail_len in 1..line.len() {
+                let end = format!("{}last", "\n".repeat(TAIL_SIZE - tail_len - 4));
+                assert_eq!(message(&format!("{}{line}{end}", "\n".repeat(2 * TAIL_SIZE))), "last");
             }
         }
     }
 
     #[test]
-    fn endless_messages_take_no_memory_and_come_to_an_end() {
-        let mut words = Words::default();
-        let piece = b"xxx\n".repeat(1 << 18);
-        let taken = (0..1000).take_while(|_| words.take(&piece).is_ok()).count();
-        assert_eq!(taken, 64);
-        assert!(words.kept.capacity() < 4 << 20);
-        assert_eq!(words.text(&[]).len(), SHOWN);
+    fn endless_stderr_is_limited_in_memory_and_size() {
+        let mut buffer = Stderr::default();
+        let chunk = b"xxx\n".repeat(1 << 18);
+        let accepted = (0..1000).take_while(|_| buffer.push(&chunk).is_ok()).count();
+        assert_eq!(accepted, 64);
+        assert!(buffer.tail.capacity() < 4 << 20);
+        assert_eq!(buffer.into_message(&[]).len(), MAX_MESSAGE_CHARS);
     }
 }

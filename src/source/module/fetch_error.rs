@@ -5,10 +5,10 @@ use std::path::Path;
 
 use url::Url;
 
-use crate::address::{Organisation, OutsidePackage};
+use crate::address::{Organisation, OutsidePackageError};
 use crate::disk::DiskError;
 use crate::failure::{Classification, Classify, Diagnostic, ExitCode};
-use crate::http::{HttpError, allow_hint, place_of};
+use crate::http::{HttpError, allow_host_hint, host_and_port};
 use crate::package::ModuleArchiveError;
 use crate::registry::OciError;
 use crate::secret::RedactedUrl;
@@ -18,12 +18,12 @@ use crate::secret::RedactedUrl;
 pub enum ModuleFetchError {
     #[error("the package must be downloaded, but `--offline` forbids that")]
     Offline,
-    #[error("`git {step}` failed: {words}")]
+    #[error("`git {subcommand}` failed: {stderr}")]
     Git {
         /// The subcommand.
-        step: String,
+        subcommand: String,
         /// The output on stderr.
-        words: String,
+        stderr: String,
     },
     /// The package does not have exactly one directory that matches the subdirectory of the source.
     #[error(transparent)]
@@ -40,15 +40,15 @@ impl Classify for ModuleFetchError {
             Self::Offline => ExitCode::NotFound.hint(
                 "run the command once without `--offline`; later runs reuse what it installs",
             ),
-            Self::Git { words, .. } => GitTrouble::of(words).classify(),
+            Self::Git { stderr, .. } => GitErrorKind::from_stderr(stderr).classify(),
             Self::Disk(error) => error.classify(),
             Self::Subdir(error) | Self::Other(error) => error.classify(),
         }
     }
 }
 
-impl From<OutsidePackage> for ModuleFetchError {
-    fn from(error: OutsidePackage) -> Self {
+impl From<OutsidePackageError> for ModuleFetchError {
+    fn from(error: OutsidePackageError) -> Self {
         Self::Subdir(Diagnostic::from_error(ExitCode::Verification, &error))
     }
 }
@@ -67,7 +67,7 @@ impl From<OciError> for ModuleFetchError {
 
 impl ModuleFetchError {
     /// Whether the package lacks a directory that was asked for.
-    pub fn is_about_subdir(&self) -> bool {
+    pub fn is_subdir_error(&self) -> bool {
         matches!(self, Self::Subdir(_))
     }
 
@@ -157,13 +157,13 @@ impl ModuleFetchError {
         ExitCode::Local.error(format!("refused the git source: {reason}")).into()
     }
 
-    pub(in crate::source) fn no_such_ref(reference: &str) -> Self {
+    pub(in crate::source) fn no_such_ref_error(reference: &str) -> Self {
         let message = format!("the repository has no branch, tag or commit `{reference}`");
         let error = ExitCode::NotFound.error(message);
         if reference.len() < 40 && reference.bytes().all(|it| it.is_ascii_hexdigit()) {
             return error.hint("a short commit id can be ambiguous; use the full one").into();
         }
-        error.with_hints(GitTrouble::NoRef.classify().hints).into()
+        error.with_hints(GitErrorKind::NoRef.classify().hints).into()
     }
 }
 
@@ -172,52 +172,54 @@ pub(in crate::source) const STALL_HINT: &str =
 
 impl ModuleFetchError {
     /// The error for a server that requires credentials which must not be sent.
-    pub(in crate::source) fn withheld(url: &Url) -> Self {
-        Self::not_allowed(&place_of(url).unwrap_or_default())
+    pub(in crate::source) fn credentials_not_allowed(url: &Url) -> Self {
+        Self::host_not_allowed(&host_and_port(url).unwrap_or_default())
     }
 
     /// The error for a repository that `mirror` cannot fetch without credentials (promise 6).
-    pub(in crate::source) fn needs_credentials(url: &Url) -> Self {
-        Self::not_allowed(&(place_of(url).unwrap_or_default() + &Organisation::path_in(url)))
+    pub(in crate::source) fn git_credentials_not_allowed(url: &Url) -> Self {
+        Self::host_not_allowed(
+            &(host_and_port(url).unwrap_or_default() + &Organisation::url_path(url)),
+        )
     }
 
-    fn not_allowed(server: &str) -> Self {
+    fn host_not_allowed(server: &str) -> Self {
         let error = format!(
             "`{server}` requires credentials, but only a registry, server or downloaded module names it"
         );
-        ExitCode::Authentication.error(error).hint(allow_hint(server)).into()
+        ExitCode::Authentication.error(error).hint(allow_host_hint(server)).into()
     }
 
     /// Whether git did not find a branch, tag or commit.
-    pub(in crate::source) fn is_about_git_ref(&self) -> bool {
-        matches!(self, Self::Git { words, .. } if GitTrouble::of(words) == GitTrouble::NoRef)
+    pub(in crate::source) fn is_missing_git_ref(&self) -> bool {
+        matches!(self, Self::Git { stderr, .. } if GitErrorKind::from_stderr(stderr) == GitErrorKind::NoRef)
     }
 
     /// Whether git or ssh may succeed if they can ask the user.
     pub(in crate::source) fn may_need_git_prompt(&self) -> bool {
-        const SIGNS: [&str; 3] =
+        const PATTERNS: [&str; 3] =
             ["terminal prompts disabled", "Permission denied (", "Host key verification failed"];
-        matches!(self, Self::Git { words, .. } if SIGNS.iter().any(|sign| words.contains(sign)))
+        matches!(self, Self::Git { stderr, .. } if PATTERNS.iter().any(|pattern| stderr.contains(pattern)))
     }
 
     /// Whether a git server sent a redirect that was not followed.
     pub(in crate::source) fn is_git_redirect(&self) -> bool {
-        matches!(self, Self::Git { words, .. } if words.contains("returned error: 30"))
+        matches!(self, Self::Git { stderr, .. } if stderr.contains("returned error: 30"))
     }
 
     /// Whether a git server requires credentials.
-    pub(in crate::source) fn is_about_git_login(&self) -> bool {
-        matches!(self, Self::Git { words, .. } if GitTrouble::of(words) == GitTrouble::Credentials)
+    pub(in crate::source) fn is_git_auth_error(&self) -> bool {
+        matches!(self, Self::Git { stderr, .. } if GitErrorKind::from_stderr(stderr) == GitErrorKind::Credentials)
     }
 }
 
 /// The cause of a git failure, as far as git's messages reveal it. Git always runs in English.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum GitTrouble {
+enum GitErrorKind {
     /// The server requires credentials, or rejected them.
     Credentials,
     /// The server's certificate is not trusted.
-    Trust,
+    Certificate,
     /// The server's ssh key is unknown or has changed.
     HostKey,
     NoRef,
@@ -225,35 +227,35 @@ enum GitTrouble {
     /// The local disk is full or not writable.
     Disk,
     /// The local repository belongs to another user.
-    Owner,
+    DubiousOwnership,
     /// Anything else, most likely a problem with the server.
     Server,
 }
 
-impl GitTrouble {
-    fn of(words: &str) -> Self {
-        let has = |parts: &[&str]| parts.iter().any(|part| words.contains(part));
-        if has(&["dubious ownership"]) {
-            Self::Owner
-        } else if has(&[
+impl GitErrorKind {
+    fn from_stderr(stderr: &str) -> Self {
+        let contains_any = |parts: &[&str]| parts.iter().any(|part| stderr.contains(part));
+        if contains_any(&["dubious ownership"]) {
+            Self::DubiousOwnership
+        } else if contains_any(&[
             "No space left",
             "Read-only file system",
             "unable to create",
             "insufficient permission",
         ]) {
             Self::Disk
-        } else if has(&[
+        } else if contains_any(&[
             "Authentication failed",
             "could not read Username",
             "could not read Password",
             "Permission denied (publickey",
         ]) {
             Self::Credentials
-        } else if has(&["Host key verification failed"]) {
+        } else if contains_any(&["Host key verification failed"]) {
             Self::HostKey
-        } else if has(&["certificate"]) {
-            Self::Trust
-        } else if has(&[
+        } else if contains_any(&["certificate"]) {
+            Self::Certificate
+        } else if contains_any(&[
             "did not match any file(s) known to git",
             "not found in upstream",
             "unable to read tree",
@@ -265,7 +267,7 @@ impl GitTrouble {
             "unknown revision",
         ]) {
             Self::NoRef
-        } else if has(&[
+        } else if contains_any(&[
             "' not found",
             "does not exist",
             "does not appear to be a git repository",
@@ -282,7 +284,7 @@ impl GitTrouble {
             Self::Credentials => ExitCode::Authentication.hint(
                 "git has no login for this server, or the server rejected it; check your credential helper, `~/.netrc` or `ssh-agent`",
             ),
-            Self::Trust => ExitCode::Remote
+            Self::Certificate => ExitCode::Remote
                 .hint("git uses its own CA certificates; set `GIT_SSL_CAINFO` or `http.sslCAInfo`"),
             Self::HostKey => ExitCode::Remote
                 .hint("check the server's ssh key, and add it to `~/.ssh/known_hosts`"),
@@ -294,7 +296,7 @@ impl GitTrouble {
             ),
             Self::Disk => ExitCode::Local
                 .hint("free disk space or fix the permissions, then run the command again"),
-            Self::Owner => ExitCode::Local.hint(
+            Self::DubiousOwnership => ExitCode::Local.hint(
                 "if you trust the owner of the repository, run `git config --global --add safe.directory DIR`",
             ),
             Self::Server => ExitCode::Remote.hint(
@@ -309,34 +311,40 @@ mod tests {
     use super::*;
 
     #[test]
-    fn gits_words_are_sorted_by_what_can_be_done() {
-        for (words, expected) in [
-            ("fatal: Authentication failed for 'https://h/a'", GitTrouble::Credentials),
+    fn git_stderr_is_classified() {
+        for (stderr, expected) in [
+            ("fatal: Authentication failed for 'https://h/a'", GitErrorKind::Credentials),
             (
                 "fatal: could not read Username for 'https://h': terminal prompts disabled",
-                GitTrouble::Credentials,
+                GitErrorKind::Credentials,
             ),
-            ("error: pathspec 'v9' did not match any file(s) known to git", GitTrouble::NoRef),
+            ("error: pathspec 'v9' did not match any file(s) known to git", GitErrorKind::NoRef),
             (
                 "warning: Could not find remote branch x; fatal: Remote branch x not found in upstream origin",
-                GitTrouble::NoRef,
+                GitErrorKind::NoRef,
             ),
-            ("fatal: couldn't find remote ref nothere", GitTrouble::NoRef),
-            ("fatal: invalid reference: nope", GitTrouble::NoRef),
+            ("fatal: couldn't find remote ref nothere", GitErrorKind::NoRef),
+            ("fatal: invalid reference: nope", GitErrorKind::NoRef),
             (
                 "remote: Not Found; fatal: repository 'https://h/a.git/' not found",
-                GitTrouble::NoRepository,
+                GitErrorKind::NoRepository,
             ),
-            ("fatal: repository '/srv/none' does not exist", GitTrouble::NoRepository),
-            ("fatal: write error: No space left on device", GitTrouble::Disk),
-            ("fatal: detected dubious ownership in repository at '/m'", GitTrouble::Owner),
+            ("fatal: repository '/srv/none' does not exist", GitErrorKind::NoRepository),
+            ("fatal: write error: No space left on device", GitErrorKind::Disk),
+            (
+                "fatal: detected dubious ownership in repository at '/m'",
+                GitErrorKind::DubiousOwnership,
+            ),
             (
                 "fatal: unable to access 'https://h/': server certificate verification failed",
-                GitTrouble::Trust,
+                GitErrorKind::Certificate,
             ),
-            ("fatal: unable to access 'https://h/': Could not resolve host: h", GitTrouble::Server),
+            (
+                "fatal: unable to access 'https://h/': Could not resolve host: h",
+                GitErrorKind::Server,
+            ),
         ] {
-            assert_eq!(GitTrouble::of(words), expected, "{words}");
+            assert_eq!(GitErrorKind::from_stderr(stderr), expected, "{stderr}");
         }
     }
 }

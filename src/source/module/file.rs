@@ -9,16 +9,16 @@ use crate::disk::{self, DiskError, RootedPath};
 use crate::failure::ExitCode;
 use crate::hash::Sha256Digest;
 use crate::package::{
-    ChecksumSource, FormatChoice, ModuleArchiveError, ModuleChecksum, ModuleFormat, ModuleLimits,
+    ChecksumSource, ModuleArchiveError, ModuleChecksum, ModuleFormat, ModuleLimits, UrlFormat,
     unpack_module,
 };
 use crate::source::ModuleFetchError;
-use crate::source::module::http::{CheckedArchive, check_bytes};
+use crate::source::module::http::{ArchiveFile, verify_checksum};
 
 #[derive(Debug)]
-pub(super) enum LocalContent {
+pub(super) enum LocalModule {
     Directory(PathBuf),
-    Archive(CheckedArchive),
+    Archive(ArchiveFile),
 }
 
 /// The local directory that a module source refers to, if any.
@@ -26,20 +26,20 @@ pub fn local_directory(source: &str, tool: Tool) -> Option<PathBuf> {
     let Ok(ModuleSource::Remote(module)) = ModuleSource::parse(source, tool) else {
         return None;
     };
-    match module.is_on_disk().then(|| look(module.url(), tool)) {
-        Some(Ok(LocalContent::Directory(dir))) => Some(dir),
-        Some(Ok(LocalContent::Archive(_)) | Err(_)) | None => None,
+    match module.is_local_path().then(|| resolve_file_url(module.url(), tool)) {
+        Some(Ok(LocalModule::Directory(dir))) => Some(dir),
+        Some(Ok(LocalModule::Archive(_)) | Err(_)) | None => None,
     }
 }
 
 /// Finds the target of a `file:` URL.
-pub(super) fn look(url: &str, tool: Tool) -> Result<LocalContent, ModuleFetchError> {
+pub(super) fn resolve_file_url(url: &str, tool: Tool) -> Result<LocalModule, ModuleFetchError> {
     let (address, query) = split_query(url);
     let path = address.split_once("://").map_or(address, |(_, path)| path);
     let pairs = query_pairs(query).unwrap_or_default();
     let value =
         |key: &str| pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.as_str());
-    let choice = FormatChoice::of(path, value("archive"), tool);
+    let url_format = UrlFormat::detect(path, value("archive"), tool);
     let checksum = match value("checksum") {
         None => None,
         Some(text) => match ChecksumSource::parse(text)? {
@@ -54,38 +54,38 @@ pub(super) fn look(url: &str, tool: Tool) -> Result<LocalContent, ModuleFetchErr
     if !path.is_absolute() {
         return Err(ModuleFetchError::no_local(&path));
     }
-    match choice {
-        FormatChoice::Archive(format) => archive(&path, format, checksum),
-        FormatChoice::SingleFile => Err(ModuleFetchError::single_file()),
-        FormatChoice::None if checksum.is_some() => Err(ModuleFetchError::checksum_of_directory()),
-        FormatChoice::None if path.is_dir() => Ok(LocalContent::Directory(path)),
-        FormatChoice::None => Err(ModuleFetchError::no_local(&path)),
+    match url_format {
+        UrlFormat::Archive(format) => local_archive(&path, format, checksum),
+        UrlFormat::SingleFile => Err(ModuleFetchError::single_file()),
+        UrlFormat::None if checksum.is_some() => Err(ModuleFetchError::checksum_of_directory()),
+        UrlFormat::None if path.is_dir() => Ok(LocalModule::Directory(path)),
+        UrlFormat::None => Err(ModuleFetchError::no_local(&path)),
     }
 }
 
-fn archive(
+fn local_archive(
     path: &Path,
     format: ModuleFormat,
     checksum: Option<ModuleChecksum>,
-) -> Result<LocalContent, ModuleFetchError> {
+) -> Result<LocalModule, ModuleFetchError> {
     if !path.is_file() {
         return Err(ModuleFetchError::no_local(path));
     }
-    let path = disk::real_path(path).map_err(DiskError::on("read", path))?;
-    Ok(LocalContent::Archive(CheckedArchive { path, format, checksum }))
+    let path = disk::real_path(path).map_err(DiskError::wrap("read", path))?;
+    Ok(LocalModule::Archive(ArchiveFile { path, format, checksum }))
 }
 
 /// A source can name any file. So errors do not quote it, and only have the digest of a real archive.
 pub(super) fn unpack(
-    archive: &CheckedArchive,
+    archive: &ArchiveFile,
     dest: &RootedPath,
     limits: ModuleLimits,
 ) -> Result<Sha256Digest, ModuleFetchError> {
     let mut unpacked = unpack_module(&archive.path, archive.format, dest, limits);
-    if let Err(ModuleArchiveError::Damaged { source, .. }) = &mut unpacked {
+    if let Err(ModuleArchiveError::Corrupt { source, .. }) = &mut unpacked {
         *source = ErrorKind::InvalidData.into();
     }
     unpacked?;
-    check_bytes(&archive.path, archive.checksum.as_ref())?;
-    Ok(disk::sha256(&archive.path)?)
+    verify_checksum(&archive.path, archive.checksum.as_ref())?;
+    Ok(disk::sha256_file(&archive.path)?)
 }

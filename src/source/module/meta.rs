@@ -3,7 +3,7 @@
 
 /// The value of the first such element. Element and attribute names are case-insensitive.
 /// Everything after `<body>` or `</head>` is ignored.
-pub(super) fn meta_location(page: &[u8]) -> Option<String> {
+pub(super) fn find_meta_location(page: &[u8]) -> Option<String> {
     let page = String::from_utf8_lossy(page);
     let mut rest = page.as_ref();
     while let Some(start) = rest.find('<') {
@@ -13,8 +13,8 @@ pub(super) fn meta_location(page: &[u8]) -> Option<String> {
             continue;
         }
         let end = tag_end(rest)?;
-        let (tag, behind) = rest.split_at(end);
-        rest = behind;
+        let (tag, after) = rest.split_at(end);
+        rest = after;
         let name = tag.split([' ', '\t', '\r', '\n', '/']).next().unwrap_or_default();
         if name.eq_ignore_ascii_case("body") || is_end_of_head(tag) {
             return None;
@@ -50,8 +50,8 @@ fn tag_end(text: &str) -> Option<usize> {
 }
 
 fn attribute(mut attributes: impl Iterator<Item = (String, String)>, name: &str) -> String {
-    let found = attributes.find(|(key, _)| key.eq_ignore_ascii_case(name));
-    found.map(|(_, value)| value).unwrap_or_default()
+    let pair = attributes.find(|(key, _)| key.eq_ignore_ascii_case(name));
+    pair.map(|(_, value)| value).unwrap_or_default()
 }
 
 fn attributes(mut text: &str) -> impl Iterator<Item = (String, String)> {
@@ -72,23 +72,24 @@ fn attributes(mut text: &str) -> impl Iterator<Item = (String, String)> {
             _ => value.split_at(value.find(char::is_whitespace).unwrap_or(value.len())),
         };
         text = rest;
-        Some((key.to_owned(), unescaped(value)))
+        Some((key.to_owned(), unescape_entities(value)))
     })
 }
 
 /// Replaces the entities of XML, each once. As in the tools, others stay as they are.
-fn unescaped(text: &str) -> String {
+fn unescape_entities(text: &str) -> String {
     let mut parts = text.split('&');
     let start = parts.next().unwrap_or_default().to_owned();
     parts.fold(start, |mut plain, part| {
-        let known = part.split_once(';').and_then(|(name, rest)| Some((entity(name)?, rest)));
-        let (character, rest) = known.unwrap_or(('&', part));
+        let decoded =
+            part.split_once(';').and_then(|(name, rest)| Some((decode_entity(name)?, rest)));
+        let (character, rest) = decoded.unwrap_or(('&', part));
         plain.push(character);
         plain + rest
     })
 }
 
-fn entity(name: &str) -> Option<char> {
+fn decode_entity(name: &str) -> Option<char> {
     const NAMED: [(&str, char); 5] =
         [("amp", '&'), ("apos", '\''), ("gt", '>'), ("lt", '<'), ("quot", '"')];
     let Some(number) = name.strip_prefix('#').filter(|it| !it.contains('+')) else {
@@ -103,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_head_counts() {
+    fn only_the_html_head_is_searched() {
         for (page, expected) in [
             (
                 "<html><head><META Name='terraform-get' CONTENT=\"http://h/a.zip?x=1&amp;y\"></head>",
@@ -123,7 +124,7 @@ mod tests {
             ("<meta name=\"terraform-get\" content=\"x", None),
             ("<meta = = >", None),
         ] {
-            assert_eq!(meta_location(page.as_bytes()).as_deref(), expected, "{page}");
+            assert_eq!(find_meta_location(page.as_bytes()).as_deref(), expected, "{page}");
         }
     }
 }

@@ -14,5 +14,5 @@ mod subdir;
 pub use fetch_error::ModuleFetchError;
 pub(in crate::source) use fetch_error::STALL_HINT;
 pub use file::local_directory;
-pub use getter::{GotModule, ModuleGetter, acceptable_redirection, is_archive, refusal};
+pub use getter::{FetchedModule, ModuleFetcher, is_archive, unsupported_getter, validate_redirect};
 pub use subdir::{Subdir, find_subdir};

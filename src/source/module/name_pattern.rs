@@ -9,27 +9,29 @@ use std::str::Chars;
 
 /// `*` is any text, `?` any character, and `[a-z]` or `[^a-z]` one of a set. `\` escapes a character.
 #[derive(Debug)]
-pub(super) struct NamePattern(Vec<Part>);
+pub(super) struct Glob(Vec<GlobToken>);
 
 #[derive(Debug)]
-enum Part {
+enum GlobToken {
     AnyText,
     OneOf(Vec<RangeInclusive<char>>),
     NoneOf(Vec<RangeInclusive<char>>),
 }
 
-impl NamePattern {
+impl Glob {
     /// `None` if the pattern is malformed.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let (mut parts, mut rest) = (Vec::new(), text.chars().peekable());
         while let Some(c) = rest.next() {
             parts.push(match c {
-                '*' => Part::AnyText,
-                '?' => Part::NoneOf(Vec::new()),
-                '[' if rest.next_if_eq(&'^').is_some() => Part::NoneOf(ranges(&mut rest)?),
-                '[' => Part::OneOf(ranges(&mut rest)?),
-                '\\' => Part::only(rest.next()?),
-                _ => Part::only(c),
+                '*' => GlobToken::AnyText,
+                '?' => GlobToken::NoneOf(Vec::new()),
+                '[' if rest.next_if_eq(&'^').is_some() => {
+                    GlobToken::NoneOf(parse_ranges(&mut rest)?)
+                }
+                '[' => GlobToken::OneOf(parse_ranges(&mut rest)?),
+                '\\' => GlobToken::literal(rest.next()?),
+                _ => GlobToken::literal(c),
             });
         }
         Some(Self(parts))
@@ -40,14 +42,14 @@ impl NamePattern {
         // What follows the last `*`.
         let mut retry = None;
         loop {
-            if let [Part::AnyText, after @ ..] = parts {
+            if let [GlobToken::AnyText, after @ ..] = parts {
                 parts = after;
                 retry = Some((parts, rest.clone()));
                 continue;
             }
             let Some(c) = rest.next() else { return parts.is_empty() };
             match (parts.split_first(), &mut retry) {
-                (Some((part, after)), _) if part.takes(c) => parts = after,
+                (Some((part, after)), _) if part.matches(c) => parts = after,
                 (_, Some((after, from))) => {
                     from.next();
                     (parts, rest) = (after, from.clone());
@@ -58,12 +60,12 @@ impl NamePattern {
     }
 }
 
-impl Part {
-    fn only(c: char) -> Self {
+impl GlobToken {
+    fn literal(c: char) -> Self {
         Self::OneOf(vec![c..=c])
     }
 
-    fn takes(&self, c: char) -> bool {
+    fn matches(&self, c: char) -> bool {
         match self {
             Self::AnyText => true,
             Self::OneOf(ranges) => ranges.iter().any(|range| range.contains(&c)),
@@ -73,16 +75,16 @@ impl Part {
 }
 
 /// Reads a set up to its `]`.
-fn ranges(rest: &mut Peekable<Chars<'_>>) -> Option<Vec<RangeInclusive<char>>> {
+fn parse_ranges(rest: &mut Peekable<Chars<'_>>) -> Option<Vec<RangeInclusive<char>>> {
     /// A name is compared with each of them.
-    const MOST: usize = 100;
+    const MAX_RANGES: usize = 100;
     let end = |rest: &mut Peekable<Chars<'_>>| match rest.next()? {
         '-' | ']' => None,
         '\\' => rest.next(),
         c => Some(c),
     };
     let mut ranges = Vec::new();
-    while ranges.len() < MOST {
+    while ranges.len() < MAX_RANGES {
         let first = end(rest)?;
         let last = if rest.next_if_eq(&'-').is_some() { end(rest)? } else { first };
         ranges.push(first..=last);
@@ -98,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn patterns_mean_what_they_mean_to_the_tools() {
+    fn patterns_match_as_in_terraform() {
         for (pattern, matching, other) in [
             ("a*b?", "axbbé", "axb"),
             ("**a", "a", "ab"),
@@ -110,12 +112,12 @@ mod tests {
             (r"\*", "*", "a"),
             ("{a,b}*", "{a,b}", "a"),
         ] {
-            let parsed = NamePattern::parse(pattern).unwrap();
+            let parsed = Glob::parse(pattern).unwrap();
             assert!(parsed.is_match(matching), "{pattern}");
             assert!(!parsed.is_match(other), "{pattern}");
         }
         for malformed in ["[", "[]", "[]a]", "[a-]", "[-a]", "[^]", "a\\"] {
-            assert!(NamePattern::parse(malformed).is_none(), "{malformed}");
+            assert!(Glob::parse(malformed).is_none(), "{malformed}");
         }
     }
 }

@@ -2,12 +2,12 @@
 //! (facts/providers 10.10).
 
 use crate::address::{OciRepository, query_pairs, split_query};
-use crate::disk::{RootedPath, TempFile, on_blocking_pool};
+use crate::disk::{RootedPath, TempFile, run_blocking};
 use crate::document::{ArtifactType, OciManifest};
 use crate::failure::{Diagnostic, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::package::{ModuleFormat, ModuleLimits, unpack_module};
-use crate::registry::{OciRegistry, PulledManifest};
+use crate::registry::{OciClient, PulledManifest};
 use crate::source::ModuleFetchError;
 
 /// The maximum size of an archive.
@@ -21,35 +21,35 @@ enum Reference {
 }
 
 /// Fetches the package at `url` into the empty directory `dest`.
-pub(super) async fn get(
-    registry: &OciRegistry,
+pub(super) async fn fetch(
+    registry: &OciClient,
     url: &str,
     dest: &RootedPath,
     limits: ModuleLimits,
 ) -> Result<Sha256Digest, ModuleFetchError> {
     let (repository, reference) = parse(url)?;
-    let found = match &reference {
-        Reference::Tag(tag) => registry.tagged(&repository, tag).await?,
-        Reference::Digest(digest) => registry.by_digest(&repository, *digest).await?,
+    let pulled = match &reference {
+        Reference::Tag(tag) => registry.pull_manifest(&repository, tag).await?,
+        Reference::Digest(digest) => registry.pull_manifest_by_digest(&repository, *digest).await?,
     };
-    let found = found.ok_or_else(|| {
+    let pulled = pulled.ok_or_else(|| {
         let error = format!("`{repository}` does not exist, or does not have this tag or digest");
         ExitCode::NotFound.error(error)
     })?;
-    let (digest, size) = package(&repository, &found)?;
+    let (digest, size) = find_package_layer(&repository, &pulled)?;
     let archive = TempFile::create_beside(dest)?;
-    registry.fetch(&repository, (digest, size), &archive).await?;
+    registry.pull_file(&repository, (digest, size), &archive).await?;
     let dest = dest.to_owned();
     let unpack = move || unpack_module(archive.path(), ModuleFormat::Zip, &dest, limits);
-    on_blocking_pool(unpack).await?;
+    run_blocking(unpack).await?;
     Ok(digest)
 }
 
-fn package(
+fn find_package_layer(
     repository: &OciRepository,
-    found: &PulledManifest,
+    pulled: &PulledManifest,
 ) -> Result<(Sha256Digest, u64), Diagnostic> {
-    let manifest = found.manifest.as_ref().filter(|it| it.artifact_type == ArtifactType::Module);
+    let manifest = pulled.manifest.as_ref().filter(|it| it.artifact_type == ArtifactType::Module);
     let package = manifest.and_then(OciManifest::package).filter(|it| it.size <= ARCHIVE_CAP);
     let package = package.map(|package| (package.digest, package.size));
     package.ok_or_else(|| {
@@ -59,8 +59,8 @@ fn package(
 }
 
 fn parse(url: &str) -> Result<(OciRepository, Reference), Diagnostic> {
-    let (place, query) = split_query(url);
-    let repository = place.strip_prefix("oci://").unwrap_or_default().parse();
+    let (address, query) = split_query(url);
+    let repository = address.strip_prefix("oci://").unwrap_or_default().parse();
     let repository: OciRepository = repository.map_err(|_| bad_source())?;
     let pairs = query_pairs(query).unwrap_or_default();
     let reference = match pairs.as_slice() {
@@ -76,10 +76,10 @@ fn parse(url: &str) -> Result<(OciRepository, Reference), Diagnostic> {
 }
 
 fn is_tag(text: &str) -> bool {
-    let is_usual = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+    let is_tag_char = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
     !text.is_empty()
         && text.len() <= 128
-        && text.chars().all(is_usual)
+        && text.chars().all(is_tag_char)
         && !text.starts_with(['.', '-'])
 }
 

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::Arc;
 
-use super::file_tag::{file_of_tag, is_tag_of_file};
-use super::section::{Home, Layer, Section, package_of_tag, tag_of_package};
-use crate::address::{ModuleAddr, ProviderAddr, tag_of_version, version_of_tag};
+use super::file_tag::{is_tag_for_path, tag_to_path};
+use super::section::{FileLocation, Layer, MirrorRepository, package_to_tag, tag_to_package};
+use crate::address::{ModuleAddr, ProviderAddr, tag_to_version, version_to_tag};
 use crate::disk::SafePath;
 use crate::document::{
     ArchiveEntry, ArtifactType, AvailableModuleVersions, Descriptor, MirrorIndex, OciManifest,
@@ -17,7 +17,7 @@ use crate::document::{
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::registry::PulledManifest;
 use crate::store::MirrorLayout;
-use crate::store::module_mirror::{ARCHIVE_NAME, EVIDENCE_NAME, VERSIONS_NAME};
+use crate::store::module_mirror::{ARCHIVE_NAME, CATALOG_ENTRY_NAME, VERSIONS_NAME};
 use crate::version::{ModuleVersion, Version};
 
 /// The tag of a module's newest version, which OpenTofu takes if a source names none.
@@ -53,16 +53,16 @@ impl Item {
 
 /// What is known of a repository.
 #[derive(Debug, Default)]
-pub(super) struct Known {
+pub(super) struct RepositoryState {
     pub(super) tags: BTreeMap<String, Arc<PulledManifest>>,
     /// Manifests without a tag, to which an index leads.
     pub(super) untagged: HashMap<Sha256Digest, Arc<PulledManifest>>,
 }
 
-impl Known {
+impl RepositoryState {
     /// The approximate memory that all manifests need.
     pub(super) fn memory(&self) -> u64 {
-        self.tags.values().chain(self.untagged.values()).map(|it| it.memory()).sum()
+        self.tags.values().chain(self.untagged.values()).map(|it| it.memory_size()).sum()
     }
 
     /// The manifest of a package that an index lists.
@@ -71,13 +71,13 @@ impl Known {
         id: &PackageId,
         digest: Sha256Digest,
     ) -> Option<&Arc<PulledManifest>> {
-        let tagged = tag_of_package(id).ok().and_then(|tag| self.tags.get(&tag));
+        let tagged = package_to_tag(id).ok().and_then(|tag| self.tags.get(&tag));
         tagged.filter(|it| it.digest == digest).or_else(|| self.untagged.get(&digest))
     }
 
     /// The manifest of a package in the index of its version.
     pub(super) fn listed_image(&self, id: &PackageId) -> Option<&Arc<PulledManifest>> {
-        let index = self.tags.get(&tag_of_version(&id.version.to_string()).ok()?)?;
+        let index = self.tags.get(&version_to_tag(&id.version.to_string()).ok()?)?;
         let mut listed = Self::listed(&id.addr, &id.version, index.manifest.as_ref()?);
         let (_, target) = listed.find(|(of, _)| of == id)?;
         self.image(id, target.digest)
@@ -95,12 +95,12 @@ impl Known {
         targets.filter_map(move |target| Some((id(target.platform.clone()?), target)))
     }
 
-    pub(super) fn contents(&self, section: &Section) -> Contents {
+    pub(super) fn contents(&self, section: &MirrorRepository) -> Contents {
         let mut contents = Contents::new();
         match section {
-            Section::Provider(addr) => self.add_provider(addr, &mut contents),
-            Section::Module(addr) => self.add_module(addr, &mut contents),
-            Section::Others => {}
+            MirrorRepository::Provider(addr) => self.add_provider(addr, &mut contents),
+            MirrorRepository::Module(addr) => self.add_module(addr, &mut contents),
+            MirrorRepository::Others => {}
         }
         for (tag, image) in &self.tags {
             if let Some((path, item)) = file(section, tag, image) {
@@ -113,9 +113,10 @@ impl Known {
     fn add_provider(&self, addr: &ProviderAddr, contents: &mut Contents) {
         let (layout, mut versions) = (MirrorLayout::new(""), MirrorIndex::default());
         // What others have pushed beside our packages is left alone.
-        let is_ours = self.tags.values().chain(self.untagged.values()).any(|it| has_record(it));
-        for (tag, image) in self.tags.iter().filter(|(_, image)| has_record(image)) {
-            if let Some(id) = package_of_tag(addr, tag) {
+        let is_ours =
+            self.tags.values().chain(self.untagged.values()).any(|it| has_provider_entry(it));
+        for (tag, image) in self.tags.iter().filter(|(_, image)| has_provider_entry(image)) {
+            if let Some(id) = tag_to_package(addr, tag) {
                 add_package(&id, image, contents);
             }
         }
@@ -125,10 +126,10 @@ impl Known {
             };
             let mut document = VersionDocument::default();
             for (id, target) in Self::listed(addr, &version, index) {
-                let tagged = tag_of_package(&id).ok().and_then(|tag| self.tags.get(&tag));
-                let is_recorded = tagged.is_some_and(|it| has_record(it));
+                let tagged = package_to_tag(&id).ok().and_then(|tag| self.tags.get(&tag));
+                let is_recorded = tagged.is_some_and(|it| has_provider_entry(it));
                 let image = self.image(&id, target.digest);
-                let is_of_mirror = image.is_none_or(|it| has_record(it));
+                let is_of_mirror = image.is_none_or(|it| has_provider_entry(it));
                 // Copies of a tag have no others, and OpenTofu knows no others.
                 if let Some(image) = image.filter(|_| !is_recorded || !is_of_mirror) {
                     add_package(&id, image, contents);
@@ -169,7 +170,7 @@ impl Known {
     /// Whether OpenTofu may read anything here. Otherwise it is a repository of others, such as one for container
     /// images.
     fn is_for_tools(&self) -> bool {
-        self.tags.values().any(|it| it.manifest.is_some() || it.is_broken)
+        self.tags.values().any(|it| it.manifest.is_some() || it.is_invalid)
     }
 
     /// Adds what OpenTofu takes for a version but cannot use, as lists that no mirror writes.
@@ -184,7 +185,7 @@ impl Known {
         // OpenTofu takes `2` for 2.0.0, which it does not find then.
         let is_loose = |tag: &&String| {
             let is_version = tag.replace('_', "+").parse::<ModuleVersion>().is_ok();
-            is_version && version_of_tag::<Version>(tag).is_none()
+            is_version && tag_to_version::<Version>(tag).is_none()
         };
         for tag in self.tags.keys().filter(is_loose) {
             let dir = layout.provider_dir(addr).unchecked().to_owned();
@@ -193,7 +194,7 @@ impl Known {
     }
 
     fn add_module(&self, addr: &ModuleAddr, contents: &mut Contents) {
-        let dir = Section::Module(addr.clone()).dir();
+        let dir = MirrorRepository::Module(addr.clone()).dir();
         let mut versions = Vec::new();
         for (version, image) in self.of_versions::<ModuleVersion>(ArtifactType::Module) {
             let dir = dir.join(version.to_string());
@@ -213,13 +214,13 @@ impl Known {
         }
         // A list without its newest version is written again, and with it the tag.
         if let Some((newest, image)) = self.newest_module()
-            && has_evidence(image)
+            && has_module_entry(image)
             && self.tags.get(LATEST).is_some_and(|it| it.digest != image.digest)
         {
             versions.retain(|version| *version != newest);
         }
         if !versions.is_empty() {
-            let list = AvailableModuleVersions::of_mirror(versions);
+            let list = AvailableModuleVersions::for_mirror(versions);
             contents.insert(dir.join(VERSIONS_NAME), text(list.render()));
         }
     }
@@ -233,7 +234,7 @@ impl Known {
                 |it: &OciManifest| it.content.is_empty() && it.tag.as_ref() == Some(tag);
             !manifest.is_some_and(|it| it.is_usable() || is_emptied(it))
         });
-        odd.filter_map(|(tag, _)| version_of_tag(tag))
+        odd.filter_map(|(tag, _)| tag_to_version(tag))
     }
 
     /// The newest version of a module that is not a prerelease.
@@ -255,57 +256,63 @@ impl Known {
             image.manifest.as_ref().is_some_and(|it| it.artifact_type == kind)
         };
         let tags = self.tags.iter().filter(move |(_, image)| of_kind(image));
-        tags.filter_map(|(tag, image)| Some((version_of_tag(tag)?, image)))
+        tags.filter_map(|(tag, image)| Some((tag_to_version(tag)?, image)))
     }
 }
 
 /// Whether a mirror has written the manifest of a package, which may be hidden.
-pub(super) fn has_record(image: &PulledManifest) -> bool {
+pub(super) fn has_provider_entry(image: &PulledManifest) -> bool {
     let manifest = image.manifest.as_ref().filter(|it| it.artifact_type == ArtifactType::Target);
     manifest.is_some_and(|it| it.content.iter().any(|layer| layer.name().is_some()))
 }
 
 /// Whether a mirror has written the manifest of a module.
-pub(super) fn has_evidence(image: &PulledManifest) -> bool {
+pub(super) fn has_module_entry(image: &PulledManifest) -> bool {
     let content = image.manifest.iter().flat_map(|it| &it.content);
-    content.into_iter().any(|layer| layer.name() == Some(EVIDENCE_NAME))
+    content.into_iter().any(|layer| layer.name() == Some(CATALOG_ENTRY_NAME))
 }
 
 /// The file that a tag leads to, if it is neither a package nor about one.
-fn file(section: &Section, tag: &str, image: &Arc<PulledManifest>) -> Option<(PathBuf, Item)> {
+fn file(
+    section: &MirrorRepository,
+    tag: &str,
+    image: &Arc<PulledManifest>,
+) -> Option<(PathBuf, Item)> {
     let dir = section.dir();
     let is_home = |path: &PathBuf, name: &str| {
-        let home = section.home(path);
-        home.is_ok_and(|home| home == Home::Layer(Layer::of_file(name)))
+        let home = section.locate(path);
+        home.is_ok_and(|home| home == FileLocation::Layer(Layer::for_file(name)))
     };
     let manifest = image.manifest.as_ref().filter(|it| it.artifact_type == ArtifactType::File);
     // Other programs could read something else in what this one has not written.
-    let exact = manifest.filter(|it| Sha256Digest::of(&it.render()) == image.digest);
+    let exact = manifest.filter(|it| Sha256Digest::compute(&it.render()) == image.digest);
     match exact.map(|it| it.content.as_slice()) {
         // The registry did not allow more than that.
         Some([]) => return None,
         Some([layer]) => {
-            if let Some(name) = layer.name().filter(|it| is_tag_of_file(tag, it) && is_inside(it)) {
+            if let Some(name) = layer.name().filter(|it| is_tag_for_path(tag, it) && is_inside(it))
+            {
                 let path = Some(dir.join(name)).filter(|path| is_home(path, name))?;
                 return Some((path, Item::Layer(Arc::clone(image), 0)));
             }
         }
         Some(_) | None => {}
     }
-    let name = file_of_tag(tag).filter(|name| *section == Section::Others && is_inside(name))?;
+    let name =
+        tag_to_path(tag).filter(|name| *section == MirrorRepository::Others && is_inside(name))?;
     Some((dir.join(name), text(String::new())))
 }
 
 /// Adds the package for one platform, and its records.
 fn add_package(id: &PackageId, image: &Arc<PulledManifest>, contents: &mut Contents) {
     let layout = MirrorLayout::new("");
-    let records = layout.records_dir(&id.addr);
+    let records = layout.catalog_dir(&id.addr);
     add_layers(image, ArtifactType::Target, contents, |layer| {
         if layer.is_package() {
             return Some(layout.archive(id).unchecked().to_owned());
         }
         let record = Path::new(&id.version.to_string()).join(layer.name()?);
-        let (version, platform, _) = MirrorLayout::package_of_record(&record)?;
+        let (version, platform, _) = MirrorLayout::parse_catalog_entry_path(&record)?;
         (version == id.version && platform == id.platform)
             .then(|| records.join(record).unchecked().to_owned())
     });

@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 
-use super::contents::{LATEST, has_evidence, has_record};
-use super::fault::{bad_name, fault};
-use super::section::{Home, Layer, Section, package_of_tag, tag_of_package};
-use super::tree::{Freshness, OciTree, REQUESTS_AT_ONCE};
-use crate::address::{ProviderAddr, tag_of_version};
+use super::contents::{LATEST, has_module_entry, has_provider_entry};
+use super::fault::{name_error, registry_error};
+use super::section::{FileLocation, Layer, MirrorRepository, package_to_tag, tag_to_package};
+use super::tree::{Freshness, MAX_CONCURRENT_REQUESTS, OciTree};
+use crate::address::{ProviderAddr, version_to_tag};
 use crate::disk::{DiskError, FileTree};
 use crate::document::{
     ArtifactType, Descriptor, EMPTY_CONFIG, OciManifest, PackageId, VersionDocument,
@@ -29,7 +29,7 @@ pub(super) struct Blob {
 
 /// What becomes of the files in one manifest. Without a blob, a file is removed.
 struct Edit {
-    section: Section,
+    section: MirrorRepository,
     layers: Edits,
 }
 
@@ -45,62 +45,69 @@ impl OciTree {
         let mut edits: BTreeMap<(PathBuf, String), Edit> = BTreeMap::new();
         let mut hidden = Vec::new();
         for (path, blob) in changes {
-            let section = Section::of(&path);
-            match section.home(&path).map_err(bad_name(action, &self.place(&path)))? {
-                Home::Tags => {}
-                Home::Index(version) => hidden.push((section, version)),
-                Home::Layer(layer) => {
+            let section = MirrorRepository::for_path(&path);
+            match section.locate(&path).map_err(name_error(action, &self.display_path(&path)))? {
+                FileLocation::Tags => {}
+                FileLocation::Index(version) => hidden.push((section, version)),
+                FileLocation::Layer(layer) => {
                     let key = (section.dir(), layer.tag.clone());
                     let edit = edits.entry(key).or_insert(Edit { section, layers: Vec::new() });
                     edit.layers.push((layer, blob));
                 }
             }
         }
-        let place = self.place(Path::new(""));
+        let location = self.display_path(Path::new(""));
         for (section, version) in hidden {
-            let tag = tag_of_version(&version.to_string()).map_err(bad_name(action, &place))?;
-            self.driver.wait(self.delete(&section, &tag)).map_err(fault(action, &place))?;
+            let tag =
+                version_to_tag(&version.to_string()).map_err(name_error(action, &location))?;
+            self.driver
+                .block_on(self.delete(&section, &tag))
+                .map_err(registry_error(action, &location))?;
         }
         for edit in edits.values() {
             self.prepare(&edit.section)?;
         }
         let edits = stream::iter(edits.into_values()).map(|edit| self.edit(edit));
-        let done = self.driver.wait(edits.buffer_unordered(REQUESTS_AT_ONCE).try_collect::<()>());
-        done.map_err(fault(action, &place))
+        let done = self
+            .driver
+            .block_on(edits.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect::<()>());
+        done.map_err(registry_error(action, &location))
     }
 
     /// Makes a repository ready for manifests, and lists it among those of the mirror.
-    fn prepare(&self, section: &Section) -> Result<(), DiskError> {
+    fn prepare(&self, section: &MirrorRepository) -> Result<(), DiskError> {
         let (repository, dir) = (self.repository(section)?, section.dir());
         let is_prepared = || self.prepared.lock();
         if is_prepared().contains(&repository) {
             return Ok(());
         }
-        let place = self.place(&dir);
-        let pushed = self.driver.wait(self.registry.push_bytes(&repository, EMPTY_CONFIG));
-        pushed.map_err(fault("write", &place))?;
+        let location = self.display_path(&dir);
+        let pushed = self.driver.block_on(self.registry.push_bytes(&repository, EMPTY_CONFIG));
+        pushed.map_err(registry_error("write", &location))?;
         self.mark(section)?;
         is_prepared().insert(repository);
         Ok(())
     }
 
     /// Lists a provider or module among those of the mirror.
-    pub(super) fn mark(&self, section: &Section) -> Result<(), DiskError> {
+    pub(super) fn mark(&self, section: &MirrorRepository) -> Result<(), DiskError> {
         let dir = section.dir();
-        if *section == Section::Others || self.marked_dirs()?.contains(&dir) {
+        if *section == MirrorRepository::Others || self.marked_dirs()?.contains(&dir) {
             return Ok(());
         }
-        self.prepare(&Section::Others)?;
+        self.prepare(&MirrorRepository::Others)?;
         let name: Vec<_> = dir.iter().map(|name| name.to_string_lossy()).collect();
-        let layer = Layer::of_file(&format!("{}/", name.join("/")));
-        let blob = Blob::of(EMPTY_CONFIG);
-        let edit = Edit { section: Section::Others, layers: vec![(layer, Some(blob))] };
-        self.driver.wait(self.edit(edit)).map_err(fault("write", &self.place(&dir)))
+        let layer = Layer::for_file(&format!("{}/", name.join("/")));
+        let blob = Blob::new(EMPTY_CONFIG);
+        let edit = Edit { section: MirrorRepository::Others, layers: vec![(layer, Some(blob))] };
+        self.driver
+            .block_on(self.edit(edit))
+            .map_err(registry_error("write", &self.display_path(&dir)))
     }
 
     /// Changes the layers of one manifest.
     async fn edit(&self, Edit { section, layers }: Edit) -> Result<(), OciError> {
-        let (_pin, repository) = (self.pin(&section), self.place.repository(&section)?);
+        let (_pin, repository) = (self.pin(&section), self.location.repository(&section)?);
         let Some((Layer { tag, kind, .. }, _)) = layers.first().cloned() else {
             return Ok(());
         };
@@ -111,7 +118,7 @@ impl OciTree {
         let old = if kind == ArtifactType::File {
             None
         } else {
-            self.registry.tagged(&repository, &tag).await?
+            self.registry.pull_manifest(&repository, &tag).await?
         };
         let old = old.map(Arc::new).or_else(|| self.listed_image(&section, &tag));
         let old = old.and_then(|it| it.manifest.clone()).filter(|it| it.artifact_type == kind);
@@ -138,7 +145,7 @@ impl OciTree {
         } else {
             let manifest = OciManifest { artifact_type: kind, content, tag: Some(tag.clone()) };
             let stored = self.registry.push_manifest(&repository, Some(&tag), &manifest).await?;
-            self.note(&section, &tag, Some(stored));
+            self.record_tag(&section, &tag, Some(stored));
             // Later, the list of versions shows whether it is the right one.
             if kind == ArtifactType::Module && !self.has_tag(&section, LATEST) {
                 self.update_latest(&section).await?;
@@ -147,51 +154,51 @@ impl OciTree {
         Ok(())
     }
 
-    fn has_tag(&self, section: &Section, tag: &str) -> bool {
+    fn has_tag(&self, section: &MirrorRepository, tag: &str) -> bool {
         let sections = self.sections();
         sections.get(&section.dir()).is_some_and(|it| it.known.tags.contains_key(tag))
     }
 
     /// The manifest of a package that others have pushed without a tag of its own.
-    fn listed_image(&self, section: &Section, tag: &str) -> Option<Arc<PulledManifest>> {
-        let Section::Provider(addr) = section else {
+    fn listed_image(&self, section: &MirrorRepository, tag: &str) -> Option<Arc<PulledManifest>> {
+        let MirrorRepository::Provider(addr) = section else {
             return None;
         };
-        let id = package_of_tag(addr, tag)?;
+        let id = tag_to_package(addr, tag)?;
         self.sections().get(&section.dir())?.known.listed_image(&id).cloned()
     }
 
     /// Deletes the manifest that a tag leads to, and thereby the tag.
-    async fn delete(&self, section: &Section, tag: &str) -> Result<(), OciError> {
-        let repository = self.place.repository(section)?;
-        if let Some(found) = self.registry.tagged(&repository, tag).await? {
-            if found.manifest.is_none() && !found.is_broken {
+    async fn delete(&self, section: &MirrorRepository, tag: &str) -> Result<(), OciError> {
+        let repository = self.location.repository(section)?;
+        if let Some(found) = self.registry.pull_manifest(&repository, tag).await? {
+            if found.manifest.is_none() && !found.is_invalid {
                 tracing::info!("`{repository}:{tag}` is not from a mirror, so it stays");
                 return Ok(());
             }
             let deleted = self.registry.delete_manifest(&repository, found.digest).await;
             match (deleted, found.manifest) {
-                (Err(OciError::Refused { .. }), Some(manifest)) => {
+                (Err(OciError::Rejected { .. }), Some(manifest)) => {
                     return self.empty(section, tag, manifest.artifact_type).await;
                 }
                 (deleted, _) => deleted?,
             }
         }
-        self.note(section, tag, None);
+        self.record_tag(section, tag, None);
         Ok(())
     }
 
     /// Lets a tag that the registry keeps lead to nothing.
     async fn empty(
         &self,
-        section: &Section,
+        section: &MirrorRepository,
         tag: &str,
         artifact_type: ArtifactType,
     ) -> Result<(), OciError> {
-        let repository = self.place.repository(section)?;
+        let repository = self.location.repository(section)?;
         let empty = OciManifest { artifact_type, content: Vec::new(), tag: Some(tag.to_owned()) };
         let pushed = self.registry.push_manifest(&repository, Some(tag), &empty).await?;
-        self.note(section, tag, Some(pushed));
+        self.record_tag(section, tag, Some(pushed));
         Ok(())
     }
 
@@ -209,22 +216,22 @@ impl OciTree {
             empty.map(|(dir, tag, _)| (dir.clone(), tag.clone())).collect()
         };
         for (dir, tag) in empty {
-            let section = Section::of(&dir);
-            let repository = self.place.repository(&section)?;
-            let Some(found) = self.registry.tagged(&repository, &tag).await? else {
+            let section = MirrorRepository::for_path(&dir);
+            let repository = self.location.repository(&section)?;
+            let Some(found) = self.registry.pull_manifest(&repository, &tag).await? else {
                 continue;
             };
             if found.manifest.is_some_and(|it| it.content.is_empty()) {
                 self.registry.delete_manifest(&repository, found.digest).await?;
-                self.note(&section, &tag, None);
+                self.record_tag(&section, &tag, None);
             }
         }
         Ok(())
     }
 
     /// Lets the tag for the newest version of a module lead to it.
-    pub(super) async fn update_latest(&self, section: &Section) -> Result<(), OciError> {
-        let (_pin, repository) = (self.pin(section), self.place.repository(section)?);
+    pub(super) async fn update_latest(&self, section: &MirrorRepository) -> Result<(), OciError> {
+        let (_pin, repository) = (self.pin(section), self.location.repository(section)?);
         self.list(section, &repository, Freshness::Latest).await?;
         let (newest, latest) = {
             let mut sections = self.sections();
@@ -233,16 +240,16 @@ impl OciTree {
         };
         match (newest, latest) {
             (Some(newest), Some(latest)) if latest.digest == newest.digest => Ok(()),
-            (Some(newest), _) if has_evidence(&newest) => {
+            (Some(newest), _) if has_module_entry(&newest) => {
                 let Some(manifest) = &newest.manifest else {
                     return Ok(());
                 };
                 let pushed = self.registry.push_manifest(&repository, Some(LATEST), manifest);
-                self.note(section, LATEST, Some(pushed.await?));
+                self.record_tag(section, LATEST, Some(pushed.await?));
                 Ok(())
             }
             // Its version was deleted.
-            (None, Some(latest)) if has_evidence(&latest) => {
+            (None, Some(latest)) if has_module_entry(&latest) => {
                 self.empty(section, LATEST, ArtifactType::Module).await
             }
             _ => Ok(()),
@@ -252,19 +259,19 @@ impl OciTree {
     /// Whether an entry of an index stays, whatever `document` says, because it is not a package of ours.
     fn is_of_others(
         &self,
-        section: &Section,
+        section: &MirrorRepository,
         version: &Version,
         document: &VersionDocument,
         entry: &Descriptor,
     ) -> bool {
-        let (Section::Provider(addr), Some(platform)) = (section, &entry.platform) else {
+        let (MirrorRepository::Provider(addr), Some(platform)) = (section, &entry.platform) else {
             return !entry.is_target();
         };
         let id =
             PackageId { addr: addr.clone(), version: version.clone(), platform: platform.clone() };
         let sections = self.sections();
         let image = sections.get(&section.dir()).and_then(|it| it.known.image(&id, entry.digest));
-        let is_of_others = image.is_some_and(|image| !has_record(image));
+        let is_of_others = image.is_some_and(|image| !has_provider_entry(image));
         !entry.is_target() || (is_of_others && !document.archives.contains_key(platform))
     }
 
@@ -275,11 +282,11 @@ impl OciTree {
         version: &Version,
         document: &VersionDocument,
     ) -> Result<(), OciError> {
-        let section = Section::Provider(addr.clone());
-        let (_pin, repository) = (self.pin(&section), self.place.repository(&section)?);
+        let section = MirrorRepository::Provider(addr.clone());
+        let (_pin, repository) = (self.pin(&section), self.location.repository(&section)?);
         self.list(&section, &repository, Freshness::Any).await?;
-        let tag = tag_of_version(&version.to_string())?;
-        let old = self.registry.tagged(&repository, &tag).await?.and_then(|it| it.manifest);
+        let tag = version_to_tag(&version.to_string())?;
+        let old = self.registry.pull_manifest(&repository, &tag).await?.and_then(|it| it.manifest);
         let old = old.filter(|it| it.artifact_type == ArtifactType::Provider);
         let mut content = old.map(|it| it.content).unwrap_or_default();
         content.retain(|it| self.is_of_others(&section, version, document, it));
@@ -292,7 +299,7 @@ impl OciTree {
             let image = {
                 let mut sections = self.sections();
                 let known = &sections.entry(section.dir()).or_default().known;
-                let tagged = known.tags.get(&tag_of_package(&id)?);
+                let tagged = known.tags.get(&package_to_tag(&id)?);
                 let mut images = tagged.into_iter().chain(known.listed_image(&id));
                 images.find(|image| has_package(image, &entry.hashes)).cloned()
             };
@@ -311,18 +318,18 @@ impl OciTree {
             return self.delete(&section, &tag).await;
         }
         content.sort_by(|a, b| a.platform.cmp(&b.platform));
-        let (artifact_type, of) = (ArtifactType::Provider, Some(tag.clone()));
-        let index = OciManifest { artifact_type, content, tag: of };
+        let (artifact_type, new) = (ArtifactType::Provider, Some(tag.clone()));
+        let index = OciManifest { artifact_type, content, tag: new };
         let stored = self.registry.push_manifest(&repository, Some(&tag), &index).await?;
-        self.note(&section, &tag, Some(stored));
+        self.record_tag(&section, &tag, Some(stored));
         Ok(())
     }
 }
 
 impl Blob {
-    pub(super) fn of(bytes: &[u8]) -> Self {
+    pub(super) fn new(bytes: &[u8]) -> Self {
         Self {
-            digest: Sha256Digest::of(bytes),
+            digest: Sha256Digest::compute(bytes),
             size: bytes.len() as u64,
             data: Some(bytes.to_owned()),
         }

@@ -4,27 +4,27 @@ use std::io;
 use std::path::Path;
 
 use crate::address::OciNameError;
-use crate::disk::{DiskError, RemoteFault};
+use crate::disk::{DiskError, RemoteIoError};
 use crate::failure::{Classify, with_causes};
 use crate::registry::OciError;
 
-/// Returns a closure that adds the `action` and the `place` of a file to a registry's error.
-pub(super) fn fault<'p>(
+/// Returns a closure that adds the `action` and the `location` of a file to a registry's error.
+pub(super) fn registry_error<'p>(
     action: &'static str,
-    place: &'p Path,
+    location: &'p Path,
 ) -> impl Fn(OciError) -> DiskError + 'p {
-    move |error| of(action, place, &error)
+    move |error| to_disk_error(action, location, &error)
 }
 
-/// Like [`fault`], for names that a registry cannot have.
-pub(super) fn bad_name<'p>(
+/// Like [`registry_error`], for names that a registry cannot have.
+pub(super) fn name_error<'p>(
     action: &'static str,
-    place: &'p Path,
+    location: &'p Path,
 ) -> impl Fn(OciNameError) -> DiskError + 'p {
-    move |error| of(action, place, &error)
+    move |error| to_disk_error(action, location, &error)
 }
 
-fn of(action: &'static str, place: &Path, error: &impl Classify) -> DiskError {
+fn to_disk_error(action: &'static str, location: &Path, error: &impl Classify) -> DiskError {
     let (message, advice) = (with_causes(error), error.classify());
-    DiskError::on(action, place)(io::Error::other(RemoteFault { message, advice }))
+    DiskError::wrap(action, location)(io::Error::other(RemoteIoError { message, advice }))
 }

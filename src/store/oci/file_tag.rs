@@ -4,12 +4,12 @@ use std::fmt::Write;
 
 use crate::hash::Sha256Digest;
 
-const LONGEST_TAG: usize = 128;
+const MAX_TAG_LEN: usize = 128;
 /// Marks the tag of a path that is too long. Nothing else has such a tag.
 const DIGEST: &str = "_sha256-";
 
 /// The tag of a file: a slash is `__`, and other characters are `_` with two digits.
-pub(super) fn tag_of_file(path: &str) -> String {
+pub(super) fn path_to_tag(path: &str) -> String {
     let mut tag = String::new();
     for byte in path.bytes() {
         let is_usual = byte.is_ascii_alphanumeric() || (b".-".contains(&byte) && !tag.is_empty());
@@ -20,20 +20,20 @@ pub(super) fn tag_of_file(path: &str) -> String {
             _ => _ = write!(tag, "_{byte:02X}"),
         }
     }
-    if tag.len() > LONGEST_TAG {
-        format!("{DIGEST}{}", Sha256Digest::of(path.as_bytes()))
+    if tag.len() > MAX_TAG_LEN {
+        format!("{DIGEST}{}", Sha256Digest::compute(path.as_bytes()))
     } else {
         tag
     }
 }
 
 /// Whether a file with this path has the tag.
-pub(super) fn is_tag_of_file(tag: &str, path: &str) -> bool {
-    tag_of_file(path) == tag
+pub(super) fn is_tag_for_path(tag: &str, path: &str) -> bool {
+    path_to_tag(path) == tag
 }
 
 /// The path in a tag, unless it is too long for one.
-pub(super) fn file_of_tag(tag: &str) -> Option<String> {
+pub(super) fn tag_to_path(tag: &str) -> Option<String> {
     let (mut path, mut rest) = (Vec::new(), tag.as_bytes());
     while let Some((&byte, after)) = rest.split_first() {
         rest = after;
@@ -49,7 +49,7 @@ pub(super) fn file_of_tag(tag: &str) -> Option<String> {
         }
     }
     let path = String::from_utf8(path).ok()?;
-    is_tag_of_file(tag, &path).then_some(path)
+    is_tag_for_path(tag, &path).then_some(path)
 }
 
 #[cfg(test)]
@@ -66,15 +66,15 @@ mod tests {
             ("h.example/acme/net/", "h.example__acme__net__"),
             ("ü", "_C3_BC"),
         ] {
-            assert_eq!(tag_of_file(path), tag);
-            assert_eq!(file_of_tag(tag).as_deref(), Some(path));
+            assert_eq!(path_to_tag(path), tag);
+            assert_eq!(tag_to_path(tag).as_deref(), Some(path));
         }
         let long = "a/".repeat(100);
         assert!(
-            tag_of_file(&long).len() < LONGEST_TAG && is_tag_of_file(&tag_of_file(&long), &long)
+            path_to_tag(&long).len() < MAX_TAG_LEN && is_tag_for_path(&path_to_tag(&long), &long)
         );
-        for tag in ["_", "_x", "_zz", "a_2fb", "_41", &tag_of_file(&long)] {
-            assert_eq!(file_of_tag(tag), None, "{tag}");
+        for tag in ["_", "_x", "_zz", "a_2fb", "_41", &path_to_tag(&long)] {
+            assert_eq!(tag_to_path(tag), None, "{tag}");
         }
     }
 }

@@ -9,10 +9,10 @@ use std::sync::Arc;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 
-use super::contents::{Contents, Known};
-use super::section::Section;
-use super::tree::{Freshness, OciTree, REQUESTS_AT_ONCE};
-use crate::address::{OciRepository, ProviderAddr, version_of_tag};
+use super::contents::{Contents, RepositoryState};
+use super::section::MirrorRepository;
+use super::tree::{Freshness, MAX_CONCURRENT_REQUESTS, OciTree};
+use crate::address::{OciRepository, ProviderAddr, tag_to_version};
 use crate::hash::Sha256Digest;
 use crate::registry::{OciError, PulledManifest};
 use crate::version::Version;
@@ -25,7 +25,7 @@ const ROOM_OF_ONE: u64 = 128 << 20;
 
 #[derive(Debug, Default)]
 pub(super) struct State {
-    pub(super) known: Known,
+    pub(super) known: RepositoryState,
     /// What that needed when the tags were listed.
     memory: u64,
     pub(super) contents: Option<Arc<Contents>>,
@@ -67,7 +67,7 @@ fn forget_others(sections: &mut BTreeMap<PathBuf, State>, dir: &Path) {
 
 impl OciTree {
     /// Keeps what is known of a section.
-    pub(super) fn pin(&self, section: &Section) -> Pin<'_> {
+    pub(super) fn pin(&self, section: &MirrorRepository) -> Pin<'_> {
         let dir = section.dir();
         let mut sections = self.sections();
         sections.entry(dir.clone()).or_default().pins += 1;
@@ -79,7 +79,7 @@ impl OciTree {
     /// section has to be [pinned](Self::pin).
     pub(super) async fn list(
         &self,
-        section: &Section,
+        section: &MirrorRepository,
         repository: &OciRepository,
         need: Freshness,
     ) -> Result<(), OciError> {
@@ -92,7 +92,7 @@ impl OciTree {
             }
             (state.now, std::mem::take(&mut state.doubted))
         };
-        let tags = self.registry.tags(repository).await?;
+        let tags = self.registry.list_tags(repository).await?;
         let exists = tags.is_some();
         let mut tags: BTreeSet<String> = tags.unwrap_or_default().into_iter().collect();
         let new: BTreeSet<String> = {
@@ -105,7 +105,7 @@ impl OciTree {
             new.chain(unlisted).collect()
         };
         tags.retain(|tag| !new.contains(tag));
-        let pull = async |tag: &String| self.registry.tagged(repository, tag).await;
+        let pull = async |tag: &String| self.registry.pull_manifest(repository, tag).await;
         let pulled = Self::pull_all(repository, new, pull).await?;
         tags.extend(pulled.iter().map(|(tag, _)| tag.clone()));
         let untagged = {
@@ -119,13 +119,15 @@ impl OciTree {
             state.exists = Some(exists || !changed.is_empty());
             state.is_outdated = !changed.is_empty();
             state.contents = None;
-            if let Section::Provider(addr) = section {
+            if let MirrorRepository::Provider(addr) = section {
                 unknown_images(addr, &state.known)
             } else {
                 BTreeSet::new()
             }
         };
-        let pull = async |digest: &Sha256Digest| self.registry.by_digest(repository, *digest).await;
+        let pull = async |digest: &Sha256Digest| {
+            self.registry.pull_manifest_by_digest(repository, *digest).await
+        };
         let pulled = Self::pull_all(repository, untagged, pull).await?;
         let mut sections = self.sections();
         let state = sections.entry(dir).or_default();
@@ -143,9 +145,10 @@ impl OciTree {
     ) -> Result<Vec<(N, Arc<PulledManifest>)>, OciError> {
         let (mut pulled, mut taken) = (Vec::new(), 0);
         let pull = async |name: N| Ok::<_, OciError>((pull(&name).await?, name));
-        let mut pulls = Box::pin(stream::iter(names).map(pull).buffer_unordered(REQUESTS_AT_ONCE));
+        let mut pulls =
+            Box::pin(stream::iter(names).map(pull).buffer_unordered(MAX_CONCURRENT_REQUESTS));
         while let Some((found, name)) = pulls.try_next().await? {
-            taken += found.as_ref().map_or(0, PulledManifest::memory);
+            taken += found.as_ref().map_or(0, PulledManifest::memory_size);
             if taken > ROOM_OF_ONE {
                 return Err(OciError::too_large(repository));
             }
@@ -155,7 +158,12 @@ impl OciTree {
     }
 
     /// Notes what this process has stored under a tag.
-    pub(super) fn note(&self, section: &Section, tag: &str, stored: Option<PulledManifest>) {
+    pub(super) fn record_tag(
+        &self,
+        section: &MirrorRepository,
+        tag: &str,
+        stored: Option<PulledManifest>,
+    ) {
         let mut sections = self.sections();
         let state = sections.entry(section.dir()).or_default();
         state.now += 1;
@@ -169,7 +177,7 @@ impl OciTree {
             state.own.remove(tag);
         }
         // Another process may write the same index.
-        if version_of_tag::<Version>(tag).is_some() {
+        if tag_to_version::<Version>(tag).is_some() {
             state.doubted.insert(tag.to_owned());
         }
         state.is_outdated = true;
@@ -178,13 +186,13 @@ impl OciTree {
 }
 
 /// The manifests to which the indexes of a provider lead, as far as they are unknown.
-fn unknown_images(addr: &ProviderAddr, known: &Known) -> BTreeSet<Sha256Digest> {
+fn unknown_images(addr: &ProviderAddr, known: &RepositoryState) -> BTreeSet<Sha256Digest> {
     let mut unknown = BTreeSet::new();
     for (tag, index) in &known.tags {
-        let (Some(version), Some(index)) = (version_of_tag(tag), &index.manifest) else {
+        let (Some(version), Some(index)) = (tag_to_version(tag), &index.manifest) else {
             continue;
         };
-        let listed = Known::listed(addr, &version, index);
+        let listed = RepositoryState::listed(addr, &version, index);
         let digests = listed.filter(|(id, it)| known.image(id, it.digest).is_none());
         unknown.extend(digests.map(|(_, it)| it.digest));
     }

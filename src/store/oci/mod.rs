@@ -25,5 +25,5 @@ mod place;
 mod section;
 mod tree;
 
-pub use place::OciMirrorPlace;
+pub use place::OciMirrorLocation;
 pub use tree::OciTree;

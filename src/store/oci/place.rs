@@ -3,9 +3,9 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::section::Section;
+use super::section::MirrorRepository;
 use crate::address::{ModuleAddr, OciNameError, OciRepository, RepositoryTemplate};
-use crate::secret::masked_url;
+use crate::secret::redact_url;
 
 const SCHEME: &str = "oci://";
 /// The repository with the files that belong to no provider or module.
@@ -16,7 +16,7 @@ const USUAL_NAMES: &str = "/${hostname}/${namespace}/${type}";
 /// The repositories of a mirror. Providers are in `PREFIX/HOSTNAME/NAMESPACE/TYPE`, unless the URL is a template
 /// such as `oci://registry.example/corp/${namespace}/${type}/${hostname}`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OciMirrorPlace {
+pub struct OciMirrorLocation {
     /// As the user wrote it.
     text: String,
     own: OciRepository,
@@ -26,9 +26,9 @@ pub struct OciMirrorPlace {
     pub(super) is_usual: bool,
 }
 
-impl OciMirrorPlace {
+impl OciMirrorLocation {
     /// The providers that an `oci_mirror` block leads to.
-    pub fn of_clients(template: &RepositoryTemplate) -> Result<Self, OciNameError> {
+    pub fn from_client_template(template: &RepositoryTemplate) -> Result<Self, OciNameError> {
         let text = template.to_string();
         let registry = text.split('/').next().unwrap_or_default();
         let own = format!("{registry}/{OWN}").parse()?;
@@ -38,12 +38,12 @@ impl OciMirrorPlace {
     }
 
     /// The mirror whose providers are at a template.
-    pub fn of_template(template: &str) -> Result<Self, OciNameError> {
+    pub fn from_template(template: &str) -> Result<Self, OciNameError> {
         format!("{SCHEME}{}", template.strip_suffix(USUAL_NAMES).unwrap_or(template)).parse()
     }
 
     /// Whether a text is meant as the URL of such a mirror.
-    pub fn is_meant(text: &str) -> bool {
+    pub fn has_oci_scheme(text: &str) -> bool {
         text.starts_with(SCHEME)
     }
 
@@ -52,62 +52,65 @@ impl OciMirrorPlace {
         &self.template
     }
 
-    pub fn repository_of_module(&self, addr: &ModuleAddr) -> Result<OciRepository, OciNameError> {
-        self.repository(&Section::Module(addr.clone()))
+    pub fn module_repository(&self, addr: &ModuleAddr) -> Result<OciRepository, OciNameError> {
+        self.repository(&MirrorRepository::Module(addr.clone()))
     }
 
-    pub(super) fn own(&self) -> &OciRepository {
+    pub(super) fn base_repository(&self) -> &OciRepository {
         &self.own
     }
 
-    pub(super) fn repository(&self, section: &Section) -> Result<OciRepository, OciNameError> {
+    pub(super) fn repository(
+        &self,
+        section: &MirrorRepository,
+    ) -> Result<OciRepository, OciNameError> {
         match section {
-            Section::Provider(addr) => self.template.repository(addr),
-            Section::Module(addr) => {
+            MirrorRepository::Provider(addr) => self.template.repository(addr),
+            MirrorRepository::Module(addr) => {
                 let host = addr.hostname().for_comparison();
                 let (namespace, name, system) =
                     (addr.namespace(), addr.name(), addr.target_system());
-                self.own.sibling(&format!(
+                self.own.with_name(&format!(
                     "{}{MODULES}/{host}/{namespace}/{name}/{system}",
                     self.prefix
                 ))
             }
-            Section::Others => Ok(self.own.clone()),
+            MirrorRepository::Others => Ok(self.own.clone()),
         }
     }
 
     /// The directory of the mirror that a repository is for, by its name.
-    pub(super) fn dir_of(&self, name: &str) -> Option<String> {
+    pub(super) fn mirror_dir(&self, name: &str) -> Option<String> {
         let dir = name.strip_prefix(&self.prefix)?;
         (self.is_usual && dir != OWN).then(|| dir.to_owned())
     }
 }
 
-impl FromStr for OciMirrorPlace {
+impl FromStr for OciMirrorLocation {
     type Err = OciNameError;
 
     fn from_str(text: &str) -> Result<Self, OciNameError> {
-        let other = || OciNameError::NotARepository(masked_url(text));
+        let other = || OciNameError::NotARepository(redact_url(text));
         let text = text.strip_suffix('/').unwrap_or(text);
-        let place = text.strip_prefix(SCHEME).ok_or_else(other)?;
-        let (template, start, is_usual) = match place.split_once("${") {
+        let location = text.strip_prefix(SCHEME).ok_or_else(other)?;
+        let (template, start, is_usual) = match location.split_once("${") {
             Some((start, _)) => {
                 let end = start.rfind('/').ok_or_else(other)?;
-                (place.to_owned(), &start[..end], false)
+                (location.to_owned(), &start[..end], false)
             }
-            None => (format!("{place}{USUAL_NAMES}"), place, true),
+            None => (format!("{location}{USUAL_NAMES}"), location, true),
         };
         let own: OciRepository = format!("{start}/{OWN}").parse()?;
         let prefix = own.name().strip_suffix(OWN).unwrap_or_default().to_owned();
         let template = RepositoryTemplate::parse(&template, false)?;
         if !template.is_unambiguous() {
-            return Err(OciNameError::Ambiguous(text.to_owned()));
+            return Err(OciNameError::AmbiguousTemplate(text.to_owned()));
         }
         Ok(Self { text: text.to_owned(), own, prefix, template, is_usual })
     }
 }
 
-impl fmt::Display for OciMirrorPlace {
+impl fmt::Display for OciMirrorLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text)
     }
@@ -121,8 +124,9 @@ mod tests {
 
     #[test]
     fn every_provider_and_module_has_a_repository() {
-        let provider = Section::of(Path::new("h.example/acme/net/index.json"));
-        let module = Section::of(Path::new("modules/h.example/acme/vpc/aws/versions"));
+        let provider = MirrorRepository::for_path(Path::new("h.example/acme/net/index.json"));
+        let module =
+            MirrorRepository::for_path(Path::new("modules/h.example/acme/vpc/aws/versions"));
         for (url, own, of_provider, of_module) in [
             (
                 "oci://r.example:5000/corp/m/",
@@ -143,10 +147,10 @@ mod tests {
                 "r.example/corp/modules/h.example/acme/vpc/aws",
             ),
         ] {
-            let place: OciMirrorPlace = url.parse().unwrap();
-            assert_eq!(place.own().to_string(), own);
-            assert_eq!(place.repository(&provider).unwrap().to_string(), of_provider);
-            assert_eq!(place.repository(&module).unwrap().to_string(), of_module);
+            let location: OciMirrorLocation = url.parse().unwrap();
+            assert_eq!(location.base_repository().to_string(), own);
+            assert_eq!(location.repository(&provider).unwrap().to_string(), of_provider);
+            assert_eq!(location.repository(&module).unwrap().to_string(), of_module);
         }
         for url in [
             "oci://",
@@ -157,7 +161,7 @@ mod tests {
             "oci://${type}/a",
             "oci://r.example/${hostname}/${namespace}-${type}",
         ] {
-            assert!(url.parse::<OciMirrorPlace>().is_err(), "{url}");
+            assert!(url.parse::<OciMirrorLocation>().is_err(), "{url}");
         }
     }
 }

@@ -2,21 +2,21 @@
 
 use std::path::{Path, PathBuf};
 
-use super::file_tag::tag_of_file;
+use super::file_tag::path_to_tag;
 use crate::address::{
-    Hostname, ModuleAddr, OciNameError, ProviderAddr, Tool, tag_of_version, version_of_tag,
+    Hostname, ModuleAddr, OciNameError, ProviderAddr, Tool, tag_to_version, version_to_tag,
 };
 use crate::document::{ArtifactType, PackageId};
 use crate::store::mirror_inventory::CLIENT_DIR;
 use crate::store::mirror_layout::RECORDS_DIR;
-use crate::store::module_inventory::version_named;
+use crate::store::module_inventory::parse_version_dir;
 use crate::store::module_mirror::{ARCHIVE_NAME, DIRECTORIES, VERSIONS_NAME};
-use crate::store::wanted_lists::WANTED_DIR;
-use crate::store::{MirrorLayout, ViewSubject};
+use crate::store::wanted_lists::RETENTION_DIR;
+use crate::store::{IndexFileSubject, MirrorLayout};
 use crate::version::Version;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Section {
+pub(super) enum MirrorRepository {
     Provider(ProviderAddr),
     Module(ModuleAddr),
     Others,
@@ -24,7 +24,7 @@ pub(super) enum Section {
 
 /// Where a file is in the repository of its section.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Home {
+pub(super) enum FileLocation {
     /// A list of versions, which the tags are.
     Tags,
     /// The list of a version's packages, which its index is.
@@ -41,9 +41,9 @@ pub(super) struct Layer {
     pub(super) name: Option<String>,
 }
 
-impl Section {
+impl MirrorRepository {
     /// The section with a file or directory.
-    pub(super) fn of(path: &Path) -> Self {
+    pub(super) fn for_path(path: &Path) -> Self {
         let names: Option<Vec<&str>> = path.iter().map(|name| name.to_str()).collect();
         let section = match names.as_deref().unwrap_or_default() {
             [first, host, namespace, name, system, ..] if *first == DIRECTORIES[0] => {
@@ -73,7 +73,7 @@ impl Section {
         }
     }
 
-    pub(super) fn home(&self, path: &Path) -> Result<Home, OciNameError> {
+    pub(super) fn locate(&self, path: &Path) -> Result<FileLocation, OciNameError> {
         let levels = self.dir().iter().count();
         let names: Vec<_> = path.iter().skip(levels).map(|name| name.to_string_lossy()).collect();
         let names: Vec<&str> = names.iter().map(AsRef::as_ref).collect();
@@ -82,32 +82,32 @@ impl Section {
             Self::Module(_) => in_module(&names)?,
             Self::Others => None,
         };
-        Ok(home.unwrap_or_else(|| Home::Layer(Layer::of_file(&names.join("/")))))
+        Ok(home.unwrap_or_else(|| FileLocation::Layer(Layer::for_file(&names.join("/")))))
     }
 }
 
 fn is_of_others(first: &str) -> bool {
-    DIRECTORIES.contains(&first) || first == CLIENT_DIR || first == WANTED_DIR
+    DIRECTORIES.contains(&first) || first == CLIENT_DIR || first == RETENTION_DIR
 }
 
 fn in_provider(
     addr: &ProviderAddr,
     path: &Path,
     names: &[&str],
-) -> Result<Option<Home>, OciNameError> {
-    match ViewSubject::of(addr, path) {
-        Some(ViewSubject::Provider) => return Ok(Some(Home::Tags)),
-        Some(ViewSubject::Version(version)) if names == [format!("{version}.json")] => {
-            return Ok(Some(Home::Index(version)));
+) -> Result<Option<FileLocation>, OciNameError> {
+    match IndexFileSubject::from_path(addr, path) {
+        Some(IndexFileSubject::Provider) => return Ok(Some(FileLocation::Tags)),
+        Some(IndexFileSubject::Version(version)) if names == [format!("{version}.json")] => {
+            return Ok(Some(FileLocation::Index(version)));
         }
-        Some(ViewSubject::Version(_) | ViewSubject::Package(_)) | None => {}
+        Some(IndexFileSubject::Version(_) | IndexFileSubject::Package(_)) | None => {}
     }
     let (package, name) = match names {
         [RECORDS_DIR, dir, name] => {
-            let record = MirrorLayout::package_of_record(&Path::new(dir).join(name));
+            let record = MirrorLayout::parse_catalog_entry_path(&Path::new(dir).join(name));
             (record.map(|(version, platform, _)| (version, platform)), Some((*name).to_owned()))
         }
-        [.., name] => (MirrorLayout::package_of_archive(addr, name), None),
+        [.., name] => (MirrorLayout::parse_archive_name(addr, name), None),
         [] => (None, None),
     };
     let Some((version, platform)) = package else {
@@ -117,42 +117,46 @@ fn in_provider(
     if name.is_none() && MirrorLayout::new("").archive(&id).unchecked() != path {
         return Ok(None);
     }
-    Ok(Some(Home::Layer(Layer { tag: tag_of_package(&id)?, kind: ArtifactType::Target, name })))
+    Ok(Some(FileLocation::Layer(Layer {
+        tag: package_to_tag(&id)?,
+        kind: ArtifactType::Target,
+        name,
+    })))
 }
 
-fn in_module(names: &[&str]) -> Result<Option<Home>, OciNameError> {
+fn in_module(names: &[&str]) -> Result<Option<FileLocation>, OciNameError> {
     let (version, name) = match names {
-        [VERSIONS_NAME] => return Ok(Some(Home::Tags)),
-        [version, name] if version_named(version).is_some() => (*version, *name),
+        [VERSIONS_NAME] => return Ok(Some(FileLocation::Tags)),
+        [version, name] if parse_version_dir(version).is_some() => (*version, *name),
         _ => return Ok(None),
     };
     let name = (name != ARCHIVE_NAME).then(|| name.to_owned());
-    let tag = tag_of_version(version)?;
-    Ok(Some(Home::Layer(Layer { tag, kind: ArtifactType::Module, name })))
+    let tag = version_to_tag(version)?;
+    Ok(Some(FileLocation::Layer(Layer { tag, kind: ArtifactType::Module, name })))
 }
 
 impl Layer {
     /// A file that has a manifest of its own.
-    pub(super) fn of_file(path: &str) -> Self {
-        let (tag, name) = (tag_of_file(path), Some(path.to_owned()));
+    pub(super) fn for_file(path: &str) -> Self {
+        let (tag, name) = (path_to_tag(path), Some(path.to_owned()));
         Self { tag, kind: ArtifactType::File, name }
     }
 }
 
 /// The tag of a package, which no client takes for a version.
-pub(super) fn tag_of_package(id: &PackageId) -> Result<String, OciNameError> {
+pub(super) fn package_to_tag(id: &PackageId) -> Result<String, OciNameError> {
     // Versions cannot begin with the name of an operating system.
-    tag_of_version(&format!("{}_{}", id.platform, id.version))
+    version_to_tag(&format!("{}_{}", id.platform, id.version))
 }
 
 /// The package with this tag.
-pub(super) fn package_of_tag(addr: &ProviderAddr, tag: &str) -> Option<PackageId> {
+pub(super) fn tag_to_package(addr: &ProviderAddr, tag: &str) -> Option<PackageId> {
     let mut parts = tag.splitn(3, '_');
     let (os, arch, version) = (parts.next()?, parts.next()?, parts.next()?);
     let platform = format!("{os}_{arch}").parse().ok()?;
-    let version = version_of_tag(version)?;
+    let version = tag_to_version(version)?;
     let id = PackageId { addr: addr.clone(), version, platform };
-    tag_of_package(&id).is_ok_and(|it| it == tag).then_some(id)
+    package_to_tag(&id).is_ok_and(|it| it == tag).then_some(id)
 }
 
 #[cfg(test)]
@@ -160,7 +164,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_file_has_its_place() {
+    fn every_file_has_a_location() {
         let digest = "0a".repeat(32);
         let record = format!("1.0.0_linux_amd64_{digest}.json");
         for (path, tag, name) in [
@@ -170,17 +174,25 @@ mod tests {
             ("1.0.0/linux_amd64/x", "1.0.0__linux_5Famd64__x", Some("1.0.0/linux_amd64/x")),
         ] {
             let path = Path::new("h.example/acme/net").join(path);
-            let Home::Layer(layer) = Section::of(&path).home(&path).unwrap() else {
+            let FileLocation::Layer(layer) =
+                MirrorRepository::for_path(&path).locate(&path).unwrap()
+            else {
                 panic!("{}", path.display());
             };
             assert_eq!((layer.tag.as_str(), layer.name.as_deref()), (tag, name));
         }
-        let home = |path: &str| Section::of(Path::new(path)).home(Path::new(path)).unwrap();
-        assert_eq!(home("h.example/acme/net/index.json"), Home::Tags);
-        assert_eq!(home("h.example/acme/net/1.0.0.json"), Home::Index("1.0.0".parse().unwrap()));
-        assert_eq!(home("modules/h.example/acme/vpc/aws/versions"), Home::Tags);
-        assert_eq!(home("wanted/x/y/z"), Home::Layer(Layer::of_file("wanted/x/y/z")));
-        let Home::Layer(module) = home("modules/h.example/acme/vpc/aws/1.0.0/module.zip") else {
+        let home = |path: &str| {
+            MirrorRepository::for_path(Path::new(path)).locate(Path::new(path)).unwrap()
+        };
+        assert_eq!(home("h.example/acme/net/index.json"), FileLocation::Tags);
+        assert_eq!(
+            home("h.example/acme/net/1.0.0.json"),
+            FileLocation::Index("1.0.0".parse().unwrap())
+        );
+        assert_eq!(home("modules/h.example/acme/vpc/aws/versions"), FileLocation::Tags);
+        assert_eq!(home("wanted/x/y/z"), FileLocation::Layer(Layer::for_file("wanted/x/y/z")));
+        let FileLocation::Layer(module) = home("modules/h.example/acme/vpc/aws/1.0.0/module.zip")
+        else {
             panic!();
         };
         assert_eq!((module.tag.as_str(), module.name), ("1.0.0", None));
@@ -189,13 +201,13 @@ mod tests {
     #[test]
     fn tags_lead_back_to_packages() {
         let addr = ProviderAddr::parse_canonical("h.example/acme/net").unwrap();
-        let id = package_of_tag(&addr, "linux_amd64_1.0.0_b").unwrap();
+        let id = tag_to_package(&addr, "linux_amd64_1.0.0_b").unwrap();
         assert_eq!(
             (id.version.to_string(), id.platform.to_string()),
             ("1.0.0+b".into(), "linux_amd64".into())
         );
         for tag in ["1.0.0", "linux_amd64", "linux_amd64_x", "linux_amd64_1.0", "a__1.0.0"] {
-            assert_eq!(package_of_tag(&addr, tag), None, "{tag}");
+            assert_eq!(tag_to_package(&addr, tag), None, "{tag}");
         }
     }
 }

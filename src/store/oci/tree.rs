@@ -12,30 +12,30 @@ use parking_lot::{Mutex, MutexGuard};
 
 use super::contents::{Contents, Item};
 use super::edit::{Blob, Edits};
-use super::fault::{bad_name, fault};
-use super::file_tag::file_of_tag;
+use super::fault::{name_error, registry_error};
+use super::file_tag::tag_to_path;
 use super::listing::State;
-use super::place::OciMirrorPlace;
-use super::section::{Home, Section};
-use crate::address::{OciRepository, tag_of_version, version_of_tag};
+use super::place::OciMirrorLocation;
+use super::section::{FileLocation, MirrorRepository};
+use crate::address::{OciRepository, tag_to_version, version_to_tag};
 use crate::disk::{
-    self, Clients, DiskError, Entry, FileTree, LocalCopy, RootedPath, TempDir, TempFile,
+    self, DiskError, FileTree, LocalCopy, MirrorProtocol, RootedPath, TempDir, TempFile, TreeEntry,
 };
-use crate::document::{VersionDocument, WantedList};
+use crate::document::{RetentionList, VersionDocument};
 use crate::failure::with_causes;
 use crate::hash::Sha256Digest;
-use crate::http::Driver;
-use crate::registry::OciRegistry;
+use crate::http::BlockingRuntime;
+use crate::registry::OciClient;
 use crate::store::MirrorLayout;
-use crate::store::wanted_lists::{LIST_CAP, WANTED_DIR};
+use crate::store::wanted_lists::{MAX_LIST_BYTES, RETENTION_DIR};
 use crate::version::ModuleVersion;
 
 /// How many small requests are made at once.
-pub(super) const REQUESTS_AT_ONCE: usize = 16;
+pub(super) const MAX_CONCURRENT_REQUESTS: usize = 16;
 
 pub struct OciTree {
-    pub(super) place: OciMirrorPlace,
-    pub(super) registry: OciRegistry,
+    pub(super) location: OciMirrorLocation,
+    pub(super) registry: OciClient,
     /// By directory.
     sections: Mutex<BTreeMap<PathBuf, State>>,
     /// A repository with the blob, so that others can take it from there.
@@ -48,15 +48,15 @@ pub struct OciTree {
     unmarked: OnceLock<BTreeSet<PathBuf>>,
     /// Where files are prepared.
     scratch: TempDir,
-    pub(super) driver: Driver,
+    pub(super) driver: BlockingRuntime,
 }
 
 /// The directories of a provider or module, by its name.
 fn dirs_of(name: &str) -> Vec<PathBuf> {
-    match Section::of(Path::new(name)) {
-        Section::Others => Vec::new(),
-        section @ Section::Module(_) => vec![section.dir()],
-        Section::Provider(addr) => {
+    match MirrorRepository::for_path(Path::new(name)) {
+        MirrorRepository::Others => Vec::new(),
+        section @ MirrorRepository::Module(_) => vec![section.dir()],
+        MirrorRepository::Provider(addr) => {
             let layout = MirrorLayout::new("");
             vec![
                 layout.provider_dir(&addr).unchecked().to_owned(),
@@ -77,7 +77,7 @@ pub(super) enum Freshness {
 
 impl fmt::Debug for OciTree {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("OciTree").field(&self.place.to_string()).finish()
+        f.debug_tuple("OciTree").field(&self.location.to_string()).finish()
     }
 }
 
@@ -85,17 +85,28 @@ impl OciTree {
     /// Makes no request. Files are prepared in the directory `temporary`, from which leftovers of killed runs
     /// are removed.
     pub fn open(
-        place: OciMirrorPlace,
-        registry: OciRegistry,
+        location: OciMirrorLocation,
+        registry: OciClient,
         temporary: &RootedPath,
     ) -> Result<Self, DiskError> {
         if let Err(error) = disk::remove_stale_temps(temporary) {
             tracing::info!("{error}");
         }
         let scratch = TempDir::create_private_in(temporary)?;
-        let driver = Driver::new().map_err(DiskError::on("open", Path::new(&place.to_string())))?;
+        let driver = BlockingRuntime::new()
+            .map_err(DiskError::wrap("open", Path::new(&location.to_string())))?;
         let (sections, blobs, waiting, prepared, unmarked) = Default::default();
-        Ok(Self { place, registry, sections, blobs, waiting, prepared, unmarked, scratch, driver })
+        Ok(Self {
+            location,
+            registry,
+            sections,
+            blobs,
+            waiting,
+            prepared,
+            unmarked,
+            scratch,
+            driver,
+        })
     }
 
     pub(super) fn waiting(&self) -> MutexGuard<'_, BTreeMap<(PathBuf, String), Edits>> {
@@ -110,17 +121,24 @@ impl OciTree {
         self.sections.lock()
     }
 
-    pub(super) fn repository(&self, section: &Section) -> Result<OciRepository, DiskError> {
-        let place = self.place(&section.dir());
-        self.place.repository(section).map_err(bad_name("use", &place))
+    pub(super) fn repository(
+        &self,
+        section: &MirrorRepository,
+    ) -> Result<OciRepository, DiskError> {
+        let location = self.display_path(&section.dir());
+        self.location.repository(section).map_err(name_error("use", &location))
     }
 
     /// The files of a section.
-    fn contents(&self, section: &Section, need: Freshness) -> Result<Arc<Contents>, DiskError> {
+    fn contents(
+        &self,
+        section: &MirrorRepository,
+        need: Freshness,
+    ) -> Result<Arc<Contents>, DiskError> {
         let (_pin, dir) = (self.pin(section), section.dir());
         let repository = self.repository(section)?;
-        let listed = self.driver.wait(self.list(section, &repository, need));
-        listed.map_err(fault("list", &self.place(&dir)))?;
+        let listed = self.driver.block_on(self.list(section, &repository, need));
+        listed.map_err(registry_error("list", &self.display_path(&dir)))?;
         let mut sections = self.sections();
         let state = sections.entry(dir).or_default();
         let contents = state.contents.take();
@@ -130,20 +148,20 @@ impl OciTree {
     }
 
     fn item(&self, path: &Path) -> Result<Option<Item>, DiskError> {
-        let contents = self.contents(&Section::of(path), Freshness::Any)?;
+        let contents = self.contents(&MirrorRepository::for_path(path), Freshness::Any)?;
         Ok(contents.get(path).cloned())
     }
 
     /// The directories of the providers and modules that the mirror has listed itself.
     pub(super) fn marked_dirs(&self) -> Result<BTreeSet<PathBuf>, DiskError> {
-        self.contents(&Section::Others, Freshness::Latest)?;
+        self.contents(&MirrorRepository::Others, Freshness::Latest)?;
         let sections = self.sections();
         let Some(state) = sections.get(Path::new("")) else {
             return Ok(BTreeSet::new());
         };
         let layers =
             state.known.tags.values().filter_map(|it| it.manifest.as_ref()?.content.first());
-        let names = state.known.tags.keys().filter_map(|tag| file_of_tag(tag));
+        let names = state.known.tags.keys().filter_map(|tag| tag_to_path(tag));
         let names = names.chain(layers.filter_map(|it| it.name().map(str::to_owned)));
         Ok(names.filter(|name| name.ends_with('/')).flat_map(|name| dirs_of(&name)).collect())
     }
@@ -153,10 +171,14 @@ impl OciTree {
     fn dirs(&self) -> Result<BTreeSet<PathBuf>, DiskError> {
         let mut dirs = self.marked_dirs()?;
         if self.unmarked.get().is_none() {
-            let catalog = self.driver.wait(self.registry.catalog(self.place.own()));
-            let catalog = catalog.map_err(fault("list", &self.place(Path::new(""))))?;
-            let names = catalog.into_iter().flatten().filter_map(|it| self.place.dir_of(&it));
-            let mut unmarked = self.wanted_dirs()?;
+            let catalog = self
+                .driver
+                .block_on(self.registry.list_repositories(self.location.base_repository()));
+            let catalog =
+                catalog.map_err(registry_error("list", &self.display_path(Path::new(""))))?;
+            let names =
+                catalog.into_iter().flatten().filter_map(|it| self.location.mirror_dir(&it));
+            let mut unmarked = self.retained_dirs()?;
             unmarked.extend(names.flat_map(|name| dirs_of(&name)));
             unmarked.retain(|dir| {
                 !dirs.contains(dir) && self.has_versions(dir) && self.has_packages(dir)
@@ -169,18 +191,18 @@ impl OciTree {
 
     /// Whether any tag of a repository is a version. Others may have thousands of images.
     fn has_versions(&self, dir: &Path) -> bool {
-        let Ok(repository) = self.repository(&Section::of(dir)) else {
+        let Ok(repository) = self.repository(&MirrorRepository::for_path(dir)) else {
             return false;
         };
-        let tags = self.driver.wait(self.registry.tags(&repository));
-        let is_version = |tag: &String| version_of_tag::<ModuleVersion>(tag).is_some();
+        let tags = self.driver.block_on(self.registry.list_tags(&repository));
+        let is_version = |tag: &String| tag_to_version::<ModuleVersion>(tag).is_some();
         // The next step reports errors.
         tags.map_or(true, |tags| tags.iter().flatten().any(is_version))
     }
 
     /// Whether a repository has packages. One that cannot be read may be private, and counts as empty.
     fn has_packages(&self, dir: &Path) -> bool {
-        let contents = self.contents(&Section::of(dir), Freshness::Any);
+        let contents = self.contents(&MirrorRepository::for_path(dir), Freshness::Any);
         if let Err(error) = &contents {
             tracing::warn!("{}", with_causes(error));
         }
@@ -188,13 +210,13 @@ impl OciTree {
     }
 
     /// The directories of the providers that runs have wanted.
-    fn wanted_dirs(&self) -> Result<BTreeSet<PathBuf>, DiskError> {
+    fn retained_dirs(&self) -> Result<BTreeSet<PathBuf>, DiskError> {
         let mut dirs = BTreeSet::new();
-        for (path, item) in self.contents(&Section::Others, Freshness::Any)?.iter() {
-            if path.starts_with(WANTED_DIR) {
-                let list = WantedList::parse(&self.bytes(path, item, LIST_CAP)?);
+        for (path, item) in self.contents(&MirrorRepository::Others, Freshness::Any)?.iter() {
+            if path.starts_with(RETENTION_DIR) {
+                let list = RetentionList::parse(&self.bytes(path, item, MAX_LIST_BYTES)?);
                 let providers = list.into_iter().flat_map(|it| it.wants.providers.into_keys());
-                dirs.extend(providers.map(|addr| Section::Provider(addr).dir()));
+                dirs.extend(providers.map(|addr| MirrorRepository::Provider(addr).dir()));
             }
         }
         Ok(dirs)
@@ -202,11 +224,11 @@ impl OciTree {
 
     /// The files below a directory, or the file itself, with their content.
     fn items(&self, path: &Path, need: Freshness) -> Result<Vec<(PathBuf, Item)>, DiskError> {
-        let section = Section::of(path);
+        let section = MirrorRepository::for_path(path);
         let mut sections = vec![section.clone()];
-        if section == Section::Others {
+        if section == MirrorRepository::Others {
             let below = self.dirs()?.into_iter().filter(|dir| dir.starts_with(path));
-            sections.extend(below.map(|dir| Section::of(&dir)));
+            sections.extend(below.map(|dir| MirrorRepository::for_path(&dir)));
             sections.dedup();
         }
         let mut items = Vec::new();
@@ -221,11 +243,11 @@ impl OciTree {
 
     /// The content of a small file.
     fn bytes(&self, path: &Path, item: &Item, cap: u64) -> Result<Vec<u8>, DiskError> {
-        let place = self.place(path);
+        let location = self.display_path(path);
         if item.size() > cap {
             let error =
                 io::Error::new(ErrorKind::FileTooLarge, format!("it has more than {cap} bytes"));
-            return Err(DiskError::on("read", &place)(error));
+            return Err(DiskError::wrap("read", &location)(error));
         }
         let Some(layer) = item.layer() else {
             return Ok(match item {
@@ -236,51 +258,52 @@ impl OciTree {
         if let Some(data) = layer.data() {
             return Ok(data.to_owned());
         }
-        let repository = self.repository(&Section::of(path))?;
-        let read = self.driver.wait(self.registry.blob(&repository, layer.digest, layer.size));
-        read.map_err(fault("read", &place))
+        let repository = self.repository(&MirrorRepository::for_path(path))?;
+        let read =
+            self.driver.block_on(self.registry.pull_bytes(&repository, layer.digest, layer.size));
+        read.map_err(registry_error("read", &location))
     }
 
     fn download(&self, path: &Path, item: &Item, to: &RootedPath) -> Result<(), DiskError> {
         let Some(layer) = item.layer() else {
             return disk::write_atomically(to, &self.bytes(path, item, u64::MAX)?);
         };
-        let repository = self.repository(&Section::of(path))?;
+        let repository = self.repository(&MirrorRepository::for_path(path))?;
         let file = TempFile::create_beside(to)?;
-        let fetched = self.registry.fetch(&repository, (layer.digest, layer.size), &file);
-        match self.driver.wait(fetched) {
+        let fetched = self.registry.pull_file(&repository, (layer.digest, layer.size), &file);
+        match self.driver.block_on(fetched) {
             // An empty file is a damaged one, which is fetched again.
-            Err(error) if error.is_absence() => {
-                tracing::info!("the registry has lost `{}`", self.place(path).display());
+            Err(error) if error.is_not_found() => {
+                tracing::info!("the registry has lost `{}`", self.display_path(path).display());
             }
-            fetched => fetched.map_err(fault("read", &self.place(path)))?,
+            fetched => fetched.map_err(registry_error("read", &self.display_path(path)))?,
         }
         file.persist(to)
     }
 }
 
 impl FileTree for OciTree {
-    fn entries(&self, dir: &Path) -> Result<Vec<Entry>, DiskError> {
-        let section = Section::of(dir);
+    fn entries(&self, dir: &Path) -> Result<Vec<TreeEntry>, DiskError> {
+        let section = MirrorRepository::for_path(dir);
         let contents = self.contents(&section, Freshness::Latest)?;
         let files = contents.range(dir.to_owned()..).take_while(|(path, _)| path.starts_with(dir));
         let files = files.map(|(path, item)| (path.as_path(), item.size()));
         // Whatever is in them.
-        let dirs = if section == Section::Others { self.dirs()? } else { BTreeSet::new() };
+        let dirs = if section == MirrorRepository::Others { self.dirs()? } else { BTreeSet::new() };
         let dirs: Vec<_> =
             dirs.iter().filter(|it| it.starts_with(dir)).map(|it| it.join("_")).collect();
-        Ok(Entry::all_in(dir, files.chain(dirs.iter().map(|it| (it.as_path(), 0)))))
+        Ok(TreeEntry::from_files(dir, files.chain(dirs.iter().map(|it| (it.as_path(), 0)))))
     }
 
-    fn look_ahead(&self, dir: &Path) -> Result<(), DiskError> {
-        self.contents(&Section::of(dir), Freshness::Latest).map(drop)
+    fn prefetch(&self, dir: &Path) -> Result<(), DiskError> {
+        self.contents(&MirrorRepository::for_path(dir), Freshness::Latest).map(drop)
     }
 
-    fn look_again(&self, dir: &Path) {
-        let section = Section::of(dir).dir();
+    fn invalidate(&self, dir: &Path) {
+        let section = MirrorRepository::for_path(dir).dir();
         // The manifest of a package is complete when it gets its tag.
         let name = dir.file_name().map(|name| name.to_string_lossy());
-        let version = name.and_then(|name| tag_of_version(&name).ok());
+        let version = name.and_then(|name| version_to_tag(&name).ok());
         for (of, state) in self.sections().iter_mut() {
             if *of == section || of.starts_with(dir) {
                 state.is_outdated = true;
@@ -304,10 +327,10 @@ impl FileTree for OciTree {
         self.item(path)?.map(|item| self.bytes(path, &item, cap)).transpose()
     }
 
-    fn holds(&self, path: &Path, bytes: &[u8]) -> bool {
+    fn has_content(&self, path: &Path, bytes: &[u8]) -> bool {
         let item = self.item(path).ok().flatten();
         item.is_some_and(|item| match (&item, item.layer()) {
-            (_, Some(layer)) => layer.digest == Sha256Digest::of(bytes),
+            (_, Some(layer)) => layer.digest == Sha256Digest::compute(bytes),
             (Item::Text(text), None) => **text == *bytes,
             (Item::Layer(..), None) => false,
         })
@@ -321,49 +344,50 @@ impl FileTree for OciTree {
             let to = if file == path { target.clone() } else { target.join(below) };
             self.download(&file, &item, &to)?;
         }
-        Ok(LocalCopy::copy(target.unchecked(), home))
+        Ok(LocalCopy::from_copy(target.unchecked(), home))
     }
 
     fn write_all(&self, files: &[(&Path, &[u8])]) -> Result<(), DiskError> {
         let mut changes = Vec::new();
         for (path, bytes) in files {
-            let (section, place) = (Section::of(path), self.place(path));
-            match section.home(path).map_err(bad_name("write", &place))? {
-                Home::Tags if matches!(section, Section::Module(_)) => {
-                    let updated = self.driver.wait(self.update_latest(&section));
-                    updated.map_err(fault("write", &place))?;
+            let (section, location) = (MirrorRepository::for_path(path), self.display_path(path));
+            match section.locate(path).map_err(name_error("write", &location))? {
+                FileLocation::Tags if matches!(section, MirrorRepository::Module(_)) => {
+                    let updated = self.driver.block_on(self.update_latest(&section));
+                    updated.map_err(registry_error("write", &location))?;
                 }
-                Home::Tags => {}
-                Home::Index(version) => {
-                    let Section::Provider(addr) = &section else {
+                FileLocation::Tags => {}
+                FileLocation::Index(version) => {
+                    let MirrorRepository::Provider(addr) = &section else {
                         continue;
                     };
                     let document = VersionDocument::parse(bytes).unwrap_or_default();
                     let written = self.write_index(addr, &version, &document);
-                    self.driver.wait(written).map_err(fault("write", &place))?;
+                    self.driver.block_on(written).map_err(registry_error("write", &location))?;
                 }
-                Home::Layer(_) => {
+                FileLocation::Layer(_) => {
                     let repository = self.repository(&section)?;
                     let pushed = self.registry.push_bytes(&repository, bytes.to_vec());
-                    self.driver.wait(pushed).map_err(fault("write", &place))?;
-                    changes.push(((*path).to_owned(), Some(Blob::of(bytes))));
+                    self.driver.block_on(pushed).map_err(registry_error("write", &location))?;
+                    changes.push(((*path).to_owned(), Some(Blob::new(bytes))));
                 }
             }
         }
         self.apply("write", changes)
     }
 
-    fn staging(&self, path: &Path) -> RootedPath {
+    fn staging_path(&self, path: &Path) -> RootedPath {
         self.scratch.path().join(path)
     }
 
     fn put(&self, file: TempFile, path: &Path) -> Result<(), DiskError> {
-        let (repository, place) = (self.repository(&Section::of(path))?, self.place(path));
-        let digest = disk::sha256(file.path())?;
-        let size = file.file().metadata().map_err(DiskError::on("read", file.path()))?.len();
+        let (repository, location) =
+            (self.repository(&MirrorRepository::for_path(path))?, self.display_path(path));
+        let digest = disk::sha256_file(file.path())?;
+        let size = file.file().metadata().map_err(DiskError::wrap("read", file.path()))?.len();
         let elsewhere = self.blobs().get(&digest).filter(|it| **it != repository).cloned();
         let sent = self.registry.push_file(&repository, &file, (digest, size), elsewhere.as_ref());
-        self.driver.wait(sent).map_err(fault("write", &place))?;
+        self.driver.block_on(sent).map_err(registry_error("write", &location))?;
         self.blobs().insert(digest, repository);
         file.discard();
         self.apply("write", vec![(path.to_owned(), Some(Blob { digest, size, data: None }))])
@@ -390,28 +414,28 @@ impl FileTree for OciTree {
         self.apply("remove", files.into_iter().map(|(path, _)| (path, None)).collect())
     }
 
-    fn writers(&self) -> usize {
-        REQUESTS_AT_ONCE
+    fn max_writers(&self) -> usize {
+        MAX_CONCURRENT_REQUESTS
     }
 
-    fn tidy(&self) -> Result<(), DiskError> {
+    fn compact(&self) -> Result<(), DiskError> {
         let used: Vec<PathBuf> = self.sections().keys().cloned().collect();
         for dir in used.iter().filter(|dir| self.has_packages(dir)) {
-            self.mark(&Section::of(dir))?;
+            self.mark(&MirrorRepository::for_path(dir))?;
         }
-        let deleted = self.driver.wait(self.delete_empty());
-        deleted.map_err(fault("delete", &self.place(Path::new(""))))
+        let deleted = self.driver.block_on(self.delete_empty());
+        deleted.map_err(registry_error("delete", &self.display_path(Path::new(""))))
     }
 
-    fn place(&self, path: &Path) -> PathBuf {
-        disk::place_in(Path::new(&self.place.to_string()), path)
+    fn display_path(&self, path: &Path) -> PathBuf {
+        disk::join_for_display(Path::new(&self.location.to_string()), path)
     }
 
-    fn directory(&self) -> Option<&RootedPath> {
+    fn local_dir(&self) -> Option<&RootedPath> {
         None
     }
 
-    fn clients(&self) -> Clients {
-        Clients::Oci
+    fn protocol(&self) -> MirrorProtocol {
+        MirrorProtocol::Oci
     }
 }

@@ -3,27 +3,27 @@
 use std::fs;
 use std::path::PathBuf;
 
-use super::module_scene::{ModuleScene, Repository, git};
+use super::module_scene::{ModuleFixture, Repository, git};
 use crate::support::{Outcome, Reply};
 
 /// The mark of a command that ran.
-pub(super) fn mark(scene: &ModuleScene) -> PathBuf {
-    scene.scene.cx.path("ran")
+pub(super) fn marker_file(fixture: &ModuleFixture) -> PathBuf {
+    fixture.fixture.cx.path("ran")
 }
 
-pub(super) fn mirror(scene: &ModuleScene, arguments: &[&str]) -> Outcome {
+pub(super) fn mirror(fixture: &ModuleFixture, arguments: &[&str]) -> Outcome {
     let usual = ["mirror", "--root", "a", "--to", "mirror"];
-    scene.scene.cx.run(usual.iter().chain(arguments))
+    fixture.fixture.cx.run(usual.iter().chain(arguments))
 }
 
 /// The repository `net` in the mirror.
-pub(super) fn bare(scene: &ModuleScene) -> PathBuf {
+pub(super) fn bare_repository(fixture: &ModuleFixture) -> PathBuf {
     let host = format!(
         "{}@localhost:{}",
-        scene.server.base_url().split_once(':').unwrap().0,
-        scene.server.port()
+        fixture.server.base_url().split_once(':').unwrap().0,
+        fixture.server.port()
     );
-    let mirror = scene.scene.cx.work().join("mirror");
+    let mirror = fixture.fixture.cx.work_dir().join("mirror");
     mirror.join("git").join(host).join("net.git")
 }
 
@@ -39,8 +39,8 @@ pub(super) fn add_submodule(repository: &Repository, path: &str, url: &str, comm
 }
 
 /// A server that wants the password `hunter2`.
-pub(super) fn guard(scene: &ModuleScene) {
-    scene.server.guard(|request| {
+pub(super) fn require_password(fixture: &ModuleFixture) {
+    fixture.server.intercept(|request| {
         // `ci:hunter2`
         let is_known = request.header("authorization") == Some("Basic Y2k6aHVudGVyMg==");
         let refusal = Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\"");

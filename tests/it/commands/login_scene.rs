@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde_json::{Value, json};
 
-use super::scene::{LINUX, Scene};
+use super::scene::{Fixture, LINUX};
 use crate::support::oauth::{TOKEN_PATH, browse};
 use crate::support::registry::paths;
 use crate::support::{OAuthServer, Outcome, ProviderSpec, Reply, TestContext, TestRegistry};
@@ -14,21 +14,21 @@ use crate::support::{OAuthServer, Outcome, ProviderSpec, Reply, TestContext, Tes
 pub(super) const TOKEN: &str = "correct-horse-battery-staple";
 
 /// Everything that a login needs.
-pub(super) struct LoginScene {
+pub(super) struct LoginFixture {
     pub(super) cx: TestContext,
     pub(super) registry: TestRegistry,
     pub(super) oauth: OAuthServer,
 }
 
-impl LoginScene {
+impl LoginFixture {
     pub(super) fn new() -> Self {
         let net = ProviderSpec::new("acme/net").version("1.0.0");
         let registry = TestRegistry::builder().provider(net).bearer_token(TOKEN).start();
-        let oauth = OAuthServer::giving(TOKEN);
+        let oauth = OAuthServer::new(TOKEN);
         oauth.serve_at(&registry, &json!({ "providers.v1": paths::PROVIDERS }));
         let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
         cx.env("TF_REGISTRY_DISCOVERY_RETRY", "1");
-        oauth.confirm(&registry, &cx.home());
+        oauth.confirm_origins(&registry, &cx.home());
         Self { cx, registry, oauth }
     }
 
@@ -56,8 +56,8 @@ impl LoginScene {
 
     /// Logs in by the browser, which must succeed.
     pub(super) fn log_in(&self) -> Outcome {
-        let login = self.cx.converse(self.login_arguments([]));
-        let page = crate::support::oauth::browse(&login.url());
+        let login = self.cx.spawn_interactive(self.login_arguments([]));
+        let page = crate::support::oauth::browse(&login.wait_for_url());
         assert!(page.starts_with("HTTP/1.1 200"), "{page}");
         login.wait().expect_code(0)
     }
@@ -79,7 +79,7 @@ impl LoginScene {
     }
 
     /// What the credentials file holds when the token is kept.
-    pub(super) fn file_with(&self, token: &str) -> String {
+    pub(super) fn expected_file(&self, token: &str) -> String {
         let host = self.host();
         format!(
             "{{\n  \"credentials\": {{\n    \"{host}\": {{\n      \"token\": \"{token}\"\n    }}\n  }}\n}}"
@@ -93,7 +93,7 @@ impl LoginScene {
     }
 
     /// A file of this program's own data.
-    pub(super) fn data(&self, name: &str) -> PathBuf {
+    pub(super) fn data_file(&self, name: &str) -> PathBuf {
         self.cx.home().join(".local/share/provender").join(name)
     }
 }
@@ -105,22 +105,22 @@ pub(super) fn net() -> ProviderSpec {
 }
 
 /// A registry that wants a token for its API and has files on the same server.
-pub(super) fn guarded() -> Scene {
-    Scene::built(TestRegistry::builder().provider(net()).bearer_token(TOKEN))
+pub(super) fn registry_with_token() -> Fixture {
+    Fixture::from_builder(TestRegistry::builder().provider(net()).bearer_token(TOKEN))
 }
 
 #[track_caller]
-pub(super) fn shows_no_token(outcome: &Outcome) {
+pub(super) fn assert_no_token_shown(outcome: &Outcome) {
     assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
 }
 
 /// Logs in with a token endpoint that answers so; the login must fail.
-pub(super) fn with_token_answer(scene: &LoginScene, reply: Reply) -> Outcome {
-    scene.registry.route(&format!("POST {TOKEN_PATH}"), reply);
-    let login = scene.cx.converse(scene.login_arguments(["-vv"]));
-    let page = browse(&login.url());
+pub(super) fn with_token_response(fixture: &LoginFixture, reply: Reply) -> Outcome {
+    fixture.registry.route(&format!("POST {TOKEN_PATH}"), reply);
+    let login = fixture.cx.spawn_interactive(fixture.login_arguments(["-vv"]));
+    let page = browse(&login.wait_for_url());
     assert!(page.contains("Not logged in"), "{page}");
     let outcome = login.wait();
-    assert!(!scene.file().exists(), "{outcome}");
+    assert!(!fixture.file().exists(), "{outcome}");
     outcome
 }

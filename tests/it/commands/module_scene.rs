@@ -4,32 +4,32 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::scene::Scene;
-use crate::support::archive::Member;
+use super::scene::Fixture;
+use crate::support::archive::ArchiveEntry;
 use crate::support::server::Transport;
 use crate::support::{Outcome, ProviderSpec, TestServer};
 
 /// A place to run in, and a web server with repositories.
-pub(super) struct ModuleScene {
-    pub(super) scene: Scene,
+pub(super) struct ModuleFixture {
+    pub(super) fixture: Fixture,
     pub(super) server: TestServer,
     /// What the server has.
     root: PathBuf,
 }
 
-impl ModuleScene {
+impl ModuleFixture {
     pub(super) fn new() -> Self {
-        let scene = Scene::of([ProviderSpec::new("acme/net").version("1.0.0")]);
-        let root = scene.cx.path("web");
+        let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
+        let root = fixture.cx.path("web");
         fs::create_dir_all(&root).unwrap();
         let builder = TestServer::builder().transport(Transport::Plain);
         let server = builder.directory(&root).start();
-        Self { scene, server, root }
+        Self { fixture, server, root }
     }
 
     /// A repository with a branch `main` and no commit.
     pub(super) fn repository(&self, name: &str) -> Repository {
-        let work = self.scene.cx.path(&format!("work-{name}"));
+        let work = self.fixture.cx.path(&format!("work-{name}"));
         fs::create_dir_all(&work).unwrap();
         git(&work, &["init", "--quiet", "--initial-branch=main"]);
         let bare = self.root.join(format!("{name}.git"));
@@ -42,18 +42,18 @@ impl ModuleScene {
     /// Installs the modules of the root module in `dir`, with further arguments.
     pub(super) fn install<const N: usize>(&self, dir: &str, arguments: [&str; N]) -> Outcome {
         let usual = ["install", "--modules-only", "-C", dir];
-        self.scene.cx.run(usual.into_iter().chain(arguments))
+        self.fixture.cx.run(usual.into_iter().chain(arguments))
     }
 
     /// Writes a root module with calls: name and source.
     pub(super) fn root<const N: usize>(&self, dir: &str, calls: [(&str, &str); N]) {
         let calls = calls.map(|(name, source)| call(name, source));
-        self.scene.cx.write(&format!("{dir}/main.tf"), calls.concat());
+        self.fixture.cx.write(&format!("{dir}/main.tf"), calls.concat());
     }
 
     /// A file of an installed module.
     pub(super) fn installed(&self, dir: &str, path: &str) -> PathBuf {
-        let modules = self.scene.cx.work().join(dir).join(".terraform/modules");
+        let modules = self.fixture.cx.work_dir().join(dir).join(".terraform/modules");
         modules.join(path)
     }
 
@@ -70,8 +70,8 @@ impl ModuleScene {
     }
 
     /// Whether any file of the package cache has this text.
-    pub(super) fn cache_holds(&self, text: &str) -> bool {
-        holds(&self.scene.cx.cache(), text)
+    pub(super) fn cache_contains(&self, text: &str) -> bool {
+        contains(&self.fixture.cx.cache(), text)
     }
 }
 
@@ -139,14 +139,14 @@ fn text(path: &Path) -> &str {
     path.to_str().unwrap()
 }
 
-fn holds(dir: &Path, text: &str) -> bool {
+fn contains(dir: &Path, text: &str) -> bool {
     let Ok(entries) = fs::read_dir(dir) else {
         return false;
     };
     let mut entries = entries.map(|entry| entry.unwrap().path());
     entries.any(|path| {
         if path.is_dir() {
-            return holds(&path, text);
+            return contains(&path, text);
         }
         let bytes = fs::read(&path).unwrap_or_default();
         bytes.windows(text.len()).any(|part| part == text.as_bytes())
@@ -154,8 +154,8 @@ fn holds(dir: &Path, text: &str) -> bool {
 }
 
 /// A file of an archive.
-pub(super) fn file(name: &str, content: &str) -> Member {
-    Member { name: name.to_owned(), mode: 0o644, content: content.as_bytes().to_vec() }
+pub(super) fn file(name: &str, content: &str) -> ArchiveEntry {
+    ArchiveEntry { name: name.to_owned(), mode: 0o644, content: content.as_bytes().to_vec() }
 }
 
 /// A module call.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
-use crate::support::process::Running;
+use crate::support::process::RunningProcess;
 use crate::support::registry::{RegistryBuilder, paths};
 use crate::support::signing::Signer;
 use crate::support::{Fault, Outcome, ProviderSpec, TestContext, TestRegistry, tree};
@@ -17,33 +17,33 @@ pub(super) const HOST: &str = "registry.example.test";
 pub(super) const LINUX: &str = "linux_amd64";
 
 /// A registry and a place to run in.
-pub(super) struct Scene {
+pub(super) struct Fixture {
     pub(super) cx: TestContext,
     pub(super) registry: TestRegistry,
 }
 
-impl Scene {
+impl Fixture {
     /// An ordinary registry of these providers.
-    pub(super) fn of<const N: usize>(providers: [ProviderSpec; N]) -> Self {
-        Self::with(TestRegistry::of(providers))
+    pub(super) fn with_providers<const N: usize>(providers: [ProviderSpec; N]) -> Self {
+        Self::from_registry(TestRegistry::new(providers))
     }
 
     /// `acme/net` in the versions 1.0.0, 1.1.0 and 2.0.0.
-    pub(super) fn usual() -> Self {
+    pub(super) fn standard() -> Self {
         let net = ProviderSpec::new("acme/net");
-        Self::of([net.version("1.0.0").version("1.1.0").version("2.0.0")])
+        Self::with_providers([net.version("1.0.0").version("1.1.0").version("2.0.0")])
     }
 
     /// A registry with choices made.
-    pub(super) fn built(builder: RegistryBuilder) -> Self {
-        Self::with(builder.start())
+    pub(super) fn from_builder(builder: RegistryBuilder) -> Self {
+        Self::from_registry(builder.start())
     }
 
-    fn with(registry: TestRegistry) -> Self {
+    fn from_registry(registry: TestRegistry) -> Self {
         let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
         cx.config(&registry.host_block(HOST));
         cx.filter(Signer::publisher().key_id(), "[KEY]");
-        cx.filter(Signer::stranger().key_id(), "[STRANGER]");
+        cx.filter(Signer::untrusted().key_id(), "[STRANGER]");
         // The waits between tries begin at a second: one is enough.
         cx.env("TF_REGISTRY_DISCOVERY_RETRY", "1");
         cx.env("TF_PROVIDER_DOWNLOAD_RETRY", "1");
@@ -64,8 +64,8 @@ impl Scene {
 
     /// Runs `install --platform linux_amd64` with further arguments.
     pub(super) fn install<const N: usize>(&self, arguments: [&str; N]) -> Outcome {
-        let usual = ["install", "--platform", LINUX];
-        self.cx.run(usual.into_iter().chain(arguments))
+        let standard = ["install", "--platform", LINUX];
+        self.cx.run(standard.into_iter().chain(arguments))
     }
 
     /// Writes the root module in a directory.
@@ -80,19 +80,19 @@ impl Scene {
     }
 
     /// Starts what [`Self::install_in`] runs.
-    pub(super) fn start_install_in(&self, dir: &str) -> Running {
+    pub(super) fn start_install_in(&self, dir: &str) -> RunningProcess {
         self.cx.spawn(install_arguments(dir, []))
     }
 
     /// Deletes what is installed in the root module in a directory; its lock file stays.
     pub(super) fn uninstall_in(&self, dir: &str) {
-        let installed = self.cx.work().join(dir).join(".terraform");
+        let installed = self.cx.work_dir().join(dir).join(".terraform");
         fs::remove_dir_all(installed).expect("something is installed");
     }
 
     /// A file of `acme/net` as installed in the root module in a directory.
     pub(super) fn installed_in(&self, dir: &str, version: &str, file: &str) -> PathBuf {
-        let providers = self.cx.work().join(dir).join(".terraform/providers");
+        let providers = self.cx.work_dir().join(dir).join(".terraform/providers");
         providers.join(format!("{HOST}/acme/net/{version}/{LINUX}/{file}"))
     }
 
@@ -117,30 +117,30 @@ impl Scene {
     }
 
     /// Starts what [`Self::mirror`] runs.
-    pub(super) fn start_mirror<const N: usize>(&self, arguments: [&str; N]) -> Running {
+    pub(super) fn start_mirror<const N: usize>(&self, arguments: [&str; N]) -> RunningProcess {
         self.cx.spawn(mirror_arguments(arguments))
     }
 
     /// The paths in a directory below the working directory; without the lock file of mirrors.
     pub(super) fn names(&self, directory: &str) -> Vec<String> {
-        let mut names = tree::names(&self.cx.work().join(directory));
+        let mut names = tree::names(&self.cx.work_dir().join(directory));
         names.retain(|name| name != ".provender.lock");
         names
     }
 
     /// The lock file, if there is one.
     pub(super) fn lock_file(&self) -> Option<String> {
-        fs::read_to_string(self.cx.work().join(".terraform.lock.hcl")).ok()
+        fs::read_to_string(self.cx.work_dir().join(".terraform.lock.hcl")).ok()
     }
 
     /// The directory of `acme/TYPE` in the mirror.
     pub(super) fn mirrored(&self, ty: &str) -> PathBuf {
-        self.cx.work().join(format!("mirror/{HOST}/acme/{ty}"))
+        self.cx.work_dir().join(format!("mirror/{HOST}/acme/{ty}"))
     }
 
     /// The records of `acme/net` in a mirror.
     pub(super) fn records(&self, mirror: &str) -> Vec<PathBuf> {
-        let dir = self.cx.work().join(format!("{mirror}/{HOST}/acme/net/records"));
+        let dir = self.cx.work_dir().join(format!("{mirror}/{HOST}/acme/net/records"));
         tree::names(&dir).into_iter().map(|name| dir.join(name)).collect()
     }
 
@@ -199,13 +199,13 @@ impl Scene {
 }
 
 fn install_arguments<'a, const N: usize>(dir: &'a str, arguments: [&'a str; N]) -> Vec<&'a str> {
-    let usual = ["install", "--platform", LINUX, "--chdir", dir];
-    usual.into_iter().chain(arguments).collect()
+    let standard = ["install", "--platform", LINUX, "--chdir", dir];
+    standard.into_iter().chain(arguments).collect()
 }
 
 fn mirror_arguments<const N: usize>(arguments: [&str; N]) -> Vec<&str> {
-    let usual = ["mirror", "--to", "mirror", "--platform", LINUX];
-    usual.into_iter().chain(arguments).collect()
+    let standard = ["mirror", "--to", "mirror", "--platform", LINUX];
+    standard.into_iter().chain(arguments).collect()
 }
 
 /// The header of a lock file of `terraform` or `tofu`.
@@ -263,8 +263,8 @@ pub(super) fn without_random_names(outcome: &Outcome) -> Outcome {
 
 /// `acme/net` 1.0.0 by the publisher and 2.0.0 by a stranger, whose key the registry lists, after the publisher's if
 /// `announced`.
-pub(super) fn taken_over(announced: bool) -> ProviderSpec {
-    let stranger = Signer::stranger();
+pub(super) fn with_compromised_registry(announced: bool) -> ProviderSpec {
+    let stranger = Signer::untrusted();
     let key = json!({ "key_id": stranger.key_id(), "ascii_armor": stranger.armor() });
     let all = move |document: &mut serde_json::Value, keeps_old: bool| {
         let keys = document["signing_keys"]["gpg_public_keys"].as_array_mut().unwrap();
@@ -281,7 +281,7 @@ pub(super) fn taken_over(announced: bool) -> ProviderSpec {
         }
     });
     net.version("2.0.0")
-        .signing(crate::support::Signing::Stranger)
+        .signing(crate::support::Signing::UntrustedKey)
         .edit_download(move |document| of_new(document, false))
 }
 
@@ -289,22 +289,22 @@ const WAITS: &str = "waiting for another process that is writing to";
 
 /// Verifies the mirror while a run of `mirror` stalls at `path`, after it has reported `added` packages.
 #[track_caller]
-pub(super) fn verifies_what_the_run_leaves(
-    scene: &Scene,
+pub(super) fn assert_mirror_verifies(
+    fixture: &Fixture,
     path: &str,
     added: usize,
     arguments: &[&str],
 ) {
-    scene.registry.fault(path, Fault::Stall { after: 10 });
-    let usual = ["mirror", "--to", "mirror", "--platform", LINUX];
-    let run = scene.cx.converse(usual.iter().chain(arguments));
+    fixture.registry.fault(path, Fault::Stall { after: 10 });
+    let standard = ["mirror", "--to", "mirror", "--platform", LINUX];
+    let run = fixture.cx.spawn_interactive(standard.iter().chain(arguments));
     for _ in 0..added {
-        run.line(|line| line.starts_with("mirrored "));
+        run.wait_for_line(|line| line.starts_with("mirrored "));
     }
-    scene.registry.wait_for(path, 1);
-    let verify = scene.cx.converse(["verify", "--mirror", "mirror"]);
-    verify.line(|line| line.contains(WAITS));
-    scene.registry.release();
+    fixture.registry.wait_for(path, 1);
+    let verify = fixture.cx.spawn_interactive(["verify", "--mirror", "mirror"]);
+    verify.wait_for_line(|line| line.contains(WAITS));
+    fixture.registry.resume_stalled();
     run.wait().expect_code(0);
     verify.wait().expect_code(0);
 }
@@ -322,7 +322,7 @@ pub(super) fn copy(from: &Path, to: &Path) {
 }
 
 /// The only file below `dir` whose name ends like this.
-pub(super) fn only(dir: &Path, end: &str) -> PathBuf {
+pub(super) fn only_file(dir: &Path, end: &str) -> PathBuf {
     let mut names = tree::names(dir);
     names.retain(|name| name.ends_with(end));
     assert_eq!(names.len(), 1, "{names:?}");
@@ -335,15 +335,15 @@ pub(super) fn change(path: &Path, change: impl Fn(&mut Value)) {
     fs::write(path, evidence.to_string()).unwrap();
 }
 
-pub(super) fn digests(scene: &Scene) -> Vec<String> {
-    let mut tree = tree::tree_with_digests(&scene.cx.work().join("mirror"));
+pub(super) fn digests(fixture: &Fixture) -> Vec<String> {
+    let mut tree = tree::tree_with_digests(&fixture.cx.work_dir().join("mirror"));
     tree.retain(|line| !line.starts_with(".provender.lock"));
     tree
 }
 
 /// The same without the views, which do not name packages that are not proved.
-pub(super) fn packages(scene: &Scene) -> Vec<String> {
-    let mut digests = digests(scene);
+pub(super) fn packages(fixture: &Fixture) -> Vec<String> {
+    let mut digests = digests(fixture);
     digests.retain(|line| line.contains(".zip ") || line.contains("/records/"));
     digests
 }

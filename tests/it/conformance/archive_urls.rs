@@ -7,13 +7,13 @@ use std::sync::Arc;
 
 use provender::address::Tool;
 use provender::http::{Client, ClientOptions};
-use provender::ops::{Action, ModuleOrigins, OfferedModules};
+use provender::ops::{Action, ModuleResolver, ModuleVersionCache};
 use serde_json::Value;
 
 use super::module_registries::{getter, install};
-use super::registry_client::wait_for;
-use super::support::{Report, cases, flag, same, text};
-use crate::support::archive::{Member, zip};
+use super::registry_client::block_on;
+use super::support::{Report, cases, check_eq, flag, text};
+use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::{Reply, TestServer, server::Transport};
 
 const MAIN: &str = "output \"v\" {\n value = 1\n}\n";
@@ -25,7 +25,7 @@ fn archives_are_unpacked_as_by_the_tools() {
         let id = text(&case, "id");
         let has_digest = text(&case, "url").contains("checksum=") && case["ok"] == true;
         if has_digest {
-            report.leave_out(id, "the archive of that digest is not in the cases; kinds of checksums are tested in `package`");
+            report.skip(id, "the archive of that digest is not in the cases; kinds of checksums are tested in `package`");
             continue;
         }
         report.case(id, archive(&case));
@@ -42,17 +42,17 @@ fn archive(case: &Value) -> Result<(), String> {
     let call = format!("module \"m\" {{\n  source = \"{}\"\n}}\n", filled(text(case, "url")));
     std::fs::write(root.path().join("main.tf"), call).unwrap();
     let http = Client::new(ClientOptions::default()).unwrap();
-    let origins = ModuleOrigins {
+    let origins = ModuleResolver {
         registry: None,
         getter: getter(&http, Tool::Terraform),
         policy: Arc::default(),
         is_behind_mirror: false,
-        offered: OfferedModules::default(),
+        version_cache: ModuleVersionCache::default(),
     };
-    let summary = wait_for(install(root.path(), &origins, &http, Tool::Terraform))?;
+    let summary = block_on(install(root.path(), &origins, &http, Tool::Terraform))?;
     let module = summary.modules.first().ok_or("no module")?;
     if !flag(case, "ok") {
-        return same(&module.action, &Action::Failed);
+        return check_eq(&module.action, &Action::Failed);
     }
     if let Some(error) = &module.error {
         let why = std::error::Error::source(error).map(ToString::to_string);
@@ -62,7 +62,7 @@ fn archive(case: &Value) -> Result<(), String> {
     let manifest =
         std::fs::read_to_string(root.path().join(".terraform/modules/modules.json")).unwrap();
     let dir = format!("\"Dir\":\"{}\"", text(case, "dir"));
-    same(&manifest.contains(&dir), &true).map_err(|it| format!("{it}: {manifest}"))?;
+    check_eq(&manifest.contains(&dir), &true).map_err(|it| format!("{it}: {manifest}"))?;
     tree(&root.path().join(".terraform/modules/m"), case)
 }
 
@@ -70,7 +70,7 @@ fn requests(case: &Value, server: &TestServer) -> Result<(), String> {
     let recorded = case["requests"].as_array().into_iter().flatten();
     let recorded: Vec<&str> =
         recorded.filter_map(Value::as_str).filter(|it| !it.starts_with("HEAD")).collect();
-    same(&server.request_lines(), &recorded.into_iter().map(str::to_owned).collect())
+    check_eq(&server.request_lines(), &recorded.into_iter().map(str::to_owned).collect())
 }
 
 #[cfg(unix)]
@@ -97,7 +97,7 @@ fn tree(dir: &std::path::Path, case: &Value) -> Result<(), String> {
         let mode = u32::from_str_radix(text(entry, "mode"), 8).unwrap();
         (text(entry, "path").to_owned(), kind(mode), entry["size"].as_u64())
     });
-    same(&got, &expected.collect())
+    check_eq(&got, &expected.collect())
 }
 
 #[cfg(not(unix))]
@@ -139,12 +139,12 @@ fn serve(case: &Value, server: &TestServer, filled: &dyn Fn(&str) -> String) {
 
 fn packed(format: &str, entries: &[Value]) -> Vec<u8> {
     if format == "zip" {
-        let member = |entry: &Value| Member {
+        let member = |entry: &Value| ArchiveEntry {
             name: text(entry, "name").to_owned(),
             mode: mode(entry),
             content: entry["content"].as_str().unwrap_or_default().as_bytes().to_vec(),
         };
-        let members: Vec<Member> = entries.iter().map(member).collect();
+        let members: Vec<ArchiveEntry> = entries.iter().map(member).collect();
         return zip(&members).to_vec();
     }
     let tar = tar(entries);

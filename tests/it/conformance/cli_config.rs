@@ -6,13 +6,13 @@ use std::path::Path;
 use provender::address::{Hostname, ProviderPattern, Tool};
 use provender::auth::Credentials;
 use provender::config::cli_config::{
-    CliConfigProblem, CliConfigWarning, InstallationMethod, InstallationProblem, MethodKind,
-    ProviderInstallation, ServiceValue,
+    CliConfigProblem, CliConfigWarning, InstallationMethod, InstallationMethodKind,
+    InstallationProblem, ProviderInstallation, ServiceValue,
 };
 use provender::config::{CliConfig, Environment};
 use serde_json::{Value, json};
 
-use super::support::{Report, cases, document, same, text};
+use super::support::{Report, cases, check_eq, document, text};
 
 /// A home directory with the files of a case.
 struct Home {
@@ -77,7 +77,7 @@ fn kinds(value: &Value) -> Vec<String> {
 /// What the tools ignore in silence, and this program warns of.
 const IGNORED: &str = "ignored";
 
-fn kind_of(warning: &CliConfigWarning) -> &'static str {
+fn error_kind(warning: &CliConfigWarning) -> &'static str {
     match &warning.problem {
         CliConfigProblem::Missing => "file_missing_warning",
         CliConfigProblem::Unreadable { .. } => "unreadable",
@@ -95,10 +95,12 @@ fn kind_of(warning: &CliConfigWarning) -> &'static str {
 
 pub(super) fn installation_kind_of(problem: &InstallationProblem) -> &'static str {
     match problem {
-        InstallationProblem::NoBlock(_) => "pi_attribute",
-        InstallationProblem::Labelled(_) => "pi_label",
-        InstallationProblem::MisreadJson => "pi_misread_json",
-        InstallationProblem::UnknownMethod(_) | InstallationProblem::OfTofu => "pi_unknown_method",
+        InstallationProblem::NotABlock(_) => "pi_attribute",
+        InstallationProblem::UnexpectedLabel(_) => "pi_label",
+        InstallationProblem::JsonMethodsNotLists => "pi_misread_json",
+        InstallationProblem::UnknownMethod(_) | InstallationProblem::TofuOnly => {
+            "pi_unknown_method"
+        }
         InstallationProblem::NoPath => "pi_missing_path",
         InstallationProblem::NoUrl => "pi_missing_url",
         InstallationProblem::NoTemplate => "pi_missing_template",
@@ -108,13 +110,13 @@ pub(super) fn installation_kind_of(problem: &InstallationProblem) -> &'static st
         InstallationProblem::Pattern { .. } => "pi_bad_pattern",
         InstallationProblem::OverridesNotFirst => "pi_dev_overrides_order",
         InstallationProblem::UnsetVariable { .. } => "pi_env_unset",
-        InstallationProblem::OverriddenAddress(_) => "pi_bad_address",
+        InstallationProblem::InvalidOverrideAddress(_) => "pi_bad_address",
         InstallationProblem::UnknownArgument { .. } => IGNORED,
     }
 }
 
 fn kinds_of(config: &CliConfig) -> Vec<&'static str> {
-    let kinds = config.warnings.iter().map(kind_of);
+    let kinds = config.warnings.iter().map(error_kind);
     kinds.filter(|kind| *kind != IGNORED).collect()
 }
 
@@ -124,17 +126,17 @@ fn compare(case: &Value, kinds: &[String], config: &CliConfig) -> Result<(), Str
         .iter()
         .map(|kind| if kind == "peer_crash" { "type" } else { kind.as_str() })
         .collect();
-    same(&kinds_of(config), &expected)?;
+    check_eq(&kinds_of(config), &expected)?;
     let parsed = &case["parsed"];
     let cache =
         parsed["plugin_cache_dir"].as_str().map(|path| path.replace("<value of X_EXIST>", "/"));
     let got = config.plugin_cache_dir.as_ref().map(|path| path.to_str().unwrap().to_owned());
-    same(&got, &cache)?;
-    same(&shown_hosts(config), &expected_hosts(parsed))?;
-    same(&shown_credentials(config), &expected_credentials(parsed))?;
+    check_eq(&got, &cache)?;
+    check_eq(&format_hosts(config), &expected_hosts(parsed))?;
+    check_eq(&format_credentials(config), &expected_credentials(parsed))?;
     if let Some(expected) = parsed["provider_installation"].as_array() {
-        let got = config.provider_installations.iter().map(shown_installation);
-        same(&got.collect::<Vec<_>>(), expected)?;
+        let got = config.provider_installations.iter().map(format_installation);
+        check_eq(&got.collect::<Vec<_>>(), expected)?;
     }
     let helpers = parsed["credentials_helpers"].as_object();
     let helpers = helpers
@@ -142,11 +144,11 @@ fn compare(case: &Value, kinds: &[String], config: &CliConfig) -> Result<(), Str
         .flatten()
         .map(|(name, helper)| (name.clone(), kinds_or_empty(&helper["args"])));
     let got = config.helpers.values().map(|helper| (helper.name.clone(), helper.args.clone()));
-    same(&got.collect::<BTreeMap<_, _>>(), &helpers.collect())
+    check_eq(&got.collect::<BTreeMap<_, _>>(), &helpers.collect())
 }
 
 /// A block as the cases show it. The URL library writes host names in lower case, and the cases as given.
-fn shown_installation(block: &ProviderInstallation) -> Value {
+fn format_installation(block: &ProviderInstallation) -> Value {
     let patterns = |patterns: &[ProviderPattern]| {
         let short = |pattern: &ProviderPattern| {
             let text = pattern.to_string();
@@ -157,13 +159,17 @@ fn shown_installation(block: &ProviderInstallation) -> Value {
     };
     let shown_method = |method: &InstallationMethod| {
         let mut shown = match &method.kind {
-            MethodKind::Direct => json!({ "direct": true }),
-            MethodKind::FilesystemMirror { path } => json!({ "filesystem_mirror": path }),
-            MethodKind::NetworkMirror { url, .. } => {
+            InstallationMethodKind::Direct => json!({ "direct": true }),
+            InstallationMethodKind::FilesystemMirror { path } => {
+                json!({ "filesystem_mirror": path })
+            }
+            InstallationMethodKind::NetworkMirror { url, .. } => {
                 let url = url.as_str().replace("//mirror.", "//Mirror.");
                 json!({ "network_mirror": url })
             }
-            MethodKind::OciMirror { template } => json!({ "oci_mirror": template.to_string() }),
+            InstallationMethodKind::OciMirror { template } => {
+                json!({ "oci_mirror": template.to_string() })
+            }
         };
         if !method.include.is_empty() {
             shown["include"] = patterns(&method.include);
@@ -187,9 +193,9 @@ fn kinds_or_empty(value: &Value) -> Vec<String> {
 
 type Services = BTreeMap<String, BTreeMap<String, String>>;
 
-fn shown_hosts(config: &CliConfig) -> Services {
+fn format_hosts(config: &CliConfig) -> Services {
     let shown = |service: &ServiceValue| match service {
-        ServiceValue::Text(text) => text.clone(),
+        ServiceValue::Url(text) => text.clone(),
         ServiceValue::Other(_) => "not a string".to_owned(),
     };
     let services = |services: &BTreeMap<String, ServiceValue>| {
@@ -208,7 +214,7 @@ fn expected_hosts(parsed: &Value) -> Services {
     hosts.map(|(host, entry)| (host.clone(), services(entry))).collect()
 }
 
-fn shown_credentials(config: &CliConfig) -> BTreeMap<String, Option<String>> {
+fn format_credentials(config: &CliConfig) -> BTreeMap<String, Option<String>> {
     let token = |token: &provender::secret::Secret| token.expose().to_owned();
     let credentials = config.credentials.iter();
     credentials.map(|(host, entry)| (host.to_string(), entry.token.as_ref().map(token))).collect()
@@ -227,7 +233,7 @@ fn several_files_are_merged_as_the_tools_do() {
     for case in document("cli-config.json")["multi"].as_array().unwrap() {
         let name = text(case, "name");
         if case["expect"].is_string() {
-            report.leave_out(name, "the tools' outcome is random; here the last spelling wins");
+            report.skip(name, "the tools' outcome is random; here the last spelling wins");
             continue;
         }
         let mut home = Home::new();
@@ -255,36 +261,36 @@ fn compare_merged(expect: &Value, home: &Home) -> Result<(), String> {
     let config = home.load();
     let host: Hostname = "example.com".parse().unwrap();
     if let Some(expected) = expect["plugin_cache_dir"].as_str() {
-        same(&config.plugin_cache_dir.as_deref(), &Some(Path::new(expected)))?;
+        check_eq(&config.plugin_cache_dir.as_deref(), &Some(Path::new(expected)))?;
     } else {
-        same(
+        check_eq(
             &kinds_of(&config),
             &kinds(&expect["error_kinds"]).iter().map(String::as_str).collect(),
         )?;
     }
     let services = config.hosts.get(&host).map(|host| &host.services);
     if let Some(expected) = expect["service"].as_str() {
-        let expected = ServiceValue::Text(format!("SRV/{expected}/"));
-        same(&services.and_then(|services| services.get("providers.v1")), &Some(&expected))?;
+        let expected = ServiceValue::Url(format!("SRV/{expected}/"));
+        check_eq(&services.and_then(|services| services.get("providers.v1")), &Some(&expected))?;
     }
     if expect["services"].is_array() {
         let got: Vec<String> = services.into_iter().flatten().map(|(id, _)| id.clone()).collect();
-        same(&got, &kinds(&expect["services"]))?;
+        check_eq(&got, &kinds(&expect["services"]))?;
     }
     if let Some(expected) = expect.get("token") {
-        let found = Credentials::new(&home.environment(), &config).configured(&host);
+        let found = Credentials::new(&home.environment(), &config).configured_token(&host);
         let got = found.map(|found| found.token.expose().to_owned());
-        same(&got.as_deref(), &expected.as_str())?;
+        check_eq(&got.as_deref(), &expected.as_str())?;
     }
     for (name, helper) in expect["credentials_helpers"].as_object().into_iter().flatten() {
         let got = config.helpers.get(name).map(|helper| helper.args.clone());
-        same(&got, &Some(kinds(&helper["args"])))?;
+        check_eq(&got, &Some(kinds(&helper["args"])))?;
     }
     Ok(())
 }
 
 #[test]
-fn unusual_files_are_told_as_the_tools_do() {
+fn unusual_files_are_reported_as_the_tools_do() {
     let mut report = Report::new("cli-config.json, file_states and environment");
     for case in document("cli-config.json")["file_states"].as_array().unwrap() {
         let situation = text(case, "situation");
@@ -301,7 +307,7 @@ fn unusual_files_are_told_as_the_tools_do() {
             #[cfg(unix)]
             "rc is a dangling link" => std::os::unix::fs::symlink("/nonexistent/x", path).unwrap(),
             other => {
-                report.leave_out(other, "not on this system");
+                report.skip(other, "not on this system");
                 continue;
             }
         }
@@ -311,7 +317,7 @@ fn unusual_files_are_told_as_the_tools_do() {
         }
         report.case(
             situation,
-            same(&got, &kinds(&case["result"]).iter().map(String::as_str).collect()),
+            check_eq(&got, &kinds(&case["result"]).iter().map(String::as_str).collect()),
         );
     }
     for case in document("cli-config.json")["environment"].as_array().unwrap() {
@@ -329,7 +335,7 @@ fn unusual_files_are_told_as_the_tools_do() {
             parsed["plugin_cache_dir"].as_str().map(str::to_owned),
             parsed["plugin_cache_may_break_dependency_lock_file"] == true,
         );
-        report.case(&case["env"].to_string(), same(&got, &expected));
+        report.case(&case["env"].to_string(), check_eq(&got, &expected));
     }
     report.finish();
 }
@@ -342,17 +348,17 @@ fn the_credentials_file_is_read_as_the_tools_do() {
         home.write(".terraform.d/credentials.tfrc.json", text(case, "text").as_bytes());
         let config = home.load();
         let host: Hostname = text(case, "host").parse().unwrap();
-        let found = Credentials::new(&home.environment(), &config).configured(&host);
+        let found = Credentials::new(&home.environment(), &config).configured_token(&host);
         let token = found.as_ref().map(|found| found.token.expose());
         let dropped =
-            config.warnings.iter().any(|warning| matches!(kind_of(warning), "syntax" | "type"));
+            config.warnings.iter().any(|warning| matches!(error_kind(warning), "syntax" | "type"));
         // An empty token is none: no empty header is sent for it.
         let expected = case["token"].as_str().filter(|token| !token.is_empty());
-        let outcome = same(&token, &expected)
-            .and_then(|()| same(&dropped, &(text(case, "result") != "ok")))
+        let outcome = check_eq(&token, &expected)
+            .and_then(|()| check_eq(&dropped, &(text(case, "result") != "ok")))
             .and_then(|()| {
-                let warned = config.warnings.iter().any(|w| kind_of(w) == "invalid_hostname");
-                same(&warned, &case["warning"].is_string())
+                let warned = config.warnings.iter().any(|w| error_kind(w) == "invalid_hostname");
+                check_eq(&warned, &case["warning"].is_string())
             });
         report.case(text(case, "name"), outcome);
     }

@@ -7,13 +7,13 @@ use std::path::Path;
 
 use provender::address::Tool;
 use provender::config::scan::{CallSource, ScanError};
-use provender::config::state::{STATE_FILE, providers_in_state};
-use provender::config::{Environment, ModuleProblem, ModuleWalk, RootModule, ToolChoice};
-use provender::disk::Boundary;
+use provender::config::state::{STATE_FILE, read_state_providers};
+use provender::config::{Environment, ModuleCallErrorKind, ModuleWalk, RootModule, ToolChoice};
+use provender::disk::ReadRoot;
 use provender::version::VersionConstraints;
 use serde_json::Value;
 
-use super::support::{Report, cases, same, text};
+use super::support::{Report, cases, check_eq, text};
 
 /// What a source that needs evaluation leads to in the tools.
 const NOT_CONSTANT: [&str; 4] = [
@@ -39,8 +39,8 @@ fn configurations_are_scanned_as_the_tools_do() {
     let mut report = Report::new("config-scan.json");
     for case in cases("config-scan.json") {
         let id = text(&case, "id");
-        if let Some(reason) = left_out(&case) {
-            report.leave_out(id, reason);
+        if let Some(reason) = skip_reason(&case) {
+            report.skip(id, reason);
             continue;
         }
         let directory = tempfile::tempdir().unwrap();
@@ -54,7 +54,7 @@ fn configurations_are_scanned_as_the_tools_do() {
 /// Sources and versions that Terraform computes from 1.15 on; the cases are of 1.11.
 const COMPUTED: [&str; 3] = ["json-interpolated-source", "function-in-source", "version-null"];
 
-fn left_out(case: &Value) -> Option<&'static str> {
+fn skip_reason(case: &Value) -> Option<&'static str> {
     if COMPUTED.contains(&text(case, "id")) {
         return Some("Terraform computes this from 1.15 on");
     }
@@ -86,7 +86,7 @@ fn write_files(directory: &Path, case: &Value) {
 }
 
 fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
-    let module = RootModule::new(root, &Environment::default(), ToolChoice::named(tool));
+    let module = RootModule::new(root, &Environment::default(), ToolChoice::explicit(tool));
     let mut walk = ModuleWalk::start(&module, &module.inputs())?;
     let mut tree = Tree::default();
     walk.run(|_| {
@@ -97,7 +97,7 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
         tree.requirements.insert(addr.to_string(), constraints);
     }
     for (key, module) in &walk.modules {
-        tree.built_in.extend(module.scan.declared.built_in.clone());
+        tree.built_in.extend(module.scan.declarations.built_in.clone());
         for call in &module.scan.module_calls {
             if let CallSource::Literal(source) = &call.source {
                 let prefix = if key.is_empty() { String::new() } else { format!("{key}.") };
@@ -107,24 +107,25 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
     }
     for failure in walk.failures {
         match failure.problem {
-            ModuleProblem::Value { .. } => {
+            ModuleCallErrorKind::Evaluation { .. } => {
                 tree.dynamic.insert(failure.key);
             }
-            ModuleProblem::Source(_) => {
+            ModuleCallErrorKind::Source(_) => {
                 tree.errors.insert("source_unrecognised");
             }
-            ModuleProblem::Cycle(_) => {
+            ModuleCallErrorKind::Cycle(_) => {
                 tree.errors.insert("endless_recursion");
             }
-            ModuleProblem::NoDirectory { .. } | ModuleProblem::OutsidePackage { .. } => {
+            ModuleCallErrorKind::NoDirectory { .. }
+            | ModuleCallErrorKind::OutsidePackage { .. } => {
                 tree.errors.insert("module_dir_missing");
             }
-            ModuleProblem::Scan(error) => return Err(error),
-            ModuleProblem::Other(_) => panic!("{}", failure.problem),
+            ModuleCallErrorKind::Scan(error) => return Err(error),
+            ModuleCallErrorKind::Other(_) => panic!("{}", failure.problem),
         }
     }
     for addr in
-        providers_in_state(&root.join(STATE_FILE), &Boundary::of(root), tool).unwrap().providers
+        read_state_providers(&root.join(STATE_FILE), &ReadRoot::new(root), tool).unwrap().providers
     {
         tree.requirements.entry(addr.to_string()).or_default();
     }
@@ -154,7 +155,7 @@ fn compare(case: &Value, got: &Result<Tree, ScanError>) -> Result<(), String> {
         }
         Ok(tree) if case["ok"] == false => {
             let got: Vec<String> = tree.errors.iter().map(ToString::to_string).collect();
-            same(&got, &errors)
+            check_eq(&got, &errors)
         }
         Ok(tree) if !tree.errors.is_empty() || !tree.dynamic.is_empty() => {
             Err(format!("refused: {tree:?}"))
@@ -171,13 +172,13 @@ fn compare_tree(case: &Value, tree: &Tree) -> Result<(), String> {
             ((*addr).clone(), constraints.as_str().unwrap().to_owned())
         };
         let got = tree.requirements.iter().map(|(addr, all)| (addr.clone(), all.to_string()));
-        same(&got.collect::<BTreeMap<_, _>>(), &installable.iter().map(shown).collect())?;
-        same(&tree.built_in, &built_in.into_iter().map(|(addr, _)| addr.clone()).collect())?;
+        check_eq(&got.collect::<BTreeMap<_, _>>(), &installable.iter().map(shown).collect())?;
+        check_eq(&tree.built_in, &built_in.into_iter().map(|(addr, _)| addr.clone()).collect())?;
     }
     if let Some(expected) = case["module_calls"].as_object() {
         let shown =
             |(key, source): (&String, &Value)| (key.clone(), source.as_str().unwrap().to_owned());
-        same(&tree.calls, &expected.iter().map(shown).collect())?;
+        check_eq(&tree.calls, &expected.iter().map(shown).collect())?;
     }
     Ok(())
 }
@@ -187,7 +188,7 @@ fn error_names(error: &ScanError) -> Vec<&'static str> {
     match error {
         ScanError::Directory { .. } => vec!["module_dir_missing"],
         ScanError::Invalid { problems, .. } => {
-            problems.iter().flat_map(|problem| problem_names(&problem.text)).copied().collect()
+            problems.iter().flat_map(|problem| problem_names(&problem.message)).copied().collect()
         }
     }
 }

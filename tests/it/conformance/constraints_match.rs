@@ -3,7 +3,7 @@
 use provender::version::{Prereleases, Version, VersionConstraints};
 use serde_json::Value;
 
-use super::support::{Report, cases, same, text, texts};
+use super::support::{Report, cases, check_eq, text, texts};
 
 #[test]
 fn constraints_select_what_the_tools_select() {
@@ -24,7 +24,7 @@ fn select(case: &Value) -> Result<(), String> {
         .into_iter()
         .map(ToString::to_string)
         .collect();
-    same(&allowed, &texts(case, "allowed"))?;
+    check_eq(&allowed, &texts(case, "allowed"))?;
     let selected = constraints.select(&available).map(ToString::to_string);
-    same(&selected.as_deref(), &case["selected"].as_str())
+    check_eq(&selected.as_deref(), &case["selected"].as_str())
 }

@@ -3,7 +3,7 @@
 use provender::version::{Constraint, ConstraintOp, VersionConstraints};
 use serde_json::{Value, json};
 
-use super::support::{Report, cases, flag, same, text};
+use super::support::{Report, cases, check_eq, flag, text};
 
 #[test]
 fn constraints_are_read_as_the_tools_read_them() {
@@ -18,8 +18,8 @@ fn parse(case: &Value) -> Result<(), String> {
     match text(case, "input").parse::<VersionConstraints>() {
         Ok(constraints) if flag(case, "ok") => {
             let terms: Vec<Value> = constraints.terms().iter().map(as_json).collect();
-            same(&Value::Array(terms), &case["terms"])?;
-            same(&constraints.to_string().as_str(), &text(case, "canonical"))
+            check_eq(&Value::Array(terms), &case["terms"])?;
+            check_eq(&constraints.to_string().as_str(), &text(case, "canonical"))
         }
         Ok(constraints) => Err(format!("got `{constraints}`, expected a refusal")),
         Err(error) if flag(case, "ok") => Err(format!("refused: {error}")),

@@ -4,7 +4,7 @@ use provender::document::{CredentialsFile, CredentialsFileError};
 use provender::secret::Secret;
 use serde_json::Value;
 
-use super::support::{Report, document, same, text};
+use super::support::{Report, check_eq, document, text};
 
 #[test]
 fn edits_give_the_bytes_that_terraform_writes() {
@@ -28,11 +28,11 @@ fn operation(case: &Value) -> Result<(), String> {
         return Err(format!("no error, expected {kind}"));
     }
     if text(operation, "op") == "store" {
-        file.store(&host, &Secret::new(text(operation, "token")));
-    } else if !file.forget(&host) {
-        return same(&Some(true), &case["nothing_stored"].as_bool());
+        file.insert(&host, &Secret::new(text(operation, "token")));
+    } else if !file.remove(&host) {
+        return check_eq(&Some(true), &case["nothing_stored"].as_bool());
     }
-    same(&Some(file.render().as_str()), &case["after"].as_str())
+    check_eq(&Some(file.render().as_str()), &case["after"].as_str())
 }
 
 /// The tools take a file that they cannot parse for one that holds nothing when they forget.
@@ -46,7 +46,7 @@ fn refused(case: &Value, error: &CredentialsFileError) -> Result<(), String> {
         CredentialsFileError::Syntax(_) => {
             expected == Some("unparsable") || case["nothing_stored"] == true
         }
-        CredentialsFileError::TooMuch | CredentialsFileError::SeveralCredentials => false,
+        CredentialsFileError::TooDeep | CredentialsFileError::SeveralCredentials => false,
     };
     if fits { Ok(()) } else { Err(format!("got {error}, expected {expected:?}")) }
 }

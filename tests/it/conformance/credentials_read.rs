@@ -11,8 +11,8 @@ use provender::config::{CliConfig, Environment};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::registry_client::wait_for;
-use super::support::{Report, document, same, text};
+use super::registry_client::block_on;
+use super::support::{Report, check_eq, document, text};
 
 fn list(document: &Value, key: &str) -> Vec<Value> {
     document[key].as_array().expect("a list of cases").clone()
@@ -32,7 +32,7 @@ fn credentials_are_found_and_read_as_the_tools_do() {
     for case in list(&document, "locations") {
         let name = case.to_string();
         if text(&case, "os") == "windows" {
-            report.leave_out(&name, "another system");
+            report.skip(&name, "another system");
         } else {
             report.case(&name, location(&case));
         }
@@ -44,7 +44,7 @@ fn credentials_are_found_and_read_as_the_tools_do() {
         report.case(text(&case, "name"), precedence(&case));
     }
     for case in list(&document, "helper") {
-        report.leave_out(
+        report.skip(
             &case["name"].to_string(),
             "is run beside the code, in `auth::helper` and its search",
         );
@@ -65,7 +65,7 @@ fn location(case: &Value) -> Result<(), String> {
         .collect();
     let tool: Tool = text(case, "program").parse().map_err(|error| format!("{error}"))?;
     let found = credentials_file(tool, &environment, None);
-    same(&found, &Some(below(&case["path"])))
+    check_eq(&found, &Some(below(&case["path"])))
 }
 
 fn write(path: &Path, text: &str) {
@@ -81,17 +81,17 @@ fn read(case: &Value) -> Result<(), String> {
     let environment = variables(&Value::Null, home.path());
     let config = CliConfig::load(Tool::Terraform, &environment, None, home.path());
     let host: Hostname = text(case, "host").parse().unwrap();
-    let found = Credentials::new(&environment, &config).configured(&host);
+    let found = Credentials::new(&environment, &config).configured_token(&host);
     let token = found.as_ref().map(|found| found.token.expose());
     let is_refused = matches!(text(case, "result"), "file_rejected" | "peer_crash");
     let expected = case["token"].as_str().filter(|token| !token.is_empty() && !is_refused);
-    same(&token, &expected)?;
+    check_eq(&token, &expected)?;
     // Of unknown names we warn where the tools are silent.
     let is_unknown =
         |problem: &CliConfigProblem| matches!(problem, CliConfigProblem::UnknownSetting { .. });
     let warnings = config.warnings.iter();
     let is_warned = warnings.map(|it| &it.problem).any(|problem| !is_unknown(problem));
-    same(&is_warned, &(is_refused || case.get("warning").is_some()))
+    check_eq(&is_warned, &(is_refused || case.get("warning").is_some()))
 }
 
 fn precedence(case: &Value) -> Result<(), String> {
@@ -129,12 +129,12 @@ fn precedence(case: &Value) -> Result<(), String> {
         let helper = CredentialsHelper::find(setting, &dirs).map_err(|error| error.to_string())?;
         credentials = credentials.with_helper(helper);
     }
-    let found = wait_for(credentials.for_host(&"example.com".parse().unwrap()));
+    let found = block_on(credentials.for_host(&"example.com".parse().unwrap()));
     let header = found.map(|found| format!("Bearer {}", found.token.expose()));
     // The tools send a header without a token for an empty variable.
     let expected = case["authorization"].as_str().filter(|header| *header != "Bearer");
-    same(&header.as_deref(), &expected)?;
-    same(&Some(calls.exists()), &case["helper_called"].as_bool())
+    check_eq(&header.as_deref(), &expected)?;
+    check_eq(&Some(calls.exists()), &case["helper_called"].as_bool())
 }
 
 fn install(program: &Path) {

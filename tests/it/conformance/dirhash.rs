@@ -5,11 +5,11 @@ use std::path::Path;
 
 use provender::disk::RootedPath;
 use provender::hash::{HashScheme, PackageHash, Sha256Digest};
-use provender::package::{ArchiveError, h1_of_directory, h1_of_zip, inspect, unpack};
+use provender::package::{ArchiveError, hash_directory, hash_zip, inspect, unpack};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use super::support::{Report, cases, same, text};
+use super::support::{Report, cases, check_eq, text};
 use crate::support::vectors;
 
 #[test]
@@ -29,26 +29,26 @@ fn package_hashes_are_as_the_tools_compute_them() {
 fn zip(case: &Value) -> Result<(), String> {
     let path = vectors::path(text(case, "file"));
     let digest = Sha256Digest(Sha256::digest(fs::read(&path).unwrap()).into());
-    same(&PackageHash::zh(digest).as_str(), &text(case, "zh"))?;
+    check_eq(&PackageHash::zh(digest).as_str(), &text(case, "zh"))?;
     // The tools hash an archive with `..` in a name, but never install it.
     let h1 = if text(case, "name") == "dotdot-name" { &Value::Null } else { &case["h1_of_zip"] };
-    hash_is(h1_of_zip(&path), h1)?;
+    hash_is(hash_zip(&path), h1)?;
 
     let directory = tempfile::tempdir().unwrap();
     let unpacked = unpack(&path, &RootedPath::new(directory.path()), "demo");
     let inspected = inspect(&path, "demo");
-    same(
+    check_eq(
         &inspected.as_ref().map_err(ToString::to_string),
         &unpacked.as_ref().map_err(ToString::to_string),
     )?;
     if unpacked.is_err() {
-        same(&fs::read_dir(directory.path()).unwrap().count(), &0)
+        check_eq(&fs::read_dir(directory.path()).unwrap().count(), &0)
             .map_err(|_| "left files behind".to_owned())?;
     }
     match unpacked {
         Ok(contents) => {
-            same(&contents.h1_zip.as_str(), &text(case, "h1_of_zip"))?;
-            same(&h1_of_directory(directory.path()).unwrap(), &contents.h1_directory)?;
+            check_eq(&contents.h1_zip.as_str(), &text(case, "h1_of_zip"))?;
+            check_eq(&hash_directory(directory.path()).unwrap(), &contents.h1_directory)?;
             hash_is(Ok::<_, ArchiveError>(contents.h1_directory), &case["h1_after_unpack"])
         }
         Err(error) => hash_is(Err(error), &case["h1_after_unpack"]),
@@ -61,7 +61,7 @@ fn hash_is<E: std::fmt::Display>(
     expected: &Value,
 ) -> Result<(), String> {
     match (got, expected.as_str()) {
-        (Ok(got), Some(expected)) => same(&got.as_str(), &expected),
+        (Ok(got), Some(expected)) => check_eq(&got.as_str(), &expected),
         (Err(_), None) => Ok(()),
         (Ok(got), None) => Err(format!("got {got}, expected a refusal")),
         (Err(error), Some(_)) => Err(format!("refused: {error}")),
@@ -88,7 +88,7 @@ fn tree(case: &Value) -> Result<(), String> {
             other => panic!("unknown item {other}"),
         }
     }
-    hash_is(h1_of_directory(&package), &case["h1"])
+    hash_is(hash_directory(&package), &case["h1"])
 }
 
 #[cfg(not(unix))]
@@ -113,12 +113,12 @@ fn files(case: &Value) -> Result<(), String> {
     for (name, content) in case["files"].as_object().unwrap() {
         write(&directory.path().join(name), content.as_str().unwrap());
     }
-    hash_is(h1_of_directory(directory.path()), &case["h1"])
+    hash_is(hash_directory(directory.path()), &case["h1"])
 }
 
 fn parse(case: &Value) -> Result<(), String> {
     let parsed = text(case, "input").parse::<PackageHash>();
-    same(&parsed.is_err(), &case["error"].as_bool().unwrap())?;
+    check_eq(&parsed.is_err(), &case["error"].as_bool().unwrap())?;
     let Ok(hash) = parsed else { return Ok(()) };
     let scheme = case["scheme_value"][0].as_str().unwrap();
     let expected = match scheme {
@@ -126,6 +126,9 @@ fn parse(case: &Value) -> Result<(), String> {
         "zh:" => HashScheme::Zh,
         _ => HashScheme::Other,
     };
-    same(&hash.scheme(), &expected)?;
-    same(&hash.as_str(), &format!("{scheme}{}", case["scheme_value"][1].as_str().unwrap()).as_str())
+    check_eq(&hash.scheme(), &expected)?;
+    check_eq(
+        &hash.as_str(),
+        &format!("{scheme}{}", case["scheme_value"][1].as_str().unwrap()).as_str(),
+    )
 }

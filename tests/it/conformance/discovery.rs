@@ -6,8 +6,8 @@ use provender::failure::Diagnostic;
 use provender::registry::{ServiceId, Services};
 use serde_json::Value;
 
-use super::registry_client::{Clients, hostname, wait_for};
-use super::support::{Report, cases, same, text};
+use super::registry_client::{Clients, block_on, hostname};
+use super::support::{Report, cases, check_eq, text};
 use crate::support::registry::paths;
 use crate::support::{Reply, TestServer, vectors};
 
@@ -23,9 +23,9 @@ fn services_and_their_urls_are_found_as_by_the_tools() {
         } else if name == "discover: redirect to another host" {
             report.case(name, redirect());
         } else if name == "discover: credentials" {
-            report.leave_out(name, "is run in `registry_requests`");
+            report.skip(name, "is run in `registry_requests`");
         } else {
-            report.leave_out(name, "is run in `registries`");
+            report.skip(name, "is run in `registries`");
         }
     }
     report.finish();
@@ -38,8 +38,8 @@ fn service_url(case: &Value) -> Result<(), String> {
     let host = "example.com".parse().expect("a host name");
     let outcome = Services::new(host, base, values).url(service_id(id));
     match case["expect"]["url"].as_str() {
-        Some(url) => same(&outcome.map_err(|e| e.to_string())?.as_str(), &url),
-        None => same(&fails_with(outcome, "has the invalid URL"), &true),
+        Some(url) => check_eq(&outcome.map_err(|e| e.to_string())?.as_str(), &url),
+        None => check_eq(&fails_with(outcome, "has the invalid URL"), &true),
     }
 }
 
@@ -54,25 +54,25 @@ fn service_id(text: &str) -> ServiceId {
 
 fn discover(case: &Value) -> Result<(), String> {
     let server = vectors::serve_response(paths::DISCOVERY, &case["response"]);
-    let found = wait_for(Clients::of(&server).discovery().services(&hostname(&server)));
+    let found = block_on(Clients::new(&server).discovery().services(&hostname(&server)));
     let expect = &case["expect"];
     if expect == "error" {
-        return same(&fails_with(found, "is malformed"), &true);
+        return check_eq(&fails_with(found, "is malformed"), &true);
     }
     let services = found.map_err(|error| error.to_string())?;
     if expect == "no services, no error" {
         let absent = services.url(ServiceId::PROVIDERS_V1);
-        return same(&fails_with(absent, "does not offer"), &true);
+        return check_eq(&fails_with(absent, "does not offer"), &true);
     }
     for (id, url) in expect["services"].as_object().expect("expected services") {
         let got = services.url(service_id(id));
         if url.as_str().is_some_and(|url| url.starts_with("http:")) {
             // The tools go from https to http here.
-            same(&fails_with(got, "has the invalid URL"), &true)?;
+            check_eq(&fails_with(got, "has the invalid URL"), &true)?;
             continue;
         }
         let got = got.map_err(|error| error.to_string())?;
-        same(&Some(got.as_str()), &url.as_str())?;
+        check_eq(&Some(got.as_str()), &url.as_str())?;
     }
     Ok(())
 }
@@ -84,9 +84,9 @@ fn redirect() -> Result<(), String> {
     first.route(paths::DISCOVERY, Reply::redirect(&target));
     let document = serde_json::json!({ "providers.v1": "./p/" });
     second.route("/moved/services.json", Reply::json(&document));
-    let found = wait_for(Clients::of(&first).discovery().services(&hostname(&first)));
+    let found = block_on(Clients::new(&first).discovery().services(&hostname(&first)));
     let services = found.map_err(|error| error.to_string())?;
     let url = services.url(ServiceId::PROVIDERS_V1);
     let expected = format!("{}/moved/p/", second.numeric_url());
-    same(&url.map_err(|e| e.to_string())?.as_str(), &expected.as_str())
+    check_eq(&url.map_err(|e| e.to_string())?.as_str(), &expected.as_str())
 }

@@ -3,7 +3,7 @@
 use provender::address::Hostname;
 use serde_json::Value;
 
-use super::support::{Report, cases, flag, same, text};
+use super::support::{Report, cases, check_eq, flag, text};
 
 #[test]
 fn host_names_are_as_the_tools_have_them() {
@@ -18,17 +18,17 @@ fn host_names_are_as_the_tools_have_them() {
 }
 
 fn show_normalized(input: &str, case: &Value) -> Result<(), String> {
-    same(&Hostname::lenient_display(input).as_str(), &text(case, "display"))
+    check_eq(&Hostname::lenient_display(input).as_str(), &text(case, "display"))
 }
 
 fn parse(case: &Value) -> Result<(), String> {
     let input = text(case, "input");
     let lenient = Hostname::lenient_display(input);
-    same(&lenient.as_str(), &text(case, "lenient_display"))?;
+    check_eq(&lenient.as_str(), &text(case, "lenient_display"))?;
     match input.parse::<Hostname>() {
         Ok(host) if flag(case, "ok") => {
-            same(&host.for_comparison(), &text(case, "comparison"))?;
-            same(&host.for_display(), &text(case, "display"))
+            check_eq(&host.for_comparison(), &text(case, "comparison"))?;
+            check_eq(&host.for_display(), &text(case, "display"))
         }
         Ok(host) => Err(format!("got {host}, expected a refusal")),
         Err(error) if flag(case, "ok") => Err(format!("refused: {error}")),

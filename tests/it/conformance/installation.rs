@@ -11,18 +11,18 @@ use provender::document::Locks;
 use provender::failure::Diagnostic;
 use provender::http::{Client, ClientOptions, RetryPolicy};
 use provender::ops::{
-    Fetcher, InstallTreeRequest, Kinds, LockMode, ModuleOrigins, PackageSizes, SeenSigners,
-    SignaturePolicy, SilentReporter, SourcedRoot, Summary, install_tree,
+    DependencyScope, InstallRequest, LockMode, ModuleResolver, PackageSizes, ProviderFetcher,
+    RootContext, SeenSigners, SignaturePolicy, SilentReporter, Summary, install_roots,
 };
-use provender::package::{Enforcement, ExpiredKeys};
-use provender::source::Source;
+use provender::package::{ExpiredKeyPolicy, GpgEnforcement};
+use provender::source::PackageSource;
 
-use super::registry_client::wait_for;
-use super::support::same;
+use super::registry_client::block_on;
+use super::support::check_eq;
 use crate::support::TestServer;
 
 /// What is to be installed.
-pub(super) struct Wanted<'w> {
+pub(super) struct InstallSpec<'w> {
     pub(super) provider: &'w ProviderAddr,
     pub(super) constraint: Option<&'w str>,
     /// The lock file before.
@@ -46,17 +46,21 @@ pub(super) fn client(server: Option<&TestServer>) -> Client {
 }
 
 /// One further try, with a wait that nobody notices.
-pub(super) fn impatient() -> RetryPolicy {
+pub(super) fn fast_retry() -> RetryPolicy {
     RetryPolicy {
         retries: 1,
-        base: Duration::from_millis(1),
-        cap: Duration::from_millis(1),
-        patience: Duration::from_millis(10),
+        base_delay: Duration::from_millis(1),
+        max_delay: Duration::from_millis(1),
+        max_retry_after: Duration::from_millis(10),
     }
 }
 
 /// Installs for `linux_amd64`.
-pub(super) fn install(source: &dyn Source, http: &Client, wanted: &Wanted<'_>) -> Installed {
+pub(super) fn install(
+    source: &dyn PackageSource,
+    http: &Client,
+    wanted: &InstallSpec<'_>,
+) -> Installed {
     let root = tempfile::tempdir().expect("a temporary directory can be made");
     let version = wanted.constraint.map(|constraint| format!("\n      version = \"{constraint}\""));
     let module = format!(
@@ -71,47 +75,56 @@ pub(super) fn install(source: &dyn Source, http: &Client, wanted: &Wanted<'_>) -
     if let Some(lock) = wanted.prior_lock {
         write(".terraform.lock.hcl", lock);
     }
-    let fetcher = Fetcher {
+    let fetcher = ProviderFetcher {
         http,
-        retry: impatient(),
-        signatures: SignaturePolicy::AsTheSourceRequires,
-        expired_keys: ExpiredKeys::Accept,
+        retry: fast_retry(),
+        signatures: SignaturePolicy::SourceDefault,
+        expired_keys: ExpiredKeyPolicy::Accept,
         cache: None,
         reporter: &SilentReporter,
         sizes: PackageSizes::default(),
-        enforcement: Enforcement::Usual,
+        enforcement: GpgEnforcement::Lenient,
         signers: SeenSigners::default(),
     };
-    let module =
-        RootModule::new(root.path(), &Environment::default(), ToolChoice::named(Tool::Terraform));
-    let origins = ModuleOrigins::offline(Tool::Terraform);
+    let module = RootModule::new(
+        root.path(),
+        &Environment::default(),
+        ToolChoice::explicit(Tool::Terraform),
+    );
+    let origins = ModuleResolver::offline(Tool::Terraform);
     let installing =
-        install_root(module, source, &origins, &fetcher, "linux_amd64", Kinds::Providers);
-    let result = wait_for(installing);
+        install_root(module, source, &origins, &fetcher, "linux_amd64", DependencyScope::Providers);
+    let result = block_on(installing);
     Installed { root, provider: wanted.provider.clone(), result }
 }
 
 /// Installs what one root module requires.
 pub(super) async fn install_root(
     module: RootModule,
-    source: &dyn Source,
-    modules: &ModuleOrigins,
-    fetcher: &Fetcher<'_>,
+    source: &dyn PackageSource,
+    modules: &ModuleResolver,
+    fetcher: &ProviderFetcher<'_>,
     platform: &str,
-    kinds: Kinds,
+    kinds: DependencyScope,
 ) -> Result<Summary, Diagnostic> {
     let overridden = BTreeMap::new();
     let plugin_cache = None;
-    let root =
-        SourcedRoot { name: None, module, source, modules, overridden: &overridden, plugin_cache };
-    let request = InstallTreeRequest {
+    let root = RootContext {
+        name: None,
+        module,
+        source,
+        module_resolver: modules,
+        dev_overrides: &overridden,
+        plugin_cache,
+    };
+    let request = InstallRequest {
         roots: vec![root],
         platform: platform.parse().expect("a platform"),
         lock_mode: LockMode::Keep,
         jobs: 1,
-        kinds,
+        scope: kinds,
     };
-    install_tree(fetcher, &request).await.remove(0)
+    install_roots(fetcher, &request).await.remove(0)
 }
 
 impl Installed {
@@ -121,8 +134,8 @@ impl Installed {
     }
 
     /// Fails unless it went as expected; with the error, if it did not go well.
-    pub(super) fn went(&self, well: bool) -> Result<(), String> {
-        same(&self.is_ok(), &well).map_err(|difference| {
+    pub(super) fn check_outcome(&self, well: bool) -> Result<(), String> {
+        check_eq(&self.is_ok(), &well).map_err(|difference| {
             let error = match &self.result {
                 Err(error) => format!("{error:?}"),
                 Ok(summary) => format!("{:?}", summary.errors().next().map(ToString::to_string)),
@@ -142,7 +155,7 @@ impl Installed {
     }
 
     /// Where the installed version lies.
-    pub(super) fn place(&self) -> PathBuf {
+    pub(super) fn install_dir(&self) -> PathBuf {
         let (version, _) = self.lock();
         let providers = self.root.path().join(".terraform/providers");
         providers.join(self.provider.to_string()).join(version).join("linux_amd64")
@@ -150,8 +163,8 @@ impl Installed {
 
     /// Where the installed version links to; `None` if it is no link.
     pub(super) fn link(&self) -> Option<PathBuf> {
-        let place = self.place();
-        assert!(Path::new(&place).is_dir(), "it is installed");
-        fs::read_link(place).ok()
+        let install_dir = self.install_dir();
+        assert!(Path::new(&install_dir).is_dir(), "it is installed");
+        fs::read_link(install_dir).ok()
     }
 }

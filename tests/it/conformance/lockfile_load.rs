@@ -7,7 +7,7 @@ use provender::address::{ProviderAddr, Tool};
 use provender::document::{HclFileError, Locks, ProviderLock};
 use serde_json::{Value, json};
 
-use super::support::{Report, cases, flag, same, text, texts};
+use super::support::{Report, cases, check_eq, flag, text, texts};
 
 const ABOUT_FILES: &str = "is about a path that holds no file; reading here is from text";
 const ABOUT_OTHER_BLOCKS: &str =
@@ -19,12 +19,12 @@ fn lock_files_are_read_as_the_tools_read_them() {
     for case in cases("lockfile-load.json") {
         let name = text(&case, "name");
         match input(&case) {
-            Some(_) if has_other_blocks(&case) => report.leave_out(name, ABOUT_OTHER_BLOCKS),
+            Some(_) if has_other_blocks(&case) => report.skip(name, ABOUT_OTHER_BLOCKS),
             Some(input) if case["after_migration"].is_object() => {
                 report.case(name, migrate(&input, &case));
             }
             Some(input) => report.case(name, load(&input, &case)),
-            None => report.leave_out(name, ABOUT_FILES),
+            None => report.skip(name, ABOUT_FILES),
         }
     }
     report.finish();
@@ -57,14 +57,14 @@ fn tool(case: &Value) -> Tool {
 fn migrate(input: &str, case: &Value) -> Result<(), String> {
     let mut locks = Locks::parse(input, tool(case)).map_err(|error| error.to_string())?;
     let before = locks.clone();
-    let adopted = locks.adopt_terraform_locks();
+    let adopted = locks.migrate_terraform_locks();
     let changes: Value = adopted
         .iter()
         .map(|lock| (lock.from.to_string(), Value::from(lock.to.to_string())))
         .collect();
-    same(&changes, &case["after_migration"]["changes"])?;
+    check_eq(&changes, &case["after_migration"]["changes"])?;
     locks.providers.retain(|addr, _| !before.providers.contains_key(addr));
-    same(&as_json(&locks), &case["after_migration"]["added"])
+    check_eq(&as_json(&locks), &case["after_migration"]["added"])
 }
 
 fn load(input: &str, case: &Value) -> Result<(), String> {
@@ -75,10 +75,10 @@ fn load(input: &str, case: &Value) -> Result<(), String> {
         Err(error) => return compare_problems(&error, case),
     };
     if !case["locks"].is_null() {
-        same(&as_json(&locks), &case["locks"])?;
+        check_eq(&as_json(&locks), &case["locks"])?;
     }
     match case["resaved"].as_str() {
-        Some(resaved) => same(&locks.render(tool(case)).as_str(), &resaved),
+        Some(resaved) => check_eq(&locks.render(tool(case)).as_str(), &resaved),
         None => Ok(()),
     }
 }
@@ -103,16 +103,16 @@ fn compare_problems(error: &HclFileError, case: &Value) -> Result<(), String> {
         let got: Vec<(u64, &str)> = error
             .problems
             .iter()
-            .map(|problem| (problem.position.line as u64, summary_of(&problem.refusal.text)))
+            .map(|problem| (problem.position.line as u64, summary_of(&problem.message.text)))
             .collect();
-        return same(&got, &expected);
+        return check_eq(&got, &expected);
     }
     // The tools say of a function also that it is none of the constants; of wrong syntax they say more
     // than one thing where this parser says one.
     let mut expected: BTreeSet<String> = texts(case, "errors").into_iter().collect();
     expected.remove("Function calls not allowed");
-    let got = error.problems.iter().map(|problem| summary_of(&problem.refusal.text).to_owned());
-    same(&got.collect(), &expected)
+    let got = error.problems.iter().map(|problem| summary_of(&problem.message.text).to_owned());
+    check_eq(&got.collect(), &expected)
 }
 
 /// The tools' summary line for the same problem. The first entry counts whose text is in `message`.

@@ -4,7 +4,7 @@ use provender::address::Tool;
 use provender::document::{Locks, ProviderLock};
 use serde_json::Value;
 
-use super::support::{Report, cases, same, text, texts};
+use super::support::{Report, cases, check_eq, text, texts};
 
 #[test]
 fn lock_files_are_written_byte_for_byte() {
@@ -31,7 +31,7 @@ fn save(case: &Value) -> Result<(), String> {
         locks.providers.insert(text(lock, "address").parse().unwrap(), provider.into());
     }
     let written = locks.render(tool);
-    same(&written.as_str(), &text(case, "text"))?;
+    check_eq(&written.as_str(), &text(case, "text"))?;
     let read = Locks::parse(&written, tool).map_err(|error| error.to_string())?;
-    same(&read.render(tool), &written)
+    check_eq(&read.render(tool), &written)
 }

@@ -3,8 +3,8 @@
 use provender::document::LoginService;
 use serde_json::Value;
 
-use super::registry_client::{Clients, hostname, wait_for};
-use super::support::{Report, document, same, text};
+use super::registry_client::{Clients, block_on, hostname};
+use super::support::{Report, check_eq, document, text};
 use crate::support::registry::paths;
 use crate::support::{Reply, TestServer};
 
@@ -18,15 +18,14 @@ fn login_is_found_in_documents_as_by_the_tools() {
         report.case(text(case, "name"), discover(case));
     }
     for case in document["service_selection"].as_array().unwrap() {
-        report.leave_out(
+        report.skip(
             &case["services"].to_string(),
             "is run by the binary, in `commands::login_token`",
         );
     }
     for case in document["port_selection"].as_array().unwrap() {
         let name = format!("ports {} busy {}", case["ports"], case["busy"]);
-        report
-            .leave_out(&name, "is run beside the code with ports that are free, in `auth::login`");
+        report.skip(&name, "is run beside the code with ports that are free, in `auth::login`");
     }
     report.finish();
 }
@@ -66,21 +65,21 @@ fn serve(server: &TestServer, case: &Value) {
 fn discover(case: &Value) -> Result<(), String> {
     let server = TestServer::empty();
     serve(&server, case);
-    let found = wait_for(Clients::of(&server).discovery().services(&hostname(&server)));
+    let found = block_on(Clients::new(&server).discovery().services(&hostname(&server)));
     let expected = text(case, "expect");
     if expected.starts_with("discovery_failed") {
         if expected.ends_with("4 requests") {
-            same(&server.requests().len(), &4)?;
+            check_eq(&server.requests().len(), &4)?;
         }
-        return same(&found.map(drop).map_err(drop), &Err(()));
+        return check_eq(&found.map(drop).map_err(drop), &Err(()));
     }
     let services = found.map_err(|error| error.to_string())?;
     let login = services.login().map_err(|error| error.to_string())?;
     if expected == "no_services" {
-        return same(&login, &None);
+        return check_eq(&login, &None);
     }
     let client = login.as_ref().map(|login: &LoginService| login.client.as_str());
-    same(&client, &Some("d"))?;
+    check_eq(&client, &Some("d"))?;
     if case.get("body").is_some() {
         return Ok(());
     }
@@ -89,5 +88,5 @@ fn discover(case: &Value) -> Result<(), String> {
         None => server.url("/.well-known/token"),
     };
     let token = login.and_then(|login| login.token).map(|url| url.to_string());
-    same(&token, &Some(base))
+    check_eq(&token, &Some(base))
 }

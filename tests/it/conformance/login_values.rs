@@ -1,10 +1,10 @@
 //! `login-discovery.json`, values: what a `login.v1` says, and which way of logging in follows from it.
 
-use provender::document::{BadServiceUrl, LoginService, LoginServiceError};
+use provender::document::{LoginService, LoginServiceError, ServiceUrlError};
 use serde_json::{Value, json};
 use url::Url;
 
-use super::support::{Report, document, same, text};
+use super::support::{Report, check_eq, document, text};
 
 const HOST: &str = "tfe.example.com";
 
@@ -24,14 +24,14 @@ fn kind(error: &LoginServiceError) -> String {
         LoginServiceError::GrantTypesNotList => "grant_types_not_array".to_owned(),
         LoginServiceError::MissingEndpoint { member } => format!("missing_{member}"),
         LoginServiceError::Endpoint { source, .. } => match source {
-            BadServiceUrl::NotAUrl => "url_invalid".to_owned(),
-            BadServiceUrl::Scheme => "url_scheme".to_owned(),
-            BadServiceUrl::UserInformation => "url_userinfo".to_owned(),
+            ServiceUrlError::NotAUrl => "url_invalid".to_owned(),
+            ServiceUrlError::Scheme => "url_scheme".to_owned(),
+            ServiceUrlError::UserInformation => "url_userinfo".to_owned(),
         },
         LoginServiceError::Insecure { .. } => "insecure".to_owned(),
         LoginServiceError::PortsNotPair => "ports_not_pair".to_owned(),
         LoginServiceError::PortsOutOfRange => "ports_out_of_range".to_owned(),
-        LoginServiceError::ScopesNotTexts => "scopes".to_owned(),
+        LoginServiceError::ScopesNotStrings => "scopes".to_owned(),
         LoginServiceError::NoSupportedGrantType { .. } => "no_supported_grant_type".to_owned(),
     }
 }
@@ -54,13 +54,13 @@ fn login_values_are_read_as_the_tools_do() {
     let mut report = Report::new("login-discovery.json");
     for case in document["vectors"].as_array().unwrap() {
         if text(case, "name") == "ports as whole floats" {
-            report.leave_out(text(case, "name"), "ports must be written as integers");
+            report.skip(text(case, "name"), "ports must be written as integers");
             continue;
         }
         let outcome = match parse(&case["login_v1"]) {
-            Ok(service) => same(&as_json(&service), &case["expect"]["ok"]),
+            Ok(service) => check_eq(&as_json(&service), &case["expect"]["ok"]),
             Err(error) => {
-                same(&Some(kind(&error).as_str()), &case["expect"]["error_kind"].as_str())
+                check_eq(&Some(kind(&error).as_str()), &case["expect"]["error_kind"].as_str())
             }
         };
         report.case(text(case, "name"), outcome);
@@ -68,12 +68,12 @@ fn login_values_are_read_as_the_tools_do() {
     for case in document["real_world"].as_array().unwrap() {
         let host = text(case, "host");
         if case["login_v1"] == "absent" {
-            report.leave_out(host, "no `login.v1`; see `login_services`");
+            report.skip(host, "no `login.v1`; see `login_services`");
             continue;
         }
         let expected = text(case, "expect").split([';', ' ']).next().unwrap();
         let got = parse(&case["login_v1"]).map_or_else(|error| kind(&error), |_| "ok".to_owned());
-        report.case(host, same(&got.as_str(), &expected));
+        report.case(host, check_eq(&got.as_str(), &expected));
     }
     report.finish();
 }

@@ -4,12 +4,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use provender::source::{
-    ChainLink, FilesystemMirrorSource, LayoutUse, Owner, ServingRule, SourceChain,
+    AcceptedLayouts, ChainedSource, FilesystemMirrorSource, SourceChain, SourceFilter, SourceTrust,
 };
 use serde_json::Value;
 
-use super::installation::{Wanted, client, install};
-use super::support::{Report, cases, same, text, write_plugin};
+use super::installation::{InstallSpec, client, install};
+use super::support::{Report, cases, check_eq, text, write_plugin};
 
 #[test]
 fn versions_are_the_union_and_the_first_method_serves() {
@@ -22,7 +22,7 @@ fn versions_are_the_union_and_the_first_method_serves() {
         if case["methods"].is_array() {
             report.case(name, chosen(&case));
         } else {
-            report.leave_out(name, "is run with the whole program: `commands::methods`");
+            report.skip(name, "is run with the whole program: `commands::methods`");
         }
     }
     report.finish();
@@ -49,22 +49,25 @@ fn chosen(case: &Value) -> Result<(), String> {
         (0..methods.len()).map(|number| base.join(number.to_string())).collect();
     let links = dirs.iter().zip(methods).map(|(dir, method)| {
         mirror(dir, &method["versions"]);
-        ChainLink {
+        ChainedSource {
             name: dir.display().to_string(),
-            rule: ServingRule::Every,
-            source: Box::new(FilesystemMirrorSource::new(dir, LayoutUse::Any)),
-            owner: Owner::Chosen,
+            filter: SourceFilter::All,
+            source: Box::new(FilesystemMirrorSource::new(dir, AcceptedLayouts::Any)),
+            trust: SourceTrust::Trusted,
         }
     });
     let chain = SourceChain::new(links.collect(), "x".to_owned());
     let provider = "example.com/acme/demo".parse().expect("an address");
-    let wanted =
-        Wanted { provider: &provider, constraint: case["constraint"].as_str(), prior_lock: None };
+    let wanted = InstallSpec {
+        provider: &provider,
+        constraint: case["constraint"].as_str(),
+        prior_lock: None,
+    };
     let installed = install(&chain, &client(None), &wanted);
-    installed.went(true)?;
+    installed.check_outcome(true)?;
     let expect = &case["expect"];
-    same(&installed.lock().0.as_str(), &text(expect, "version"))?;
+    check_eq(&installed.lock().0.as_str(), &text(expect, "version"))?;
     let from = usize::try_from(expect["from_method"].as_u64().expect("a number")).expect("small");
     let link = installed.link().expect("an unpacked package is linked to");
-    same(&link.starts_with(&dirs[from]), &true)
+    check_eq(&link.starts_with(&dirs[from]), &true)
 }

@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use provender::address::{Platform, ProviderAddr, ProviderSource, Tool};
 use provender::config::implied_mirror_dirs;
 use provender::document::PackageId;
-use provender::source::{FilesystemMirrorSource, LayoutUse, PackageLocation, Source};
+use provender::source::{AcceptedLayouts, FilesystemMirrorSource, PackageLocation, PackageSource};
 use provender::store::MirrorLayout;
 use serde_json::{Value, json};
 
-use super::installation::{Installed, Wanted, client, install};
-use super::registry_client::wait_for;
-use super::support::{Report, cases, flag, same, text, texts, write_plugin};
+use super::installation::{InstallSpec, Installed, client, install};
+use super::registry_client::block_on;
+use super::support::{Report, cases, check_eq, flag, text, texts, write_plugin};
 use crate::support::archive;
 
 #[test]
@@ -27,7 +27,7 @@ fn mirrors_are_searched_as_the_tools_do() {
             "path" => report.case(&name, paths(&case)),
             "platform" => report.case(&name, platform(&case)),
             "peer-fixture" if case["product"].is_string() => {
-                report.leave_out(
+                report.skip(
                     &name,
                     "underscores in namespaces are accepted by terraform's main branch alone",
                 );
@@ -51,7 +51,7 @@ fn fill(root: &Path, files: &Value) {
         } else if file[1] == "dir" {
             fs::create_dir_all(path).expect("it can be made");
         } else if path.extension().is_some_and(|it| it.eq_ignore_ascii_case("zip")) {
-            let plugin = archive::Member {
+            let plugin = archive::ArchiveEntry {
                 name: "terraform-provider-demo_v1.0.0".to_owned(),
                 mode: 0o755,
                 content: b"x".to_vec(),
@@ -71,9 +71,9 @@ fn address(case: &Value) -> ProviderAddr {
 }
 
 fn installed_from(case: &Value, root: &Path) -> Installed {
-    let source = FilesystemMirrorSource::new(root, LayoutUse::Any);
+    let source = FilesystemMirrorSource::new(root, AcceptedLayouts::Any);
     let provider = address(case);
-    let wanted = Wanted {
+    let wanted = InstallSpec {
         provider: &provider,
         constraint: case["constraint"].as_str(),
         prior_lock: case["prior_lock"].as_str(),
@@ -89,24 +89,24 @@ fn searched(case: &Value) -> Result<(), String> {
     let configured = note.strip_prefix("the configured path is FS/");
     let configured = configured.map_or_else(|| real.clone(), |below| real.join(below));
     let installed = installed_from(case, &configured);
-    judge(case, &installed, "FS", &real)
+    check(case, &installed, "FS", &real)
 }
 
-fn judge(case: &Value, installed: &Installed, word: &str, base: &Path) -> Result<(), String> {
-    installed.went(flag(case, "ok"))?;
+fn check(case: &Value, installed: &Installed, word: &str, base: &Path) -> Result<(), String> {
+    installed.check_outcome(flag(case, "ok"))?;
     if !installed.is_ok() {
         return Ok(());
     }
     let (version, hashes) = installed.lock();
-    same(&version.as_str(), &text(case, "installed"))?;
+    check_eq(&version.as_str(), &text(case, "installed"))?;
     // What the plugin of this case holds is not told.
     if case["name"] != "both same version" {
-        same(&hashes, &texts(case, "lock_hashes"))?;
+        check_eq(&hashes, &texts(case, "lock_hashes"))?;
     }
     let link = text(case, "link");
     let expected =
         link.strip_prefix(word).map(|below| PathBuf::from(format!("{}{below}", base.display())));
-    same(&installed.link(), &expected)
+    check_eq(&installed.link(), &expected)
 }
 
 fn implied(case: &Value) -> Result<(), String> {
@@ -128,7 +128,7 @@ fn implied(case: &Value) -> Result<(), String> {
         return Err(format!("found {dirs:?}"));
     };
     let word = text(case, "link").split('/').next().expect("a word").to_owned();
-    judge(case, &installed_from(case, dir), &word, &base.join(&word))
+    check(case, &installed_from(case, dir), &word, &base.join(&word))
 }
 
 fn paths(case: &Value) -> Result<(), String> {
@@ -138,14 +138,14 @@ fn paths(case: &Value) -> Result<(), String> {
         platform: text(case, "platform").parse().expect("a platform"),
     };
     let layout = MirrorLayout::new("");
-    same(&layout.unpacked(&id).unchecked().to_owned(), &PathBuf::from(text(case, "unpacked")))?;
-    same(&layout.archive(&id).unchecked().to_owned(), &PathBuf::from(text(case, "packed")))
+    check_eq(&layout.unpacked(&id).unchecked().to_owned(), &PathBuf::from(text(case, "unpacked")))?;
+    check_eq(&layout.archive(&id).unchecked().to_owned(), &PathBuf::from(text(case, "packed")))
 }
 
 fn platform(case: &Value) -> Result<(), String> {
     let parsed = text(case, "input").parse::<Platform>().ok();
     let got = parsed.map_or(Value::Null, |found| json!([found.os(), found.arch()]));
-    same(&got, &case["os_arch"])
+    check_eq(&got, &case["os_arch"])
 }
 
 /// Every provider that the tools find is found here with the same packages, but for the legacy namespace.
@@ -157,13 +157,13 @@ fn fixture(case: &Value) -> Result<(), String> {
     });
     fill(root.path(), &tree.collect());
     let base = root.path().join(case["search_root"].as_str().unwrap_or_default());
-    let source = FilesystemMirrorSource::new(base, LayoutUse::Any);
+    let source = FilesystemMirrorSource::new(base, AcceptedLayouts::Any);
     for (address, expected) in case["found"].as_object().expect("an object") {
         if address.contains("/-/") {
             continue;
         }
         let addr: ProviderAddr = address.parse().expect("an address");
-        let answer = wait_for(source.available_versions(&addr)).map_err(|it| it.to_string())?;
+        let answer = block_on(source.available_versions(&addr)).map_err(|it| it.to_string())?;
         let mut got = Vec::new();
         for offer in &answer.versions {
             for platform in &offer.platforms {
@@ -172,7 +172,7 @@ fn fixture(case: &Value) -> Result<(), String> {
                     version: offer.version.clone(),
                     platform: platform.clone(),
                 };
-                let meta = wait_for(source.package_meta(&id)).map_err(|it| it.to_string())?;
+                let meta = block_on(source.package_meta(&id)).map_err(|it| it.to_string())?;
                 let form = match meta.location {
                     PackageLocation::Archive(_) => "packed",
                     PackageLocation::Directory(_) => "unpacked",
@@ -184,7 +184,7 @@ fn fixture(case: &Value) -> Result<(), String> {
         let mut expected: Vec<String> = serde_json::from_value(expected.clone()).expect("texts");
         got.sort();
         expected.sort();
-        same(&got, &expected)?;
+        check_eq(&got, &expected)?;
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use provender::address::Tool;
 use provender::config::{Environment, ModuleWalk, RootModule, ToolChoice};
 use serde_json::Value;
 
-use super::support::{Report, cases, document, same, text};
+use super::support::{Report, cases, check_eq, document, text};
 
 /// The one case where the tools refuse what is taken here: they know that a null is one of a string.
 const NULL_OF_A_TYPE: &str = "./m/${merge(var.z, {x = \"c\"}).x}";
@@ -28,24 +28,24 @@ fn sources_lead_to_the_module_that_the_tools_install() {
     for case in cases("module-choices.json") {
         let source = text(&case, "source");
         if source == NULL_OF_A_TYPE {
-            report.leave_out(source, "a null has no type here");
+            report.skip(source, "a null has no type here");
             continue;
         }
         let call = format!("module \"m\" {{\n  source = \"{source}\"\n}}\n");
         let configuration = text(&given, "variables").to_owned() + &call;
         std::fs::write(directory.path().join("main.tf"), configuration).unwrap();
         for (tool, key) in [(Tool::Terraform, "terraform"), (Tool::Tofu, "tofu")] {
-            let got = chosen(directory.path(), &environment, tool);
+            let got = resolved_dir(directory.path(), &environment, tool);
             let expected = case.get(key).unwrap_or(&case["directory"]);
-            report.case(&format!("{source} ({tool})"), same(&got, expected));
+            report.case(&format!("{source} ({tool})"), check_eq(&got, expected));
         }
     }
     report.finish();
 }
 
 /// The directory of the module that the call leads to, or null.
-fn chosen(root: &Path, environment: &Environment, tool: Tool) -> Value {
-    let root = RootModule::new(root, environment, ToolChoice::named(tool));
+fn resolved_dir(root: &Path, environment: &Environment, tool: Tool) -> Value {
+    let root = RootModule::new(root, environment, ToolChoice::explicit(tool));
     let Ok(mut walk) = ModuleWalk::start(&root, &root.inputs()) else {
         return Value::Null;
     };

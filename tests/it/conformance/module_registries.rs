@@ -10,18 +10,18 @@ use provender::address::Tool;
 use provender::config::{Environment, RootModule, ToolChoice};
 use provender::http::{Client, ClientOptions, RetryPolicy};
 use provender::ops::{
-    Action, Fetcher, Kinds, ModuleOrigins, OfferedModules, PackageSizes, SeenSigners,
-    SignaturePolicy, SilentReporter, Summary,
+    Action, DependencyScope, ModuleResolver, ModuleVersionCache, PackageSizes, ProviderFetcher,
+    SeenSigners, SignaturePolicy, SilentReporter, Summary,
 };
-use provender::package::{Enforcement, ExpiredKeys, ModuleLimits};
+use provender::package::{ExpiredKeyPolicy, GpgEnforcement, ModuleLimits};
 use provender::registry::{DiscoveryClient, ModuleRegistryClient};
-use provender::source::{GitProgram, ModuleGetter, OfflineSource};
+use provender::source::{GitClient, ModuleFetcher, OfflineSource};
 use serde_json::Value;
 
 use super::installation::install_root;
-use super::registry_client::{impatient, wait_for};
-use super::support::{Report, cases, flag, same, text};
-use crate::support::archive::{Member, zip};
+use super::registry_client::{block_on, fast_retry};
+use super::support::{Report, cases, check_eq, flag, text};
+use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::{Reply, TestServer, server::Transport};
 
 /// Errors that the cases tell apart and this program tells by their exit code.
@@ -35,7 +35,7 @@ const NOT_FOUND: [&str; 5] = [
 ];
 
 #[test]
-fn modules_are_got_from_registries_as_by_the_tools() {
+fn modules_are_fetched_from_registries_as_by_the_tools() {
     let mut report = Report::new("module-registry.json (exchanges)");
     for case in cases("module-registry.json") {
         let kind = text(&case, "type");
@@ -44,11 +44,11 @@ fn modules_are_got_from_registries_as_by_the_tools() {
         }
         let id = text(&case, "id");
         if id == "location-file-url" {
-            report.leave_out(id, "the tool obeys `file:` locations, which are refused here (facts/modules 6.4); tested in `registry`");
+            report.skip(id, "the tool obeys `file:` locations, which are refused here (facts/modules 6.4); tested in `registry`");
             continue;
         }
         if id == "tofu-direct-true" {
-            report.leave_out(
+            report.skip(
                 id,
                 "a token goes to the registry's API alone, never to archives (design, \"Trust\")",
             );
@@ -88,13 +88,13 @@ fn direct(case: &Value) -> Result<(), String> {
 }
 
 /// What came of one exchange.
-struct Got {
+struct ExchangeResult {
     summary: Summary,
     requests: Vec<(String, bool)>,
     manifest: String,
 }
 
-fn exchange(case: &Value, tool: Tool) -> Result<Got, String> {
+fn exchange(case: &Value, tool: Tool) -> Result<ExchangeResult, String> {
     let is_discovery = text(case, "type") == "discovery";
     let transport = if is_discovery { Transport::Tls } else { Transport::Plain };
     let server = TestServer::builder().transport(transport).start();
@@ -112,14 +112,14 @@ fn exchange(case: &Value, tool: Tool) -> Result<Got, String> {
     let overrides = services.map(|url| host_block("example.com", &url)).unwrap_or_default();
     let environment = with_config(environment, config.path(), &overrides);
     let origins = origins(&http, &environment, tool);
-    let summary = wait_for(install(root.path(), &origins, &http, tool));
+    let summary = block_on(install(root.path(), &origins, &http, tool));
     let manifest = std::fs::read_to_string(root.path().join(".terraform/modules/modules.json"));
     let requests = server.requests().into_iter().map(|request| {
         let has_token =
             request.headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("authorization"));
         (format!("{} {}", request.method, request.target), has_token)
     });
-    Ok(Got {
+    Ok(ExchangeResult {
         summary: summary?,
         requests: requests.collect(),
         manifest: manifest.unwrap_or_default(),
@@ -155,32 +155,32 @@ fn client(server: &TestServer) -> Client {
     .unwrap()
 }
 
-fn origins(http: &Client, environment: &Environment, tool: Tool) -> ModuleOrigins {
+fn origins(http: &Client, environment: &Environment, tool: Tool) -> ModuleResolver {
     use provender::auth::Credentials;
     use provender::config::CliConfig;
     let config = CliConfig::load(tool, environment, None, Path::new("/"));
     let credentials = Arc::new(Credentials::new(environment, &config));
-    let retry = impatient(1);
+    let retry = fast_retry(1);
     let hosts = config.hosts.clone();
     let discovery = DiscoveryClient::new(http.clone(), credentials, hosts, tool, retry);
-    ModuleOrigins {
+    ModuleResolver {
         registry: Some(ModuleRegistryClient::new(http.clone(), discovery, retry)),
         getter: getter(http, tool),
         policy: Arc::default(),
         is_behind_mirror: false,
-        offered: OfferedModules::default(),
+        version_cache: ModuleVersionCache::default(),
     }
 }
 
 /// A getter that tries once.
-pub(super) fn getter(http: &Client, tool: Tool) -> ModuleGetter {
-    ModuleGetter {
+pub(super) fn getter(http: &Client, tool: Tool) -> ModuleFetcher {
+    ModuleFetcher {
         http: Some(http.clone()),
         oci: None,
         retry: RetryPolicy::none(),
         tool,
         limits: ModuleLimits::default(),
-        git: GitProgram::default(),
+        git: GitClient::default(),
         environment: Environment::default(),
     }
 }
@@ -188,25 +188,26 @@ pub(super) fn getter(http: &Client, tool: Tool) -> ModuleGetter {
 /// Installs the modules of the root module in `dir`.
 pub(super) async fn install(
     dir: &Path,
-    origins: &ModuleOrigins,
+    origins: &ModuleResolver,
     http: &Client,
     tool: Tool,
 ) -> Result<Summary, String> {
-    let fetcher = Fetcher {
+    let fetcher = ProviderFetcher {
         http,
         retry: RetryPolicy::none(),
-        signatures: SignaturePolicy::AsTheSourceRequires,
-        expired_keys: ExpiredKeys::Accept,
+        signatures: SignaturePolicy::SourceDefault,
+        expired_keys: ExpiredKeyPolicy::Accept,
         cache: None,
         reporter: &SilentReporter,
         sizes: PackageSizes::default(),
-        enforcement: Enforcement::Usual,
+        enforcement: GpgEnforcement::Lenient,
         signers: SeenSigners::default(),
     };
-    let module = RootModule::new(dir, &Environment::default(), ToolChoice::named(tool));
-    let source = OfflineSource::of_origin(tool, Enforcement::Usual);
+    let module = RootModule::new(dir, &Environment::default(), ToolChoice::explicit(tool));
+    let source = OfflineSource::for_origin(tool, GpgEnforcement::Lenient);
     let summary =
-        install_root(module, &source, origins, &fetcher, "linux_amd64", Kinds::Modules).await;
+        install_root(module, &source, origins, &fetcher, "linux_amd64", DependencyScope::Modules)
+            .await;
     summary.map_err(|error| error.to_string())
 }
 
@@ -250,13 +251,16 @@ fn serve(case: &Value, server: &TestServer, filled: &dyn Fn(&str) -> String) {
     }
 }
 
-fn module_files(prefix: &str) -> Vec<Member> {
-    let file =
-        |name: &str| Member { name: format!("{prefix}{name}"), mode: 0o644, content: b"".to_vec() };
+fn module_files(prefix: &str) -> Vec<ArchiveEntry> {
+    let file = |name: &str| ArchiveEntry {
+        name: format!("{prefix}{name}"),
+        mode: 0o644,
+        content: b"".to_vec(),
+    };
     ["main.tf", "a/main.tf", "a/b/main.tf", "b/main.tf"].map(file).into()
 }
 
-fn compare(got: &Got, expected: &Value, with_requests: bool) -> Result<(), String> {
+fn compare(got: &ExchangeResult, expected: &Value, with_requests: bool) -> Result<(), String> {
     let module = got.summary.modules.first().ok_or("no module")?;
     if flag(expected, "ok") {
         if let Some(error) = &module.error {
@@ -265,14 +269,14 @@ fn compare(got: &Got, expected: &Value, with_requests: bool) -> Result<(), Strin
         }
         if let Some(dir) = expected["dir"].as_str() {
             let text = format!("\"Version\":\"1.0.0\",\"Dir\":\"{dir}\"");
-            same(&got.manifest.contains(&text), &true)
+            check_eq(&got.manifest.contains(&text), &true)
                 .map_err(|it| format!("{it}: {}", got.manifest))?;
         }
     } else {
-        same(&module.action, &Action::Failed)?;
+        check_eq(&module.action, &Action::Failed)?;
         let code = module.error.as_ref().map(provender::failure::Diagnostic::exit_code);
         let is_missing = expected["error"].as_str().is_some_and(|it| NOT_FOUND.contains(&it));
-        same(&(code == Some(provender::failure::ExitCode::NotFound)), &is_missing)
+        check_eq(&(code == Some(provender::failure::ExitCode::NotFound)), &is_missing)
             .or_else(|it| if expected["error"] == "subdir_missing" { Ok(()) } else { Err(it) })
             .map_err(|it| format!("{it}: {:?}", module.error))?;
     }
@@ -286,5 +290,5 @@ fn compare(got: &Got, expected: &Value, with_requests: bool) -> Result<(), Strin
             (format!("{} {}", text(it, "method"), text(it, "path")), flag(it, "authorization"))
         })
         .collect();
-    same(&got.requests, &recorded)
+    check_eq(&got.requests, &recorded)
 }

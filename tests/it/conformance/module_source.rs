@@ -6,7 +6,7 @@
 use provender::address::{ModuleSource, ModuleSourceError, Tool};
 use serde_json::Value;
 
-use super::support::{Report, cases, same, text};
+use super::support::{Report, cases, check_eq, text};
 
 #[test]
 fn module_sources_are_as_the_tools_have_them() {
@@ -34,11 +34,11 @@ fn source(case: &Value, tool: Tool, expected: &Value) -> Result<(), String> {
     };
     match parsed {
         Err(error) if text(expected, "kind") == "error" => {
-            same(&kind_of(&error), &text(expected, "error"))
+            check_eq(&error_kind(&error), &text(expected, "error"))
         }
         Err(error) => Err(format!("refused: {error}")),
         Ok(source) => {
-            same(&source.to_string().as_str(), &text(expected, "normalized"))?;
+            check_eq(&source.to_string().as_str(), &text(expected, "normalized"))?;
             parts(&source, tool, expected)
         }
     }
@@ -48,62 +48,64 @@ fn parts(source: &ModuleSource, tool: Tool, expected: &Value) -> Result<(), Stri
     let parts = &expected["parts"];
     match source {
         ModuleSource::Local(path) => {
-            same(&"local", &text(expected, "kind"))?;
-            same(&path.as_str(), &text(parts, "path"))
+            check_eq(&"local", &text(expected, "kind"))?;
+            check_eq(&path.as_str(), &text(parts, "path"))
         }
         ModuleSource::Registry(module) => {
-            same(&"registry", &text(expected, "kind"))?;
+            check_eq(&"registry", &text(expected, "kind"))?;
             let host = match text(parts, "host") {
                 "registry.terraform.io" => {
                     expected["normalized"].as_str().and_then(|it| it.split('/').next())
                 }
                 host => Some(host),
             };
-            same(&Some(module.addr.hostname().for_display()), &host)?;
-            same(&module.addr.namespace(), &text(parts, "namespace"))?;
-            same(&module.addr.name(), &text(parts, "name"))?;
-            same(&module.addr.target_system(), &text(parts, "system"))?;
-            same(&module.subdir.as_str(), &text(parts, "subdir"))
+            check_eq(&Some(module.addr.hostname().for_display()), &host)?;
+            check_eq(&module.addr.namespace(), &text(parts, "namespace"))?;
+            check_eq(&module.addr.name(), &text(parts, "name"))?;
+            check_eq(&module.addr.target_system(), &text(parts, "system"))?;
+            check_eq(&module.subdir.as_str(), &text(parts, "subdir"))
         }
         ModuleSource::Remote(module) => {
-            same(&"remote", &text(expected, "kind"))?;
-            same(&module.package(), &text(parts, "package"))?;
-            same(&module.subdir(), &text(parts, "subdir"))?;
-            same(&module.getter().as_str(), &text(parts, "getter"))?;
+            check_eq(&"remote", &text(expected, "kind"))?;
+            check_eq(&module.package(), &text(parts, "package"))?;
+            check_eq(&module.subdir(), &text(parts, "subdir"))?;
+            check_eq(&module.getter().as_str(), &text(parts, "getter"))?;
             let supported = match tool {
                 Tool::Terraform => &parts["getter_supported_by_terraform"],
                 Tool::Tofu => &parts["getter_supported_by_opentofu"],
             };
-            same(&Some(module.has_getter(tool)), &supported.as_bool())
+            check_eq(&Some(module.has_getter(tool)), &supported.as_bool())
         }
     }
 }
 
 /// The word that the cases have for a mistake.
-fn kind_of(error: &ModuleSourceError) -> &'static str {
+fn error_kind(error: &ModuleSourceError) -> &'static str {
     match error {
         ModuleSourceError::Empty => "empty_source",
         ModuleSourceError::Unrecognised(_) => "unrecognised_source",
         ModuleSourceError::SubdirOutside(_) => "subdir_escapes_package",
-        ModuleSourceError::Shorthand { form, .. } if form.contains("github.com") => {
+        ModuleSourceError::MalformedShorthand { form, .. } if form.contains("github.com") => {
             "github_needs_owner_and_repo"
         }
-        ModuleSourceError::Shorthand { form, .. } if form.contains("googleapis") => "bad_gcs_url",
-        ModuleSourceError::Shorthand { form, .. } if form.contains("S3") => "bad_s3_url",
-        ModuleSourceError::Shorthand { .. } | ModuleSourceError::UnusualShorthand(_) => {
+        ModuleSourceError::MalformedShorthand { form, .. } if form.contains("googleapis") => {
+            "bad_gcs_url"
+        }
+        ModuleSourceError::MalformedShorthand { form, .. } if form.contains("S3") => "bad_s3_url",
+        ModuleSourceError::MalformedShorthand { .. } | ModuleSourceError::UnusualShorthand(_) => {
             "another shorthand"
         }
-        ModuleSourceError::Components(_) => "registry_component_count",
+        ModuleSourceError::WrongPartCount(_) => "registry_component_count",
         ModuleSourceError::LocalPath(_) => "registry_local_path",
-        ModuleSourceError::Host { .. } => "registry_bad_host",
-        ModuleSourceError::EncodedHost { .. } => "registry_punycode_host",
+        ModuleSourceError::InvalidHost { .. } => "registry_bad_host",
+        ModuleSourceError::PunycodeHost { .. } => "registry_punycode_host",
         ModuleSourceError::HostWithoutDot { .. } => "registry_host_needs_dot",
         ModuleSourceError::ReservedHost { .. } => "registry_reserved_host",
         ModuleSourceError::TooFewAfterHost(_) => "registry_missing_component_after_host",
-        ModuleSourceError::Namespace { .. } => "registry_bad_namespace",
-        ModuleSourceError::Name { .. } => "registry_bad_name",
-        ModuleSourceError::TargetSystem { .. } => "registry_bad_system",
+        ModuleSourceError::InvalidNamespace { .. } => "registry_bad_namespace",
+        ModuleSourceError::InvalidName { .. } => "registry_bad_name",
+        ModuleSourceError::InvalidTargetSystem { .. } => "registry_bad_system",
         ModuleSourceError::SubdirInFragment(_) => "subdir_in_fragment",
-        ModuleSourceError::Query(_) => "registry_query_not_allowed",
+        ModuleSourceError::HasQuery(_) => "registry_query_not_allowed",
     }
 }

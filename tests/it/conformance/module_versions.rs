@@ -3,11 +3,11 @@
 
 use provender::address::Tool;
 use provender::version::{
-    ModuleConstraints, ModuleVersion, NamedPrerelease, Version, VersionConstraints,
+    ModuleConstraints, ModuleVersion, PrereleaseSyntax, Version, VersionConstraints,
 };
 use serde_json::Value;
 
-use super::support::{Report, cases, same, text, texts};
+use super::support::{Report, cases, check_eq, text, texts};
 
 #[test]
 fn module_versions_are_chosen_as_the_tools_do() {
@@ -31,27 +31,27 @@ fn module(case: &Value) -> Result<(), String> {
         Some(_) => Tool::Tofu,
     };
     let named = match tool {
-        Tool::Terraform => NamedPrerelease::Bare,
-        Tool::Tofu => NamedPrerelease::WithV,
+        Tool::Terraform => PrereleaseSyntax::Bare,
+        Tool::Tofu => PrereleaseSyntax::WithV,
     };
     let listed = texts(case, "available");
     let available: Vec<ModuleVersion> = listed.iter().filter_map(|it| it.parse().ok()).collect();
     if let Some(warns) = case["warns_about_bad_version"].as_bool() {
-        same(&(available.len() < listed.len()), &warns)?;
+        check_eq(&(available.len() < listed.len()), &warns)?;
     }
     let constraints = case["constraint"].as_str().map(str::parse::<ModuleConstraints>);
     let constraints = match constraints.transpose() {
-        Err(_) => return same(&Some("bad_constraint"), &case["error"].as_str()),
+        Err(_) => return check_eq(&Some("bad_constraint"), &case["error"].as_str()),
         Ok(constraints) => constraints.unwrap_or_default(),
     };
     let selected = constraints.select(&available, named).map(ToString::to_string);
-    same(&selected.as_deref(), &case["selected"].as_str())?;
+    check_eq(&selected.as_deref(), &case["selected"].as_str())?;
     if selected.is_some() || tool == Tool::Tofu {
         return Ok(());
     }
-    let has_any = available.iter().any(|version| constraints.may_choose(version, named));
+    let has_any = available.iter().any(|version| constraints.is_selectable(version, named));
     let error = if has_any { "no_matching_version" } else { "no_versions" };
-    same(&Some(error), &case["error"].as_str())
+    check_eq(&Some(error), &case["error"].as_str())
 }
 
 fn provider(case: &Value) -> Result<(), String> {
@@ -59,5 +59,5 @@ fn provider(case: &Value) -> Result<(), String> {
         texts(case, "available").iter().map(|it| it.parse().expect("a version")).collect();
     let constraints: VersionConstraints = text(case, "constraint").parse().expect("a constraint");
     let selected = constraints.select(&available).map(ToString::to_string);
-    same(&selected.as_deref(), &case["selected"].as_str())
+    check_eq(&selected.as_deref(), &case["selected"].as_str())
 }

@@ -6,27 +6,27 @@
 use std::path::Path;
 
 use provender::address::Tool;
-use provender::config::Inputs;
-use provender::config::{Environment, ModuleWalk, OpenCall, RootModule, ToolChoice};
+use provender::config::ModuleInputs;
+use provender::config::{Environment, ModuleWalk, RootModule, ToolChoice, UnresolvedCall};
 use provender::document::{ModuleRecord, ModulesManifest, ModulesManifestError};
 use serde_json::Value;
 
-use super::support::{Report, cases, flag, same, text, texts};
+use super::support::{Report, cases, check_eq, flag, text, texts};
 
 #[test]
 fn manifests_are_read_and_written_as_by_terraform() {
     let mut report = Report::new("modules-manifest.json");
     for case in cases("modules-manifest.json") {
         let id = text(&case, "id");
-        match left_out(&case) {
-            Some(reason) => report.leave_out(id, reason),
+        match skip_reason(&case) {
+            Some(reason) => report.skip(id, reason),
             None => report.case(id, manifest(&case)),
         }
     }
     report.finish();
 }
 
-fn left_out(case: &Value) -> Option<&'static str> {
+fn skip_reason(case: &Value) -> Option<&'static str> {
     match text(case, "command") {
         "terraform init" | "terraform validate" => None,
         "terraform init -get=false" => {
@@ -43,7 +43,9 @@ fn manifest(case: &Value) -> Result<(), String> {
     let before = case["manifest_before"].as_str().unwrap_or_default();
     let parsed = ModulesManifest::parse(before.as_bytes(), Tool::Terraform);
     let mut manifest = match parsed {
-        Err(error) => return same(&vec![kind_of(&error).to_owned()], &texts(case, "errors")),
+        Err(error) => {
+            return check_eq(&vec![error_kind(&error).to_owned()], &texts(case, "errors"));
+        }
         Ok(manifest) => manifest,
     };
     let dir = tempfile::tempdir().unwrap();
@@ -54,26 +56,26 @@ fn manifest(case: &Value) -> Result<(), String> {
     }
     let open = install(dir.path(), &mut manifest);
     if flag(case, "ok") {
-        same(&open, &Vec::new())?;
+        check_eq(&open, &Vec::new())?;
     } else if open.is_empty() {
         return Err(format!("accepted, expected {:?}", case["errors"]));
     }
     match case["manifest_after"].as_str() {
         Some("unchanged") | None => Ok(()),
-        Some(after) => same(&manifest.render().as_str(), &after),
+        Some(after) => check_eq(&manifest.render().as_str(), &after),
     }
 }
 
 /// Walks the tree by the records; returns the calls without one, whose records are dropped.
 fn install(dir: &Path, manifest: &mut ModulesManifest) -> Vec<String> {
-    let inputs = Inputs::of_root();
-    let root = RootModule::new(dir, &Environment::default(), ToolChoice::named(Tool::Terraform));
+    let inputs = ModuleInputs::for_root();
+    let root = RootModule::new(dir, &Environment::default(), ToolChoice::explicit(Tool::Terraform));
     let mut walk = ModuleWalk::start(&root, &inputs).unwrap();
     let mut open = Vec::new();
-    walk.run(|call: &OpenCall| {
+    walk.run(|call: &UnresolvedCall| {
         let is_there = |record: &&ModuleRecord| dir.join(&record.dir).is_dir();
         let record = manifest.records.get(&call.key);
-        let record = record.filter(|it| it.serves(&call.source, call.constraints.as_ref()));
+        let record = record.filter(|it| it.satisfies(&call.source, call.constraints.as_ref()));
         let is_replaced = record.is_none();
         let found = record.filter(is_there).map(|it| (None, it.dir.clone(), it.version.clone()));
         if found.is_none() {
@@ -81,7 +83,7 @@ fn install(dir: &Path, manifest: &mut ModulesManifest) -> Vec<String> {
         }
         // A record whose directory alone is missing stays until the module is there again.
         if is_replaced {
-            manifest.forget(&call.key);
+            manifest.remove_subtree(&call.key);
         }
         found
     });
@@ -96,11 +98,11 @@ fn install(dir: &Path, manifest: &mut ModulesManifest) -> Vec<String> {
     open
 }
 
-fn kind_of(error: &ModulesManifestError) -> &'static str {
+fn error_kind(error: &ModulesManifestError) -> &'static str {
     match error {
         ModulesManifestError::Dir(_) => "dir",
         ModulesManifestError::Json(_) => "bad_json",
-        ModulesManifestError::Repeated(_) => "duplicate_key",
+        ModulesManifestError::DuplicateKey(_) => "duplicate_key",
         ModulesManifestError::Version { .. } => "bad_version_in_manifest",
     }
 }

@@ -2,10 +2,10 @@
 
 use provender::document::hcl::{SyntaxError, parse_expression, scan};
 
-use super::support::{Report, cases, document, same, text, texts};
+use super::support::{Report, cases, check_eq, document, text, texts};
 
 #[test]
-fn lines_end_where_the_tools_let_them_end() {
+fn line_breaks_are_accepted_as_by_the_tools() {
     let file = "native-syntax.json";
     let expressions = texts(&document(file), "expressions");
     let mut report = Report::new(file);
@@ -16,7 +16,7 @@ fn lines_end_where_the_tools_let_them_end() {
             read(&argument).is_err()
         };
         let refused: Vec<String> = expressions.iter().filter(is_refused).cloned().collect();
-        report.case(text(&case, "id"), same(&refused, &texts(&case, "refused")));
+        report.case(text(&case, "id"), check_eq(&refused, &texts(&case, "refused")));
     }
     report.finish();
 }

@@ -9,12 +9,12 @@ use provender::auth::Credentials;
 use provender::config::{CliConfig, Environment};
 use provender::document::{PackageId, Verdict};
 use provender::registry::NetworkMirrorClient;
-use provender::source::{HashTrust, NetworkMirrorSource, Source, SourceError};
+use provender::source::{HashTrust, NetworkMirrorSource, PackageSource, SourceError};
 use serde_json::{Value, json};
 
-use super::installation::{Wanted, client, impatient, install};
-use super::registry_client::wait_for;
-use super::support::{Report, cases, flag, same, text, texts};
+use super::installation::{InstallSpec, client, fast_retry, install};
+use super::registry_client::block_on;
+use super::support::{Report, cases, check_eq, flag, text, texts};
 use crate::support::{Reply, TestServer, vectors};
 
 const INDEX: &str = "/registry.terraform.io/acme/demo/index.json";
@@ -31,18 +31,14 @@ fn mirrors_are_read_as_the_tools_do() {
             (None, "peer: versions list") => report.case(name, versions(&case)),
             (None, "peer: redirect loop") => report.case(name, redirect_loop()),
             (None, "peer: archive url relative to redirect target") => {
-                report.leave_out(name, "a case with routes says the same");
+                report.skip(name, "a case with routes says the same");
             }
             (None, "peer: hashes filtered") => {
-                report.leave_out(
-                    name,
-                    "hashes of unknown schemes are kept and never fit: see `package`",
-                );
+                report
+                    .skip(name, "hashes of unknown schemes are kept and never fit: see `package`");
             }
-            (None, _) => report.leave_out(
-                name,
-                "all requests are tried again, which is kinder than what tofu does",
-            ),
+            (None, _) => report
+                .skip(name, "all requests are tried again, which is kinder than what tofu does"),
         }
     }
     report.finish();
@@ -52,7 +48,7 @@ fn source(server: &TestServer, base: &str, environment: &Environment) -> Network
     let config = CliConfig::load(Tool::Terraform, environment, None, Path::new("/"));
     let credentials = Arc::new(Credentials::new(environment, &config));
     let base = base.parse().expect("a URL");
-    let client = NetworkMirrorClient::new(client(Some(server)), base, credentials, impatient());
+    let client = NetworkMirrorClient::new(client(Some(server)), base, credentials, fast_retry());
     NetworkMirrorSource::new(client, HashTrust::Matching)
 }
 
@@ -62,7 +58,7 @@ fn installed(case: &Value, server: &TestServer) -> Result<(), String> {
     let variable = (format!("TF_TOKEN_{}", server.host()), "tokm".to_owned());
     let environment: Environment = has_token.then_some(variable).into_iter().collect();
     let provider: ProviderAddr = text(case, "provider").parse().expect("an address");
-    let wanted = Wanted {
+    let wanted = InstallSpec {
         provider: &provider,
         constraint: case["constraint"].as_str(),
         prior_lock: case["prior_lock"].as_str(),
@@ -70,25 +66,25 @@ fn installed(case: &Value, server: &TestServer) -> Result<(), String> {
     let source = source(server, &base, &environment);
     let installed = install(&source, &client(Some(server)), &wanted);
     let expect = &case["expect"];
-    installed.went(flag(expect, "ok"))?;
+    installed.check_outcome(flag(expect, "ok"))?;
     for request in server.requests() {
         let carries = request.header("authorization") == Some("Bearer tokm");
         let is_archive = request.path().contains(".zip");
-        same(&carries, &(has_token && !is_archive))?;
+        check_eq(&carries, &(has_token && !is_archive))?;
     }
     if !installed.is_ok() {
         return Ok(());
     }
     let (version, hashes) = installed.lock();
-    same(&version.as_str(), &text(expect, "version"))?;
-    same(&hashes, &texts(expect, "lock_hashes"))?;
+    check_eq(&version.as_str(), &text(expect, "version"))?;
+    check_eq(&hashes, &texts(expect, "lock_hashes"))?;
     let summary = installed.result.as_ref().map_err(ToString::to_string)?;
     let verdict = match text(expect, "auth") {
         "verified checksum" => Verdict::Checksum,
         "unauthenticated" => Verdict::Unauthenticated,
         other => panic!("unknown label `{other}`"),
     };
-    same(&summary.packages[0].verdict, &Some(verdict))
+    check_eq(&summary.packages[0].verdict, &Some(verdict))
 }
 
 fn demo() -> PackageId {
@@ -103,9 +99,9 @@ fn no_archives(case: &Value) -> Result<(), String> {
     let server = TestServer::empty();
     server.route(VERSION, Reply::json(&case["response"]));
     let source = source(&server, &server.url("/"), &Environment::default());
-    let error = wait_for(source.package_meta(&demo())).expect_err("there is no archive");
-    same(&error.is_missing_platform(), &true)?;
-    same(&error.is_absence(), &true)
+    let error = block_on(source.package_meta(&demo())).expect_err("there is no archive");
+    check_eq(&error.is_missing_platform(), &true)?;
+    check_eq(&error.is_not_found(), &true)
 }
 
 fn versions(case: &Value) -> Result<(), String> {
@@ -114,16 +110,16 @@ fn versions(case: &Value) -> Result<(), String> {
     let reply = Reply::json(&case["response"]).header("Content-Type", content_type);
     server.route(INDEX, reply);
     let source = source(&server, &server.url("/"), &Environment::default());
-    let answer = wait_for(source.available_versions(&demo().addr)).map_err(|it| it.to_string())?;
+    let answer = block_on(source.available_versions(&demo().addr)).map_err(|it| it.to_string())?;
     let versions = answer.versions.iter().map(|offer| offer.version.to_string());
-    same(&json!(versions.collect::<Vec<_>>()), &case["expect"]["versions"])
+    check_eq(&json!(versions.collect::<Vec<_>>()), &case["expect"]["versions"])
 }
 
 fn redirect_loop() -> Result<(), String> {
     let server = TestServer::empty();
     server.route(INDEX, Reply::redirect(INDEX));
     let source = source(&server, &server.url("/"), &Environment::default());
-    let error = wait_for(source.available_versions(&demo().addr)).expect_err("it has no end");
-    same(&matches!(error, SourceError::Other(_)), &true)?;
-    same(&error.is_absence(), &false)
+    let error = block_on(source.available_versions(&demo().addr)).expect_err("it has no end");
+    check_eq(&matches!(error, SourceError::Other(_)), &true)?;
+    check_eq(&error.is_not_found(), &false)
 }

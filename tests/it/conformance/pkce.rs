@@ -1,40 +1,43 @@
 //! `pkce.json`: verifiers, challenges, the requests of a login and the answers to it.
 
 use provender::document::oauth::{
-    AuthorizationRequest, TokenResponse, TokenResponseError, Verifier, code_fields,
-    password_fields, random_text, redirect_uri,
+    AuthorizationRequest, PkceVerifier, TokenResponse, TokenResponseError, authorization_code_form,
+    encode_random_bytes, password_form, redirect_uri,
 };
 use serde_json::Value;
 use url::form_urlencoded::Serializer;
 
-use super::support::{Report, document, same, text};
+use super::support::{Report, check_eq, document, text};
 
 fn list(document: &Value, key: &str) -> Vec<Value> {
     document[key].as_array().expect("a list of cases").clone()
 }
 
 #[test]
-fn a_login_speaks_as_the_tools_do() {
+fn login_requests_match_those_of_the_tools() {
     let document = document("pkce.json");
     let mut report = Report::new("pkce.json");
     for case in list(&document, "base64url") {
         let octets: Vec<u8> = serde_json::from_value(case["octets"].clone()).unwrap();
         match <[u8; 32]>::try_from(octets) {
             Ok(octets) => {
-                report.case("base64url", same(&random_text(octets).as_str(), &text(&case, "text")));
+                report.case(
+                    "base64url",
+                    check_eq(&encode_random_bytes(octets).as_str(), &text(&case, "text")),
+                );
             }
-            Err(_) => report.leave_out("base64url", "only 32 octets are ever encoded here"),
+            Err(_) => report.skip("base64url", "only 32 octets are ever encoded here"),
         }
     }
     for case in list(&document, "s256") {
-        let verifier = Verifier::parse(text(&case, "verifier")).unwrap();
+        let verifier = PkceVerifier::parse(text(&case, "verifier")).unwrap();
         let challenge = verifier.challenge();
-        report.case("s256", same(&challenge.as_str(), &text(&case, "challenge")));
-        report.case("length", same(&challenge.len(), &43));
+        report.case("s256", check_eq(&challenge.as_str(), &text(&case, "challenge")));
+        report.case("length", check_eq(&challenge.len(), &43));
     }
     for case in list(&document, "verifier_validity") {
-        let is_valid = Verifier::parse(text(&case, "verifier")).is_ok();
-        report.case("validity", same(&Some(is_valid), &case["valid"].as_bool()));
+        let is_valid = PkceVerifier::parse(text(&case, "verifier")).is_ok();
+        report.case("validity", check_eq(&Some(is_valid), &case["valid"].as_bool()));
     }
     for case in list(&document, "requests") {
         report.case(text(&case, "name"), request(&case));
@@ -51,30 +54,34 @@ fn request(case: &Value) -> Result<(), String> {
         let scopes: Vec<String> = serde_json::from_value(given["scopes"].clone()).unwrap();
         let request = AuthorizationRequest {
             authz: &text(given, "authz").parse().unwrap(),
-            client: text(given, "client"),
+            client_id: text(given, "client"),
             scopes: &scopes,
             port: port(given),
             state: text(given, "state"),
             challenge: text(given, "challenge"),
         };
-        return same(&request.url().as_str(), &url);
+        return check_eq(&request.url().as_str(), &url);
     }
     let body = text(case, "body");
     if body.contains("grant_type=password") {
-        let fields = password_fields("cid", "user name&x", "PASSWORDTYPED", "s1 s2");
-        return same(&form(&fields).as_str(), &body);
+        let fields = password_form("cid", "user name&x", "PASSWORDTYPED", "s1 s2");
+        return check_eq(&form(&fields).as_str(), &body);
     }
     if given.is_null() {
         // The request with an empty client, whose values stand in its body alone.
         let verifier = "c8fc8ced-eb6d-fc76-73f3-141cf463d6ca.955298306";
-        let verifier = Verifier::parse(verifier).unwrap();
+        let verifier = PkceVerifier::parse(verifier).unwrap();
         let uri = redirect_uri(10559);
-        return same(&form(&code_fields("", "CODE", &verifier, &uri)).as_str(), &body);
+        return check_eq(
+            &form(&authorization_code_form("", "CODE", &verifier, &uri)).as_str(),
+            &body,
+        );
     }
-    let verifier = Verifier::parse(text(given, "verifier")).unwrap();
+    let verifier = PkceVerifier::parse(text(given, "verifier")).unwrap();
     let uri = redirect_uri(port(given));
-    let fields = code_fields(text(given, "client"), text(given, "code"), &verifier, &uri);
-    same(&form(&fields).as_str(), &body)
+    let fields =
+        authorization_code_form(text(given, "client"), text(given, "code"), &verifier, &uri);
+    check_eq(&form(&fields).as_str(), &body)
 }
 
 fn port(given: &Value) -> u16 {
@@ -93,19 +100,19 @@ fn token_response(case: &Value) -> Result<(), String> {
     let expected = text(case, "result");
     if let Some(token) = expected.strip_prefix("token ") {
         let got = parsed.map_err(|error| error.to_string())?;
-        return same(&got.access_token.expose(), &token);
+        return check_eq(&got.access_token.expose(), &token);
     }
     let Err(error) = parsed else {
         return Err(format!("a token, expected {expected}"));
     };
     let fits = match &error {
         TokenResponseError::Redirected { .. } => (300..400).contains(&status),
-        TokenResponseError::Refused(refusal) => expected.contains(refusal.error()),
+        TokenResponseError::Rejected(refusal) => expected.contains(refusal.error()),
         TokenResponseError::MissingToken => expected == "error missing access_token",
         TokenResponseError::Status { .. }
         | TokenResponseError::Malformed { .. }
         | TokenResponseError::UnusableToken
-        | TokenResponseError::Expiry => expected == "error",
+        | TokenResponseError::InvalidExpiry => expected == "error",
     };
     if fits { Ok(()) } else { Err(format!("got {error}, expected {expected}")) }
 }

@@ -5,13 +5,14 @@ use std::path::Path;
 
 use provender::address::{ProviderAddr, ProviderPattern, Tool};
 use provender::config::cli_config::{
-    CliConfigProblem, InstallationMethod, InstallationProblem, MethodKind, Place,
+    CliConfigProblem, InstallationMethod, InstallationMethodKind, InstallationProblem,
+    SettingLocation,
 };
 use provender::config::{CliConfig, Environment};
 use provender::failure::Position;
 use serde_json::Value;
 
-use super::support::{Report, cases, same, text};
+use super::support::{Report, cases, check_eq, text};
 
 #[test]
 fn methods_serve_the_providers_that_they_serve_for_the_tools() {
@@ -23,11 +24,11 @@ fn methods_serve_the_providers_that_they_serve_for_the_tools() {
         );
         match case["kind"].as_str() {
             None if text(&case, "provider").starts_with("terraform.io/builtin/") => {
-                report.leave_out(&name, "built-in providers are no addresses to install from");
+                report.skip(&name, "built-in providers are no addresses to install from");
             }
             None => report.case(&name, served(&case)),
             Some("cli-config") => report.case(&name, configured(&case)),
-            Some(_) => report.leave_out(&name, "is run in `methods`"),
+            Some(_) => report.skip(&name, "is run in `methods`"),
         }
     }
     report.finish();
@@ -49,17 +50,20 @@ fn served(case: &Value) -> Result<(), String> {
     };
     let addr: ProviderAddr = text(case, "provider").parse().expect("an address");
     let include = patterns(&case["include"], tool);
-    same(&include.is_err(), &case["config_error"].is_string())?;
+    check_eq(&include.is_err(), &case["config_error"].is_string())?;
     let handled = include.is_ok_and(|include| {
         let method = InstallationMethod {
-            kind: MethodKind::Direct,
+            kind: InstallationMethodKind::Direct,
             include,
             exclude: patterns(&case["exclude"], tool).expect("no case has a wrong `exclude`"),
-            place: Place { file: "x".into(), position: Position { line: 1, column: 1 } },
+            location: SettingLocation {
+                file: "x".into(),
+                position: Position { line: 1, column: 1 },
+            },
         };
         method.serves(&addr)
     });
-    same(&Some(handled), &case["handled"].as_bool())
+    check_eq(&Some(handled), &case["handled"].as_bool())
 }
 
 fn configured(case: &Value) -> Result<(), String> {
@@ -78,5 +82,5 @@ fn configured(case: &Value) -> Result<(), String> {
     let reported = config.warnings.iter().map(|warning| &warning.problem);
     let has_error = reported.filter(|problem| !is_ignored(problem)).count() > 0;
     let expects_error = text(case, "expect").starts_with("error");
-    same(&has_error, &expects_error)
+    check_eq(&has_error, &expects_error)
 }

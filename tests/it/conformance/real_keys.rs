@@ -7,13 +7,13 @@ use std::path::Path;
 use std::time::{Duration, SystemTime};
 
 use provender::document::SigningKey;
-use provender::package::{SignatureError, Signer, Unfit, verify_detached};
+use provender::package::{InvalidKeyReason, SignatureError, Signer, verify_detached};
 use serde_json::Value;
 
 use super::support::data_dir;
 
 /// When the data was collected.
-fn collected() -> SystemTime {
+fn collected_at() -> SystemTime {
     SystemTime::UNIX_EPOCH + Duration::from_secs(1_795_000_000)
 }
 
@@ -76,14 +76,15 @@ fn every_real_key_is_able_to_sign_as_gnupg_says() {
             let signs = part["capabilities"].as_str().unwrap().contains('s');
             let forged = forged_by(id, algorithm_number(algorithm));
             judged += 1;
-            match verify_detached(b"x", &forged, std::slice::from_ref(&key), collected()) {
+            match verify_detached(b"x", &forged, std::slice::from_ref(&key), collected_at()) {
                 Err(SignatureError::Mismatch { .. }) if signs => {}
                 Err(SignatureError::UnsupportedAlgorithm { .. }) if file.ends_with("bp256.pub") => {
                 }
-                Err(SignatureError::UnknownIssuer { unfit, .. })
+                Err(SignatureError::UnknownIssuer { invalid_keys: unfit, .. })
                     if !signs || exception(&file).is_some() =>
                 {
-                    let reasons: Vec<Unfit> = unfit.into_iter().map(|(_, reason)| reason).collect();
+                    let reasons: Vec<InvalidKeyReason> =
+                        unfit.into_iter().map(|(_, reason)| reason).collect();
                     println!("{file} {id} {:?} {reasons:?}", exception(&file).unwrap_or_default());
                 }
                 other => problems.push(format!("{file} {id}, signs: {signs}: {other:?}")),
@@ -100,7 +101,8 @@ fn block_that_holds_only_a_revocation_is_unreadable() {
     for (file, _) in files.iter().filter(|(_, facts)| facts["keys"].as_array().unwrap().is_empty())
     {
         let key = read_key(&directory, file);
-        let refused = verify_detached(b"x", &forged_by("0000000000000000", 1), &[key], collected());
+        let refused =
+            verify_detached(b"x", &forged_by("0000000000000000", 1), &[key], collected_at());
         assert!(
             matches!(refused, Err(SignatureError::UnreadableKey { .. })),
             "{file}: {refused:?}"
@@ -116,7 +118,7 @@ fn real_documents_verify_as_gnupg_says() {
     for (file, facts) in index(&directory, "shasums") {
         for (document, verdict) in facts["gpg_verify"].as_object().into_iter().flatten() {
             let read = |name: &str| std::fs::read(directory.join("shasums").join(name)).unwrap();
-            let outcome = verify_detached(&read(document), &read(&file), &ring, collected());
+            let outcome = verify_detached(&read(document), &read(&file), &ring, collected_at());
             let statuses = verdict["status"].as_array().unwrap();
             let has = |status: &str| statuses.iter().any(|found| found == status);
             match outcome {

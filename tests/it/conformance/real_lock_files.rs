@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use provender::address::Tool;
 use provender::document::Locks;
-use provender::document::lock_file::tool_of_header;
+use provender::document::lock_file::parse_header_tool;
 
-use super::support::{Report, data_dir, same};
+use super::support::{Report, check_eq, data_dir};
 
 #[test]
 fn real_lock_files_are_read_or_refused_with_a_reason() {
@@ -32,9 +32,9 @@ fn read(path: &Path) -> Result<(), String> {
     let name = path.file_name().unwrap().to_string_lossy();
     let bytes = std::fs::read(path).unwrap();
     let text = String::from_utf8_lossy(&bytes);
-    let tool = tool_of_header(&text).unwrap_or_default();
+    let tool = parse_header_tool(&text).unwrap_or_default();
     match Locks::parse(&text, tool) {
-        Ok(locks) => survive(&name, &locks, tool, &text),
+        Ok(locks) => round_trip(&name, &locks, tool, &text),
         Err(error) => {
             println!("  {name} is refused: {error}");
             let lines = 1..=text.lines().count();
@@ -48,7 +48,7 @@ fn read(path: &Path) -> Result<(), String> {
     }
 }
 
-fn survive(name: &str, locks: &Locks, tool: Tool, text: &str) -> Result<(), String> {
+fn round_trip(name: &str, locks: &Locks, tool: Tool, text: &str) -> Result<(), String> {
     let written = locks.render(tool);
     let read = text.replace("\r\n", "\n");
     if let Some(line) = first_difference(&read, &written) {
@@ -56,7 +56,7 @@ fn survive(name: &str, locks: &Locks, tool: Tool, text: &str) -> Result<(), Stri
     }
     let again = Locks::parse(&written, tool).map_err(|error| error.to_string())?;
     let survives = again.render(tool) == written && again.providers.len() == locks.providers.len();
-    same(&survives, &true)
+    check_eq(&survives, &true)
 }
 
 /// The number of the first line that differs.

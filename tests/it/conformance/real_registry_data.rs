@@ -25,7 +25,7 @@ fn real_registry_data_is_read_or_refused_for_a_named_reason() {
             let name = path.strip_prefix(&directory).unwrap().to_string_lossy().into_owned();
             // Module answers, OCI blobs and the like are none of the documents read here.
             if let Some(outcome) = read(&name, &std::fs::read(&path).unwrap()) {
-                report.case(&name, judged(&name, outcome));
+                report.case(&name, classify(&name, outcome));
             }
         }
     }
@@ -60,7 +60,7 @@ fn read(name: &str, bytes: &[u8]) -> Option<Result<(), String>> {
     })
 }
 
-fn judged(name: &str, outcome: Result<(), String>) -> Result<(), String> {
+fn classify(name: &str, outcome: Result<(), String>) -> Result<(), String> {
     let expected = REFUSED.iter().find(|(end, _)| name.ends_with(end));
     match (outcome, expected) {
         (Ok(()), None) => Ok(()),

@@ -10,19 +10,19 @@ use std::path::Path;
 
 use provender::address::Tool;
 use provender::config::{Environment, RootModule, ToolChoice};
-use provender::document::{FileNames, Locks, Verdict};
+use provender::document::{FilenamePolicy, Locks, Verdict};
 use provender::failure::{Diagnostic, ExitCode};
 use provender::ops::{
-    Fetcher, Kinds, ModuleOrigins, PackageSizes, SeenSigners, SignaturePolicy, SilentReporter,
-    Summary,
+    DependencyScope, ModuleResolver, PackageSizes, ProviderFetcher, SeenSigners, SignaturePolicy,
+    SilentReporter, Summary,
 };
-use provender::package::{Enforcement, ExpiredKeys, Revocations};
-use provender::source::{OriginRules, OriginSource};
+use provender::package::{ExpiredKeyPolicy, GpgEnforcement, RevokedKeys};
+use provender::source::{OriginPolicy, OriginSource};
 use serde_json::Value;
 
 use super::installation::install_root;
-use super::registry_client::{Clients, provider, wait_for};
-use super::support::{Report, cases, flag, same, text, texts};
+use super::registry_client::{Clients, block_on, provider};
+use super::support::{Report, cases, check_eq, flag, text, texts};
 use crate::support::{TestServer, tree, vectors};
 
 /// Cases that end otherwise here, on purpose: name, version that is selected, reason.
@@ -109,9 +109,9 @@ fn run_all(file: &'static str, elsewhere: impl Fn(&str) -> &'static str) {
         match vectors::serve(&case) {
             Some(server) => {
                 let installed = install(&case, &server);
-                report.case(&name, judge(&name, &case, &server, &installed));
+                report.case(&name, check(&name, &case, &server, &installed));
             }
-            None => report.leave_out(&name, elsewhere(&name)),
+            None => report.skip(&name, elsewhere(&name)),
         }
     }
     report.finish();
@@ -121,7 +121,7 @@ fn install(case: &Value, server: &TestServer) -> Installed {
     let directory = tempfile::tempdir().expect("a temporary directory can be made");
     let dir = directory.path();
     fs::write(dir.join("main.tf"), root_module(case, server)).expect("it can be written to");
-    let summary = wait_for(run(case, server, dir));
+    let summary = block_on(run(case, server, dir));
     Installed {
         summary,
         lock_file: fs::read_to_string(dir.join(".terraform.lock.hcl")).ok(),
@@ -130,29 +130,37 @@ fn install(case: &Value, server: &TestServer) -> Installed {
 }
 
 async fn run(case: &Value, server: &TestServer, dir: &Path) -> Result<Summary, Diagnostic> {
-    let clients = Clients::of(server).with_retries_of(case);
-    let rules = OriginRules {
+    let clients = Clients::new(server).with_retries_from(case);
+    let rules = OriginPolicy {
         tool: Tool::Terraform,
-        enforcement: Enforcement::Usual,
-        names: FileNames::OfPackage,
-        revocations: Revocations::default(),
+        enforcement: GpgEnforcement::Lenient,
+        file_names: FilenamePolicy::MustMatch,
+        revoked_keys: RevokedKeys::default(),
     };
     let source = OriginSource::new(clients.registry(), rules);
-    let fetcher = Fetcher {
+    let fetcher = ProviderFetcher {
         http: &clients.http,
         retry: clients.retry,
-        signatures: SignaturePolicy::AsTheSourceRequires,
-        expired_keys: ExpiredKeys::Accept,
+        signatures: SignaturePolicy::SourceDefault,
+        expired_keys: ExpiredKeyPolicy::Accept,
         cache: None,
         reporter: &SilentReporter,
         sizes: PackageSizes::default(),
-        enforcement: Enforcement::Usual,
+        enforcement: GpgEnforcement::Lenient,
         signers: SeenSigners::default(),
     };
-    let module = RootModule::new(dir, &Environment::default(), ToolChoice::named(Tool::Terraform));
-    let origins = ModuleOrigins::offline(Tool::Terraform);
-    install_root(module, &source, &origins, &fetcher, text(case, "platform"), Kinds::Providers)
-        .await
+    let module =
+        RootModule::new(dir, &Environment::default(), ToolChoice::explicit(Tool::Terraform));
+    let origins = ModuleResolver::offline(Tool::Terraform);
+    install_root(
+        module,
+        &source,
+        &origins,
+        &fetcher,
+        text(case, "platform"),
+        DependencyScope::Providers,
+    )
+    .await
 }
 
 fn root_module(case: &Value, server: &TestServer) -> String {
@@ -166,7 +174,7 @@ fn root_module(case: &Value, server: &TestServer) -> String {
     )
 }
 
-fn judge(
+fn check(
     name: &str,
     case: &Value,
     server: &TestServer,
@@ -175,7 +183,7 @@ fn judge(
     if let Some((_, version, _)) = DEVIATIONS.iter().find(|(deviating, ..)| *deviating == name) {
         // `v_invalid_strings` serves no package, so that its selection is all there is to see.
         let summary = installed.summary.as_ref().map_err(|error| chain(error))?;
-        return same(&summary.packages[0].id.version.to_string().as_str(), version);
+        return check_eq(&summary.packages[0].id.version.to_string().as_str(), version);
     }
     let expect = &case["expect"];
     if flag(expect, "ok") { succeeded(expect, server, installed) } else { failed(name, installed) }
@@ -190,7 +198,7 @@ fn version_of(installed: &Installed) -> Result<String, String> {
 }
 
 fn succeeded(expect: &Value, server: &TestServer, installed: &Installed) -> Result<(), String> {
-    same(&version_of(installed)?.as_str(), &text(expect, "version"))?;
+    check_eq(&version_of(installed)?.as_str(), &text(expect, "version"))?;
     let summary = installed.summary.as_ref().expect("it has a version");
     let signed = Verdict::Signed { key_id: text(expect, "key_id").to_owned(), expired: false };
     let verdict = summary.packages[0].verdict.clone();
@@ -199,15 +207,15 @@ fn succeeded(expect: &Value, server: &TestServer, installed: &Installed) -> Resu
         Verdict::Signed { key_id, .. } => Verdict::Signed { key_id, expired: false },
         other @ (Verdict::Checksum | Verdict::Unauthenticated) => other,
     });
-    same(&verdict, &Some(signed))?;
+    check_eq(&verdict, &Some(signed))?;
     let lock_file = installed.lock_file.as_deref().ok_or("no lock file")?;
     let locks = Locks::parse(lock_file, Tool::Terraform).map_err(|error| error.to_string())?;
     let lock = &locks.providers[&provider(server)];
-    same(&lock.version.to_string().as_str(), &text(expect, "version"))?;
+    check_eq(&lock.version.to_string().as_str(), &text(expect, "version"))?;
     let hashes: Vec<String> = lock.hashes.iter().map(ToString::to_string).collect();
-    same(&hashes, &texts(expect, "lock_hashes"))?;
+    check_eq(&hashes, &texts(expect, "lock_hashes"))?;
     let place = format!("{}/{}/linux_amd64/", provider(server), lock.version);
-    same(&installed.providers.iter().all(|path| path.starts_with(&place)), &true)
+    check_eq(&installed.providers.iter().all(|path| path.starts_with(&place)), &true)
 }
 
 fn failed(name: &str, installed: &Installed) -> Result<(), String> {
@@ -219,13 +227,14 @@ fn failed(name: &str, installed: &Installed) -> Result<(), String> {
         }
     };
     let got = code.map(ExitCode::number);
-    same(&got, &Some(code_of(name))).map_err(|difference| format!("{difference}: {message}"))?;
-    same(&installed.lock_file, &None)?;
+    check_eq(&got, &Some(exit_code(name)))
+        .map_err(|difference| format!("{difference}: {message}"))?;
+    check_eq(&installed.lock_file, &None)?;
     let files = installed.providers.iter().filter(|path| !path.ends_with('/'));
-    same(&files.collect::<Vec<_>>(), &Vec::new())
+    check_eq(&files.collect::<Vec<_>>(), &Vec::new())
 }
 
-fn code_of(name: &str) -> u8 {
+fn exit_code(name: &str) -> u8 {
     let fitting = CODES.iter().filter(|(prefix, _)| name.starts_with(prefix));
     let longest = fitting.max_by_key(|(prefix, _)| prefix.len());
     longest.map_or(0, |&(_, code)| code)

@@ -26,7 +26,7 @@ pub(super) struct Clients {
 
 impl Clients {
     /// Clients that trust `server` and know no tokens.
-    pub(super) fn of(server: &TestServer) -> Self {
+    pub(super) fn new(server: &TestServer) -> Self {
         Self::with_environment(server, &Environment::default())
     }
 
@@ -40,17 +40,17 @@ impl Clients {
         });
         Self {
             http: http.expect("the test authority can be trusted"),
-            retry: impatient(USUAL_RETRIES),
+            retry: fast_retry(USUAL_RETRIES),
             credentials: Arc::new(Credentials::new(environment, &config)),
         }
     }
 
     /// The same with the number of tries that the environment of a case asks for.
-    pub(super) fn with_retries_of(self, case: &Value) -> Self {
+    pub(super) fn with_retries_from(self, case: &Value) -> Self {
         let asked = case["env"]["TF_REGISTRY_DISCOVERY_RETRY"].as_str();
         let asked = asked.and_then(|text| text.parse().ok());
         let retries = asked.filter(|&count| count > 0).unwrap_or(USUAL_RETRIES);
-        Self { retry: impatient(retries), ..self }
+        Self { retry: fast_retry(retries), ..self }
     }
 
     /// A discovery client that has asked nobody yet.
@@ -72,12 +72,12 @@ impl Clients {
 }
 
 /// So many further tries, with waits that nobody notices.
-pub(super) fn impatient(retries: u32) -> RetryPolicy {
+pub(super) fn fast_retry(retries: u32) -> RetryPolicy {
     RetryPolicy {
         retries,
-        base: Duration::from_millis(1),
-        cap: Duration::from_millis(1),
-        patience: Duration::from_millis(10),
+        base_delay: Duration::from_millis(1),
+        max_delay: Duration::from_millis(1),
+        max_retry_after: Duration::from_millis(10),
     }
 }
 
@@ -93,6 +93,6 @@ pub(super) fn provider(server: &TestServer) -> ProviderAddr {
 }
 
 /// Runs `future` to its end on a runtime of its own.
-pub(super) fn wait_for<F: Future>(future: F) -> F::Output {
+pub(super) fn block_on<F: Future>(future: F) -> F::Output {
     Runtime::new().expect("a runtime can be made").block_on(future)
 }

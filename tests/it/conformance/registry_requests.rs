@@ -6,18 +6,18 @@ use std::collections::BTreeSet;
 use provender::config::Environment;
 use provender::document::PackageId;
 use provender::failure::{Classify, with_causes};
-use provender::registry::RegistryError;
+use provender::registry::ProviderRegistryError;
 use serde_json::{Value, json};
 
-use super::registry_client::{Clients, hostname, provider, wait_for};
-use super::support::{Report, cases, same, text};
+use super::registry_client::{Clients, block_on, hostname, provider};
+use super::support::{Report, cases, check_eq, text};
 use crate::support::registry::paths;
 use crate::support::{ProviderSpec, Reply, TestRegistry, TestServer, vectors};
 
 const ADDRESS: &str = "acme/demo";
 
 #[test]
-fn requests_and_advice_are_those_of_the_tools() {
+fn requests_and_hints_match_those_of_the_tools() {
     let mut report = Report::new("registry-responses.json");
     for case in cases("registry-responses.json") {
         let name = text(&case, "name");
@@ -40,25 +40,25 @@ fn requests_and_advice_are_those_of_the_tools() {
                 report.case(name, variable_wins());
             }
             "netrc is used only for the archive (terraform 1.11.4; basic auth on HEAD and GET)" => {
-                report.leave_out(name, "is seen with the whole program: `security::secrets`");
+                report.skip(name, "is seen with the whole program: `security::secrets`");
             }
             "user agents" => {
-                report.leave_out(name, "this program names itself; see `http::options`");
+                report.skip(name, "this program names itself; see `http::options`");
             }
             _ if name.starts_with("closest_protocol:") => {
                 report.case(name, closest_protocol(&case));
             }
             _ if case.get("routes").is_some() => {
-                report.leave_out(name, "is run in `registries`");
+                report.skip(name, "is run in `registries`");
             }
-            _ => report.leave_out(name, "is run in `reported_packages`"),
+            _ => report.skip(name, "is run in `reported_packages`"),
         }
     }
     report.finish();
 }
 
 /// A server with a discovery document and a list of versions.
-fn registry_of(versions: &Value) -> TestServer {
+fn serve_registry(versions: &Value) -> TestServer {
     let server = TestServer::empty();
     announce(&server);
     server.route(&paths::versions(ADDRESS), Reply::json(versions));
@@ -70,41 +70,44 @@ fn announce(server: &TestServer) {
     server.route(paths::DISCOVERY, Reply::json(&document));
 }
 
-fn listed(server: &TestServer, clients: &Clients) -> Result<Vec<String>, Box<RegistryError>> {
+fn listed(
+    server: &TestServer,
+    clients: &Clients,
+) -> Result<Vec<String>, Box<ProviderRegistryError>> {
     let registry = clients.registry();
     let addr = provider(server);
-    let answer = wait_for(registry.available_versions(&addr))?;
+    let answer = block_on(registry.available_versions(&addr))?;
     let versions = answer.versions.iter();
     Ok(versions.map(|offer| offer.version.to_string()).collect())
 }
 
 fn versions(case: &Value) -> Result<(), String> {
-    let server = registry_of(&case["response"]);
-    let got = listed(&server, &Clients::of(&server)).map_err(|error| error.to_string())?;
-    same(&json!(got), &case["expect"]["versions"])
+    let server = serve_registry(&case["response"]);
+    let got = listed(&server, &Clients::new(&server)).map_err(|error| error.to_string())?;
+    check_eq(&json!(got), &case["expect"]["versions"])
 }
 
 fn no_service(case: &Value) -> Result<(), String> {
     let server = TestServer::empty();
     server.route(paths::DISCOVERY, Reply::json(&case["discovery"]));
-    let error = listed(&server, &Clients::of(&server)).expect_err("there is no registry");
+    let error = listed(&server, &Clients::new(&server)).expect_err("there is no registry");
     let is_absent = with_causes(&error).contains("does not offer a registry of this kind");
-    same(&is_absent, &true).map_err(|_| error.to_string())
+    check_eq(&is_absent, &true).map_err(|_| error.to_string())
 }
 
 fn connection_closed(case: &Value) -> Result<(), String> {
     let server = vectors::serve_hang_ups(&paths::versions(ADDRESS));
     announce(&server);
-    let error = listed(&server, &Clients::of(&server)).expect_err("nobody answers");
+    let error = listed(&server, &Clients::new(&server)).expect_err("nobody answers");
     let is_request = error.to_string().starts_with("cannot get the versions");
-    same(&is_request, &true).map_err(|_| error.to_string())?;
+    check_eq(&is_request, &true).map_err(|_| error.to_string())?;
     let attempts = server.requests_for(&paths::versions(ADDRESS)).len();
-    same(&json!(attempts), &case["expect"]["attempts"])
+    check_eq(&json!(attempts), &case["expect"]["attempts"])
 }
 
 /// The metadata names no supported protocol; what the error suggests comes from the list.
 fn closest_protocol(case: &Value) -> Result<(), String> {
-    let server = registry_of(&json!({ "versions": case["versions"] }));
+    let server = serve_registry(&json!({ "versions": case["versions"] }));
     let version = text(case, "requested");
     let metadata = json!({ "protocols": ["4.0"], "os": "linux", "arch": "amd64" });
     let path = paths::download(ADDRESS, version, "linux_amd64");
@@ -114,11 +117,11 @@ fn closest_protocol(case: &Value) -> Result<(), String> {
         version: version.parse().expect("a version"),
         platform: "linux_amd64".parse().expect("a platform"),
     };
-    let outcome = wait_for(Clients::of(&server).registry().package(&id));
+    let outcome = block_on(Clients::new(&server).registry().package(&id));
     let error = outcome.expect_err("the protocol is not supported");
-    same(&error.to_string().contains("uses plugin protocol 4.0"), &true)?;
+    check_eq(&error.to_string().contains("uses plugin protocol 4.0"), &true)?;
     let hint = error.hints()[0].to_string();
-    same(
+    check_eq(
         &json!(hint.strip_prefix("the newest supported version is ")),
         &case["expect"]["suggestion"],
     )
@@ -149,7 +152,7 @@ fn authorized(server: &TestServer) -> BTreeSet<String> {
 
 /// Metadata and proof are fetched here. That archives get no token is seen with the whole program: `security::secrets`.
 fn token_goes_to(case: &Value) -> Result<(), String> {
-    let registry = TestRegistry::of([ProviderSpec::new(ADDRESS).version("1.0.0")]);
+    let registry = TestRegistry::new([ProviderSpec::new(ADDRESS).version("1.0.0")]);
     let (environment, _directory) = credentials(&registry, None);
     let clients = Clients::with_environment(&registry, &environment);
     let client = clients.registry();
@@ -158,11 +161,11 @@ fn token_goes_to(case: &Value) -> Result<(), String> {
         version: "1.0.0".parse().expect("a version"),
         platform: "linux_amd64".parse().expect("a platform"),
     };
-    let asked = wait_for(async {
+    let asked = block_on(async {
         client.available_versions(&id.addr).await?;
         let offer = client.package(&id).await?;
-        client.proof_document(&offer.shasums_url, "sums").await?;
-        client.proof_document(&offer.signature_url, "signature").await
+        client.fetch_document(&offer.shasums_url, "sums").await?;
+        client.fetch_document(&offer.signature_url, "signature").await
     });
     asked.map_err(|error| error.to_string())?;
     let path_of = |call: &Value| match call.as_str().expect("the name of a call") {
@@ -173,12 +176,12 @@ fn token_goes_to(case: &Value) -> Result<(), String> {
     };
     let calls = case["expect"]["authorization_on"].as_array();
     let expected = calls.expect("a list of calls").iter().map(path_of).collect();
-    same(&authorized(&registry), &expected)?;
-    same(&registry.requests().len(), &5)
+    check_eq(&authorized(&registry), &expected)?;
+    check_eq(&registry.requests().len(), &5)
 }
 
 fn redirect_to_other_port() -> Result<(), String> {
-    let other = registry_of(&json!({ "versions": [{ "version": "1.0.0" }] }));
+    let other = serve_registry(&json!({ "versions": [{ "version": "1.0.0" }] }));
     let server = TestServer::empty();
     announce(&server);
     let path = paths::versions(ADDRESS);
@@ -186,9 +189,9 @@ fn redirect_to_other_port() -> Result<(), String> {
     let (environment, _directory) = credentials(&server, None);
     let clients = Clients::with_environment(&server, &environment);
     listed(&server, &clients).map_err(|error| error.to_string())?;
-    same(&authorized(&server).len(), &2)?;
-    same(&authorized(&other), &BTreeSet::new())?;
-    same(&other.request_lines(), &vec![format!("GET {path}")])
+    check_eq(&authorized(&server).len(), &2)?;
+    check_eq(&authorized(&other), &BTreeSet::new())?;
+    check_eq(&other.request_lines(), &vec![format!("GET {path}")])
 }
 
 fn redirect_to_other_host() -> Result<(), String> {
@@ -198,19 +201,19 @@ fn redirect_to_other_host() -> Result<(), String> {
     server.route(paths::DISCOVERY, Reply::redirect(&target));
     let (environment, _directory) = credentials(&server, None);
     let discovery = Clients::with_environment(&server, &environment).discovery();
-    wait_for(discovery.services(&hostname(&server))).map_err(|error| error.to_string())?;
-    same(&authorized(&server).len(), &1)?;
-    same(&authorized(&other), &BTreeSet::new())?;
-    same(&other.requests().len(), &1)
+    block_on(discovery.services(&hostname(&server))).map_err(|error| error.to_string())?;
+    check_eq(&authorized(&server).len(), &1)?;
+    check_eq(&authorized(&other), &BTreeSet::new())?;
+    check_eq(&other.requests().len(), &1)
 }
 
 fn variable_wins() -> Result<(), String> {
-    let server = registry_of(&json!({ "versions": [{ "version": "1.0.0" }] }));
+    let server = serve_registry(&json!({ "versions": [{ "version": "1.0.0" }] }));
     let (environment, _directory) = credentials(&server, Some("from-variable"));
     let clients = Clients::with_environment(&server, &environment);
     listed(&server, &clients).map_err(|error| error.to_string())?;
     for request in server.requests() {
-        same(&request.header("authorization"), &Some("Bearer from-variable"))?;
+        check_eq(&request.header("authorization"), &Some("Bearer from-variable"))?;
     }
-    same(&server.requests().len(), &2)
+    check_eq(&server.requests().len(), &2)
 }

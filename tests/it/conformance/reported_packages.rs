@@ -8,12 +8,12 @@ use provender::address::ProviderAddr;
 use provender::document::PackageId;
 use provender::hash::{PackageHash, Sha256Digest};
 use provender::package::{
-    Expectation, FetchedPackage, Mismatch, RegistryExpectation, Reported, SealedShasums,
-    SigningPolicy, authenticate,
+    AuthenticationError, FetchedPackage, PackageExpectation, RegistryExpectation, ReportedEntry,
+    SigningPolicy, VerifiedChecksums, authenticate,
 };
 use serde_json::Value;
 
-use super::support::{Report, cases, flag, same, text, texts};
+use super::support::{Report, cases, check_eq, flag, text, texts};
 
 #[test]
 fn reported_packages_are_compared_as_by_the_tool() {
@@ -42,29 +42,30 @@ fn compare(case: &Value) -> Result<(), String> {
     };
     let policy = SigningPolicy::OptionalWithoutKeys;
     let shasums =
-        SealedShasums::verify(Vec::new(), b"", &[], policy, SystemTime::UNIX_EPOCH).unwrap();
+        VerifiedChecksums::verify(Vec::new(), b"", &[], policy, SystemTime::UNIX_EPOCH).unwrap();
     let entry = &case["packages"][platform];
     let hashes: Vec<PackageHash> = match entry {
         entry if entry.is_null() => Vec::new(),
         entry => texts(entry, "hashes").iter().map(|hash| hash.parse().unwrap()).collect(),
     };
     let reported = match case["packages"].as_object() {
-        None => Reported::Nothing,
-        Some(packages) if packages.is_empty() => Reported::Nothing,
-        Some(_) if entry.is_null() => Reported::OtherPlatforms,
-        Some(_) => {
-            Reported::Package { hashes: &hashes, size: entry["package_size"].as_i64().unwrap() }
-        }
+        None => ReportedEntry::Nothing,
+        Some(packages) if packages.is_empty() => ReportedEntry::Nothing,
+        Some(_) if entry.is_null() => ReportedEntry::OtherPlatforms,
+        Some(_) => ReportedEntry::Package {
+            hashes: &hashes,
+            size: entry["package_size"].as_i64().unwrap(),
+        },
     };
     let registry =
         RegistryExpectation { shasums: &shasums, listed: &Ok(digest), announced: digest, reported };
-    let kind = match authenticate(package, Expectation::Registry(registry)) {
-        Ok(_) => return same(&true, &flag(&case["expect"], "ok")),
-        Err(Mismatch::PlatformNotReported) => "platform-missing-from-packages",
-        Err(Mismatch::ReportedSize(_)) => "invalid-package-size",
-        Err(Mismatch::Size { .. }) => "size-mismatch",
-        Err(Mismatch::ReportedHash { .. }) => "zh-mismatch",
+    let kind = match authenticate(package, PackageExpectation::Registry(registry)) {
+        Ok(_) => return check_eq(&true, &flag(&case["expect"], "ok")),
+        Err(AuthenticationError::PlatformNotReported) => "platform-missing-from-packages",
+        Err(AuthenticationError::ReportedSize(_)) => "invalid-package-size",
+        Err(AuthenticationError::Size { .. }) => "size-mismatch",
+        Err(AuthenticationError::ReportedHash { .. }) => "zh-mismatch",
         Err(other) => return Err(format!("refused: {other}")),
     };
-    same(&kind, &case["expect"]["error_kind"].as_str().unwrap_or("no error"))
+    check_eq(&kind, &case["expect"]["error_kind"].as_str().unwrap_or("no error"))
 }

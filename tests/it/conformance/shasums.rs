@@ -8,11 +8,11 @@ use provender::document::Shasums;
 use provender::hash::{PackageHash, Sha256Digest};
 use serde_json::Value;
 
-use super::support::{Report, cases, same, text, texts};
+use super::support::{Report, cases, check_eq, text, texts};
 use crate::support::vectors;
 
 #[test]
-fn shasums_documents_vouch_for_what_the_tools_accept() {
+fn shasums_documents_are_accepted_as_by_the_tools() {
     let mut report = Report::new("shasums.json");
     for case in cases("shasums.json") {
         report.case(text(&case, "name"), check(&case));
@@ -26,7 +26,7 @@ fn check(case: &Value) -> Result<(), String> {
         return check_package(&shasums, case);
     }
     let hashes = shasums.package_hashes().ok_or("got no hashes")?;
-    same(&set(hashes.iter().map(ToString::to_string)), &set(texts(case, "accepted_hashes")))
+    check_eq(&set(hashes.iter().map(ToString::to_string)), &set(texts(case, "accepted_hashes")))
 }
 
 /// The document as text, or as the file that has it byte for byte.
@@ -39,17 +39,17 @@ fn document(case: &Value) -> Vec<u8> {
 
 fn check_package(shasums: &Shasums, case: &Value) -> Result<(), String> {
     let digest: Sha256Digest = text(case, "shasum").parse().unwrap();
-    let found = shasums.digest_of(text(case, "filename"));
+    let found = shasums.file_digest(text(case, "filename"));
     let vouches = found == Ok(digest);
     let is_crash_of_peers = case["match_ok"].is_null();
-    same(&vouches, &case["match_ok"].as_bool().unwrap_or(true))?;
+    check_eq(&vouches, &case["match_ok"].as_bool().unwrap_or(true))?;
     if !vouches || (case["lock_zh"].is_null() && !is_crash_of_peers) {
         return Ok(());
     }
     let own = vec![PackageHash::zh(digest)];
     let locked = shasums.package_hashes().unwrap_or(own);
     let expected = if is_crash_of_peers { every_line(case) } else { set(texts(case, "lock_zh")) };
-    same(&set(locked.iter().map(ToString::to_string)), &expected)
+    check_eq(&set(locked.iter().map(ToString::to_string)), &expected)
 }
 
 /// The hashes of every line that is not blank.

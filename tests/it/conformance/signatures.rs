@@ -8,10 +8,10 @@
 use std::time::{Duration, SystemTime};
 
 use provender::document::SigningKey;
-use provender::package::{Expired, KeyTextError, SignatureError, Signer, verify_detached};
+use provender::package::{KeyExpiry, KeyParseError, SignatureError, Signer, verify_detached};
 use serde_json::Value;
 
-use super::support::{Report, cases, same};
+use super::support::{Report, cases, check_eq};
 use crate::support::vectors;
 
 /// The signer of all cases that do not say another.
@@ -32,7 +32,7 @@ const REFUSED: [&str; 10] = [
 ];
 
 /// When the cases were observed.
-fn observed() -> SystemTime {
+fn observed_at() -> SystemTime {
     SystemTime::UNIX_EPOCH + Duration::from_secs(1_795_000_000)
 }
 
@@ -66,22 +66,24 @@ fn is_expected(name: &str, error: &SignatureError) -> bool {
         "keys_bad_first" => {
             matches!(
                 error,
-                SignatureError::UnreadableKey { position: 1, source: KeyTextError::NoArmor, .. }
+                SignatureError::UnreadableKey { position: 1, source: KeyParseError::NoArmor, .. }
             )
         }
         "sig_armored" => *error == SignatureError::Armored,
         "sig_garbage" => *error == SignatureError::Malformed,
         "sig_empty" => *error == SignatureError::Empty,
         "sig_tamper" => matches!(error, SignatureError::Mismatch { .. }),
-        "g_md5" => matches!(error, SignatureError::RefusedDigest { digest, .. } if digest == "MD5"),
-        "g_future" => matches!(error, SignatureError::FromFuture { .. }),
+        "g_md5" => {
+            matches!(error, SignatureError::UnsupportedDigest { digest, .. } if digest == "MD5")
+        }
+        "g_future" => matches!(error, SignatureError::NotYetValid { .. }),
         "g_revoked_key" => matches!(error, SignatureError::Revoked { .. }),
         _ => false,
     }
 }
 
 #[test]
-fn signatures_and_keys_are_judged_as_by_the_tools() {
+fn signatures_and_keys_are_checked_as_by_the_tools() {
     let mut report = Report::new("registry-responses.json");
     for case in cases("registry-responses.json") {
         let Some(name) = case["name"].as_str() else {
@@ -91,29 +93,33 @@ fn signatures_and_keys_are_judged_as_by_the_tools() {
             Some((document, signature, keys)) => {
                 report.case(
                     name,
-                    judge(&case, name, verify_detached(&document, &signature, &keys, observed())),
+                    check(
+                        &case,
+                        name,
+                        verify_detached(&document, &signature, &keys, observed_at()),
+                    ),
                 );
             }
             None => {
-                report.leave_out(name, "serves no document, signature or keys for `linux_amd64`");
+                report.skip(name, "serves no document, signature or keys for `linux_amd64`");
             }
         }
     }
     report.finish();
 }
 
-fn judge(case: &Value, name: &str, outcome: Result<Signer, SignatureError>) -> Result<(), String> {
+fn check(case: &Value, name: &str, outcome: Result<Signer, SignatureError>) -> Result<(), String> {
     match outcome {
         Err(error) if is_expected(name, &error) => Ok(()),
         Err(error) => Err(format!("refused: {error}")),
         Ok(_) if REFUSED.contains(&name) => Err("was accepted".to_owned()),
         Ok(signer) => {
-            same(
+            check_eq(
                 &signer.key_id.as_str(),
                 &case["expect"]["key_id"].as_str().unwrap_or(USUAL_SIGNER),
             )?;
-            let is_expired = matches!(signer.expired, Some(Expired::Ended(_)));
-            same(&is_expired, &(name == "g_expired_signed_before"))
+            let is_expired = matches!(signer.expired, Some(KeyExpiry::Expired(_)));
+            check_eq(&is_expired, &(name == "g_expired_signed_before"))
         }
     }
 }

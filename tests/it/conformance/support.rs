@@ -54,7 +54,7 @@ impl Report {
     }
 
     /// Records a case that was not run, and why.
-    pub(super) fn leave_out(&mut self, name: &str, reason: &str) {
+    pub(super) fn skip(&mut self, name: &str, reason: &str) {
         self.left_out.push(format!("{name}: {reason}"));
     }
 
@@ -72,7 +72,7 @@ impl Report {
 }
 
 /// `Ok` if both are equal, else a text with both.
-pub(super) fn same<T: PartialEq + Debug>(got: &T, expected: &T) -> Result<(), String> {
+pub(super) fn check_eq<T: PartialEq + Debug>(got: &T, expected: &T) -> Result<(), String> {
     if got == expected {
         return Ok(());
     }
@@ -129,6 +129,7 @@ pub(super) fn texts(case: &Value, key: &str) -> Vec<String> {
 /// Writes an executable file. `install` copies a plugin without that bit instead of linking to it.
 pub(super) fn write_plugin(path: &std::path::Path) {
     std::fs::write(path, "x").expect("it can be written");
-    let path = provender::disk::RootedPath::new(path.parent().expect("it has a parent")).at(path);
+    let path = provender::disk::RootedPath::new(path.parent().expect("it has a parent"))
+        .join_descendant(path);
     provender::disk::make_executable(&path).expect("its mode can be set");
 }

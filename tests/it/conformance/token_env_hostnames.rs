@@ -1,11 +1,11 @@
 //! `token-env-hostnames.json`: `TF_TOKEN_*` names to hosts, and what becomes of the values.
 
 use provender::address::Hostname;
-use provender::auth::{Credentials, variable_for};
+use provender::auth::{Credentials, token_variable_name};
 use provender::config::{CliConfig, Environment};
 use serde_json::Value;
 
-use super::support::{Report, cases, document, same, text};
+use super::support::{Report, cases, check_eq, document, text};
 
 fn credentials(variables: &[(&str, &str)]) -> Credentials {
     let environment: Environment =
@@ -24,7 +24,7 @@ fn token_variables_name_their_hosts() {
     for case in cases("token-env-hostnames.json") {
         let variable = text(&case, "var");
         if variable == "TF_TOKEN_example_com_8443" {
-            report.leave_out(variable, "no URL can be made of `example.com.8443`");
+            report.skip(variable, "no URL can be made of `example.com.8443`");
             continue;
         }
         report.case(variable, names_host(&case, variable));
@@ -37,9 +37,9 @@ fn token_variables_name_their_hosts() {
             .map(|pair| (pair[0].as_str().unwrap(), pair[1].as_str().unwrap()))
             .collect();
         let host: Hostname = text(&case, "host").parse().unwrap();
-        let token = credentials(&variables).configured(&host).map(|found| found.token);
+        let token = credentials(&variables).configured_token(&host).map(|found| found.token);
         let token = token.as_ref().map(|token| token.expose().to_owned());
-        report.case("duplicates", same(&token.as_deref(), &Some(text(&case, "token"))));
+        report.case("duplicates", check_eq(&token.as_deref(), &Some(text(&case, "token"))));
     }
     for case in list(&document, "values") {
         report.case(&format!("value {}", case["value"]), value(&case));
@@ -47,12 +47,12 @@ fn token_variables_name_their_hosts() {
     for case in list(&document, "host_to_variable") {
         let host: Hostname = text(&case, "host").parse().unwrap();
         let expected = case["posix_safe_var"].as_str().map(str::to_owned);
-        report.case(text(&case, "host"), same(&variable_for(&host), &expected));
+        report.case(text(&case, "host"), check_eq(&token_variable_name(&host), &expected));
     }
     for case in list(&document, "hostname_normalisation") {
         let given = text(&case, "given");
         let got = given.parse::<Hostname>().ok().map(|host| host.for_comparison().to_owned());
-        report.case(given, same(&got.as_deref(), &case["comparison"].as_str()));
+        report.case(given, check_eq(&got.as_deref(), &case["comparison"].as_str()));
     }
     report.finish();
 }
@@ -62,12 +62,12 @@ fn names_host(case: &Value, variable: &str) -> Result<(), String> {
     let credentials = credentials(&[(variable, "t")]);
     let Some(comparison) = case["host"].as_str() else {
         let hosts = format!("{credentials:?}");
-        return same(&hosts.contains("TF_TOKEN"), &false);
+        return check_eq(&hosts.contains("TF_TOKEN"), &false);
     };
     let host: Hostname = text(case, "display").parse().map_err(|error| format!("{error}"))?;
-    same(&host.for_comparison(), &comparison)?;
-    same(
-        &credentials.configured(&host).map(|found| found.token.expose().to_owned()),
+    check_eq(&host.for_comparison(), &comparison)?;
+    check_eq(
+        &credentials.configured_token(&host).map(|found| found.token.expose().to_owned()),
         &Some("t".to_owned()),
     )
 }
@@ -77,11 +77,11 @@ fn names_host(case: &Value, variable: &str) -> Result<(), String> {
 fn value(case: &Value) -> Result<(), String> {
     let value = text(case, "value");
     let host: Hostname = "example.com".parse().unwrap();
-    let found = credentials(&[(text(case, "var"), value)]).configured(&host);
+    let found = credentials(&[(text(case, "var"), value)]).configured_token(&host);
     let header = found.map(|found| format!("Bearer {}", found.token.expose()));
     if value.is_empty() {
-        return same(&header, &None);
+        return check_eq(&header, &None);
     }
     let token = case["authorization"].as_str().and_then(|it| it.strip_prefix("Bearer "));
-    same(&header, &token.map(|token| format!("Bearer {}", token.trim())))
+    check_eq(&header, &token.map(|token| format!("Bearer {}", token.trim())))
 }

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use provender::version::Version;
 use serde_json::Value;
 
-use super::support::{Report, cases, flag, same, text};
+use super::support::{Report, cases, check_eq, flag, text};
 
 #[test]
 fn versions_are_as_the_tools_have_them() {
@@ -24,10 +24,13 @@ fn versions_are_as_the_tools_have_them() {
 fn parse(case: &Value) -> Result<(), String> {
     match text(case, "input").parse::<Version>() {
         Ok(version) if flag(case, "ok") => {
-            same(&version.to_string().as_str(), &text(case, "canonical"))?;
+            check_eq(&version.to_string().as_str(), &text(case, "canonical"))?;
             let numbers = [version.major(), version.minor(), version.patch()];
-            same(&numbers, &["major", "minor", "patch"].map(|key| case[key].as_u64().unwrap()))?;
-            same(
+            check_eq(
+                &numbers,
+                &["major", "minor", "patch"].map(|key| case[key].as_u64().unwrap()),
+            )?;
+            check_eq(
                 &(version.pre().as_str(), version.meta().as_str()),
                 &(text(case, "pre"), text(case, "meta")),
             )
@@ -46,7 +49,7 @@ fn compare(case: &Value) -> Result<(), String> {
         Some(0) => Ordering::Equal,
         _ => Ordering::Greater,
     };
-    same(&one.cmp_precedence(&other), &expected)?;
-    same(&other.cmp_precedence(&one), &expected.reverse())?;
-    same(&(expected == Ordering::Equal), &flag(case, "same_precedence"))
+    check_eq(&one.cmp_precedence(&other), &expected)?;
+    check_eq(&other.cmp_precedence(&one), &expected.reverse())?;
+    check_eq(&(expected == Ordering::Equal), &flag(case, "same_precedence"))
 }

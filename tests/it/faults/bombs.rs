@@ -1,7 +1,7 @@
 //! Archives that are small on the way and huge when opened; correctly summed and signed.
 
-use super::scene::{HOST, LINUX, Scene, mirror_arguments, net, words};
-use crate::support::archive::{Member, release};
+use super::scene::{Fixture, HOST, LINUX, args, mirror_arguments, net};
+use crate::support::archive::{ArchiveEntry, release_entries};
 use crate::support::tree;
 
 use std::io::{Cursor, Write};
@@ -20,7 +20,7 @@ fn bomb() -> Vec<u8> {
         let options = options.unix_permissions(mode);
         writer.start_file(name, options).expect("names differ");
     };
-    for Member { name, mode, content } in release("net", "1.0.0", "5", 64) {
+    for ArchiveEntry { name, mode, content } in release_entries("net", "1.0.0", "5", 64) {
         start(&mut writer, &name, mode);
         writer.write_all(&content).expect("a vector takes any bytes");
     }
@@ -33,7 +33,7 @@ fn bomb() -> Vec<u8> {
 }
 
 /// The bomb with another declared size in both places.
-fn declaring(size: u32) -> Vec<u8> {
+fn with_declared_size(size: u32) -> Vec<u8> {
     let mut archive = bomb();
     // The last local header and the last record of the directory are those of the zeros.
     for (signature, offset) in [(b"PK\x03\x04", 22), (b"PK\x01\x02", 24)] {
@@ -50,11 +50,11 @@ fn declaring(size: u32) -> Vec<u8> {
 
 #[test]
 fn bomb_that_declares_little_is_refused_at_once() {
-    let scene = Scene::of(net().archive(LINUX, declaring(1000)));
+    let fixture = Fixture::new(net().archive(LINUX, with_declared_size(1000)));
     let install =
-        words(["install", "--dir=plugins", "--platform=linux_amd64", &format!("{HOST}/acme/net")]);
+        args(["install", "--dir=plugins", "--platform=linux_amd64", &format!("{HOST}/acme/net")]);
     for arguments in [mirror_arguments(), install] {
-        let measured = scene.measure(&arguments);
+        let measured = fixture.measure(&arguments);
         let outcome = measured.outcome.expect_code(10);
         assert!(
             outcome.stderr.contains("entry `zeros` declares 1000 bytes but has more"),
@@ -62,16 +62,16 @@ fn bomb_that_declares_little_is_refused_at_once() {
         );
         assert!(outcome.stderr.contains("\nhint: do not use this package"), "{outcome}");
     }
-    assert_eq!(scene.mirrored(), [""; 0]);
-    let plugins = tree::names(&scene.cx.work().join("plugins"));
+    assert_eq!(fixture.mirrored(), [""; 0]);
+    let plugins = tree::names(&fixture.cx.work_dir().join("plugins"));
     assert!(plugins.iter().all(|name| name.ends_with('/')), "{plugins:?}");
 }
 
 #[test]
-fn bomb_that_declares_what_it_is_is_hashed_without_being_held() {
-    let scene = Scene::of(net().archive(LINUX, bomb()));
-    let measured = scene.mirror();
+fn bomb_with_its_true_size_is_hashed_without_buffering() {
+    let fixture = Fixture::new(net().archive(LINUX, bomb()));
+    let measured = fixture.mirror();
     measured.outcome.expect_code(0);
     assert!(measured.memory > 0 || !cfg!(target_os = "linux"), "memory is measured");
-    scene.holds_the_package();
+    fixture.assert_has_package();
 }

@@ -4,18 +4,18 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::scene::{ADDRESS, HOST, Scene, net, words};
+use super::scene::{ADDRESS, Fixture, HOST, args, net};
 use crate::support::ProviderSpec;
-use crate::support::process::Running;
+use crate::support::process::RunningProcess;
 use crate::support::tree;
 
 /// Ten versions.
-fn many() -> ProviderSpec {
+fn ten_versions() -> ProviderSpec {
     let provider = ProviderSpec::new(ADDRESS).payload_size(20_000);
     (0..10).fold(provider, |provider, minor| provider.version(&format!("1.{minor}.0")))
 }
 
-fn all_succeed(running: Vec<Running>) {
+fn all_succeed(running: Vec<RunningProcess>) {
     for running in running {
         running.wait().expect_code(0);
     }
@@ -23,18 +23,18 @@ fn all_succeed(running: Vec<Running>) {
 
 fn mirror(selection: &str) -> Vec<String> {
     let address = format!("{HOST}/{ADDRESS}{selection}");
-    words(["mirror", "--to=mirror", "--all-versions", "--platform=linux_amd64", &address])
+    args(["mirror", "--to=mirror", "--all-versions", "--platform=linux_amd64", &address])
 }
 
 /// Ten versions are there: archive, record, sums, signature, and documents of two protocols, whose lists have them.
-fn holds_all_versions(scene: &Scene) {
-    let index = scene.cx.read(&format!("mirror/{HOST}/{ADDRESS}/index.json"));
+fn assert_has_all_versions(fixture: &Fixture) {
+    let index = fixture.cx.read(&format!("mirror/{HOST}/{ADDRESS}/index.json"));
     let index: Value = serde_json::from_str(&index).expect("the index is JSON");
     let listed = index["versions"].as_object().expect("an object");
     assert_eq!(listed.len(), 10, "{index}");
-    assert_eq!(scene.mirrored().len(), 62, "{:#?}", scene.mirrored());
-    let outcome = scene.measure(&mirror("")).outcome.expect_code(0);
-    let archives = scene.registry.requests().into_iter();
+    assert_eq!(fixture.mirrored().len(), 62, "{:#?}", fixture.mirrored());
+    let outcome = fixture.measure(&mirror("")).outcome.expect_code(0);
+    let archives = fixture.registry.requests().into_iter();
     let archives: Vec<_> =
         archives.filter(|request| request.path().contains("linux_amd64.zip")).collect();
     assert!(archives.is_empty(), "{archives:?}\n{outcome}");
@@ -42,29 +42,29 @@ fn holds_all_versions(scene: &Scene) {
 
 #[test]
 fn two_processes_fill_one_mirror() {
-    let scene = Scene::of(many());
-    let running = [mirror(""), mirror("")].map(|arguments| scene.cx.spawn(arguments));
+    let fixture = Fixture::new(ten_versions());
+    let running = [mirror(""), mirror("")].map(|arguments| fixture.cx.spawn(arguments));
     all_succeed(running.into());
-    holds_all_versions(&scene);
+    assert_has_all_versions(&fixture);
 }
 
 #[test]
 fn twenty_processes_fill_one_mirror() {
-    let scene = Scene::of(many());
+    let fixture = Fixture::new(ten_versions());
     // Each version by two of them.
-    let start = |number: usize| scene.cx.spawn(mirror(&format!("@1.{}.0", number % 10)));
+    let start = |number: usize| fixture.cx.spawn(mirror(&format!("@1.{}.0", number % 10)));
     all_succeed((0..20).map(start).collect());
-    holds_all_versions(&scene);
+    assert_has_all_versions(&fixture);
 }
 
 #[test]
 fn processes_that_install_into_one_directory_do_not_disturb_each_other() {
     for _ in 0..3 {
-        let scene = Scene::of(net().payload_size(2_000_000));
+        let fixture = Fixture::new(net().payload_size(2_000_000));
         let address = format!("{HOST}/{ADDRESS}");
-        let arguments = words(["install", "--dir=plugins", "--platform=linux_amd64", &address]);
-        all_succeed((0..8).map(|_| scene.cx.spawn(&arguments)).collect());
-        let names = tree::names(&scene.cx.work().join("plugins"));
+        let arguments = args(["install", "--dir=plugins", "--platform=linux_amd64", &address]);
+        all_succeed((0..8).map(|_| fixture.cx.spawn(&arguments)).collect());
+        let names = tree::names(&fixture.cx.work_dir().join("plugins"));
         let directories: BTreeSet<_> = names
             .iter()
             .filter_map(|name| name.rsplit_once('/'))

@@ -8,7 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::scene::{ADDRESS, HOST, Scene, VERSION, net, words};
+use super::scene::{ADDRESS, Fixture, HOST, VERSION, args, net};
 use crate::support::tree;
 
 /// A mounted file system, unmounted when dropped.
@@ -45,59 +45,59 @@ fn mount(options: &[&str], place: &Path) -> bool {
 }
 
 fn install_arguments() -> Vec<String> {
-    words(["install", "--dir=plugins", "--platform=linux_amd64", &format!("{HOST}/{ADDRESS}")])
+    args(["install", "--dir=plugins", "--platform=linux_amd64", &format!("{HOST}/{ADDRESS}")])
 }
 
 #[test]
-fn full_disk_is_told_and_nothing_partial_stays() {
-    let scene = Scene::usual();
-    let Some(mount) = Mount::new(&scene.cx.work().join("mirror"), "size=200k") else {
+fn full_disk_is_reported_and_nothing_partial_stays() {
+    let fixture = Fixture::standard();
+    let Some(mount) = Mount::new(&fixture.cx.work_dir().join("mirror"), "size=200k") else {
         return;
     };
-    let outcome = scene.mirror().outcome.expect_code(1);
+    let outcome = fixture.mirror().outcome.expect_code(1);
     assert!(
         outcome.stderr.contains(" bytes are needed, but the file system has only "),
         "{outcome}"
     );
     assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
-    assert_eq!(scene.mirrored(), [""; 0]);
+    assert_eq!(fixture.mirrored(), [""; 0]);
     mount.change("size=10m");
-    scene.mirror().outcome.expect_code(0);
-    scene.holds_the_package();
+    fixture.mirror().outcome.expect_code(0);
+    fixture.assert_has_package();
 }
 
 #[test]
-fn disk_that_is_full_when_unpacking_is_told_too() {
-    let scene = Scene::usual();
+fn disk_that_is_full_when_unpacking_is_reported_too() {
+    let fixture = Fixture::standard();
     // The archive fits, its files beside it do not.
-    let Some(mount) = Mount::new(&scene.cx.work().join("plugins"), "size=600k") else {
+    let Some(mount) = Mount::new(&fixture.cx.work_dir().join("plugins"), "size=600k") else {
         return;
     };
-    let arguments = [install_arguments(), words(["--no-cache"])].concat();
-    let outcome = scene.measure(&arguments).outcome.expect_code(1);
+    let arguments = [install_arguments(), args(["--no-cache"])].concat();
+    let outcome = fixture.measure(&arguments).outcome.expect_code(1);
     assert!(
         outcome.stderr.contains(" bytes are needed, but the file system has only "),
         "{outcome}"
     );
     assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
-    let names = tree::names(&scene.cx.work().join("plugins"));
+    let names = tree::names(&fixture.cx.work_dir().join("plugins"));
     assert!(names.iter().all(|name| name.ends_with('/')), "{names:?}");
     mount.change("size=10m");
-    scene.measure(&arguments).outcome.expect_code(0);
+    fixture.measure(&arguments).outcome.expect_code(0);
 }
 
 #[test]
-fn full_disk_of_the_cache_is_done_without() {
+fn full_disk_of_the_cache_is_skipped() {
     // Too small for the archive, and too small for its files beside it.
     for size in ["size=200k", "size=600k"] {
-        let scene = Scene::usual();
-        let cache = scene.cx.path("small");
+        let fixture = Fixture::standard();
+        let cache = fixture.cx.path("small");
         let Some(_mount) = Mount::new(&cache, size) else {
             return;
         };
         let option = format!("--cache-dir={}", cache.display());
-        let arguments = [install_arguments(), words([&option])].concat();
-        let outcome = scene.measure(&arguments).outcome.expect_code(0);
+        let arguments = [install_arguments(), args([&option])].concat();
+        let outcome = fixture.measure(&arguments).outcome.expect_code(0);
         assert!(outcome.stderr.contains("going on without the package cache"), "{size}: {outcome}");
         let names = tree::names(&cache.join("v1"));
         let is_left = |name: &&String| !name.ends_with('/') && !name.starts_with("locks/");
@@ -112,32 +112,32 @@ fn disk_that_fills_up_at_any_file_leaves_a_mirror_that_the_next_run_completes() 
     // Directories and files count; the lock file, too.
     let mut ended_well = 0;
     for files in 2..30 {
-        let scene = Scene::of(net().payload_size(100));
+        let fixture = Fixture::new(net().payload_size(100));
         let options = format!("nr_inodes={files}");
-        let Some(mount) = Mount::new(&scene.cx.work().join("mirror"), &options) else {
+        let Some(mount) = Mount::new(&fixture.cx.work_dir().join("mirror"), &options) else {
             return;
         };
-        let outcome = scene.mirror().outcome;
+        let outcome = fixture.mirror().outcome;
         if outcome.code == 0 {
             ended_well += 1;
         } else {
             assert_eq!(outcome.code, 1, "{files} files\n{outcome}");
             assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
         }
-        documents_name_what_is_there(&scene, files);
-        let had_record = scene.mirrored().iter().any(|name| name.contains("/records/"));
+        documents_name_what_is_there(&fixture, files);
+        let had_record = fixture.mirrored().iter().any(|name| name.contains("/records/"));
         mount.change("nr_inodes=1000");
-        scene.mirror().outcome.expect_code(0);
-        let fetched = scene.asked(super::scene::Route::Archive);
+        fixture.mirror().outcome.expect_code(0);
+        let fetched = fixture.request_count(super::scene::Route::Archive);
         assert!(fetched <= 1 && !(had_record && fetched > 0), "{files} files: fetched again");
-        scene.holds_the_package();
+        fixture.assert_has_package();
     }
     assert!((1..15).contains(&ended_well), "{ended_well} of the disks were large enough");
 }
 
 /// No index without its document, no document without its archive, no temporary file.
-fn documents_name_what_is_there(scene: &Scene, files: usize) {
-    let names = scene.mirrored();
+fn documents_name_what_is_there(fixture: &Fixture, files: usize) {
+    let names = fixture.mirrored();
     let has = |end: &str| names.iter().any(|name| name.ends_with(end));
     let document = format!("/{VERSION}.json");
     assert!(!has("index.json") || has(&document), "{files} files: {names:?}");
@@ -148,39 +148,39 @@ fn documents_name_what_is_there(scene: &Scene, files: usize) {
 }
 
 #[test]
-fn read_only_disk_is_told() {
-    let scene = Scene::usual();
+fn read_only_disk_is_reported() {
+    let fixture = Fixture::standard();
     for (directory, arguments) in
         [("mirror", super::scene::mirror_arguments()), ("plugins", install_arguments())]
     {
-        let Some(mount) = Mount::new(&scene.cx.work().join(directory), "size=10m") else {
+        let Some(mount) = Mount::new(&fixture.cx.work_dir().join(directory), "size=10m") else {
             return;
         };
         mount.change("ro");
-        let outcome = scene.measure(&arguments).outcome.expect_code(1);
+        let outcome = fixture.measure(&arguments).outcome.expect_code(1);
         assert!(outcome.stderr.contains("\nhint: the file system is read-only"), "{outcome}");
         mount.change("rw");
-        scene.measure(&arguments).outcome.expect_code(0);
+        fixture.measure(&arguments).outcome.expect_code(0);
     }
 }
 
 #[test]
-fn file_in_the_place_of_a_directory_is_told_and_stays() {
-    let scene = Scene::usual();
+fn file_in_the_place_of_a_directory_is_reported_and_stays() {
+    let fixture = Fixture::standard();
     let module = format!(
         "terraform {{\n  required_providers {{\n    net = {{\n      source = \"{HOST}/{ADDRESS}\"\n    }}\n  }}\n}}\n"
     );
-    scene.cx.write("main.tf", module);
+    fixture.cx.write("main.tf", module);
     for (place, arguments) in [
         ("mirror", super::scene::mirror_arguments()),
         ("plugins", install_arguments()),
-        (".terraform", words(["install", "--platform=linux_amd64"])),
+        (".terraform", args(["install", "--platform=linux_amd64"])),
     ] {
-        let file = scene.cx.write(place, "theirs");
-        let outcome = scene.measure(&arguments).outcome.expect_code(1);
+        let file = fixture.cx.write(place, "theirs");
+        let outcome = fixture.measure(&arguments).outcome.expect_code(1);
         assert!(outcome.stderr.contains("\nhint: a file is in the place of"), "{outcome}");
-        assert_eq!(scene.cx.read(place), "theirs");
+        assert_eq!(fixture.cx.read(place), "theirs");
         fs::remove_file(file).expect("it is there");
-        scene.measure(&arguments).outcome.expect_code(0);
+        fixture.measure(&arguments).outcome.expect_code(0);
     }
 }

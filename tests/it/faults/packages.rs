@@ -4,22 +4,25 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::matrix::{Case, Ends, case, run, run_in};
-use super::scene::{ADDRESS, LINUX, Route, Scene, VERSION};
+use super::matrix::{Case, Expected, case, run, run_in};
+use super::scene::{ADDRESS, Fixture, LINUX, Route, VERSION};
 use crate::support::{Fault, Reply, When, fault};
 
 const ARCHIVE: Route = Route::Archive;
 
-const CUT: Ends = Ends::Badly {
+const CUT: Expected = Expected::Badly {
     code: 13,
     says: "the connection ended before the response was complete",
     advises: "check proxies and firewalls",
 };
 
-const OTHER_BYTES: Ends =
-    Ends::Badly { code: 10, says: "the archive has SHA-256", advises: "a proxy or artifact store" };
+const OTHER_BYTES: Expected = Expected::Badly {
+    code: 10,
+    says: "the archive has SHA-256",
+    advises: "a proxy or artifact store",
+};
 
-fn twice(name: &'static str, first: Fault, then: Fault, ends: Ends) -> Case {
+fn twice(name: &'static str, first: Fault, then: Fault, ends: Expected) -> Case {
     Case {
         name,
         route: ARCHIVE,
@@ -29,17 +32,23 @@ fn twice(name: &'static str, first: Fault, then: Fault, ends: Ends) -> Case {
 }
 
 #[test]
-fn broken_connections_are_taken_up_or_given_up() {
+fn broken_connections_are_resumed_or_fail() {
     let once = When::First(1);
-    let cut = || Fault::Cut { after: 100_000 };
+    let cut = || Fault::Truncate { after: 100_000 };
     run(&[
-        case("reset once", ARCHIVE, once, Fault::Reset { after: 100_000 }, Ends::Well { tries: 2 }),
+        case(
+            "reset once",
+            ARCHIVE,
+            once,
+            Fault::Reset { after: 100_000 },
+            Expected::Well { tries: 2 },
+        ),
         case("reset always", ARCHIVE, When::Always, Fault::Reset { after: 1000 }, CUT),
-        case("cut always", ARCHIVE, When::Always, Fault::Cut { after: 1000 }, CUT),
-        case("hung up once", ARCHIVE, once, Fault::HangUp, Ends::Well { tries: 2 }),
+        case("cut always", ARCHIVE, When::Always, Fault::Truncate { after: 1000 }, CUT),
+        case("hung up once", ARCHIVE, once, Fault::HangUp, Expected::Well { tries: 2 }),
         case("hung up always", ARCHIVE, When::Always, Fault::HangUp, CUT),
-        twice("cut, no ranges then", cut(), Fault::NoRanges, Ends::Well { tries: 2 }),
-        twice("cut, wrong ranges then", cut(), Fault::WrongRange, Ends::Well { tries: 3 }),
+        twice("cut, no ranges then", cut(), Fault::NoRanges, Expected::Well { tries: 2 }),
+        twice("cut, wrong ranges then", cut(), Fault::WrongRange, Expected::Well { tries: 3 }),
         twice(
             "cut, another file then",
             cut(),
@@ -50,25 +59,25 @@ fn broken_connections_are_taken_up_or_given_up() {
             name: "cut, no such range then",
             route: ARCHIVE,
             faults: vec![(When::Nth(1), cut()), (When::Nth(2), Fault::status(416))],
-            ends: Ends::Well { tries: 3 },
+            ends: Expected::Well { tries: 3 },
         },
     ]);
 }
 
 #[test]
-fn cut_package_of_a_server_without_ranges_starts_over() {
+fn truncated_download_restarts_without_range_support() {
     let without_ranges = || {
-        let scene = Scene::usual();
-        let bytes = scene.registry.archive_bytes("acme/net", "1.0.0", "linux_amd64");
-        scene
+        let fixture = Fixture::standard();
+        let bytes = fixture.registry.archive_bytes("acme/net", "1.0.0", "linux_amd64");
+        fixture
             .registry
             .route(&ARCHIVE.path(), Reply::file("application/zip", bytes).without_ranges());
-        scene
+        fixture
     };
-    let cut = Fault::Cut { after: 100_000 };
+    let cut = Fault::Truncate { after: 100_000 };
     run_in(
         &[
-            case("cut once", ARCHIVE, When::First(1), cut.clone(), Ends::Well { tries: 2 }),
+            case("cut once", ARCHIVE, When::First(1), cut.clone(), Expected::Well { tries: 2 }),
             case("cut always", ARCHIVE, When::Always, cut, CUT),
         ],
         &without_ranges,
@@ -90,49 +99,55 @@ fn bodies_of_another_length_are_other_bytes() {
             ARCHIVE,
             always,
             Fault::Overrun { extra: 1000 },
-            Ends::Well { tries: 1 },
+            Expected::Well { tries: 1 },
         ),
     ]);
 }
 
 #[test]
-fn silent_servers_are_left_after_the_stall_time_out() {
-    let silent = Ends::Badly {
+fn silent_servers_hit_the_stall_timeout() {
+    let silent = Expected::Badly {
         code: 13,
         says: "the server stopped sending data",
         advises: "PROVENDER_STALL_TIMEOUT",
     };
     let slow = Fault::Slow { chunk: 50_000, pause: Duration::from_millis(300) };
     run(&[
-        case("silent start", ARCHIVE, When::First(1), Fault::Silence, Ends::Well { tries: 2 }),
+        case(
+            "silent start",
+            ARCHIVE,
+            When::First(1),
+            Fault::StallBeforeHead,
+            Expected::Well { tries: 2 },
+        ),
         case(
             "stalled once",
             ARCHIVE,
             When::First(1),
             Fault::Stall { after: 100_000 },
-            Ends::Well { tries: 2 },
+            Expected::Well { tries: 2 },
         ),
         case("stalled always", ARCHIVE, When::Always, Fault::Stall { after: 10 }, silent),
         // Slower in all than the limit, but never silent for so long.
-        case("slow", ARCHIVE, When::Always, slow, Ends::Well { tries: 1 }),
+        case("slow", ARCHIVE, When::Always, slow, Expected::Well { tries: 1 }),
     ]);
 }
 
 #[test]
-fn refusals_are_waited_out_or_told() {
+fn error_statuses_are_retried_or_reported() {
     let always = When::Always;
-    let tells = |says, advises| Ends::Badly { code: 13, says, advises };
+    let tells = |says, advises| Expected::Badly { code: 13, says, advises };
     let storm = Case {
         name: "500, then 502",
         route: ARCHIVE,
         faults: vec![(When::Nth(1), Fault::status(500)), (When::Nth(2), Fault::status(502))],
-        ends: Ends::Well { tries: 3 },
+        ends: Expected::Well { tries: 3 },
     };
     let asked = Fault::retry_after(429, "0");
     run(&[
         storm,
-        case("429 once", ARCHIVE, When::First(1), Fault::status(429), Ends::Well { tries: 2 }),
-        case("429 and a wait", ARCHIVE, When::First(2), asked, Ends::Well { tries: 3 }),
+        case("429 once", ARCHIVE, When::First(1), Fault::status(429), Expected::Well { tries: 2 }),
+        case("429 and a wait", ARCHIVE, When::First(2), asked, Expected::Well { tries: 3 }),
         case(
             "429 always",
             ARCHIVE,
@@ -159,7 +174,7 @@ fn refusals_are_waited_out_or_told() {
             ARCHIVE,
             always,
             Fault::status(403),
-            Ends::Badly { code: 4, says: "status 403", advises: "to `.netrc`" },
+            Expected::Badly { code: 4, says: "status 403", advises: "to `.netrc`" },
         ),
         case(
             "404",
@@ -172,43 +187,43 @@ fn refusals_are_waited_out_or_told() {
 }
 
 #[test]
-fn wait_that_a_server_asks_for_is_kept() {
-    let scene = Scene::usual();
+fn retry_after_is_respected() {
+    let fixture = Fixture::standard();
     let asked = Fault::retry_after(503, "2");
-    scene.registry.fault_when(&ARCHIVE.path(), When::First(1), asked);
-    let measured = scene.mirror();
+    fixture.registry.fault_when(&ARCHIVE.path(), When::First(1), asked);
+    let measured = fixture.mirror();
     measured.outcome.expect_code(0);
     assert!(measured.time >= Duration::from_secs(2), "{:?}", measured.time);
 }
 
 #[test]
 fn body_that_ends_with_the_connection_is_whole_if_its_digest_is_right() {
-    let whole = || Fault::Unannounced { after: usize::MAX };
+    let whole = || Fault::NoContentLength { after: usize::MAX };
     run(&[
-        case("whole", ARCHIVE, When::Always, whole(), Ends::Well { tries: 1 }),
+        case("whole", ARCHIVE, When::Always, whole(), Expected::Well { tries: 1 }),
         case(
             "cut once",
             ARCHIVE,
             When::First(1),
-            Fault::Unannounced { after: 1000 },
-            Ends::Well { tries: 2 },
+            Fault::NoContentLength { after: 1000 },
+            Expected::Well { tries: 2 },
         ),
-        case("cut always", ARCHIVE, When::Always, Fault::Unannounced { after: 1000 }, CUT),
+        case("cut always", ARCHIVE, When::Always, Fault::NoContentLength { after: 1000 }, CUT),
     ]);
 }
 
 #[test]
-fn parts_that_do_not_go_together_are_fetched_anew() {
-    let scene = Scene::usual();
-    let bytes = scene.registry.archive_bytes(ADDRESS, VERSION, LINUX);
+fn mismatched_ranges_are_fetched_again() {
+    let fixture = Fixture::standard();
+    let bytes = fixture.registry.archive_bytes(ADDRESS, VERSION, LINUX);
     // Another file under the same entity tag, so that its rest seems to continue the first.
     let tag = Reply::file("application/zip", bytes.clone()).etag();
-    let other = Reply::file("application/zip", fault::flipped(&bytes)).header("ETag", &tag);
+    let other = Reply::file("application/zip", fault::flip_bit(&bytes)).header("ETag", &tag);
     let path = ARCHIVE.path();
-    let registry = &scene.registry;
-    registry.fault_when(&path, When::First(1), Fault::Cut { after: 100_000 });
+    let registry = &fixture.registry;
+    registry.fault_when(&path, When::First(1), Fault::Truncate { after: 100_000 });
     registry.fault_when(&path, When::Nth(2), Fault::Reply(other));
-    scene.mirror().outcome.expect_code(0);
+    fixture.mirror().outcome.expect_code(0);
     let asked = registry.requests_for(&path);
     let ranges = asked.iter().map(|request| request.header("range").is_some());
     assert_eq!(ranges.collect::<Vec<_>>(), [false, true, false]);

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::support::process::Running;
+use crate::support::process::RunningProcess;
 use crate::support::registry::{RegistryBuilder, paths};
 use crate::support::{Outcome, ProviderSpec, TestContext, TestRegistry, archive, tree};
 
@@ -56,7 +56,7 @@ pub(super) struct Measured {
 }
 
 /// A registry and a place to run in.
-pub(super) struct Scene {
+pub(super) struct Fixture {
     pub(super) cx: TestContext,
     pub(super) registry: TestRegistry,
 }
@@ -66,16 +66,16 @@ pub(super) fn net() -> ProviderSpec {
     ProviderSpec::new(ADDRESS).version(VERSION).payload_size(400_000)
 }
 
-impl Scene {
-    pub(super) fn usual() -> Self {
-        Self::of(net())
+impl Fixture {
+    pub(super) fn standard() -> Self {
+        Self::new(net())
     }
 
-    pub(super) fn of(provider: ProviderSpec) -> Self {
-        Self::built(TestRegistry::builder().provider(provider))
+    pub(super) fn new(provider: ProviderSpec) -> Self {
+        Self::from_builder(TestRegistry::builder().provider(provider))
     }
 
-    pub(super) fn built(builder: RegistryBuilder) -> Self {
+    pub(super) fn from_builder(builder: RegistryBuilder) -> Self {
         let registry = builder.start();
         let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
         cx.config(&registry.host_block(HOST));
@@ -96,7 +96,7 @@ impl Scene {
         self.registry.clear_requests();
         let began = Instant::now();
         let mut running = self.cx.spawn(arguments);
-        let memory = watch(&mut running, began);
+        let memory = wait_measuring_memory(&mut running, began);
         let outcome = running.wait();
         let time = began.elapsed();
         assert!(memory < MEMORY, "{memory} KiB of memory\n{outcome}");
@@ -104,36 +104,36 @@ impl Scene {
     }
 
     /// How often a route was asked for since the last run began.
-    pub(super) fn asked(&self, route: Route) -> usize {
+    pub(super) fn request_count(&self, route: Route) -> usize {
         self.registry.requests_for(&route.path()).len()
     }
 
     /// All files of the mirror, temporary ones too, but not the one that is only there to be locked.
     pub(super) fn mirrored(&self) -> Vec<String> {
-        let mut names = tree::names(&self.cx.work().join("mirror"));
+        let mut names = tree::names(&self.cx.work_dir().join("mirror"));
         names.retain(|name| !name.ends_with('/') && name != ".provender.lock");
         names
     }
 
     /// Insists that the mirror holds the package, whole, with its documents.
     #[track_caller]
-    pub(super) fn holds_the_package(&self) {
+    pub(super) fn assert_has_package(&self) {
         let path = format!("mirror/{HOST}/{ADDRESS}/{}", paths::filename(ADDRESS, VERSION, LINUX));
-        assert!(self.is_whole(&self.cx.work().join(path)));
+        assert!(self.is_complete(&self.cx.work_dir().join(path)));
         assert_eq!(self.mirrored().len(), 8, "{:?}", self.mirrored());
     }
 
     /// Whether the file is the archive, byte for byte.
-    pub(super) fn is_whole(&self, path: &Path) -> bool {
+    pub(super) fn is_complete(&self, path: &Path) -> bool {
         let zh = fs::read(path).map(|bytes| archive::zh(&bytes));
         zh.is_ok_and(|zh| zh == self.registry.zh(ADDRESS, VERSION, LINUX))
     }
 }
 
 /// Waits for the end of a run; returns the most memory that it held.
-fn watch(running: &mut Running, began: Instant) -> u64 {
+fn wait_measuring_memory(running: &mut RunningProcess, began: Instant) -> u64 {
     let mut memory = 0;
-    while !running.has_ended() {
+    while !running.has_exited() {
         memory = memory.max(running.peak_memory().unwrap_or_default());
         assert!(began.elapsed() < TIME, "the program takes too long");
         thread::sleep(Duration::from_millis(3));
@@ -142,12 +142,12 @@ fn watch(running: &mut Running, began: Instant) -> u64 {
 }
 
 /// Words as arguments.
-pub(super) fn words<const N: usize>(words: [&str; N]) -> Vec<String> {
-    words.map(str::to_owned).to_vec()
+pub(super) fn args<const N: usize>(args: [&str; N]) -> Vec<String> {
+    args.map(str::to_owned).to_vec()
 }
 
 /// `mirror` of the provider into `mirror`.
 pub(super) fn mirror_arguments() -> Vec<String> {
     let address = format!("{HOST}/{ADDRESS}");
-    words(["mirror", "--to=mirror", "--platform=linux_amd64", &address])
+    args(["mirror", "--to=mirror", "--platform=linux_amd64", &address])
 }

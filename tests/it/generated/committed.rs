@@ -16,7 +16,7 @@ pub(super) struct Directory {
 
 impl Directory {
     /// The directory of this name in the package.
-    pub(super) fn of(name: &str) -> Self {
+    pub(super) fn new(name: &str) -> Self {
         Self { path: Path::new(env!("CARGO_MANIFEST_DIR")).join(name), files: BTreeMap::new() }
     }
 

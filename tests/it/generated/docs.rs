@@ -41,7 +41,7 @@ fn pages() -> Vec<PathBuf> {
 }
 
 /// The long options that users see.
-fn shown_options(command: &Command) -> BTreeSet<String> {
+fn visible_options(command: &Command) -> BTreeSet<String> {
     options(command, |arg| !arg.is_hide_set())
 }
 
@@ -68,7 +68,7 @@ fn options_in(text: &str) -> BTreeSet<String> {
 
 #[test]
 fn pages_name_only_options_that_exist() {
-    let mut known = shown_options(&command());
+    let mut known = visible_options(&command());
     known.extend(FOREIGN.map(str::to_owned));
     for page in pages() {
         let mentioned = options_in(&read(&page));

@@ -8,9 +8,9 @@ use provender::commands::manual::{Section, sections};
 use provender::document::{PackageId, PackageIdentity, Verdict};
 use provender::failure::ExitCode;
 use provender::ops::{
-    Action, CacheFinding, PackageFailure, PackageOutcome, SignatureDemand, Summary,
+    Action, CacheFinding, PackageError, PackageOutcome, SignatureRequirement, Summary,
 };
-use provender::store::{CacheContents, CacheDamage, CachedModule, ModuleKey};
+use provender::store::{CacheContents, CacheCorruption, CachedModule, ModuleCacheKey};
 use provender::ui::{CacheReport, JsonReport, VersionRow};
 use serde_json::Value;
 
@@ -73,9 +73,9 @@ fn cache_report() -> JsonReport {
     let finding = |got: Option<&str>| CacheFinding {
         packages: vec![package()],
         module: Some(String::new()),
-        damage: CacheDamage {
+        corruption: CacheCorruption {
             path: "x".into(),
-            got: got.map(str::to_owned),
+            actual: got.map(str::to_owned),
             expected: String::new(),
         },
     };
@@ -83,7 +83,7 @@ fn cache_report() -> JsonReport {
     let contents = CacheContents {
         archives: Vec::new(),
         modules: vec![CachedModule {
-            key: ModuleKey::of(""),
+            key: ModuleCacheKey::from_source(""),
             identity: PackageIdentity::Directory,
             source: String::new(),
             bytes: 0,
@@ -91,8 +91,8 @@ fn cache_report() -> JsonReport {
         }],
     };
     let report =
-        CacheReport { findings: Some(&findings), ..CacheReport::of(Path::new("x"), &contents) };
-    JsonReport::of_cache("cache verify", &report)
+        CacheReport { findings: Some(&findings), ..CacheReport::new(Path::new("x"), &contents) };
+    JsonReport::from_cache("cache verify", &report)
 }
 
 #[test]
@@ -102,8 +102,12 @@ fn every_member_and_word_of_the_json_document_is_in_the_manual() {
     let verdict = Verdict::Checksum;
     let summary = Summary {
         packages: vec![
-            PackageOutcome::done(id.clone(), Action::Mirrored, Some(verdict), Some(1)),
-            PackageOutcome::failed("mirror", id, PackageFailure::Unsigned(SignatureDemand::Option)),
+            PackageOutcome::new(id.clone(), Action::Mirrored, Some(verdict), Some(1)),
+            PackageOutcome::failed(
+                "mirror",
+                id,
+                PackageError::Unsigned(SignatureRequirement::Flag),
+            ),
         ],
         modules: Vec::new(),
         failures: vec![failure],
@@ -117,8 +121,8 @@ fn every_member_and_word_of_the_json_document_is_in_the_manual() {
     };
     let mut words = BTreeSet::new();
     for report in [
-        JsonReport::of_summary("mirror", &summary),
-        JsonReport::of_versions("versions", vec![row]),
+        JsonReport::from_summary("mirror", &summary),
+        JsonReport::from_versions("versions", vec![row]),
         cache_report(),
     ] {
         collect_keys(&serde_json::to_value(&report).unwrap(), &mut words);

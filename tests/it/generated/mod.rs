@@ -24,7 +24,7 @@ fn command() -> Command {
 
 #[test]
 fn man_pages_are_current() {
-    let mut pages = Directory::of("man");
+    let mut pages = Directory::new("man");
     for page in man_pages().unwrap() {
         pages.add(&page.name, page.text);
     }
@@ -33,7 +33,7 @@ fn man_pages_are_current() {
 
 #[test]
 fn completions_are_current() {
-    let mut scripts = Directory::of("completions");
+    let mut scripts = Directory::new("completions");
     for (shell, name) in [
         (Shell::Bash, "provender.bash"),
         (Shell::Elvish, "provender.elv"),
@@ -47,6 +47,6 @@ fn completions_are_current() {
 }
 
 #[test]
-fn the_definition_is_sound() {
+fn clap_definition_is_valid() {
     Cli::command().debug_assert();
 }

@@ -2,7 +2,7 @@
 
 use clap::{Arg, Command};
 use provender::commands::manual::{Section, sections};
-use provender::commands::shown_commands as verbs;
+use provender::commands::visible_subcommands as verbs;
 
 use super::command;
 use super::committed::Directory;
@@ -19,7 +19,7 @@ const PAGES: [(&str, &str, &str); 6] = [
 
 #[test]
 fn reference_is_current() {
-    let mut directory = Directory::of("docs/reference");
+    let mut directory = Directory::new("docs/reference");
     directory.add("commands.md", commands());
     let manual = [sections(None), sections(Some("verify"))].concat();
     for (file, heading, title) in PAGES {

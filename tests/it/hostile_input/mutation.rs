@@ -50,14 +50,14 @@ fn number(variable: &str) -> Option<u64> {
 }
 
 /// Whether there is to be another mutation after `done` ones.
-struct Patience {
+struct FuzzLimit {
     mutations: u64,
     until: Option<Instant>,
 }
 
-impl Patience {
+impl FuzzLimit {
     /// So many seconds if they are chosen, else so many mutations.
-    fn chosen() -> Self {
+    fn from_env() -> Self {
         let seconds = number("PROVENDER_FUZZ_SECONDS").map(Duration::from_secs);
         Self {
             mutations: number("PROVENDER_MUTATIONS").unwrap_or(400),
@@ -65,7 +65,7 @@ impl Patience {
         }
     }
 
-    fn lasts(&self, done: u64) -> bool {
+    fn should_continue(&self, done: u64) -> bool {
         match self.until {
             Some(until) => Instant::now() < until,
             None => done < self.mutations,
@@ -74,8 +74,8 @@ impl Patience {
 }
 
 /// Feeds every seed, and mutations of them; a panic is reported with the input.
-pub(super) fn search(target: &Target) {
-    let (seeds, patience) = ((target.seeds)(), Patience::chosen());
+pub(super) fn fuzz(target: &Target) {
+    let (seeds, patience) = ((target.seeds)(), FuzzLimit::from_env());
     let chance = number("PROVENDER_SEED").unwrap_or_else(|| match patience.until {
         Some(_) => RandomState::new().build_hasher().finish(),
         // The same commit always passes, or always fails.
@@ -86,7 +86,7 @@ pub(super) fn search(target: &Target) {
         attempt(target, seed, chance);
     }
     let mut done = 0;
-    while patience.lasts(done) {
+    while patience.should_continue(done) {
         let seed = seeds.choose(&mut dice).expect("there are seeds");
         let mut input = seed.clone();
         for _ in 0..dice.gen_range(1..6) {

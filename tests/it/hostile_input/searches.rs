@@ -1,6 +1,6 @@
 //! A test for each target.
 
-use super::mutation::search;
+use super::mutation::fuzz;
 use super::targets::{TARGETS, Target};
 
 macro_rules! searches {
@@ -8,7 +8,7 @@ macro_rules! searches {
         $(
             #[test]
             fn $name() {
-                search(target(stringify!($name)));
+                fuzz(target(stringify!($name)));
             }
         )*
 

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use rand::Rng;
 
-use super::chance::{self, Instant};
-use super::scene::Scene;
-use super::states::{Verdict, expect, temporaries};
+use super::chance::{self, KillPoint};
+use super::scene::Fixture;
+use super::states::{Verdict, ensure, temporary_files};
 
 /// The most kills in one place.
 const KILLS_IN_A_ROW: usize = 3;
@@ -21,19 +21,19 @@ pub(super) const CAMPAIGNS: usize = 6;
 pub(super) struct Campaign {
     pub(super) arguments: Vec<String>,
     /// Puts into an empty place what the command needs.
-    pub(super) prepare: fn(&Scene),
+    pub(super) prepare: fn(&Fixture),
     /// Whether everything under a final name is good.
-    pub(super) judge: fn(&Scene) -> Verdict,
+    pub(super) judge: fn(&Fixture) -> Verdict,
     /// The archives that need not be fetched any more, as paths on the registry.
-    pub(super) complete: fn(&Scene) -> Result<Vec<String>, String>,
+    pub(super) complete: fn(&Fixture) -> Result<Vec<String>, String>,
     /// How many archives are fetched into an empty place.
     pub(super) archives: usize,
     /// What is there at the end.
-    pub(super) result: fn(&Scene) -> Vec<String>,
+    pub(super) result: fn(&Fixture) -> Vec<String>,
 }
 
 /// A run that nobody disturbs.
-struct Undisturbed {
+struct Baseline {
     time: Duration,
     requests: usize,
     result: Vec<String>,
@@ -47,15 +47,15 @@ impl Campaign {
     )]
     pub(super) fn run(&self) {
         let seed = chance::seed();
-        let mut scene = Scene::new();
-        let undisturbed = self.undisturbed(&mut scene);
+        let mut fixture = Fixture::new();
+        let baseline = self.baseline(&mut fixture);
         let kills = chance::kills().div_ceil(CAMPAIGNS);
         let (mut killed, mut round) = (0, 0);
         while killed < kills {
-            scene.renew();
-            (self.prepare)(&scene);
+            fixture.reset();
+            (self.prepare)(&fixture);
             let mut instants = Vec::new();
-            if let Err(fault) = self.round(&scene, seed, round, &undisturbed, &mut instants) {
+            if let Err(fault) = self.round(&fixture, seed, round, &baseline, &mut instants) {
                 panic!(
                     "{fault}\nafter kills at {instants:?}, in round {round}; again by PROVENDER_SEED={seed} PROVENDER_KILLS={}",
                     chance::kills()
@@ -67,69 +67,69 @@ impl Campaign {
         println!("{killed} kills in {round} rounds, seed {seed}");
     }
 
-    fn undisturbed(&self, scene: &mut Scene) -> Undisturbed {
+    fn baseline(&self, fixture: &mut Fixture) -> Baseline {
         // The first run of a program is slower than later ones.
         for _ in 0..2 {
-            scene.renew();
-            (self.prepare)(scene);
-            scene.run(&self.arguments).0.expect_code(0);
+            fixture.reset();
+            (self.prepare)(fixture);
+            fixture.run(&self.arguments).0.expect_code(0);
         }
-        scene.renew();
-        (self.prepare)(scene);
-        let (outcome, time) = scene.run(&self.arguments);
+        fixture.reset();
+        (self.prepare)(fixture);
+        let (outcome, time) = fixture.run(&self.arguments);
         outcome.expect_code(0);
-        assert_eq!(scene.fetched().len(), self.archives);
-        (self.judge)(scene).expect("an undisturbed run is right");
-        Undisturbed {
+        assert_eq!(fixture.fetched().len(), self.archives);
+        (self.judge)(fixture).expect("an undisturbed run is right");
+        Baseline {
             time,
-            requests: scene.registry.requests().len(),
-            result: (self.result)(scene),
+            requests: fixture.registry.requests().len(),
+            result: (self.result)(fixture),
         }
     }
 
     fn round(
         &self,
-        scene: &Scene,
+        fixture: &Fixture,
         seed: u64,
         round: usize,
-        undisturbed: &Undisturbed,
-        instants: &mut Vec<Instant>,
+        baseline: &Baseline,
+        instants: &mut Vec<KillPoint>,
     ) -> Verdict {
-        let mut dice = chance::dice(seed, round);
+        let mut dice = chance::rng(seed, round);
         for _ in 0..dice.gen_range(1..=KILLS_IN_A_ROW) {
-            let complete = (self.complete)(scene)?;
-            let instant = chance::draw(&mut dice, undisturbed.time, undisturbed.requests);
+            let complete = (self.complete)(fixture)?;
+            let instant = chance::draw(&mut dice, baseline.time, baseline.requests);
             instants.push(instant);
-            scene.kill_at(&self.arguments, instant);
-            fetches_nothing_of(scene, &complete)?;
-            (self.judge)(scene)?;
+            fixture.kill_at(&self.arguments, instant);
+            fetches_nothing_of(fixture, &complete)?;
+            (self.judge)(fixture)?;
         }
-        let complete = (self.complete)(scene)?;
-        self.finish(scene, &complete, undisturbed)
+        let complete = (self.complete)(fixture)?;
+        self.finish(fixture, &complete, baseline)
     }
 
     /// The next run completes, and the one after it has nothing to fetch.
-    fn finish(&self, scene: &Scene, complete: &[String], undisturbed: &Undisturbed) -> Verdict {
-        let (outcome, _) = scene.run(&self.arguments);
-        expect(outcome.code == 0, &format!("the next run failed\n{outcome}"))?;
-        fetches_nothing_of(scene, complete)?;
-        (self.judge)(scene)?;
-        let left = temporaries(&scene.cx.path(""));
-        expect(left.is_empty(), &format!("the next run leaves {left:#?}"))?;
-        let result = (self.result)(scene);
-        expect(
-            result == undisturbed.result,
-            &format!("the next run leaves {result:#?}\ninstead of {:#?}", undisturbed.result),
+    fn finish(&self, fixture: &Fixture, complete: &[String], baseline: &Baseline) -> Verdict {
+        let (outcome, _) = fixture.run(&self.arguments);
+        ensure(outcome.code == 0, &format!("the next run failed\n{outcome}"))?;
+        fetches_nothing_of(fixture, complete)?;
+        (self.judge)(fixture)?;
+        let left = temporary_files(&fixture.cx.path(""));
+        ensure(left.is_empty(), &format!("the next run leaves {left:#?}"))?;
+        let result = (self.result)(fixture);
+        ensure(
+            result == baseline.result,
+            &format!("the next run leaves {result:#?}\ninstead of {:#?}", baseline.result),
         )?;
-        let (outcome, _) = scene.run(&self.arguments);
-        expect(outcome.code == 0, &format!("the last run failed\n{outcome}"))?;
-        let fetched = scene.fetched();
-        expect(fetched.is_empty(), &format!("the last run fetched {fetched:?}"))
+        let (outcome, _) = fixture.run(&self.arguments);
+        ensure(outcome.code == 0, &format!("the last run failed\n{outcome}"))?;
+        let fetched = fixture.fetched();
+        ensure(fetched.is_empty(), &format!("the last run fetched {fetched:?}"))
     }
 }
 
-fn fetches_nothing_of(scene: &Scene, complete: &[String]) -> Verdict {
-    let fetched = scene.fetched();
+fn fetches_nothing_of(fixture: &Fixture, complete: &[String]) -> Verdict {
+    let fetched = fixture.fetched();
     match fetched.iter().find(|path| complete.contains(path)) {
         Some(path) => Err(format!("`{path}` was complete and is fetched again")),
         None => Ok(()),

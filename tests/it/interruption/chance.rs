@@ -13,7 +13,7 @@ const LONGEST_DELAY: u64 = 25_000;
 
 /// When to kill.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Instant {
+pub(super) enum KillPoint {
     /// So long after the start.
     After(Duration),
     /// So long after so many requests have arrived. The phases of a run are of very different lengths; this gives the
@@ -38,16 +38,16 @@ fn number(variable: &str) -> Option<u64> {
 }
 
 /// The source of the `round`th round's instants.
-pub(super) fn dice(seed: u64, round: usize) -> StdRng {
+pub(super) fn rng(seed: u64, round: usize) -> StdRng {
     StdRng::seed_from_u64(seed.wrapping_add(round as u64))
 }
 
 /// Draws an instant of a run that takes so long and makes so many requests when nobody disturbs it.
-pub(super) fn draw(dice: &mut StdRng, time: Duration, requests: usize) -> Instant {
-    if dice.gen_bool(0.4) {
-        return Instant::After(time.mul_f64(dice.gen_range(0.0..1.05)));
+pub(super) fn draw(rng: &mut StdRng, time: Duration, requests: usize) -> KillPoint {
+    if rng.gen_bool(0.4) {
+        return KillPoint::After(time.mul_f64(rng.gen_range(0.0..1.05)));
     }
-    let count = dice.gen_range(1..=requests);
-    let delay = Duration::from_micros(dice.gen_range(0..LONGEST_DELAY));
-    Instant::Request { count, delay }
+    let count = rng.gen_range(1..=requests);
+    let delay = Duration::from_micros(rng.gen_range(0..LONGEST_DELAY));
+    KillPoint::Request { count, delay }
 }

@@ -1,8 +1,8 @@
 //! `mirror`, killed.
 
 use super::campaign::Campaign;
-use super::scene::{HOST, PLATFORMS, Scene};
-use super::states::{complete_in_mirror, judge_mirror, lasting};
+use super::scene::{Fixture, HOST, PLATFORMS};
+use super::states::{check_mirror, complete_in_mirror, permanent_files};
 use crate::support::tree;
 
 fn arguments() -> Vec<String> {
@@ -16,10 +16,10 @@ fn arguments() -> Vec<String> {
 }
 
 /// Everything that lasts, with its digest; the lock file of mirrors stays, too.
-fn result(scene: &Scene) -> Vec<String> {
-    let root = scene.path("mirror");
+fn result(fixture: &Fixture) -> Vec<String> {
+    let root = fixture.path("mirror");
     let mut lines = tree::tree_with_digests(&root);
-    let names = lasting(&root);
+    let names = permanent_files(&root);
     lines.retain(|line| names.iter().any(|name| line.starts_with(&format!("{name} "))));
     // Records have the time when their package arrived.
     for line in lines.iter_mut().filter(|line| line.contains("/records/")) {
@@ -33,8 +33,8 @@ fn killed_mirror_holds_only_what_is_whole_and_the_next_run_fetches_only_the_rest
     let campaign = Campaign {
         arguments: arguments(),
         prepare: |_| (),
-        judge: |scene| judge_mirror(scene, &scene.path("mirror")),
-        complete: |scene| complete_in_mirror(scene, &scene.path("mirror")),
+        judge: |fixture| check_mirror(fixture, &fixture.path("mirror")),
+        complete: |fixture| complete_in_mirror(fixture, &fixture.path("mirror")),
         archives: 8,
         result,
     };

@@ -9,9 +9,9 @@ use provender::document::ModulesManifest;
 use rand::Rng;
 
 use super::campaign::CAMPAIGNS;
-use super::chance::{self, Instant};
-use super::scene::Scene;
-use super::states::{Verdict, expect};
+use super::chance::{self, KillPoint};
+use super::scene::Fixture;
+use super::states::{Verdict, ensure};
 use crate::support::tree;
 
 /// How many calls there are; the first one's place has the clone.
@@ -24,28 +24,28 @@ fn killed_installation_of_modules_has_whole_packages_and_the_next_run_completes_
     fill(repository.path());
     let expected = visible(repository.path());
     let arguments = ["install", "--modules-only", "--cache-dir=../cache"].map(str::to_owned);
-    let mut scene = Scene::new();
-    prepare(&scene, repository.path());
-    let (outcome, time) = scene.run(&arguments);
+    let mut fixture = Fixture::new();
+    prepare(&fixture, repository.path());
+    let (outcome, time) = fixture.run(&arguments);
     outcome.expect_code(0);
-    judge(&scene, &expected).unwrap();
-    let result = visible(&scene.path(MODULES));
+    check(&fixture, &expected).unwrap();
+    let result = visible(&fixture.path(MODULES));
     let (seed, kills) = (chance::seed(), chance::kills().div_ceil(CAMPAIGNS));
     for round in 0..kills {
-        scene.renew();
-        prepare(&scene, repository.path());
-        let mut dice = chance::dice(seed, round);
+        fixture.reset();
+        prepare(&fixture, repository.path());
+        let mut dice = chance::rng(seed, round);
         for _ in 0..dice.gen_range(1..=2) {
-            let instant = Instant::After(time.mul_f64(dice.gen_range(0.0..1.05)));
-            scene.kill_at(&arguments, instant);
-            let state = judge(&scene, &expected);
+            let instant = KillPoint::After(time.mul_f64(dice.gen_range(0.0..1.05)));
+            fixture.kill_at(&arguments, instant);
+            let state = check(&fixture, &expected);
             state.unwrap_or_else(|fault| panic!("{fault}\nkilled at {instant:?}, seed {seed}"));
         }
-        scene.run(&arguments).0.expect_code(0);
-        judge(&scene, &expected).unwrap();
-        assert_eq!(visible(&scene.path(MODULES)), result, "seed {seed}, round {round}");
+        fixture.run(&arguments).0.expect_code(0);
+        check(&fixture, &expected).unwrap();
+        assert_eq!(visible(&fixture.path(MODULES)), result, "seed {seed}, round {round}");
         let check = ["cache", "verify", "--cache-dir=../cache"].map(str::to_owned);
-        scene.run(&check).0.expect_code(0);
+        fixture.run(&check).0.expect_code(0);
     }
 }
 
@@ -67,13 +67,13 @@ fn fill(dir: &Path) {
     }
 }
 
-fn prepare(scene: &Scene, repository: &Path) {
+fn prepare(fixture: &Fixture, repository: &Path) {
     let call = |number: usize| {
         let (url, dir) = (repository.display(), number % 5);
         format!("module \"c{number}\" {{\n  source = \"git::file://{url}//m{dir}\"\n}}\n")
     };
     let calls: String = (0..CALLS).map(call).collect();
-    scene.cx.write("main.tf", calls);
+    fixture.cx.write("main.tf", calls);
 }
 
 /// Everything below `dir` but what git and this program keep for themselves.
@@ -84,20 +84,20 @@ fn visible(dir: &Path) -> Vec<String> {
 }
 
 /// Each package that stands is whole, and a record of modules names only what stands.
-fn judge(scene: &Scene, expected: &[String]) -> Verdict {
-    let modules = scene.path(MODULES);
+fn check(fixture: &Fixture, expected: &[String]) -> Verdict {
+    let modules = fixture.path(MODULES);
     for number in 0..CALLS {
         let place = modules.join(format!("c{number}"));
         let is_whole = !place.exists() || visible(&place) == expected;
-        expect(is_whole, &format!("{} is not whole", place.display()))?;
+        ensure(is_whole, &format!("{} is not whole", place.display()))?;
     }
     let Ok(record) = fs::read(modules.join("modules.json")) else {
         return Ok(());
     };
     let record = ModulesManifest::parse(&record, Tool::Terraform);
     for record in record.map_err(|error| error.to_string())?.records.values() {
-        let dir = scene.path(&record.dir);
-        expect(dir.is_dir(), &format!("{} is recorded and not there", record.dir))?;
+        let dir = fixture.path(&record.dir);
+        ensure(dir.is_dir(), &format!("{} is recorded and not there", record.dir))?;
     }
     Ok(())
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::thread;
 use std::time::{Duration, Instant as Clock};
 
-use super::chance::Instant;
+use super::chance::KillPoint;
 use crate::support::registry::paths;
 use crate::support::{Fault, Outcome, ProviderSpec, TestContext, TestRegistry};
 
@@ -26,32 +26,32 @@ pub(super) const PLATFORMS: [&str; 2] = ["linux_amd64", "darwin_arm64"];
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A registry and a place.
-pub(super) struct Scene {
+pub(super) struct Fixture {
     pub(super) cx: TestContext,
     pub(super) registry: TestRegistry,
 }
 
-impl Scene {
+impl Fixture {
     pub(super) fn new() -> Self {
         let provider = |address: &str| ProviderSpec::new(address).payload_size(150_000);
-        let registry = TestRegistry::of([
+        let registry = TestRegistry::new([
             provider("acme/net").version("1.0.0").version("1.1.0"),
             provider("acme/dns").version("2.0.0"),
             provider("acme/odd").version("1.0.0-RC1"),
         ]);
         slow_down(&registry);
-        let cx = sealed(&registry);
+        let cx = isolated_context(&registry);
         Self { cx, registry }
     }
 
     /// An empty place before the same registry.
-    pub(super) fn renew(&mut self) {
-        self.cx = sealed(&self.registry);
+    pub(super) fn reset(&mut self) {
+        self.cx = isolated_context(&self.registry);
     }
 
     /// A path below the working directory.
     pub(super) fn path(&self, relative: &str) -> PathBuf {
-        self.cx.work().join(relative)
+        self.cx.work_dir().join(relative)
     }
 
     /// Runs to the end; says how long it took.
@@ -63,14 +63,14 @@ impl Scene {
     }
 
     /// Starts the binary and kills it at `instant`; a run that ends sooner is left in peace.
-    pub(super) fn kill_at(&self, arguments: &[String], instant: Instant) {
+    pub(super) fn kill_at(&self, arguments: &[String], instant: KillPoint) {
         self.registry.clear_requests();
         let began = Clock::now();
         let mut running = self.cx.spawn(arguments);
         let delay = match instant {
-            Instant::After(time) => time.saturating_sub(began.elapsed()),
-            Instant::Request { count, delay } => {
-                while self.registry.requests().len() < count && !running.has_ended() {
+            KillPoint::After(time) => time.saturating_sub(began.elapsed()),
+            KillPoint::Request { count, delay } => {
+                while self.registry.requests().len() < count && !running.has_exited() {
                     assert!(began.elapsed() < PATIENCE, "the program hangs");
                     thread::sleep(Duration::from_millis(1));
                 }
@@ -106,7 +106,7 @@ fn slow_down(registry: &TestRegistry) {
     }
 }
 
-fn sealed(registry: &TestRegistry) -> TestContext {
+fn isolated_context(registry: &TestRegistry) -> TestContext {
     let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
     cx.config(&registry.host_block(HOST));
     cx

@@ -7,10 +7,10 @@ use std::path::Path;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use provender::document::{MirrorIndex, Record, RecordReader, VersionDocument};
+use provender::document::{CatalogEntryReader, MirrorIndex, ProviderCatalogEntry, VersionDocument};
 use sha2::{Digest, Sha256};
 
-use super::scene::{HOST, PLATFORMS, RELEASES, Scene};
+use super::scene::{Fixture, HOST, PLATFORMS, RELEASES};
 use crate::support::registry::paths;
 use crate::support::reply::hex;
 use crate::support::{archive, tree};
@@ -29,14 +29,14 @@ pub(super) fn packages() -> impl Iterator<Item = Package> {
 }
 
 /// The names of lasting files below `root`; those of temporary files begin alike.
-pub(super) fn lasting(root: &Path) -> Vec<String> {
+pub(super) fn permanent_files(root: &Path) -> Vec<String> {
     let mut names = tree::names(root);
     names.retain(|name| !name.ends_with('/') && !name.contains(".provender-"));
     names
 }
 
 /// Temporary files and directories and partial downloads below `root`.
-pub(super) fn temporaries(root: &Path) -> Vec<String> {
+pub(super) fn temporary_files(root: &Path) -> Vec<String> {
     let is_temporary = |part: &str| {
         let kind = Path::new(part).extension().and_then(OsStr::to_str);
         part.starts_with(".provender-") && matches!(kind, Some("tmp" | "part"))
@@ -47,20 +47,20 @@ pub(super) fn temporaries(root: &Path) -> Vec<String> {
 }
 
 /// Judges a mirror at any instant.
-pub(super) fn judge_mirror(scene: &Scene, root: &Path) -> Verdict {
-    for name in lasting(root) {
-        judge_mirror_file(scene, root, &name).map_err(|fault| format!("`{name}`: {fault}"))?;
+pub(super) fn check_mirror(fixture: &Fixture, root: &Path) -> Verdict {
+    for name in permanent_files(root) {
+        check_mirror_file(fixture, root, &name).map_err(|fault| format!("`{name}`: {fault}"))?;
     }
     for (address, version, platform) in packages() {
         let directory = root.join(format!("{HOST}/{address}/{version}/{platform}"));
         if directory.exists() {
-            judge_directory(scene, &directory, (address, version, platform))?;
+            check_directory(fixture, &directory, (address, version, platform))?;
         }
     }
     Ok(())
 }
 
-fn judge_mirror_file(scene: &Scene, root: &Path, name: &str) -> Verdict {
+fn check_mirror_file(fixture: &Fixture, root: &Path, name: &str) -> Verdict {
     if name == ".provender.lock" {
         return Ok(());
     }
@@ -70,15 +70,15 @@ fn judge_mirror_file(scene: &Scene, root: &Path, name: &str) -> Verdict {
     let last = name.rsplit('/').next().unwrap_or_default();
     let kind = last.rsplit('.').next().unwrap_or_default();
     match kind {
-        "zip" => judge_archive(scene, last, &bytes),
-        "json" if last == "index.json" => judge_index(directory, &bytes),
+        "zip" => check_archive(fixture, last, &bytes),
+        "json" if last == "index.json" => check_index(directory, &bytes),
         "json" if name.contains("/records/") => parse_record(&bytes).map(drop),
-        "json" => judge_version_document(directory, &bytes),
-        "sig" => expect(!bytes.is_empty(), "an empty signature"),
-        _ if last.ends_with("_SHA256SUMS") => judge_sums(scene, last, &bytes),
-        _ if last == "versions" || name.contains("/download/") => judge_answer(directory, &bytes),
+        "json" => check_version_document(directory, &bytes),
+        "sig" => ensure(!bytes.is_empty(), "an empty signature"),
+        _ if last.ends_with("_SHA256SUMS") => check_sums(fixture, last, &bytes),
+        _ if last == "versions" || name.contains("/download/") => check_response(directory, &bytes),
         // Files of unpacked packages are judged with their directories.
-        _ => expect(is_unpacked(name), "a file that no mirror has"),
+        _ => ensure(is_unpacked(name), "a file that no mirror has"),
     }
 }
 
@@ -86,53 +86,53 @@ fn is_unpacked(name: &str) -> bool {
     PLATFORMS.iter().any(|platform| name.contains(&format!("/{platform}/")))
 }
 
-fn parse_record(bytes: &[u8]) -> Result<Record, String> {
-    RecordReader::default().read(bytes).map_err(|error| error.to_string())
+fn parse_record(bytes: &[u8]) -> Result<ProviderCatalogEntry, String> {
+    CatalogEntryReader::default().read(bytes).map_err(|error| error.to_string())
 }
 
 /// A registry's answer about a package leads to an archive that is there.
-fn judge_answer(directory: &Path, bytes: &[u8]) -> Verdict {
+fn check_response(directory: &Path, bytes: &[u8]) -> Verdict {
     let answer: serde_json::Value =
         serde_json::from_slice(bytes).map_err(|error| error.to_string())?;
     let is_there = |url: &str| directory.join(url).is_file();
-    expect(answer["download_url"].as_str().is_none_or(is_there), "an answer without an archive")
+    ensure(answer["download_url"].as_str().is_none_or(is_there), "an answer without an archive")
 }
 
-fn judge_archive(scene: &Scene, name: &str, bytes: &[u8]) -> Verdict {
+fn check_archive(fixture: &Fixture, name: &str, bytes: &[u8]) -> Verdict {
     let named = |package: &Package| paths::filename(package.0, package.1, package.2) == name;
     let (address, version, platform) = packages().find(named).ok_or("an archive of no release")?;
-    expect(
-        archive::zh(bytes) == scene.registry.zh(address, version, platform),
+    ensure(
+        archive::zh(bytes) == fixture.registry.zh(address, version, platform),
         "an archive of other bytes",
     )
 }
 
-fn judge_sums(scene: &Scene, name: &str, bytes: &[u8]) -> Verdict {
+fn check_sums(fixture: &Fixture, name: &str, bytes: &[u8]) -> Verdict {
     let text = String::from_utf8_lossy(bytes);
     for (address, version, platform) in packages() {
         if paths::sums(address, version).ends_with(&format!("/{name}")) {
-            let zh = scene.registry.zh(address, version, platform);
+            let zh = fixture.registry.zh(address, version, platform);
             let digest = zh.trim_start_matches("zh:");
-            expect(text.contains(digest), "sums that lack an archive")?;
+            ensure(text.contains(digest), "sums that lack an archive")?;
         }
     }
     Ok(())
 }
 
 /// An index names only versions whose document is there and names an archive.
-fn judge_index(directory: &Path, bytes: &[u8]) -> Verdict {
+fn check_index(directory: &Path, bytes: &[u8]) -> Verdict {
     let index = MirrorIndex::parse(bytes).map_err(|error| error.to_string())?;
     for version in index.versions {
         let document = fs::read(directory.join(format!("{version}.json")));
         let document = document.map_err(|error| format!("version {version}: {error}"))?;
         let document = VersionDocument::parse(&document).map_err(|error| error.to_string())?;
-        expect(!document.archives.is_empty(), "a version without archives")?;
+        ensure(!document.archives.is_empty(), "a version without archives")?;
     }
     Ok(())
 }
 
 /// A version document names only archives that are there and have its hashes.
-fn judge_version_document(directory: &Path, bytes: &[u8]) -> Verdict {
+fn check_version_document(directory: &Path, bytes: &[u8]) -> Verdict {
     let document = VersionDocument::parse(bytes).map_err(|error| error.to_string())?;
     for entry in document.archives.values() {
         let bytes = fs::read(directory.join(&entry.url));
@@ -140,17 +140,17 @@ fn judge_version_document(directory: &Path, bytes: &[u8]) -> Verdict {
         let hashes: BTreeSet<String> = entry.hashes.iter().map(ToString::to_string).collect();
         let h1 = archive::h1(&bytes).ok_or("an archive that is no zip")?;
         let expected = BTreeSet::from([h1, archive::zh(&bytes)]);
-        expect(hashes == expected, "hashes of another archive")?;
+        ensure(hashes == expected, "hashes of another archive")?;
     }
     Ok(())
 }
 
 /// Judges an unpacked package.
-pub(super) fn judge_directory(scene: &Scene, directory: &Path, package: Package) -> Verdict {
+pub(super) fn check_directory(fixture: &Fixture, directory: &Path, package: Package) -> Verdict {
     let (address, version, platform) = package;
-    let expected = scene.registry.h1(address, version, platform);
+    let expected = fixture.registry.h1(address, version, platform);
     let got = h1_of_directory(directory);
-    expect(got == expected, &format!("{} has {got} instead of {expected}", directory.display()))
+    ensure(got == expected, &format!("{} has {got} instead of {expected}", directory.display()))
 }
 
 /// Written apart from the program's own, as that of archives.
@@ -170,11 +170,11 @@ fn h1_of_directory(directory: &Path) -> String {
 }
 
 /// The paths on the registry of archives that a mirror need not fetch: their records are there and their size is right.
-pub(super) fn complete_in_mirror(scene: &Scene, root: &Path) -> Result<Vec<String>, String> {
+pub(super) fn complete_in_mirror(fixture: &Fixture, root: &Path) -> Result<Vec<String>, String> {
     let mut complete = Vec::new();
     for (address, version, platform) in packages() {
         let directory = root.join(format!("{HOST}/{address}"));
-        let zh = scene.registry.zh(address, version, platform);
+        let zh = fixture.registry.zh(address, version, platform);
         let digest = zh.trim_start_matches("zh:");
         let record =
             directory.join(format!("records/{version}/{version}_{platform}_{digest}.json"));
@@ -193,6 +193,6 @@ pub(super) fn complete_in_mirror(scene: &Scene, root: &Path) -> Result<Vec<Strin
 }
 
 /// `Ok` if `holds`.
-pub(super) fn expect(holds: bool, otherwise: &str) -> Verdict {
+pub(super) fn ensure(holds: bool, otherwise: &str) -> Verdict {
     if holds { Ok(()) } else { Err(otherwise.to_owned()) }
 }

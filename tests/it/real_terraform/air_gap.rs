@@ -12,7 +12,7 @@ use crate::support::tls::CaFile;
 use crate::support::{Reply, TestContext, TestRegistry, TestServer, terraform};
 
 use super::modules::{call, file, publish, repository};
-use super::scene::{HOST, Scene, configuration, provider};
+use super::scene::{Fixture, HOST, configuration, provider};
 
 const MODULE_LOCK: &str = ".provender.lock.hcl";
 
@@ -31,7 +31,7 @@ struct Origins {
 
 impl Origins {
     fn start(dir: &Path) -> Self {
-        let registry = TestRegistry::of(
+        let registry = TestRegistry::new(
             PROVIDERS.map(|name| provider(&format!("acme/{name}")).version("1.0.0")),
         );
         let base = requires("p2");
@@ -85,14 +85,14 @@ fn git(dir: &Path, arguments: &[&str]) {
 
 #[test]
 fn terraform_initialises_from_the_mirror_alone() {
-    let (Some(mut near), Some(program)) = (Scene::alone(), nginx::find()) else {
+    let (Some(mut near), Some(program)) = (Fixture::without_registry(), nginx::find()) else {
         return;
     };
     let origins = Origins::start(&near.context.path("tmp"));
     let root = origins.root();
     near.context.config(&origins.config());
     near.context.write("root/main.tf", &root);
-    let mirror = near.context.work().join("mirror");
+    let mirror = near.context.work_dir().join("mirror");
     let held = TcpListener::bind("127.0.0.1:0").expect("a port is free");
     let port = held.local_addr().expect("it is bound").port();
     let url = format!("https://127.0.0.1:{port}/");
@@ -141,10 +141,10 @@ fn terraform_initialises_from_the_mirror_alone() {
     far.write("main.tf", &root);
     for tool in terraform::all() {
         for left in [".terraform", ".terraform.lock.hcl"] {
-            let left = far.work().join(left);
+            let left = far.work_dir().join(left);
             let _absent = fs::remove_dir_all(&left).or_else(|_| fs::remove_file(&left));
         }
-        let run = |arguments: &[&str]| far.run_other(&tool.program, arguments).expect_code(0);
+        let run = |arguments: &[&str]| far.run_program(&tool.program, arguments).expect_code(0);
         let init = run(&["init", "-no-color", "-input=false"]);
         let providers = run(&["providers", "-no-color"]);
         for name in PROVIDERS.map(|name| format!("acme/{name}")) {
@@ -156,7 +156,7 @@ fn terraform_initialises_from_the_mirror_alone() {
     let lock = near.context.read(&format!("root/{MODULE_LOCK}"));
     far.write(MODULE_LOCK, &lock);
     far.run(["verify"]).expect_code(0);
-    fs::remove_dir_all(far.work().join(".terraform/modules")).unwrap();
+    fs::remove_dir_all(far.work_dir().join(".terraform/modules")).unwrap();
     far.run(["install", "--modules-only", "--locked"]).expect_code(0);
     far.run(["lock", "--modules-only", "--upgrade", "--check"]).expect_code(0);
     let errors = server.errors();

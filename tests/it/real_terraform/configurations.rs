@@ -1,11 +1,11 @@
 //! What a configuration requires is understood alike, wherever and however it says so.
 
 use super::scene::{HOST, IDN_HOST, provider};
-use super::twins::{TWINS, Twins, USUAL};
+use super::twins::{RootPair, TWINS, USUAL};
 
 #[test]
 fn state_requires_providers() {
-    let Some(twins) = Twins::born() else {
+    let Some(twins) = RootPair::create() else {
         return;
     };
     let resource = r#"{"mode":"managed","type":"dns_a","name":"a","provider":"provider[\"registry.example.test/acme/dns\"]","instances":[]}"#;
@@ -14,13 +14,13 @@ fn state_requires_providers() {
     );
     twins.require(&[("net", "~> 1.0")]);
     twins.write("terraform.tfstate", &state);
-    let lock = twins.agree("with a state");
+    let lock = twins.assert_same("with a state");
     assert!(lock.contains("acme/dns"), "{lock}");
 }
 
 #[test]
 fn every_place_that_names_a_provider() {
-    let Some(mut twins) = Twins::born() else {
+    let Some(mut twins) = RootPair::create() else {
         return;
     };
     for name in [
@@ -33,7 +33,7 @@ fn every_place_that_names_a_provider() {
         twins.registry.publish(&provider(name).version("1.0.0"));
     }
     let hosts = ["registry.terraform.io", HOST].map(|host| twins.registry.host_block(host));
-    twins.scene.context.config(&hosts.concat());
+    twins.fixture.context.config(&hosts.concat());
     let sources = [
         ("resource", "resource \"random_id\" \"x\" {\n}\n"),
         ("data source", "data \"http\" \"x\" {\n}\n"),
@@ -60,21 +60,21 @@ fn every_place_that_names_a_provider() {
     ];
     for (what, text) in sources {
         twins.write("main.tf", text);
-        twins.agree(what);
+        twins.assert_same(what);
     }
     twins.write("main.tf", "");
     twins.write("main.tf.json", r#"{"resource":{"local_file":{"x":{}}},"terraform":{"required_providers":{"n":{"source":"registry.example.test/acme/net"}}}}"#);
-    twins.agree("JSON");
+    twins.assert_same("JSON");
     twins.write("over_override.tf", "terraform {\n  required_providers {\n    n = {\n      source = \"registry.example.test/acme/dns\"\n    }\n  }\n}\n");
-    twins.agree("override");
+    twins.assert_same("override");
     twins.write("tests/a.tftest.hcl", "provider \"random\" {\n}\n\nrun \"one\" {\n  module {\n    source = \"./helper\"\n  }\n}\n");
     twins.write("helper/main.tf", "resource \"null_x\" \"y\" {\n}\n");
-    twins.agree("test file");
+    twins.assert_same("test file");
 }
 
 #[test]
 fn configurations_that_are_easily_misread() {
-    let Some(twins) = Twins::born() else {
+    let Some(twins) = RootPair::create() else {
         return;
     };
     let requires = |ty: &str| {
@@ -102,7 +102,7 @@ fn configurations_that_are_easily_misread() {
         ("a key that occurs twice", format!("locals {{\n  a = {{ b = 1, b = 2 }}\n}}\n{real}")),
     ] {
         twins.write("main.tf", &text);
-        let lock = twins.agree(what);
+        let lock = twins.assert_same(what);
         assert!(lock.contains("acme/net") && !lock.contains("acme/dns"), "{lock}");
     }
     twins.write(
@@ -110,21 +110,21 @@ fn configurations_that_are_easily_misread() {
         "run \"r\" {\n  module {\n    source = \"./examples/basic\"\n  }\n}\n",
     );
     twins.write("examples/basic/main.tf", "module \"this\" {\n  source = \"../../\"\n  providers = {\n    net = net\n    net.a = net\n  }\n}\nterraform {\n  required_providers {\n    net = {\n      source = \"registry.example.test/acme/net\"\n    }\n  }\n}\n");
-    twins.agree("tests that call an example of the module");
+    twins.assert_same("tests that call an example of the module");
     let manifests = TWINS.map(|dir| {
         let path = format!("{dir}/.terraform/modules/modules.json");
-        twins.scene.context.read(&path)
+        twins.fixture.context.read(&path)
     });
     assert_eq!(manifests[0], manifests[1]);
 }
 
 #[test]
 fn every_spelling_of_an_address() {
-    let Some(mut twins) = Twins::born() else {
+    let Some(mut twins) = RootPair::create() else {
         return;
     };
     let hosts = [HOST, IDN_HOST].map(|host| twins.registry.host_block(host));
-    twins.scene.context.config(&hosts.concat());
+    twins.fixture.context.config(&hosts.concat());
     let spellings = [
         "Registry.Example.TEST/Acme/NET",
         "registry.example.test:443/acme/net",
@@ -138,23 +138,23 @@ fn every_spelling_of_an_address() {
     ];
     for spelling in spellings {
         for dir in TWINS {
-            twins.scene.root(dir, &[(spelling, "")]);
+            twins.fixture.root(dir, &[(spelling, "")]);
         }
-        let theirs = twins.scene.terraform(TWINS[0], USUAL[0]);
-        let ours = twins.scene.context.run([&["-C", TWINS[1]], USUAL[1]].concat());
+        let theirs = twins.fixture.terraform(TWINS[0], USUAL[0]);
+        let ours = twins.fixture.context.run([&["-C", TWINS[1]], USUAL[1]].concat());
         let report = format!("{spelling}\n{theirs}\n{ours}");
         assert_eq!(theirs.code == 0, ours.code == 0, "{report}");
-        assert_eq!(twins.scene.lock(TWINS[1]), twins.scene.lock(TWINS[0]), "{report}");
+        assert_eq!(twins.fixture.lock(TWINS[1]), twins.fixture.lock(TWINS[0]), "{report}");
     }
 }
 
 #[test]
 fn version_that_the_registry_spells_otherwise() {
-    let Some(twins) = Twins::born() else {
+    let Some(twins) = RootPair::create() else {
         return;
     };
     twins.registry.publish(&provider("acme/net").version("3.0.0").listed_as("3"));
     twins.require(&[("net", "~> 3")]);
-    let lock = twins.agree("listed as 3");
+    let lock = twins.assert_same("listed as 3");
     assert!(lock.contains("\"3.0.0\""), "{lock}");
 }

@@ -2,7 +2,9 @@
 
 use crate::support::{TestRegistry, terraform};
 
-use super::scene::{FOREIGN, HOST, IDN_HOST, Scene, current, package_requests, provider};
+use super::scene::{
+    FOREIGN, Fixture, HOST, IDN_HOST, current_platform, package_requests, provider,
+};
 
 fn registry() -> TestRegistry {
     let net = provider("acme/net")
@@ -10,70 +12,70 @@ fn registry() -> TestRegistry {
         .version("1.2.0")
         .version("1.3.0-Beta1")
         .version("1.1.0+b1");
-    TestRegistry::of([net, provider("acme/dns").version("2.0.0")])
+    TestRegistry::new([net, provider("acme/dns").version("2.0.0")])
 }
 
 /// Installs and initializes a root module; `init` must find everything in place.
-fn assert_init_has_nothing_to_do(scene: &Scene, registry: &TestRegistry, dir: &str) {
-    scene.install(dir);
-    let lock = scene.lock(dir);
+fn assert_init_has_nothing_to_do(fixture: &Fixture, registry: &TestRegistry, dir: &str) {
+    fixture.install(dir);
+    let lock = fixture.lock(dir);
     registry.clear_requests();
-    let outcome = scene.init(dir);
+    let outcome = fixture.init(dir);
     assert!(outcome.stdout.contains("Using previously-installed"), "{outcome}");
     assert_eq!(package_requests(registry), [""; 0], "{outcome}");
-    assert_eq!(scene.lock(dir), lock);
-    scene.terraform(dir, &["init", "-no-color", "-lockfile=readonly"]).expect_code(0);
+    assert_eq!(fixture.lock(dir), lock);
+    fixture.terraform(dir, &["init", "-no-color", "-lockfile=readonly"]).expect_code(0);
 }
 
 #[test]
-fn init_asks_for_no_package_after_install() {
+fn init_requests_no_package_after_install() {
     for tool in terraform::all() {
         let registry = registry();
-        let scene = Scene::of(&tool, &registry);
+        let fixture = Fixture::with_tool(&tool, &registry);
         let (net, dns) = (format!("{HOST}/acme/net"), format!("{HOST}/acme/dns"));
         let idn = format!("{IDN_HOST}/acme/net");
-        scene.root("a", &[(&net, "~> 1.0"), (&dns, ""), (&idn, "1.3.0-Beta1")]);
-        assert_init_has_nothing_to_do(&scene, &registry, "a");
-        scene.root("b", &[(&net, "1.1.0+b1"), (&idn, "1.1.0+b1")]);
-        assert_init_has_nothing_to_do(&scene, &registry, "b");
+        fixture.root("a", &[(&net, "~> 1.0"), (&dns, ""), (&idn, "1.3.0-Beta1")]);
+        assert_init_has_nothing_to_do(&fixture, &registry, "a");
+        fixture.root("b", &[(&net, "1.1.0+b1"), (&idn, "1.1.0+b1")]);
+        assert_init_has_nothing_to_do(&fixture, &registry, "b");
     }
 }
 
 #[test]
-fn init_asks_for_no_package_after_install_with_a_lock_file_of_several_platforms() {
+fn init_requests_no_package_after_install_with_a_lock_file_of_several_platforms() {
     let registry = registry();
-    let Some(scene) = Scene::beside(&registry) else {
+    let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
-    scene.root("a", &[(&format!("{HOST}/acme/net"), "1.0.0")]);
+    fixture.root("a", &[(&format!("{HOST}/acme/net"), "1.0.0")]);
     let foreign = FOREIGN.map(|platform| format!("-platform={platform}"));
-    let platform = format!("-platform={}", current());
+    let platform = format!("-platform={}", current_platform());
     for platforms in [vec![&platform, &foreign[0], &foreign[1]], vec![&foreign[0]]] {
         let mut arguments = vec!["providers", "lock"];
         arguments.extend(platforms.iter().map(|platform| platform.as_str()));
-        scene.terraform("a", &arguments).expect_code(0);
+        fixture.terraform("a", &arguments).expect_code(0);
         // A later version must not matter to what is locked.
-        scene.root("a", &[(&format!("{HOST}/acme/net"), ">= 1.0.0")]);
-        let before = scene.lock("a");
-        assert_init_has_nothing_to_do(&scene, &registry, "a");
+        fixture.root("a", &[(&format!("{HOST}/acme/net"), ">= 1.0.0")]);
+        let before = fixture.lock("a");
+        assert_init_has_nothing_to_do(&fixture, &registry, "a");
         let has_current = platforms.contains(&&platform);
-        assert_eq!(scene.lock("a") == before, has_current, "{platforms:?}");
-        std::fs::remove_dir_all(scene.context.work().join("a")).expect("it is there");
-        scene.root("a", &[(&format!("{HOST}/acme/net"), "1.0.0")]);
+        assert_eq!(fixture.lock("a") == before, has_current, "{platforms:?}");
+        std::fs::remove_dir_all(fixture.context.work_dir().join("a")).expect("it is there");
+        fixture.root("a", &[(&format!("{HOST}/acme/net"), "1.0.0")]);
     }
 }
 
 #[test]
-fn init_asks_for_no_package_after_install_with_another_data_directory() {
+fn init_requests_no_package_after_install_with_another_data_directory() {
     let registry = registry();
-    let Some(mut scene) = Scene::beside(&registry) else {
+    let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
-    let absolute = scene.context.path("elsewhere");
+    let absolute = fixture.context.path("elsewhere");
     for (dir, data) in [("a", "data/tf".into()), ("b", absolute)] {
-        scene.context.env("TF_DATA_DIR", data);
-        scene.root(dir, &[(&format!("{HOST}/acme/net"), "")]);
-        assert_init_has_nothing_to_do(&scene, &registry, dir);
-        assert!(!scene.context.work().join(dir).join(".terraform").exists());
+        fixture.context.env("TF_DATA_DIR", data);
+        fixture.root(dir, &[(&format!("{HOST}/acme/net"), "")]);
+        assert_init_has_nothing_to_do(&fixture, &registry, dir);
+        assert!(!fixture.context.work_dir().join(dir).join(".terraform").exists());
     }
 }

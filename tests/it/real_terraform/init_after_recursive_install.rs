@@ -3,36 +3,36 @@
 use crate::support::TestRegistry;
 use crate::support::registry::paths;
 
-use super::scene::{HOST, Scene, configuration, current, package_requests, provider};
+use super::scene::{Fixture, HOST, configuration, current_platform, package_requests, provider};
 
 #[test]
-fn init_asks_for_no_package_in_any_root_module() {
+fn init_requests_no_package_in_any_root_module() {
     for option in ["--no-progress", "--no-cache"] {
         let net = provider("acme/net").version("1.0.0").version("1.2.0");
-        let registry = TestRegistry::of([net, provider("acme/dns").version("2.0.0")]);
-        let Some(scene) = Scene::beside(&registry) else {
+        let registry = TestRegistry::new([net, provider("acme/dns").version("2.0.0")]);
+        let Some(fixture) = Fixture::with_registry(&registry) else {
             return;
         };
         let (net, dns) = (format!("{HOST}/acme/net"), format!("{HOST}/acme/dns"));
         let call = "module \"near\" {\n  source = \"../../modules/near\"\n}\n";
         let prod = configuration(&[(&net, "~> 1.0")]) + call;
-        scene.context.write("envs/prod/main.tf", prod);
-        scene.root("envs/test", &[(&net, ">= 1.0.0")]);
-        scene.root("modules/near", &[(&dns, "")]);
-        scene.provender(&["install", "--recursive", option]);
-        let archive = paths::archive("acme/net", "1.2.0", &current());
+        fixture.context.write("envs/prod/main.tf", prod);
+        fixture.root("envs/test", &[(&net, ">= 1.0.0")]);
+        fixture.root("modules/near", &[(&dns, "")]);
+        fixture.provender(&["install", "--recursive", option]);
+        let archive = paths::archive("acme/net", "1.2.0", &current_platform());
         assert_eq!(registry.requests_for(&archive).len(), 1);
-        assert_eq!(scene.lock("modules/near"), "");
+        assert_eq!(fixture.lock("modules/near"), "");
         for dir in ["envs/prod", "envs/test"] {
-            let lock = scene.lock(dir);
+            let lock = fixture.lock(dir);
             registry.clear_requests();
-            let outcome = scene.init(dir);
+            let outcome = fixture.init(dir);
             assert!(outcome.stdout.contains("Using previously-installed"), "{outcome}");
             assert_eq!(package_requests(&registry), [""; 0], "{outcome}");
-            assert_eq!(scene.lock(dir), lock);
+            assert_eq!(fixture.lock(dir), lock);
             let readonly = ["init", "-no-color", "-lockfile=readonly"];
-            scene.terraform(dir, &readonly).expect_code(0);
-            let providers = scene.terraform(dir, &["providers"]).expect_code(0);
+            fixture.terraform(dir, &readonly).expect_code(0);
+            let providers = fixture.terraform(dir, &["providers"]).expect_code(0);
             assert!(providers.stdout.contains(&net), "{providers}");
         }
     }

@@ -3,72 +3,72 @@
 
 use std::fs;
 
-use provender::package::h1_of_directory;
+use provender::package::hash_directory;
 
 use crate::support::TestRegistry;
 
-use super::scene::{HOST, Scene, current, package_requests, provider};
+use super::scene::{Fixture, HOST, current_platform, package_requests, provider};
 
 fn registry() -> TestRegistry {
-    TestRegistry::of([provider("acme/net").version("1.0.0").version("1.1.0")])
+    TestRegistry::new([provider("acme/net").version("1.0.0").version("1.1.0")])
 }
 
-fn h1_of(scene: &Scene, dir: &str) -> String {
-    let package = format!(".terraform/providers/{HOST}/acme/net/1.0.0/{}", current());
-    let package = scene.context.work().join(dir).join(package);
-    h1_of_directory(&package).expect("it is installed").to_string()
+fn h1_of(fixture: &Fixture, dir: &str) -> String {
+    let package = format!(".terraform/providers/{HOST}/acme/net/1.0.0/{}", current_platform());
+    let package = fixture.context.work_dir().join(dir).join(package);
+    hash_directory(&package).expect("it is installed").to_string()
 }
 
 #[test]
-fn init_keeps_what_the_cache_placed() {
+fn init_keeps_what_the_cache_installed() {
     let registry = registry();
-    let Some(scene) = Scene::beside(&registry) else {
+    let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     for dir in ["a", "b", "c"] {
-        scene.root(dir, &[(&format!("{HOST}/acme/net"), "1.0.0")]);
+        fixture.root(dir, &[(&format!("{HOST}/acme/net"), "1.0.0")]);
     }
-    scene.install("a");
-    scene.install("b");
-    scene.context.write("c/.terraform.lock.hcl", scene.lock("a"));
-    scene.provender(&["-C", "c", "--offline", "install"]);
+    fixture.install("a");
+    fixture.install("b");
+    fixture.context.write("c/.terraform.lock.hcl", fixture.lock("a"));
+    fixture.provender(&["-C", "c", "--offline", "install"]);
     for dir in ["b", "c"] {
-        let lock = scene.lock(dir);
+        let lock = fixture.lock(dir);
         registry.clear_requests();
-        let outcome = scene.init(dir);
+        let outcome = fixture.init(dir);
         assert!(outcome.stdout.contains("Using previously-installed"), "{outcome}");
         assert_eq!(package_requests(&registry), [""; 0], "{outcome}");
-        assert_eq!(scene.lock(dir), lock);
-        assert_eq!(lock, scene.lock("a"));
+        assert_eq!(fixture.lock(dir), lock);
+        assert_eq!(lock, fixture.lock("a"));
     }
-    scene.provender(&["cache", "verify"]);
+    fixture.provender(&["cache", "verify"]);
 }
 
 #[test]
 fn init_that_writes_into_installed_files_does_not_poison_the_cache() {
     let registry = registry();
-    let Some(scene) = Scene::beside(&registry) else {
+    let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     for dir in ["a", "b"] {
-        scene.root(dir, &[(&format!("{HOST}/acme/net"), "1.0.0")]);
+        fixture.root(dir, &[(&format!("{HOST}/acme/net"), "1.0.0")]);
     }
-    scene.install("a");
-    let (h1, lock) = (h1_of(&scene, "a"), scene.lock("a"));
+    fixture.install("a");
+    let (h1, lock) = (h1_of(&fixture, "a"), fixture.lock("a"));
     // The publisher replaces the package. Without a lock file, the tool unpacks it over the installed one.
     let replaced = provider("acme/net").version("1.0.0").payload_size(2000);
     registry.publish(&replaced.extra_file("NEWS", b"Replaced.\n"));
-    fs::remove_file(scene.lock_path("a")).expect("it is there");
-    scene.init("a");
-    let other = h1_of(&scene, "a");
+    fs::remove_file(fixture.lock_path("a")).expect("it is there");
+    fixture.init("a");
+    let other = h1_of(&fixture, "a");
     assert_ne!(other, h1);
     // Whoever has the old lock file still gets the old package, out of the cache.
-    scene.context.write("b/.terraform.lock.hcl", &lock);
-    scene.provender(&["-C", "b", "--offline", "install"]);
-    assert_eq!(h1_of(&scene, "b"), h1);
-    assert_eq!(scene.lock("b"), lock);
-    assert_eq!(h1_of(&scene, "a"), other, "mending changes nobody's files");
-    scene.provender(&["cache", "verify"]);
-    scene.init("b");
-    assert_eq!(scene.lock("b"), lock);
+    fixture.context.write("b/.terraform.lock.hcl", &lock);
+    fixture.provender(&["-C", "b", "--offline", "install"]);
+    assert_eq!(h1_of(&fixture, "b"), h1);
+    assert_eq!(fixture.lock("b"), lock);
+    assert_eq!(h1_of(&fixture, "a"), other, "mending changes nobody's files");
+    fixture.provender(&["cache", "verify"]);
+    fixture.init("b");
+    assert_eq!(fixture.lock("b"), lock);
 }

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 
 use crate::support::{TestRegistry, TestServer, terraform};
 
-use super::scene::{HOST, Scene, current, package_requests, provider};
-use super::twins::{TWINS, Twins};
+use super::scene::{Fixture, HOST, current_platform, package_requests, provider};
+use super::twins::{RootPair, TWINS};
 
 /// What a case configures, requires, and how it must end: 0, or our exit code.
 struct Case {
@@ -60,24 +60,28 @@ const CASES: [Case; 19] = [
 ];
 
 /// Mirrors to choose from.
-struct Places {
+struct Mirrors {
     packed: PathBuf,
     unpacked: PathBuf,
     server: TestServer,
 }
 
-impl Places {
-    fn filled(twins: &Twins) -> Self {
-        let work = twins.scene.context.work();
+impl Mirrors {
+    fn create(twins: &RootPair) -> Self {
+        let work = twins.fixture.context.work_dir();
         let address = format!("{HOST}/acme/net");
-        twins.scene.provender(&["mirror", &address, "--all-versions", "--to", "packed"]);
+        twins.fixture.provender(&["mirror", &address, "--all-versions", "--to", "packed"]);
         let one = format!("{address}@1.0.0");
-        twins.scene.provender(&["install", &one, "--dir", "unpacked"]);
+        twins.fixture.provender(&["install", &one, "--dir", "unpacked"]);
         let packed = work.join("packed");
-        Self { server: TestServer::of_directory(&packed), packed, unpacked: work.join("unpacked") }
+        Self {
+            server: TestServer::serve_directory(&packed),
+            packed,
+            unpacked: work.join("unpacked"),
+        }
     }
 
-    fn filled_in(&self, text: &str) -> String {
+    fn substitute(&self, text: &str) -> String {
         text.replace("UNPACKED", self.unpacked.to_str().expect("text"))
             .replace("PACKED", self.packed.to_str().expect("text"))
             .replace("MIRROR", &self.server.url("/"))
@@ -86,43 +90,43 @@ impl Places {
 }
 
 /// Where the installed package of a root module is a link to, if it is one.
-fn link(twins: &Twins, dir: &str) -> Option<PathBuf> {
-    let base = twins.scene.context.work().join(dir);
+fn link(twins: &RootPair, dir: &str) -> Option<PathBuf> {
+    let base = twins.fixture.context.work_dir().join(dir);
     let base = base.join(format!(".terraform/providers/{HOST}/acme/net"));
     let version = fs::read_dir(&base).ok()?.next()?.ok()?.path();
-    fs::read_link(version.join(current())).ok()
+    fs::read_link(version.join(current_platform())).ok()
 }
 
-fn forget(twins: &Twins) {
+fn forget(twins: &RootPair) {
     for dir in TWINS {
-        let root = twins.scene.context.work().join(dir);
+        let root = twins.fixture.context.work_dir().join(dir);
         if root.is_dir() {
             fs::remove_dir_all(root).expect("it is there");
         }
     }
-    twins.forget_cache();
-    fs::create_dir_all(twins.scene.context.cache().join("v1")).expect("it was there");
+    twins.clear_cache();
+    fs::create_dir_all(twins.fixture.context.cache().join("v1")).expect("it was there");
 }
 
 #[test]
 fn both_choose_the_same_source() {
-    let Some(mut twins) = Twins::born() else {
+    let Some(mut twins) = RootPair::create() else {
         return;
     };
-    let places = Places::filled(&twins);
+    let places = Mirrors::create(&twins);
     let hosts = twins.registry.host_block(HOST);
     for Case { methods, constraint, code } in CASES {
-        let methods = places.filled_in(methods);
+        let methods = places.substitute(methods);
         let config = format!("{hosts}\nprovider_installation {{\n{methods}\n}}\n");
-        twins.scene.context.config(&config);
+        twins.fixture.context.config(&config);
         forget(&twins);
         twins.require(&[("net", constraint)]);
         twins.registry.clear_requests();
         let what = format!("{methods} {constraint}");
         if code == 0 {
-            twins.agree(&what);
+            twins.assert_same(&what);
         } else {
-            twins.agree_to_fail(&what, code);
+            twins.assert_both_fail(&what, code);
         }
         assert_eq!(link(&twins, TWINS[0]), link(&twins, TWINS[1]), "{what}");
         let mut asked = package_requests(&twins.registry);
@@ -136,10 +140,10 @@ fn both_choose_the_same_source() {
 
 #[test]
 fn both_read_the_same_methods_from_json() {
-    let Some(mut twins) = Twins::born() else {
+    let Some(mut twins) = RootPair::create() else {
         return;
     };
-    let places = Places::filled(&twins);
+    let places = Mirrors::create(&twins);
     for (text, code) in [
         (
             "{\"provider_installation\": {\"filesystem_mirror\": [{\"path\": \"UNPACKED\"}], \"direct\": [{\"exclude\": [\"HOST/*/*\"]}]}}",
@@ -155,13 +159,13 @@ fn both_read_the_same_methods_from_json() {
             12,
         ),
     ] {
-        twins.scene.context.config(&places.filled_in(text));
+        twins.fixture.context.config(&places.substitute(text));
         forget(&twins);
         twins.require(&[("net", "")]);
         if code == 0 {
-            twins.agree(text);
+            twins.assert_same(text);
         } else {
-            twins.agree_to_fail(text, code);
+            twins.assert_both_fail(text, code);
         }
         assert_eq!(link(&twins, TWINS[0]), link(&twins, TWINS[1]), "{text}");
     }
@@ -169,24 +173,24 @@ fn both_read_the_same_methods_from_json() {
 
 #[test]
 fn both_look_into_the_same_implied_directories() {
-    let Some(mut twins) = Twins::born() else {
+    let Some(mut twins) = RootPair::create() else {
         return;
     };
-    let places = Places::filled(&twins);
+    let places = Mirrors::create(&twins);
     let hosts = twins.registry.host_block(HOST);
-    twins.scene.context.config(&hosts);
-    twins.scene.context.env("XDG_DATA_DIRS", twins.scene.context.path("shared"));
+    twins.fixture.context.config(&hosts);
+    twins.fixture.context.env("XDG_DATA_DIRS", twins.fixture.context.path("shared"));
     for place in [
         "home/.terraform.d/plugins",
         "home/.local/share/terraform/plugins",
         "shared/terraform/plugins",
     ] {
-        let plugins = twins.scene.context.path(place);
+        let plugins = twins.fixture.context.path(place);
         fs::create_dir_all(plugins.parent().expect("it has one")).expect("it can be made");
         fs::rename(&places.unpacked, &plugins).expect("one file system");
         forget(&twins);
         twins.require(&[("net", ""), ("dns", "")]);
-        let lock = twins.agree(place);
+        let lock = twins.assert_same(place);
         // Of `acme/net` there is a newer version, which the directory hides.
         assert!(lock.contains("version = \"1.0.0\""), "{lock}");
         let links = TWINS.map(|dir| link(&twins, dir));
@@ -198,24 +202,24 @@ fn both_look_into_the_same_implied_directories() {
 #[test]
 fn the_tools_fail_where_install_warns_of_that() {
     for tool in terraform::all() {
-        let registry = TestRegistry::of([provider("acme/net").version("1.0.0").version("1.2.0")]);
-        let mut scene = Scene::of(&tool, &registry);
+        let registry = TestRegistry::new([provider("acme/net").version("1.0.0").version("1.2.0")]);
+        let mut fixture = Fixture::with_tool(&tool, &registry);
         let source = format!("{HOST}/acme/net");
-        scene.provender(&["mirror", &format!("{source}@1.0.0"), "--to", "mirror"]);
-        let server = TestServer::of_directory(&scene.context.work().join("mirror"));
-        scene.context.config(&format!(
+        fixture.provender(&["mirror", &format!("{source}@1.0.0"), "--to", "mirror"]);
+        let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
+        fixture.context.config(&format!(
             "{}provider_installation {{\n  network_mirror {{\n    url = \"{}\"\n  }}\n  direct {{}}\n}}\n",
             registry.host_block(HOST),
             server.url("/")
         ));
         for dir in ["ours", "theirs"] {
-            scene.root(dir, &[(&source, "")]);
+            fixture.root(dir, &[(&source, "")]);
         }
-        let theirs = scene.terraform("theirs", &["init", "-no-color"]);
+        let theirs = fixture.terraform("theirs", &["init", "-no-color"]);
         assert_ne!(theirs.code, 0, "{theirs}");
-        let ours = scene.install("ours");
+        let ours = fixture.install("ours");
         assert!(ours.stderr.contains("cannot download"), "{ours}");
         // They need not download what is installed.
-        scene.init("ours");
+        fixture.init("ours");
     }
 }

@@ -3,7 +3,9 @@
 use crate::support::signing::Signer;
 use crate::support::{TestRegistry, TestServer, terraform, tree};
 
-use super::scene::{FOREIGN, HOST, IDN_HOST, Scene, current, is_archive, lock_text, provider};
+use super::scene::{
+    FOREIGN, Fixture, HOST, IDN_HOST, current_platform, is_archive, lock_text, provider,
+};
 
 /// A provider to mirror, and what a configuration says to get this version.
 struct Case {
@@ -30,25 +32,29 @@ impl Case {
 fn registry() -> TestRegistry {
     let versions = ["1.0.0", "1.1.0+b1", "1.1.0-RC.1+B.7", "1.2.0", "1.3.0-Beta1", "1.3.0-rc.1"];
     let net = versions.iter().fold(provider("acme/net"), |net, version| net.version(version));
-    TestRegistry::of([net])
+    TestRegistry::new([net])
 }
 
 /// Mirrors all cases for all platforms into `mirror`, writes a root module for each, and stops the registry. Returns
 /// the expected lock files, with hashes for these platforms.
-fn filled(scene: &Scene, registry: TestRegistry, platforms: &[String]) -> Vec<String> {
+fn with_filled_mirror(
+    fixture: &Fixture,
+    registry: TestRegistry,
+    platforms: &[String],
+) -> Vec<String> {
     let mut arguments = vec!["mirror".to_owned(), "--to".to_owned(), "mirror".to_owned()];
     for case in &CASES {
         arguments.push(format!("{}@{}", case.source(), case.constraint));
     }
-    for platform in [current().as_str(), FOREIGN[0], FOREIGN[1]] {
+    for platform in [current_platform().as_str(), FOREIGN[0], FOREIGN[1]] {
         arguments.extend(["--platform".to_owned(), platform.to_owned()]);
     }
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
-    scene.provender(&arguments);
+    fixture.provender(&arguments);
     let mut locks = Vec::new();
     for (number, case) in CASES.iter().enumerate() {
         let source = case.source();
-        scene.root(&number.to_string(), &[(&source, case.constraint)]);
+        fixture.root(&number.to_string(), &[(&source, case.constraint)]);
         let h1 = |platform: &String| registry.h1("acme/net", case.version, platform);
         let mut hashes: Vec<String> = platforms.iter().map(h1).collect();
         hashes.sort();
@@ -58,28 +64,28 @@ fn filled(scene: &Scene, registry: TestRegistry, platforms: &[String]) -> Vec<St
     locks
 }
 
-fn filesystem_mirror(scene: &mut Scene) {
-    let path = scene.context.work().join("mirror");
-    scene.only(&format!("filesystem_mirror {{ path = \"{}\" }}", path.display()));
+fn filesystem_mirror(fixture: &mut Fixture) {
+    let path = fixture.context.work_dir().join("mirror");
+    fixture.use_only_method(&format!("filesystem_mirror {{ path = \"{}\" }}", path.display()));
 }
 
-fn network_mirror(scene: &mut Scene) -> TestServer {
-    let server = TestServer::of_directory(&scene.context.work().join("mirror"));
-    scene.only(&format!("network_mirror {{ url = \"{}\" }}", server.url("/")));
+fn network_mirror(fixture: &mut Fixture) -> TestServer {
+    let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
+    fixture.use_only_method(&format!("network_mirror {{ url = \"{}\" }}", server.url("/")));
     server
 }
 
-fn assert_init_gives(scene: &Scene, locks: &[String]) {
-    let tool = scene.tool.name;
+fn assert_init_gives(fixture: &Fixture, locks: &[String]) {
+    let tool = fixture.tool.name;
     // OpenTofu also locks the archive that it compared with a network mirror's index.
     let is_expected = |line: &&str| tool != "tofu" || !line.contains("\"zh:");
     for (number, lock) in locks.iter().enumerate() {
         let dir = number.to_string();
-        scene.init(&dir);
-        let written = scene.lock(&dir);
+        fixture.init(&dir);
+        let written = fixture.lock(&dir);
         let written: String = written.split_inclusive('\n').filter(is_expected).collect();
         let expected = lock.replace("terraform init", &format!("{tool} init"));
-        assert_eq!(written, expected, "case {number} by {}", scene.tool.program.display());
+        assert_eq!(written, expected, "case {number} by {}", fixture.tool.program.display());
     }
 }
 
@@ -87,10 +93,10 @@ fn assert_init_gives(scene: &Scene, locks: &[String]) {
 fn filesystem_mirror_serves_every_kind_of_version_and_host() {
     for tool in terraform::all() {
         let registry = registry();
-        let mut scene = Scene::of(&tool, &registry);
-        let locks = filled(&scene, registry, &[current()]);
-        filesystem_mirror(&mut scene);
-        assert_init_gives(&scene, &locks);
+        let mut fixture = Fixture::with_tool(&tool, &registry);
+        let locks = with_filled_mirror(&fixture, registry, &[current_platform()]);
+        filesystem_mirror(&mut fixture);
+        assert_init_gives(&fixture, &locks);
     }
 }
 
@@ -98,10 +104,10 @@ fn filesystem_mirror_serves_every_kind_of_version_and_host() {
 fn network_mirror_serves_every_kind_of_version_and_host() {
     for tool in terraform::all() {
         let registry = registry();
-        let mut scene = Scene::of(&tool, &registry);
-        let locks = filled(&scene, registry, &[current()]);
-        let _server = network_mirror(&mut scene);
-        assert_init_gives(&scene, &locks);
+        let mut fixture = Fixture::with_tool(&tool, &registry);
+        let locks = with_filled_mirror(&fixture, registry, &[current_platform()]);
+        let _server = network_mirror(&mut fixture);
+        assert_init_gives(&fixture, &locks);
     }
 }
 
@@ -109,31 +115,31 @@ fn network_mirror_serves_every_kind_of_version_and_host() {
 fn host_blocks_serve_the_publishers_signatures() {
     for tool in terraform::all() {
         let registry = registry();
-        let mut scene = Scene::of(&tool, &registry);
-        let platforms = [current(), FOREIGN[0].to_owned(), FOREIGN[1].to_owned()];
+        let mut fixture = Fixture::with_tool(&tool, &registry);
+        let platforms = [current_platform(), FOREIGN[0].to_owned(), FOREIGN[1].to_owned()];
         let hashes = CASES.each_ref().map(|case| {
             let zh = |platform: &String| registry.zh("acme/net", case.version, platform);
             let mut hashes: Vec<String> = platforms.iter().map(zh).collect();
-            hashes.push(registry.h1("acme/net", case.version, &current()));
+            hashes.push(registry.h1("acme/net", case.version, &current_platform()));
             hashes.sort();
             hashes
         });
-        filled(&scene, registry, &[]);
-        let server = TestServer::of_directory(&scene.context.work().join("mirror"));
+        with_filled_mirror(&fixture, registry, &[]);
+        let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
         let block = |(host, dir): (&str, &str)| {
             let url = server.url(&format!("/{dir}/"));
             format!("host \"{host}\" {{\n  services = {{ \"providers.v1\" = \"{url}\" }}\n}}\n")
         };
         let hosts = [(HOST, HOST), (IDN_HOST, "xn--bcher-kva.example")];
-        scene.context.config(&hosts.map(block).concat());
+        fixture.context.config(&hosts.map(block).concat());
         for (number, case) in CASES.iter().enumerate() {
             let dir = number.to_string();
-            let outcome = scene.init(&dir);
+            let outcome = fixture.init(&dir);
             let signer = Signer::publisher().key_id();
             assert!(outcome.stdout.contains(signer), "{outcome}");
             let lock = lock_text(&case.source(), case.version, case.constraint, &hashes[number]);
             let expected = lock.replace("terraform init", &format!("{} init", tool.name));
-            assert_eq!(scene.lock(&dir), expected, "case {number}");
+            assert_eq!(fixture.lock(&dir), expected, "case {number}");
         }
     }
 }
@@ -146,39 +152,45 @@ fn init_prints_what_is_held_back_and_denied() {
         let net = versions
             .iter()
             .fold(provider("acme/net"), |net, (version, age)| net.version(version).age(day * *age));
-        let registry = TestRegistry::of([net]);
-        let mut scene = Scene::of(&tool, &registry);
+        let registry = TestRegistry::new([net]);
+        let mut fixture = Fixture::with_tool(&tool, &registry);
         let source = format!("{HOST}/acme/net");
-        scene.provender(&["mirror", "--to", "mirror", "--all-versions", &format!("{source}@<1.2")]);
+        fixture.provender(&[
+            "mirror",
+            "--to",
+            "mirror",
+            "--all-versions",
+            &format!("{source}@<1.2"),
+        ]);
         let file = format!(
             "min_age = \"7d\"\ndeny \"{source}@1.1.0\" {{ reason = \"deletes buckets\" }}\n"
         );
-        scene.context.write("provender.hcl", file);
-        scene.provender(&["mirror", "--to", "mirror", &source]);
-        let server = TestServer::of_directory(&scene.context.work().join("mirror"));
+        fixture.context.write("provender.hcl", file);
+        fixture.provender(&["mirror", "--to", "mirror", &source]);
+        let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
         let url = server.url(&format!("/{HOST}/"));
         let services = format!("{{ \"providers.v1\" = \"{url}\" }}");
-        scene.context.config(&format!("host \"{HOST}\" {{\n  services = {services}\n}}\n"));
-        scene.root("root", &[(&source, "")]);
-        let printed = scene.init("root").stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+        fixture.context.config(&format!("host \"{HOST}\" {{\n  services = {services}\n}}\n"));
+        fixture.root("root", &[(&source, "")]);
+        let printed = fixture.init("root").stdout.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(printed.contains("1.1.0 is denied: deletes buckets"), "{printed}");
         assert!(printed.contains("1.2.0 is held back until 20"), "{printed}");
-        assert!(scene.lock("root").contains("\"1.0.0\""), "{printed}");
+        assert!(fixture.lock("root").contains("\"1.0.0\""), "{printed}");
     }
 }
 
 #[test]
 fn mirrors_serve_every_platform() {
     let registry = registry();
-    let Some(scene) = Scene::beside(&registry) else {
+    let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
-    let platforms = [current(), FOREIGN[0].to_owned(), FOREIGN[1].to_owned()];
-    let locks = filled(&scene, registry, &platforms);
-    let server = TestServer::of_directory(&scene.context.work().join("mirror"));
+    let platforms = [current_platform(), FOREIGN[0].to_owned(), FOREIGN[1].to_owned()];
+    let locks = with_filled_mirror(&fixture, registry, &platforms);
+    let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
     let mirrors = [
         format!("-net-mirror={}", server.url("/")),
-        format!("-fs-mirror={}", scene.context.work().join("mirror").display()),
+        format!("-fs-mirror={}", fixture.context.work_dir().join("mirror").display()),
     ];
     for mirror in mirrors {
         for (number, lock) in locks.iter().enumerate() {
@@ -186,9 +198,9 @@ fn mirrors_serve_every_platform() {
             let mut arguments = vec!["providers".to_owned(), "lock".to_owned(), mirror.clone()];
             arguments.extend(platforms.iter().map(|platform| format!("-platform={platform}")));
             let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
-            scene.terraform(&dir, &arguments).expect_code(0);
-            assert_eq!(&scene.lock(&dir), lock, "case {number}, {mirror}");
-            std::fs::remove_file(scene.lock_path(&dir)).expect("it was just read");
+            fixture.terraform(&dir, &arguments).expect_code(0);
+            assert_eq!(&fixture.lock(&dir), lock, "case {number}, {mirror}");
+            std::fs::remove_file(fixture.lock_path(&dir)).expect("it was just read");
         }
     }
 }
@@ -196,11 +208,11 @@ fn mirrors_serve_every_platform() {
 #[test]
 fn mirror_of_all_versions_gives_the_version_that_the_registry_would() {
     let registry = registry();
-    let Some(mut scene) = Scene::beside(&registry) else {
+    let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     let source = format!("{HOST}/acme/net");
-    scene.provender(&[
+    fixture.provender(&[
         "mirror",
         &source,
         "--all-versions",
@@ -211,19 +223,19 @@ fn mirror_of_all_versions_gives_the_version_that_the_registry_would() {
     let constraints = ["", "< 1.2", "~> 1.0", "1.1.0+b1", ">= 1.0, != 1.2"];
     for (number, constraint) in constraints.iter().enumerate() {
         for side in ["near", "far", "farther"] {
-            scene.root(&format!("{side}{number}"), &[(&source, constraint)]);
+            fixture.root(&format!("{side}{number}"), &[(&source, constraint)]);
         }
-        scene.init(&format!("near{number}"));
+        fixture.init(&format!("near{number}"));
     }
-    filesystem_mirror(&mut scene);
+    filesystem_mirror(&mut fixture);
     for number in 0..constraints.len() {
-        scene.init(&format!("far{number}"));
+        fixture.init(&format!("far{number}"));
     }
-    let _server = network_mirror(&mut scene);
+    let _server = network_mirror(&mut fixture);
     for (number, constraint) in constraints.iter().enumerate() {
-        scene.init(&format!("farther{number}"));
+        fixture.init(&format!("farther{number}"));
         let version = |side: &str| {
-            let lock = scene.lock(&format!("{side}{number}"));
+            let lock = fixture.lock(&format!("{side}{number}"));
             let lines = lock.lines().filter(|line| !line.contains("\"zh:"));
             lines.collect::<Vec<_>>().join("\n")
         };
@@ -233,58 +245,58 @@ fn mirror_of_all_versions_gives_the_version_that_the_registry_would() {
 }
 
 #[test]
-fn lock_file_of_the_near_side_holds_on_the_far_side() {
+fn lock_file_of_the_connected_side_holds_on_the_air_gapped_side() {
     for tool in terraform::all() {
         let registry = registry();
-        let mut scene = Scene::of(&tool, &registry);
-        scene.root("near", &[(&format!("{HOST}/acme/net"), "~> 1.0")]);
-        scene.init("near");
-        let lock = scene.lock("near");
-        scene.provender(&["mirror", "--lock", "near/.terraform.lock.hcl", "--to", "mirror"]);
+        let mut fixture = Fixture::with_tool(&tool, &registry);
+        fixture.root("near", &[(&format!("{HOST}/acme/net"), "~> 1.0")]);
+        fixture.init("near");
+        let lock = fixture.lock("near");
+        fixture.provender(&["mirror", "--lock", "near/.terraform.lock.hcl", "--to", "mirror"]);
         drop(registry);
-        filesystem_mirror(&mut scene);
-        std::fs::remove_dir_all(scene.context.work().join("near/.terraform"))
+        filesystem_mirror(&mut fixture);
+        std::fs::remove_dir_all(fixture.context.work_dir().join("near/.terraform"))
             .expect("init made it");
-        scene.init("near");
-        assert_eq!(scene.lock("near"), lock);
-        let _server = network_mirror(&mut scene);
-        std::fs::remove_dir_all(scene.context.work().join("near/.terraform"))
+        fixture.init("near");
+        assert_eq!(fixture.lock("near"), lock);
+        let _server = network_mirror(&mut fixture);
+        std::fs::remove_dir_all(fixture.context.work_dir().join("near/.terraform"))
             .expect("init made it");
-        scene.init("near");
-        assert_eq!(scene.lock("near"), lock);
+        fixture.init("near");
+        assert_eq!(fixture.lock("near"), lock);
     }
 }
 
 #[test]
 fn filesystem_mirror_serves_a_host_with_a_port() {
     let registry = registry();
-    let Some(mut scene) = Scene::beside(&registry) else {
+    let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     let source = format!("{}/acme/net", registry.host());
-    scene.root("a", &[(&source, "~> 1.2")]);
-    let outcome = scene.provender(&["mirror", "--root", "a", "--to", "mirror"]);
+    fixture.root("a", &[(&source, "~> 1.2")]);
+    let outcome = fixture.provender(&["mirror", "--root", "a", "--to", "mirror"]);
     assert!(outcome.stderr.contains("port"), "{outcome}");
-    let h1 = registry.h1("acme/net", "1.2.0", &current());
+    let h1 = registry.h1("acme/net", "1.2.0", &current_platform());
     drop(registry);
-    filesystem_mirror(&mut scene);
-    scene.init("a");
-    assert_eq!(scene.lock("a"), lock_text(&source, "1.2.0", "~> 1.2", &[h1]));
+    filesystem_mirror(&mut fixture);
+    fixture.init("a");
+    assert_eq!(fixture.lock("a"), lock_text(&source, "1.2.0", "~> 1.2", &[h1]));
 }
 
 #[test]
-fn leftovers_of_a_killed_run_disturb_nobody() {
+fn leftovers_of_a_killed_run_are_harmless() {
     let registry = registry();
-    let Some(mut scene) = Scene::beside(&registry) else {
+    let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
-    let locks = filled(&scene, registry, &[current()]);
-    let names = tree::names(&scene.context.work().join("mirror"));
+    let locks = with_filled_mirror(&fixture, registry, &[current_platform()]);
+    let names = tree::names(&fixture.context.work_dir().join("mirror"));
     for archive in names.iter().filter(|name| is_archive(name)) {
         let (dir, _) = archive.rsplit_once('/').expect("archives lie deeper");
-        scene.context.write(&format!("mirror/{dir}/.provender-aB3dE6gH9j.tmp"), "half");
-        scene.context.write(&format!("mirror/{dir}/.provender-bB3dE6gH9j.tmp/half"), "half");
+        fixture.context.write(&format!("mirror/{dir}/.provender-aB3dE6gH9j.tmp"), "half");
+        fixture.context.write(&format!("mirror/{dir}/.provender-bB3dE6gH9j.tmp/half"), "half");
     }
-    filesystem_mirror(&mut scene);
-    assert_init_gives(&scene, &locks);
+    filesystem_mirror(&mut fixture);
+    assert_init_gives(&fixture, &locks);
 }

@@ -2,7 +2,9 @@
 
 use crate::support::{TestRegistry, terraform};
 
-use super::scene::{FOREIGN, HOST, IDN_HOST, Scene, configuration, current, lock_text, provider};
+use super::scene::{
+    FOREIGN, Fixture, HOST, IDN_HOST, configuration, current_platform, lock_text, provider,
+};
 
 /// What root modules ask of two providers.
 const CONSTRAINTS: [(&str, &str); 5] = [
@@ -15,7 +17,7 @@ const CONSTRAINTS: [(&str, &str); 5] = [
 
 /// What may be locked before.
 #[derive(Clone, Copy, Debug)]
-enum Before {
+enum PriorLock {
     Nothing,
     /// The current platform, locked by terraform.
     OnePlatform,
@@ -29,22 +31,22 @@ enum Before {
     Everything,
 }
 
-const BEFORE: [Before; 6] = [
-    Before::Nothing,
-    Before::OnePlatform,
-    Before::OddHashes,
-    Before::Unused,
-    Before::NoHashes,
-    Before::Everything,
+const BEFORE: [PriorLock; 6] = [
+    PriorLock::Nothing,
+    PriorLock::OnePlatform,
+    PriorLock::OddHashes,
+    PriorLock::Unused,
+    PriorLock::NoHashes,
+    PriorLock::Everything,
 ];
 
-impl Before {
-    fn arrange(self, scene: &Scene, dir: &str) {
+impl PriorLock {
+    fn arrange(self, fixture: &Fixture, dir: &str) {
         let address = format!("{HOST}/acme/net");
         let text = match self {
             Self::Nothing => return,
-            Self::OnePlatform => return lock_by_terraform(scene, dir, &[current()]),
-            Self::Everything => return lock_by_terraform(scene, dir, &all_platforms()),
+            Self::OnePlatform => return lock_by_terraform(fixture, dir, &[current_platform()]),
+            Self::Everything => return lock_by_terraform(fixture, dir, &all_platforms()),
             Self::OddHashes => {
                 let hashes = ["zz:later", "h1:wrong", "zh:ALSO", "h1:wrong"].map(str::to_owned);
                 lock_text(&address, "1.0.0", "> 0.5.0", &hashes)
@@ -59,12 +61,12 @@ impl Before {
                 text.replace("  hashes = [\n  ]\n", "")
             }
         };
-        std::fs::write(scene.lock_path(dir), text).unwrap();
+        std::fs::write(fixture.lock_path(dir), text).unwrap();
     }
 }
 
 fn all_platforms() -> Vec<String> {
-    vec![current(), FOREIGN[0].to_owned(), FOREIGN[1].to_owned()]
+    vec![current_platform(), FOREIGN[0].to_owned(), FOREIGN[1].to_owned()]
 }
 
 fn options(platforms: &[String]) -> Vec<String> {
@@ -72,23 +74,23 @@ fn options(platforms: &[String]) -> Vec<String> {
     platforms.iter().map(option).collect()
 }
 
-fn terraform_lock(scene: &Scene, dir: &str, platforms: &[String]) -> crate::support::Outcome {
+fn terraform_lock(fixture: &Fixture, dir: &str, platforms: &[String]) -> crate::support::Outcome {
     let options = options(platforms);
     let mut arguments = vec!["providers", "lock", "-no-color"];
     arguments.extend(options.iter().map(String::as_str));
-    scene.terraform(dir, &arguments)
+    fixture.terraform(dir, &arguments)
 }
 
-fn lock_by_terraform(scene: &Scene, dir: &str, platforms: &[String]) {
-    terraform_lock(scene, dir, platforms);
+fn lock_by_terraform(fixture: &Fixture, dir: &str, platforms: &[String]) {
+    terraform_lock(fixture, dir, platforms);
 }
 
-fn our_lock(scene: &Scene, dir: &str, platforms: &[String]) -> crate::support::Outcome {
+fn our_lock(fixture: &Fixture, dir: &str, platforms: &[String]) -> crate::support::Outcome {
     let options: Vec<String> =
         options(platforms).iter().map(|option| format!("-{option}")).collect();
     let mut arguments = vec!["-C", dir, "lock"];
     arguments.extend(options.iter().map(String::as_str));
-    scene.context.run(arguments)
+    fixture.context.run(arguments)
 }
 
 fn registry() -> TestRegistry {
@@ -97,13 +99,13 @@ fn registry() -> TestRegistry {
         let provider = provider(address);
         versions.iter().fold(provider, |it, version| it.version(version))
     };
-    TestRegistry::of([of("acme/net"), of("acme/dns")])
+    TestRegistry::new([of("acme/net"), of("acme/dns")])
 }
 
 #[test]
 fn lock_files_are_those_of_terraform() {
     let registry = registry();
-    let Some(scene) = Scene::beside(&registry) else {
+    let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     let sources = [format!("{HOST}/acme/net"), format!("{IDN_HOST}/acme/dns")];
@@ -116,16 +118,16 @@ fn lock_files_are_those_of_terraform() {
         let dirs = ["ours", "theirs"].map(|whose| format!("{whose}{number}"));
         for dir in &dirs {
             let requirements = [(sources[0].as_str(), of_net), (&sources[1], of_dns)];
-            scene.context.write(&format!("{dir}/main.tf"), configuration(&requirements));
-            before.arrange(&scene, dir);
+            fixture.context.write(&format!("{dir}/main.tf"), configuration(&requirements));
+            before.arrange(&fixture, dir);
         }
         let [ours, theirs] = dirs;
-        assert_eq!(scene.lock(&ours), scene.lock(&theirs), "before case {number}");
-        let our = our_lock(&scene, &ours, platforms);
-        let their = terraform_lock(&scene, &theirs, platforms);
+        assert_eq!(fixture.lock(&ours), fixture.lock(&theirs), "before case {number}");
+        let our = our_lock(&fixture, &ours, platforms);
+        let their = terraform_lock(&fixture, &theirs, platforms);
         let case = format!("case {number}: `{of_net}` and `{of_dns}`, {before:?}\n{our}\n{their}");
         assert_eq!(our.code == 0, their.code == 0, "{case}");
-        assert_eq!(scene.lock(&ours), scene.lock(&theirs), "{case}");
+        assert_eq!(fixture.lock(&ours), fixture.lock(&theirs), "{case}");
         written += usize::from(our.code == 0);
     }
     assert!(written >= 20, "only {written} of 30 cases write a file");
@@ -135,12 +137,12 @@ fn lock_files_are_those_of_terraform() {
 fn init_accepts_what_was_locked() {
     for tool in terraform::all() {
         let registry = registry();
-        let scene = Scene::of(&tool, &registry);
+        let fixture = Fixture::with_tool(&tool, &registry);
         let sources = [format!("{HOST}/acme/net"), format!("{IDN_HOST}/acme/dns")];
-        scene.root("a", &[(&sources[0], "~> 1.0"), (&sources[1], "")]);
-        our_lock(&scene, "a", &all_platforms()).expect_code(0);
-        let lock = scene.lock("a");
-        scene.terraform("a", &["init", "-no-color", "-lockfile=readonly"]).expect_code(0);
-        assert_eq!(scene.lock("a"), lock);
+        fixture.root("a", &[(&sources[0], "~> 1.0"), (&sources[1], "")]);
+        our_lock(&fixture, "a", &all_platforms()).expect_code(0);
+        let lock = fixture.lock("a");
+        fixture.terraform("a", &["init", "-no-color", "-lockfile=readonly"]).expect_code(0);
+        assert_eq!(fixture.lock("a"), lock);
     }
 }

@@ -1,7 +1,7 @@
 //! Lock files that people or other programs edited; `provender install` and `terraform init` make the same of them.
 
-use super::scene::{FOREIGN, current, hash_lines};
-use super::twins::{TWINS, Twins};
+use super::scene::{FOREIGN, current_platform, hash_lines};
+use super::twins::{RootPair, TWINS};
 
 /// Replaces the list of hashes.
 fn with_hashes(text: &str, hashes: &[&str]) -> String {
@@ -12,11 +12,11 @@ fn with_hashes(text: &str, hashes: &[&str]) -> String {
 
 /// Edits of a lock file that holds one provider; each is tried with the package in place and without it.
 fn assert_edits_agree(is_installed: bool) {
-    let Some(twins) = Twins::born() else {
+    let Some(twins) = RootPair::create() else {
         return;
     };
     let hash = |platform: &str| twins.registry.zh("acme/net", "1.2.0", platform);
-    let current = current();
+    let current = current_platform();
     let h1 = twins.registry.h1("acme/net", "1.2.0", &current);
     let foreign_h1 = twins.registry.h1("acme/net", "1.2.0", FOREIGN[0]);
     let (zh, foreign_zh) = (hash(&current), hash(FOREIGN[0]));
@@ -38,16 +38,16 @@ fn assert_edits_agree(is_installed: bool) {
     ];
     for (what, hashes) in &lists {
         twins.require(&[("net", "~> 1.0")]);
-        twins.agree("anew");
+        twins.assert_same("anew");
         twins.edit_lock(|text| with_hashes(&text, hashes));
         // Installed packages are kept only if the cache knows them.
         if !is_installed {
-            twins.forget_packages();
-            twins.forget_cache();
+            twins.remove_packages();
+            twins.clear_cache();
         }
-        twins.agree(what);
+        twins.assert_same(what);
         twins.require(&[("net", ">= 1.2"), ("dns", "")]);
-        twins.agree(&format!("{what}, then one more"));
+        twins.assert_same(&format!("{what}, then one more"));
         twins.edit_lock(|_| String::new());
     }
 }
@@ -64,66 +64,66 @@ fn edited_hashes_in_a_fresh_clone() {
 
 #[test]
 fn wrong_hashes_are_refused_and_stay() {
-    let Some(twins) = Twins::born() else {
+    let Some(twins) = RootPair::create() else {
         return;
     };
     twins.require(&[("net", "~> 1.0")]);
-    twins.agree("first");
+    twins.assert_same("first");
     let wrong = "h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
     twins.edit_lock(|text| with_hashes(&text, &[wrong]));
-    twins.agree_to_fail("with the package in place", 10);
-    twins.forget_packages();
-    twins.agree_to_fail("in a fresh clone", 10);
+    twins.assert_both_fail("with the package in place", 10);
+    twins.remove_packages();
+    twins.assert_both_fail("in a fresh clone", 10);
 }
 
 #[test]
 fn comments_and_layout_of_the_lock_file_stay_as_long_as_nothing_changes() {
-    let Some(twins) = Twins::born() else {
+    let Some(twins) = RootPair::create() else {
         return;
     };
     twins.require(&[("net", "~> 1.0")]);
-    twins.agree("first");
+    twins.assert_same("first");
     twins.edit_lock(|text| {
         format!("# kept by hand\n{}\n\n", text.replace("  version ", "\tversion "))
     });
-    let edited = twins.scene.lock("ours");
-    assert_eq!(twins.agree("edited"), edited);
+    let edited = twins.fixture.lock("ours");
+    assert_eq!(twins.assert_same("edited"), edited);
     twins.require(&[("net", ">= 1.0")]);
-    assert_eq!(twins.agree("another constraint"), edited);
-    twins.forget_packages();
-    assert_eq!(twins.agree("fresh clone"), edited);
+    assert_eq!(twins.assert_same("another constraint"), edited);
+    twins.remove_packages();
+    assert_eq!(twins.assert_same("fresh clone"), edited);
     twins.edit_lock(|text| text.replace('\n', "\r\n"));
-    twins.agree("line ends of Windows");
+    twins.assert_same("line ends of Windows");
     twins.require(&[("net", ">= 1.0"), ("dns", "")]);
-    twins.agree("one more");
+    twins.assert_same("one more");
     twins.edit_lock(|text| format!("{text}\nmodule \"m\" {{\n}}\n"));
-    twins.agree("a block of a module");
+    twins.assert_same("a block of a module");
     twins.edit_lock(|_| String::new());
-    twins.agree("an empty file");
+    twins.assert_same("an empty file");
     twins.edit_lock(|text| text.replace("acme/dns", "acme/other"));
-    twins.agree("another address");
+    twins.assert_same("another address");
 }
 
 #[cfg(unix)]
 #[test]
 fn lock_file_that_is_a_link() {
-    let Some(twins) = Twins::born() else {
+    let Some(twins) = RootPair::create() else {
         return;
     };
     twins.require(&[("net", "~> 1.0")]);
     for dir in TWINS {
-        let lock = twins.scene.lock_path(dir);
+        let lock = twins.fixture.lock_path(dir);
         std::os::unix::fs::symlink("shared.hcl", lock).expect("the directory is there");
     }
-    twins.agree("a link to nothing");
-    twins.write("shared.hcl", &twins.scene.lock(TWINS[0]));
+    twins.assert_same("a link to nothing");
+    twins.write("shared.hcl", &twins.fixture.lock(TWINS[0]));
     for dir in TWINS {
-        let lock = twins.scene.lock_path(dir);
+        let lock = twins.fixture.lock_path(dir);
         std::fs::remove_file(&lock).expect("it was written");
         std::os::unix::fs::symlink("shared.hcl", lock).expect("the directory is there");
     }
     twins.require(&[("net", "~> 1.0"), ("dns", "")]);
-    twins.agree("a link to a lock file");
-    let [theirs, ours] = TWINS.map(|dir| twins.scene.context.read(&format!("{dir}/shared.hcl")));
+    twins.assert_same("a link to a lock file");
+    let [theirs, ours] = TWINS.map(|dir| twins.fixture.context.read(&format!("{dir}/shared.hcl")));
     assert_eq!(ours, theirs);
 }

@@ -1,6 +1,6 @@
 //! A configuration changes step by step; `provender install` and `terraform init` keep the same lock file.
 
-use super::twins::{Requirements, Twins};
+use super::twins::{Requirements, RootPair};
 
 /// Steps through one configuration after the other.
 const CONFIGURATIONS: [(&str, &Requirements); 13] = [
@@ -21,56 +21,56 @@ const CONFIGURATIONS: [(&str, &Requirements); 13] = [
 
 #[test]
 fn steps_with_installed_packages() {
-    let Some(twins) = Twins::born() else {
+    let Some(twins) = RootPair::create() else {
         return;
     };
     for (what, requirements) in CONFIGURATIONS {
         twins.require(requirements);
-        twins.agree(what);
+        twins.assert_same(what);
     }
 }
 
 #[test]
 fn steps_in_a_fresh_clone_each() {
-    let Some(twins) = Twins::born() else {
+    let Some(twins) = RootPair::create() else {
         return;
     };
     for (what, requirements) in CONFIGURATIONS {
         twins.require(requirements);
-        twins.agree(what);
+        twins.assert_same(what);
         if !requirements.is_empty() {
-            twins.forget_packages();
+            twins.remove_packages();
         }
     }
 }
 
 #[test]
 fn upgrade_steps() {
-    let Some(twins) = Twins::born() else {
+    let Some(twins) = RootPair::create() else {
         return;
     };
     for (what, requirements) in CONFIGURATIONS {
         twins.require(requirements);
-        twins.agree_on_upgrade(what);
+        twins.assert_same_on_upgrade(what);
     }
     twins.require(&[("net", "1.0.0"), ("tls", "3.0.0")]);
-    twins.agree_on_upgrade("older versions");
+    twins.assert_same_on_upgrade("older versions");
     twins.require(&[("net", ""), ("tls", "")]);
-    twins.agree("what is locked stays");
-    twins.agree_on_upgrade("newer versions");
+    twins.assert_same("what is locked stays");
+    twins.assert_same_on_upgrade("newer versions");
     twins.require(&[("net", "1.3.0-beta1"), ("tls", "")]);
-    twins.agree_on_upgrade("a prerelease");
+    twins.assert_same_on_upgrade("a prerelease");
     twins.require(&[("net", ">= 1.0.0"), ("tls", "")]);
-    twins.agree_on_upgrade("away from a prerelease");
+    twins.assert_same_on_upgrade("away from a prerelease");
 }
 
 #[test]
 fn failures_leave_the_lock_file() {
-    let Some(twins) = Twins::born() else {
+    let Some(twins) = RootPair::create() else {
         return;
     };
     twins.require(&[("net", "1.0.0")]);
-    let lock = twins.agree("first");
+    let lock = twins.assert_same("first");
     let failures: [(&str, i32, &Requirements); 4] = [
         ("the locked version is refused", 11, &[("net", "> 1.0.0"), ("dns", "")]),
         ("no such provider", 12, &[("net", ""), ("none", "")]),
@@ -79,13 +79,13 @@ fn failures_leave_the_lock_file() {
     ];
     for (what, code, requirements) in failures {
         twins.require(requirements);
-        assert_eq!(twins.agree_to_fail(what, code), lock, "{what}");
+        assert_eq!(twins.assert_both_fail(what, code), lock, "{what}");
     }
 }
 
 #[test]
-fn constraints_of_kept_entries_are_written_only_where_the_package_was_placed() {
-    let Some(twins) = Twins::born() else {
+fn constraints_of_kept_entries_are_written_only_where_the_package_was_installed() {
+    let Some(twins) = RootPair::create() else {
         return;
     };
     let constraints = |lock: &str| {
@@ -93,15 +93,15 @@ fn constraints_of_kept_entries_are_written_only_where_the_package_was_placed() {
         lines.map(|line| line.trim().to_owned()).collect::<Vec<_>>()
     };
     twins.require(&[("net", "~> 1.0")]);
-    twins.agree("first");
+    twins.assert_same("first");
     twins.require(&[("net", ">= 1.0.0"), ("dns", "")]);
-    let lock = twins.agree("in place, and the file is written");
+    let lock = twins.assert_same("in place, and the file is written");
     assert_eq!(constraints(&lock), ["constraints = \"~> 1.0\""]);
-    twins.forget_packages();
-    let lock = twins.agree("placed, and the file is not written");
+    twins.remove_packages();
+    let lock = twins.assert_same("placed, and the file is not written");
     assert_eq!(constraints(&lock), ["constraints = \"~> 1.0\""]);
-    twins.forget_packages();
+    twins.remove_packages();
     twins.require(&[("net", ">= 1.0.0")]);
-    let lock = twins.agree("placed, and the file is written");
+    let lock = twins.assert_same("placed, and the file is written");
     assert_eq!(constraints(&lock), ["constraints = \">= 1.0.0\""]);
 }

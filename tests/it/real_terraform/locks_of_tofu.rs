@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::support::{ProviderSpec, Signing, TestRegistry, TestServer, programs, terraform};
 
-use super::scene::{FOREIGN, HOST, Scene, current, lock_text, provider};
+use super::scene::{FOREIGN, Fixture, HOST, current_platform, lock_text, provider};
 
 const TOFU_HOST: &str = "registry.opentofu.org";
 const TERRAFORM_HOST: &str = "registry.terraform.io";
@@ -21,10 +21,10 @@ fn hosts(registry: &TestRegistry) -> String {
 }
 
 /// A scene with `tofu`; `None` where there is none.
-fn scene(registry: &TestRegistry) -> Option<Scene> {
-    let mut scene = Scene::of(&terraform::tofu()?, registry);
-    scene.context.config(&hosts(registry));
-    Some(scene)
+fn fixture(registry: &TestRegistry) -> Option<Fixture> {
+    let mut fixture = Fixture::with_tool(&terraform::tofu()?, registry);
+    fixture.context.config(&hosts(registry));
+    Some(fixture)
 }
 
 fn net() -> ProviderSpec {
@@ -34,31 +34,31 @@ fn net() -> ProviderSpec {
 /// Lets `provender install` and `tofu init` work on the same `files`, each in a root module of its own, with packages of
 /// `server`. Both must lock the same, which is returned, and `tofu` must ask for no package after `provender`.
 fn assert_same_locks(
-    scene: &Scene,
+    fixture: &Fixture,
     server: &TestServer,
     what: &str,
     files: &[(&str, &str)],
 ) -> String {
     for dir in ["ours", "theirs"] {
-        let path = scene.context.work().join(dir);
+        let path = fixture.context.work_dir().join(dir);
         if path.exists() {
             fs::remove_dir_all(path).expect("it is there");
         }
         for (name, text) in files {
-            scene.context.write(&format!("{dir}/{name}"), text);
+            fixture.context.write(&format!("{dir}/{name}"), text);
         }
     }
-    let theirs = scene.init("theirs");
-    let ours = scene.install("ours");
-    let lock = scene.lock("ours");
-    assert_eq!(lock, scene.lock("theirs"), "{what}\n{ours}\n{theirs}");
+    let theirs = fixture.init("theirs");
+    let ours = fixture.install("ours");
+    let lock = fixture.lock("ours");
+    assert_eq!(lock, fixture.lock("theirs"), "{what}\n{ours}\n{theirs}");
     server.clear_requests();
     let outcome =
-        scene.terraform("ours", &["init", "-no-color", "-lockfile=readonly"]).expect_code(0);
+        fixture.terraform("ours", &["init", "-no-color", "-lockfile=readonly"]).expect_code(0);
     let mut asked = server.request_lines();
     asked.retain(|line| line.contains("/download/") || line.contains(".zip"));
     assert_eq!(asked, [""; 0], "{what}\n{outcome}");
-    assert_eq!(scene.lock("ours"), lock, "{what}\n{outcome}");
+    assert_eq!(fixture.lock("ours"), lock, "{what}\n{outcome}");
     lock
 }
 
@@ -92,8 +92,8 @@ fn state(providers: &[&str]) -> String {
 #[test]
 fn state_made_by_terraform() {
     let registry =
-        TestRegistry::of(["acme/net", "acme/old"].map(|it| provider(it).version("1.0.0")));
-    let Some(mut scene) = scene(&registry) else {
+        TestRegistry::new(["acme/net", "acme/old"].map(|it| provider(it).version("1.0.0")));
+    let Some(mut fixture) = fixture(&registry) else {
         return;
     };
     let state = state(&["acme/net", "acme/old"]);
@@ -101,15 +101,15 @@ fn state_made_by_terraform() {
     let full = format!("{TERRAFORM_HOST}/acme/net");
     for value in [None, Some(""), Some("1"), Some("false"), Some("0")] {
         match value {
-            Some(value) => scene.context.env(TRANSLATION, value),
-            None => scene.context.env_remove(TRANSLATION),
+            Some(value) => fixture.context.env(TRANSLATION, value),
+            None => fixture.context.env_remove(TRANSLATION),
         }
         for source in ["acme/net", full.as_str()] {
             let configuration = required(source);
             let files =
                 [("main.tf", configuration.as_str()), ("terraform.tfstate", state.as_str())];
             let what = format!("{value:?} {source}");
-            let lock = assert_same_locks(&scene, &registry, &what, &files);
+            let lock = assert_same_locks(&fixture, &registry, &what, &files);
             let is_locked = |host: &str, name: &str| lock.contains(&format!("\"{host}/{name}\""));
             let is_translated = value != Some("0");
             assert_eq!(is_locked(TOFU_HOST, "acme/old"), is_translated, "{lock}");
@@ -120,63 +120,63 @@ fn state_made_by_terraform() {
 
 #[test]
 fn lock_file_made_by_terraform() {
-    let registry = TestRegistry::of([net()]);
-    let Some(scene) = scene(&registry) else {
+    let registry = TestRegistry::new([net()]);
+    let Some(fixture) = fixture(&registry) else {
         return;
     };
     let addr = format!("{TERRAFORM_HOST}/hashicorp/net");
     let old = lock_text(&addr, "1.0.0", "", &["h1:theirs".to_owned()]);
     let configuration = required("hashicorp/net");
     let files = [("main.tf", configuration.as_str()), (".terraform.lock.hcl", old.as_str())];
-    let lock = assert_same_locks(&scene, &registry, "lock file", &files);
+    let lock = assert_same_locks(&fixture, &registry, "lock file", &files);
     assert!(lock.contains("version = \"1.0.0\""), "{lock}");
     assert!(!lock.contains(TERRAFORM_HOST), "{lock}");
 }
 
 #[test]
 fn provider_without_signature() {
-    let registry = TestRegistry::of([net().signing(Signing::NoKeys)]);
-    let Some(scene) = scene(&registry) else {
+    let registry = TestRegistry::new([net().signing(Signing::NoKeys)]);
+    let Some(fixture) = fixture(&registry) else {
         return;
     };
     let configuration = required("hashicorp/net");
     let files = [("main.tf", configuration.as_str())];
-    let lock = assert_same_locks(&scene, &registry, "unsigned", &files);
+    let lock = assert_same_locks(&fixture, &registry, "unsigned", &files);
     assert_eq!(lock.matches("\"zh:").count(), 3, "{lock}");
 }
 
 #[test]
 fn network_mirror_whose_hashes_are_trusted() {
-    let registry = TestRegistry::of([net()]);
-    let Some(mut scene) = scene(&registry) else {
+    let registry = TestRegistry::new([net()]);
+    let Some(mut fixture) = fixture(&registry) else {
         return;
     };
     let sources = [TOFU_HOST, HOST].map(|host| format!("{host}/hashicorp/net"));
     let mut arguments = vec!["mirror", "--to", "mirror", &sources[0], &sources[1]];
-    let platform = current();
+    let platform = current_platform();
     for platform in [platform.as_str(), FOREIGN[0], FOREIGN[1]] {
         arguments.extend(["--platform", platform]);
     }
-    scene.provender(&arguments);
-    let server = TestServer::of_directory(&scene.context.work().join("mirror"));
+    fixture.provender(&arguments);
+    let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
     let url = server.url("/");
     let mut cases = vec![("false", "false"), ("true", "true")];
     // Older versions ignore `trust_all_hashes`.
-    if scene.tool.version() >= (1, 12) {
+    if fixture.tool.version() >= (1, 12) {
         cases.push(("true", "false"));
     } else {
         programs::report_skipped("`tofu` 1.12 or newer");
     }
     for (trust, enforced) in cases {
-        scene.context.env(ENFORCEMENT, enforced);
-        scene.only(&format!(
+        fixture.context.env(ENFORCEMENT, enforced);
+        fixture.use_only_method(&format!(
             "network_mirror {{\n  url = \"{url}\"\n  trust_all_hashes = {trust}\n}}"
         ));
         for source in &sources {
             let configuration = required(source);
             let files = [("main.tf", configuration.as_str())];
             let what = format!("{source}, trusted {trust}, enforced {enforced}");
-            let lock = assert_same_locks(&scene, &server, &what, &files);
+            let lock = assert_same_locks(&fixture, &server, &what, &files);
             let is_whole = source.starts_with(TOFU_HOST) && (trust, enforced) == ("true", "false");
             let count = if is_whole { 3 } else { 1 };
             assert_eq!(lock.matches("\"zh:").count(), count, "{what}\n{lock}");

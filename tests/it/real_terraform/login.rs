@@ -5,75 +5,75 @@ use std::path::Path;
 
 use serde_json::json;
 
-use super::scene::{Scene, provider};
+use super::scene::{Fixture, provider};
 use crate::support::filter::Filters;
-use crate::support::process::Running;
+use crate::support::process::RunningProcess;
 use crate::support::registry::paths;
 use crate::support::{OAuthServer, Outcome, TestRegistry, desktop, oauth, terraform};
 
 const TOKEN: &str = "correct-horse-battery-staple";
 
 /// A registry that demands a token, what gives it, and a root module that needs the registry.
-fn arranged() -> Option<(Scene, TestRegistry, OAuthServer)> {
-    let scene = Scene::alone()?;
+fn setup() -> Option<(Fixture, TestRegistry, OAuthServer)> {
+    let fixture = Fixture::without_registry()?;
     let net = provider("acme/net").version("1.0.0");
     let registry = TestRegistry::builder().provider(net).bearer_token(TOKEN).start();
-    let server = OAuthServer::giving(TOKEN);
+    let server = OAuthServer::new(TOKEN);
     server.serve_at(&registry, &json!({ "providers.v1": paths::PROVIDERS }));
     let source = format!("{}/acme/net", registry.host());
-    scene.root("a", &[(&source, "")]);
-    server.confirm(&registry, &scene.context.home());
-    Some((scene, registry, server))
+    fixture.root("a", &[(&source, "")]);
+    server.confirm_origins(&registry, &fixture.context.home());
+    Some((fixture, registry, server))
 }
 
-fn log_in(scene: &Scene, registry: &TestRegistry) {
-    let login = scene.context.converse(["login", &registry.host(), "--no-browser"]);
-    oauth::browse(&login.url());
+fn log_in(fixture: &Fixture, registry: &TestRegistry) {
+    let login = fixture.context.spawn_interactive(["login", &registry.host(), "--no-browser"]);
+    oauth::browse(&login.wait_for_url());
     login.wait().expect_code(0);
 }
 
 /// Runs `terraform init` from nothing.
-fn init(scene: &Scene) -> Outcome {
+fn init(fixture: &Fixture) -> Outcome {
     for left in ["a/.terraform", "a/.terraform.lock.hcl"] {
-        let left = scene.context.work().join(left);
+        let left = fixture.context.work_dir().join(left);
         let _absent = fs::remove_dir_all(&left).or_else(|_| fs::remove_file(&left));
     }
-    scene.terraform("a", &["init", "-no-color", "-input=false"])
+    fixture.terraform("a", &["init", "-no-color", "-input=false"])
 }
 
 #[test]
-fn login_opens_the_registry_to_terraform_and_logout_closes_it() {
-    let Some((scene, registry, _oauth)) = arranged() else {
+fn terraform_can_use_the_registry_after_login_until_logout() {
+    let Some((fixture, registry, _oauth)) = setup() else {
         return;
     };
-    let refused = init(&scene).expect_code(1);
+    let refused = init(&fixture).expect_code(1);
     assert!(refused.stderr.contains("requires authentication"), "{refused}");
-    log_in(&scene, &registry);
-    init(&scene).expect_code(0);
-    scene.provender(&["logout", &registry.host()]);
-    let refused = init(&scene).expect_code(1);
+    log_in(&fixture, &registry);
+    init(&fixture).expect_code(0);
+    fixture.provender(&["logout", &registry.host()]);
+    let refused = init(&fixture).expect_code(1);
     assert!(refused.stderr.contains("requires authentication"), "{refused}");
 }
 
 #[test]
 fn terraforms_own_logout_forgets_what_our_login_kept() {
-    let Some((scene, registry, _oauth)) = arranged() else {
+    let Some((fixture, registry, _oauth)) = setup() else {
         return;
     };
-    log_in(&scene, &registry);
-    let outcome = scene.context.terraform(["logout", &registry.host()]);
+    log_in(&fixture, &registry);
+    let outcome = fixture.context.terraform(["logout", &registry.host()]);
     outcome.expect("the scene made sure of it").expect_code(0);
-    let file = scene.context.home().join(".terraform.d/credentials.tfrc.json");
+    let file = fixture.context.home().join(".terraform.d/credentials.tfrc.json");
     assert_eq!(fs::read_to_string(file).unwrap(), "{\n  \"credentials\": {}\n}");
 }
 
 #[test]
 fn terraform_takes_tokens_from_the_keyring_by_this_program() {
-    let Some((scene, registry, _oauth)) = arranged() else {
+    let Some((fixture, registry, _oauth)) = setup() else {
         return;
     };
-    let outcome = scene.provender(&["auth", "install-helper"]);
-    fs::write(scene.context.home().join(".terraformrc"), outcome.stdout).unwrap();
+    let outcome = fixture.provender(&["auth", "install-helper"]);
+    fs::write(fixture.context.home().join(".terraformrc"), outcome.stdout).unwrap();
     let (host, provender) = (registry.host(), Path::new(env!("CARGO_BIN_EXE_provender")));
     let terraform = terraform::find().expect("the scene made sure of it");
     let script = format!(
@@ -90,16 +90,16 @@ fn terraform_takes_tokens_from_the_keyring_by_this_program() {
         provender.display(),
         terraform.display()
     );
-    let Some(session) = desktop::session(&scene.context, &script) else {
+    let Some(session) = desktop::session(&fixture.context, &script) else {
         return;
     };
-    let outcome = Running::start(session, Filters::default()).wait();
+    let outcome = RunningProcess::start(session, Filters::default()).wait();
     let outcome = outcome.expect_code(0);
     assert!(outcome.stdout.ends_with("done\n"), "{outcome}");
     assert!(outcome.stdout.contains("the credentials helper `provender`"), "{outcome}");
     assert!(outcome.stderr.contains("requires authentication"), "{outcome}");
     assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
-    let file = scene.context.home().join(".terraform.d/credentials.tfrc.json");
+    let file = fixture.context.home().join(".terraform.d/credentials.tfrc.json");
     assert!(!file.exists(), "no token lies in a plain file");
 }
 
@@ -107,23 +107,23 @@ fn terraform_takes_tokens_from_the_keyring_by_this_program() {
 #[test]
 fn tools_reach_public_registries_without_a_keyring() {
     let net = provider("acme/net").version("1.0.0");
-    let registry = TestRegistry::of([net]);
+    let registry = TestRegistry::new([net]);
     let host = registry.host();
     for tool in terraform::all() {
-        let mut scene = Scene::of(&tool, &registry);
-        let context = &mut scene.context;
+        let mut fixture = Fixture::with_tool(&tool, &registry);
+        let context = &mut fixture.context;
         context.env("DBUS_SESSION_BUS_ADDRESS", "unix:path=/nonexistent");
         let data = context.path("data");
         context.env("XDG_DATA_HOME", &data);
         let outcome = context.run(["auth", "install-helper"]).expect_code(0);
         context.config(&outcome.stdout);
-        scene.root("a", &[(&format!("{host}/acme/net"), "")]);
-        scene.init("a");
+        fixture.root("a", &[(&format!("{host}/acme/net"), "")]);
+        fixture.init("a");
         fs::create_dir_all(data.join("provender")).unwrap();
         fs::write(data.join("provender/keyring-hosts.txt"), &host).unwrap();
-        fs::remove_dir_all(scene.context.work().join("a/.terraform")).unwrap();
+        fs::remove_dir_all(fixture.context.work_dir().join("a/.terraform")).unwrap();
         let init = ["init", "-no-color", "-input=false"];
-        let refused = scene.terraform("a", &init).expect_code(1);
+        let refused = fixture.terraform("a", &init).expect_code(1);
         let words: Vec<_> = refused.stderr.split_whitespace().collect();
         assert!(words.join(" ").contains("no keyring is available"), "{refused}");
     }
@@ -136,22 +136,23 @@ fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
     };
     let net = provider("acme/net").version("1.0.0");
     let registry = TestRegistry::builder().provider(net).bearer_token(TOKEN).start();
-    let mut scene = Scene::of(&tofu, &registry);
-    scene.context.env_remove("TF_CLI_CONFIG_FILE");
+    let mut fixture = Fixture::with_tool(&tofu, &registry);
+    fixture.context.env_remove("TF_CLI_CONFIG_FILE");
     for (name, dir) in [("XDG_CONFIG_HOME", "config"), ("XDG_DATA_HOME", "data")] {
-        let dir = scene.context.path(dir);
-        scene.context.env(name, dir);
+        let dir = fixture.context.path(dir);
+        fixture.context.env(name, dir);
     }
     let host = registry.host();
-    let mut login = scene.context.converse(["login", &host, "--token-stdin", "--offline"]);
-    login.say(TOKEN);
+    let mut login =
+        fixture.context.spawn_interactive(["login", &host, "--token-stdin", "--offline"]);
+    login.send_line(TOKEN);
     login.wait().expect_code(0);
-    scene.root("a", &[(&format!("{host}/acme/net"), "")]);
-    let outcome = scene.provender(&["auth", "install-helper"]);
-    let settings = scene.context.path("config/opentofu/tofurc");
+    fixture.root("a", &[(&format!("{host}/acme/net"), "")]);
+    let outcome = fixture.provender(&["auth", "install-helper"]);
+    let settings = fixture.context.path("config/opentofu/tofurc");
     fs::write(settings, outcome.stdout).unwrap();
-    scene.init("a");
-    assert!(!scene.context.home().join(".terraform.d").exists());
+    fixture.init("a");
+    assert!(!fixture.context.home().join(".terraform.d").exists());
     let script = format!(
         "provender='{}'; tofu='{}'
          $provender logout {host}
@@ -162,10 +163,10 @@ fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
         env!("CARGO_BIN_EXE_provender"),
         tofu.program.display()
     );
-    let Some(session) = desktop::session(&scene.context, &script) else {
+    let Some(session) = desktop::session(&fixture.context, &script) else {
         return;
     };
-    let outcome = Running::start(session, Filters::default()).wait();
+    let outcome = RunningProcess::start(session, Filters::default()).wait();
     let outcome = outcome.expect_code(0);
     let row = "yes    the credentials helper `provender`\n";
     assert!(outcome.stdout.contains(row), "{outcome}");

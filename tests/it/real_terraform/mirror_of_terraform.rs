@@ -3,34 +3,34 @@
 use crate::support::{TestRegistry, TestServer};
 
 use super::scene::{
-    HOST, IDN_HOST, Scene, current, is_archive, lock_text, package_requests, provider,
+    Fixture, HOST, IDN_HOST, current_platform, is_archive, lock_text, package_requests, provider,
 };
 
 #[test]
 fn mirror_of_terraform_can_be_continued() {
-    let registry = TestRegistry::of([
+    let registry = TestRegistry::new([
         provider("acme/net").version("1.0.0").version("1.2.0"),
         provider("acme/dns").version("2.0.0"),
     ]);
-    let Some(mut scene) = Scene::beside(&registry) else {
+    let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     let (net, dns, idn) =
         (format!("{HOST}/acme/net"), format!("{HOST}/acme/dns"), format!("{IDN_HOST}/acme/net"));
-    scene.root("a", &[(&net, "1.0.0"), (&dns, ""), (&idn, "1.0.0")]);
-    scene.terraform("a", &["providers", "mirror", "../mirror"]).expect_code(0);
+    fixture.root("a", &[(&net, "1.0.0"), (&dns, ""), (&idn, "1.0.0")]);
+    fixture.terraform("a", &["providers", "mirror", "../mirror"]).expect_code(0);
 
     registry.clear_requests();
     let old = format!("{net}@1.0.0");
-    scene.provender(&["mirror", &net, &old, &idn, "--to", "mirror"]);
+    fixture.provender(&["mirror", &net, &old, &idn, "--to", "mirror"]);
     // The package that has no record is what the registry has, and needs no other bytes.
     let archives = package_requests(&registry);
     assert_eq!(archives.iter().filter(|line| is_archive(line)).count(), 2, "{archives:?}");
     registry.clear_requests();
-    scene.provender(&["mirror", &net, &old, &idn, "--to", "mirror"]);
+    fixture.provender(&["mirror", &net, &old, &idn, "--to", "mirror"]);
     assert_eq!(package_requests(&registry), [""; 0]);
 
-    let h1 = |address, version| registry.h1(address, version, &current());
+    let h1 = |address, version| registry.h1(address, version, &current_platform());
     let cases = [
         (&net, "1.0.0", h1("acme/net", "1.0.0")),
         (&net, "1.2.0", h1("acme/net", "1.2.0")),
@@ -39,35 +39,35 @@ fn mirror_of_terraform_can_be_continued() {
         (&idn, "1.0.0", h1("acme/net", "1.0.0")),
     ];
     drop(registry);
-    let mirror = scene.context.work().join("mirror");
-    let server = TestServer::of_directory(&mirror);
+    let mirror = fixture.context.work_dir().join("mirror");
+    let server = TestServer::serve_directory(&mirror);
     let methods = [
         format!("filesystem_mirror {{ path = \"{}\" }}", mirror.display()),
         format!("network_mirror {{ url = \"{}\" }}", server.url("/")),
     ];
     for (kind, method) in methods.iter().enumerate() {
-        scene.only(method);
+        fixture.use_only_method(method);
         for (number, (source, version, h1)) in cases.iter().enumerate() {
             if kind == 1 && number == 4 {
                 // `terraform` put the archive of the Unicode host under a name that its own client does not ask for.
                 continue;
             }
             let dir = format!("far{kind}{number}");
-            scene.root(&dir, &[(source, version)]);
-            scene.init(&dir);
+            fixture.root(&dir, &[(source, version)]);
+            fixture.init(&dir);
             let expected = lock_text(source, version, version, std::slice::from_ref(h1));
-            assert_eq!(scene.lock(&dir), expected, "{method}");
+            assert_eq!(fixture.lock(&dir), expected, "{method}");
         }
     }
 }
 
 #[test]
 fn mirror_can_be_continued_by_terraform_and_back() {
-    let registry = TestRegistry::of([provider("acme/net")
+    let registry = TestRegistry::new([provider("acme/net")
         .version("1.0.0")
         .version("1.1.0")
         .version("1.3.0-Beta1")]);
-    let Some(mut scene) = Scene::beside(&registry) else {
+    let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     let sources = [HOST, IDN_HOST].map(|host| format!("{host}/acme/net"));
@@ -77,23 +77,23 @@ fn mirror_can_be_continued_by_terraform_and_back() {
         .collect();
     let mut arguments = vec!["mirror", "--to", "mirror"];
     arguments.extend(ours.iter().map(String::as_str));
-    scene.provender(&arguments);
-    scene.root("a", &[(&sources[0], "1.1.0"), (&sources[1], "1.1.0")]);
-    scene.terraform("a", &["providers", "mirror", "../mirror"]).expect_code(0);
+    fixture.provender(&arguments);
+    fixture.root("a", &[(&sources[0], "1.1.0"), (&sources[1], "1.1.0")]);
+    fixture.terraform("a", &["providers", "mirror", "../mirror"]).expect_code(0);
     // Its indexes forget what is not laid out its way; ours name everything again.
     registry.clear_requests();
-    scene.provender(&arguments);
+    fixture.provender(&arguments);
     let asked = package_requests(&registry);
     assert!(!asked.iter().any(|line| is_archive(line)), "{asked:?}");
     drop(registry);
-    let server = TestServer::of_directory(&scene.context.work().join("mirror"));
-    scene.only(&format!("network_mirror {{ url = \"{}\" }}", server.url("/")));
+    let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
+    fixture.use_only_method(&format!("network_mirror {{ url = \"{}\" }}", server.url("/")));
     for (number, address) in ours.iter().enumerate() {
         let (source, version) = address.split_once('@').expect("it was put together so");
         let dir = format!("far{number}");
-        scene.root(&dir, &[(source, version)]);
-        scene.init(&dir);
+        fixture.root(&dir, &[(source, version)]);
+        fixture.init(&dir);
     }
-    scene.root("b", &[(&sources[0], "1.1.0")]);
-    scene.init("b");
+    fixture.root("b", &[(&sources[0], "1.1.0")]);
+    fixture.init("b");
 }

@@ -4,13 +4,13 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::support::archive::{Member, zip};
+use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::{Reply, TestRegistry, terraform, tree};
 
-use super::scene::{HOST, Scene, configuration, package_requests, provider};
+use super::scene::{Fixture, HOST, configuration, package_requests, provider};
 
-pub(super) fn file(name: &str, content: &str) -> Member {
-    Member { name: name.to_owned(), mode: 0o644, content: content.as_bytes().to_vec() }
+pub(super) fn file(name: &str, content: &str) -> ArchiveEntry {
+    ArchiveEntry { name: name.to_owned(), mode: 0o644, content: content.as_bytes().to_vec() }
 }
 
 pub(super) fn call(name: &str, source: &str, version: &str) -> String {
@@ -22,7 +22,12 @@ pub(super) fn call(name: &str, source: &str, version: &str) -> String {
 }
 
 /// Publishes a module in one version, whose archive lies beside.
-pub(super) fn publish(registry: &TestRegistry, address: &str, version: &str, members: &[Member]) {
+pub(super) fn publish(
+    registry: &TestRegistry,
+    address: &str,
+    version: &str,
+    members: &[ArchiveEntry],
+) {
     let base = format!("/v1/modules/{address}");
     let versions = format!(
         "{{\"modules\":[{{\"versions\":[{{\"version\":\"{version}\"}},{{\"version\":\"0.1.0\"}}]}}]}}"
@@ -54,7 +59,7 @@ pub(super) fn repository(dir: &Path, files: &[(&str, &str)]) {
 
 /// Fills a registry, a repository and an archive, and writes root modules `mine` and `theirs` that call modules from all
 /// of them.
-fn arrange(scene: &mut Scene, registry: &TestRegistry) {
+fn arrange(fixture: &mut Fixture, registry: &TestRegistry) {
     let provider = configuration(&[(&format!("{HOST}/acme/deep"), "~> 1.0")]);
     publish(registry, "acme/inner/any", "1.0.0", &[file("main.tf", &provider)]);
     let outer =
@@ -69,9 +74,9 @@ fn arrange(scene: &mut Scene, registry: &TestRegistry) {
         "/plain/mod.zip",
         Reply::body(zip(&[file("sub/main.tf", ""), file(".hidden", "x")])),
     );
-    let git = scene.context.path("git");
+    let git = fixture.context.path("git");
     repository(&git, &[("main.tf", ""), ("a/main.tf", &call("up", "../", "")), ("run.sh", "x")]);
-    scene.context.config(&format!(
+    fixture.context.config(&format!(
         "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
         registry.url("/v1/modules/"),
         registry.url("/v1/providers/"),
@@ -87,24 +92,24 @@ fn arrange(scene: &mut Scene, registry: &TestRegistry) {
         + &call("whole-git", &git, "")
         + &call("local", "./local", "");
     for dir in ["mine", "theirs"] {
-        scene.context.write(&format!("{dir}/main.tf"), &root);
-        scene.context.write(&format!("{dir}/local/main.tf"), call("deep", &git, ""));
+        fixture.context.write(&format!("{dir}/main.tf"), &root);
+        fixture.context.write(&format!("{dir}/local/main.tf"), call("deep", &git, ""));
         let test = "run \"setup\" {\n  module {\n    source = \"./local\"\n  }\n}\n";
-        scene.context.write(&format!("{dir}/tests/t.tftest.hcl"), test);
+        fixture.context.write(&format!("{dir}/tests/t.tftest.hcl"), test);
     }
 }
 
 fn registry() -> TestRegistry {
-    TestRegistry::of([provider("acme/deep").version("1.0.0")])
+    TestRegistry::new([provider("acme/deep").version("1.0.0")])
 }
 
-fn manifest(scene: &Scene, dir: &str) -> String {
-    scene.context.read(&format!("{dir}/.terraform/modules/modules.json"))
+fn manifest(fixture: &Fixture, dir: &str) -> String {
+    fixture.context.read(&format!("{dir}/.terraform/modules/modules.json"))
 }
 
 /// Names in the directory of modules without those of version control, whose presence differs in copies.
-fn module_files(scene: &Scene, dir: &str) -> Vec<String> {
-    let mut names = tree::names(&scene.context.work().join(dir).join(".terraform/modules"));
+fn module_files(fixture: &Fixture, dir: &str) -> Vec<String> {
+    let mut names = tree::names(&fixture.context.work_dir().join(dir).join(".terraform/modules"));
     names.retain(|name| !name.split('/').any(|part| part.starts_with('.')));
     names
 }
@@ -112,39 +117,39 @@ fn module_files(scene: &Scene, dir: &str) -> Vec<String> {
 #[test]
 fn the_record_and_the_files_are_those_of_terraform() {
     let registry = registry();
-    let Some(mut scene) = Scene::beside(&registry) else {
+    let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
-    arrange(&mut scene, &registry);
-    scene.terraform("theirs", &["get", "-no-color"]).expect_code(0);
-    scene.provender(&["-C", "mine", "install", "--modules-only"]);
-    assert_eq!(manifest(&scene, "mine"), manifest(&scene, "theirs"));
-    assert_eq!(module_files(&scene, "mine"), module_files(&scene, "theirs"));
+    arrange(&mut fixture, &registry);
+    fixture.terraform("theirs", &["get", "-no-color"]).expect_code(0);
+    fixture.provender(&["-C", "mine", "install", "--modules-only"]);
+    assert_eq!(manifest(&fixture, "mine"), manifest(&fixture, "theirs"));
+    assert_eq!(module_files(&fixture, "mine"), module_files(&fixture, "theirs"));
     // Either goes on with what the other installed.
     registry.clear_requests();
-    scene.terraform("mine", &["get", "-no-color"]).expect_code(0);
-    scene.provender(&["-C", "theirs", "install", "--modules-only"]);
+    fixture.terraform("mine", &["get", "-no-color"]).expect_code(0);
+    fixture.provender(&["-C", "theirs", "install", "--modules-only"]);
     assert_eq!(registry.request_lines(), [""; 0]);
-    assert_eq!(manifest(&scene, "mine"), manifest(&scene, "theirs"));
+    assert_eq!(manifest(&fixture, "mine"), manifest(&fixture, "theirs"));
 }
 
 #[test]
-fn init_accepts_the_modules_where_no_registry_answers_for_them() {
+fn init_accepts_the_modules_without_a_reachable_registry() {
     for tool in terraform::all() {
         let registry = registry();
-        let mut scene = Scene::of(&tool, &registry);
-        arrange(&mut scene, &registry);
-        scene.install("mine");
-        let before = manifest(&scene, "mine");
+        let mut fixture = Fixture::with_tool(&tool, &registry);
+        arrange(&mut fixture, &registry);
+        fixture.install("mine");
+        let before = manifest(&fixture, "mine");
         // Modules have no service any more, and the repository is gone.
-        scene.context.config(&registry.host_block(HOST));
-        std::fs::remove_dir_all(scene.context.path("git")).unwrap();
+        fixture.context.config(&registry.host_block(HOST));
+        std::fs::remove_dir_all(fixture.context.path("git")).unwrap();
         registry.route("/plain/mod.zip", Reply::status(404));
         registry.clear_requests();
-        let outcome = scene.init("mine");
+        let outcome = fixture.init("mine");
         assert!(outcome.stdout.contains("acme/deep"), "{outcome}");
-        scene.terraform("mine", &["providers", "-no-color"]).expect_code(0);
-        assert_eq!(manifest(&scene, "mine"), before);
+        fixture.terraform("mine", &["providers", "-no-color"]).expect_code(0);
+        assert_eq!(manifest(&fixture, "mine"), before);
         let of_modules = |line: &String| line.contains("/modules/") || line.contains("/plain/");
         let asked: Vec<String> = registry.request_lines().into_iter().filter(of_modules).collect();
         assert_eq!(asked, [""; 0]);
@@ -154,46 +159,46 @@ fn init_accepts_the_modules_where_no_registry_answers_for_them() {
 #[test]
 fn sixty_calls_of_one_repository_are_one_fetch() {
     let registry = registry();
-    let Some(mut scene) = Scene::beside(&registry) else {
+    let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
-    arrange(&mut scene, &registry);
+    arrange(&mut fixture, &registry);
     let archive = registry.url("/plain/mod.zip");
     let calls: String =
         (0..60).map(|n| call(&format!("m{n}"), &format!("{archive}//sub"), "")).collect();
     for dir in ["mine", "theirs"] {
-        scene.context.write(&format!("{dir}/main.tf"), &calls);
+        fixture.context.write(&format!("{dir}/main.tf"), &calls);
     }
     registry.clear_requests();
-    scene.provender(&["-C", "mine", "install", "--modules-only"]);
+    fixture.provender(&["-C", "mine", "install", "--modules-only"]);
     assert_eq!(registry.request_lines(), ["GET /plain/mod.zip"]);
-    scene.terraform("theirs", &["get", "-no-color"]).expect_code(0);
-    assert_eq!(manifest(&scene, "mine"), manifest(&scene, "theirs"));
-    assert_eq!(module_files(&scene, "mine"), module_files(&scene, "theirs"));
+    fixture.terraform("theirs", &["get", "-no-color"]).expect_code(0);
+    assert_eq!(manifest(&fixture, "mine"), manifest(&fixture, "theirs"));
+    assert_eq!(module_files(&fixture, "mine"), module_files(&fixture, "theirs"));
 }
 
 #[test]
 fn sources_may_have_variables_where_the_tool_allows_them() {
     for tool in terraform::all() {
         let registry = registry();
-        let scene = Scene::of(&tool, &registry);
+        let fixture = Fixture::with_tool(&tool, &registry);
         let provider = configuration(&[(&format!("{HOST}/acme/deep"), "~> 1.0")]);
         let variable =
             "variable \"name\" {\n  type    = string\n  const   = true\n  default = \"near\"\n}\n";
-        scene.context.write("a/near/main.tf", provider);
-        scene.context.write("a/main.tf", variable.to_owned() + &call("m", "./${var.name}", ""));
-        scene.install("a");
-        let (before, lock) = (manifest(&scene, "a"), scene.lock("a"));
+        fixture.context.write("a/near/main.tf", provider);
+        fixture.context.write("a/main.tf", variable.to_owned() + &call("m", "./${var.name}", ""));
+        fixture.install("a");
+        let (before, lock) = (manifest(&fixture, "a"), fixture.lock("a"));
         assert!(lock.contains("acme/deep"), "{lock}");
         registry.clear_requests();
-        let outcome = scene.terraform("a", &["init", "-no-color", "-input=false"]);
+        let outcome = fixture.terraform("a", &["init", "-no-color", "-input=false"]);
         if outcome.code != 0 {
             // Terraform before 1.15 knows no such variables.
             assert!(outcome.stderr.contains("\"const\""), "{outcome}");
             continue;
         }
         assert_eq!(package_requests(&registry), [""; 0], "{outcome}");
-        assert_eq!((manifest(&scene, "a"), scene.lock("a")), (before, lock));
+        assert_eq!((manifest(&fixture, "a"), fixture.lock("a")), (before, lock));
     }
 }
 
@@ -204,13 +209,13 @@ fn settings_of_a_mirror_of_modules_leave_the_providers_of_their_host_where_they_
         let deep = provider("acme/deep").version("1.0.0");
         let registry = builder.provider(deep).start();
         publish(&registry, "acme/far/any", "1.0.0", &[file("main.tf", "")]);
-        let mut scene = Scene::of(&tool, &registry);
+        let mut fixture = Fixture::with_tool(&tool, &registry);
         let host = format!("127.0.0.1:{}", registry.port());
         let module = format!("{host}/acme/far/any");
-        scene.provender(&["mirror", &module, "--to", "mirror"]);
-        let settings = scene.context.work().join("mirror/client/terraform.rc");
-        scene.context.env("TF_CLI_CONFIG_FILE", settings);
-        scene.root("a", &[(&format!("{host}/acme/deep"), "")]);
-        scene.init("a");
+        fixture.provender(&["mirror", &module, "--to", "mirror"]);
+        let settings = fixture.context.work_dir().join("mirror/client/terraform.rc");
+        fixture.context.env("TF_CLI_CONFIG_FILE", settings);
+        fixture.root("a", &[(&format!("{host}/acme/deep"), "")]);
+        fixture.init("a");
     }
 }

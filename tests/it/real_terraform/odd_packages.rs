@@ -10,7 +10,7 @@ use zip::write::SimpleFileOptions;
 
 use crate::support::{TestRegistry, TestServer, tree};
 
-use super::scene::{HOST, Scene, current, provider};
+use super::scene::{Fixture, HOST, current_platform, provider};
 
 /// An archive with entries for directories, an empty directory, a link, hidden and oddly named files.
 fn odd_archive() -> Vec<u8> {
@@ -51,61 +51,63 @@ fn executables(root: &Path) -> Vec<String> {
 }
 
 fn registry() -> TestRegistry {
-    TestRegistry::of([provider("acme/odd").version("1.0.0").archive(&current(), odd_archive())])
+    TestRegistry::new([provider("acme/odd")
+        .version("1.0.0")
+        .archive(&current_platform(), odd_archive())])
 }
 
 #[test]
 fn odd_package_is_installed_alike() {
     let registry = registry();
-    let Some(scene) = Scene::beside(&registry) else {
+    let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     for dir in ["ours", "theirs"] {
-        scene.root(dir, &[(&format!("{HOST}/acme/odd"), "")]);
+        fixture.root(dir, &[(&format!("{HOST}/acme/odd"), "")]);
     }
-    scene.install("ours");
-    scene.init("theirs");
-    assert_eq!(scene.lock("ours"), scene.lock("theirs"));
-    let [ours, theirs] =
-        ["ours", "theirs"].map(|dir| scene.context.work().join(dir).join(".terraform/providers"));
+    fixture.install("ours");
+    fixture.init("theirs");
+    assert_eq!(fixture.lock("ours"), fixture.lock("theirs"));
+    let [ours, theirs] = ["ours", "theirs"]
+        .map(|dir| fixture.context.work_dir().join(dir).join(".terraform/providers"));
     assert_eq!(tree::tree_with_digests(&ours), tree::tree_with_digests(&theirs));
     assert_eq!(executables(&ours), executables(&theirs));
-    let lock = scene.lock("ours");
-    scene.init("ours");
-    assert_eq!(scene.lock("ours"), lock);
+    let lock = fixture.lock("ours");
+    fixture.init("ours");
+    assert_eq!(fixture.lock("ours"), lock);
 }
 
 #[test]
 fn odd_package_passes_through_a_mirror() {
     let registry = registry();
-    let Some(mut scene) = Scene::beside(&registry) else {
+    let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     let source = format!("{HOST}/acme/odd");
     for dir in ["near", "far"] {
-        scene.root(dir, &[(&source, "")]);
-        scene.install(dir);
+        fixture.root(dir, &[(&source, "")]);
+        fixture.install(dir);
     }
-    fs::remove_file(scene.lock_path("far")).expect("install wrote it");
-    scene.provender(&["mirror", "--root", "near", "--to", "mirror"]);
+    fs::remove_file(fixture.lock_path("far")).expect("install wrote it");
+    fixture.provender(&["mirror", "--root", "near", "--to", "mirror"]);
     drop(registry);
-    let mirror = scene.context.work().join("mirror");
-    let server = TestServer::of_directory(&mirror);
+    let mirror = fixture.context.work_dir().join("mirror");
+    let server = TestServer::serve_directory(&mirror);
     let methods = [
         format!("filesystem_mirror {{ path = \"{}\" }}", mirror.display()),
         format!("network_mirror {{ url = \"{}\" }}", server.url("/")),
     ];
-    let lock = scene.lock("near");
+    let lock = fixture.lock("near");
     for method in methods {
-        scene.only(&method);
+        fixture.use_only_method(&method);
         for dir in ["near", "far"] {
-            let data = scene.context.work().join(dir).join(".terraform");
+            let data = fixture.context.work_dir().join(dir).join(".terraform");
             fs::remove_dir_all(data).expect("the last run made it");
-            scene.init(dir);
+            fixture.init(dir);
         }
-        assert_eq!(scene.lock("near"), lock, "{method}");
+        assert_eq!(fixture.lock("near"), lock, "{method}");
         // Where directories have entries, the hash of the directory is not that of the archive: `terraform` refuses
         // its own lock file then, if that holds nothing else.
-        fs::remove_file(scene.lock_path("far")).expect("init wrote it");
+        fs::remove_file(fixture.lock_path("far")).expect("init wrote it");
     }
 }

@@ -2,23 +2,23 @@
 
 use crate::support::{Outcome, ProviderSpec, Signing, TestRegistry};
 
-use super::scene::{HOST, Scene, current, provider};
+use super::scene::{Fixture, HOST, current_platform, provider};
 
 /// Installs `acme/odd` as released by `release` with both programs, and compares success and lock files.
-fn assert_taken_alike(what: &str, release: ProviderSpec) -> Option<Outcome> {
-    let registry = TestRegistry::of([release]);
-    let scene = Scene::beside(&registry)?;
+fn assert_same_outcome(what: &str, release: ProviderSpec) -> Option<Outcome> {
+    let registry = TestRegistry::new([release]);
+    let fixture = Fixture::with_registry(&registry)?;
     for dir in ["ours", "theirs"] {
-        scene.root(dir, &[(&format!("{HOST}/acme/odd"), "")]);
+        fixture.root(dir, &[(&format!("{HOST}/acme/odd"), "")]);
     }
-    let ours = scene.context.run(["-C", "ours", "install"]);
-    let theirs = scene.terraform("theirs", &["init", "-no-color"]);
+    let ours = fixture.context.run(["-C", "ours", "install"]);
+    let theirs = fixture.terraform("theirs", &["init", "-no-color"]);
     let report = format!("{what}\n{ours}\n{theirs}");
     assert_eq!(ours.code == 0, theirs.code == 0, "{report}");
-    assert_eq!(scene.lock("ours"), scene.lock("theirs"), "{report}");
+    assert_eq!(fixture.lock("ours"), fixture.lock("theirs"), "{report}");
     if ours.code == 0 {
-        scene.init("ours");
-        assert_eq!(scene.lock("ours"), scene.lock("theirs"), "{report}");
+        fixture.init("ours");
+        assert_eq!(fixture.lock("ours"), fixture.lock("theirs"), "{report}");
     }
     Some(ours)
 }
@@ -48,7 +48,7 @@ const EDITS: [(&str, Edit); 12] = [
 #[test]
 fn documents_of_checksums() {
     for (what, edit) in EDITS {
-        if assert_taken_alike(what, odd().edit_sums(edit)).is_none() {
+        if assert_same_outcome(what, odd().edit_sums(edit)).is_none() {
             return;
         }
     }
@@ -60,12 +60,12 @@ fn signatures() {
         Signing::Publisher,
         Signing::NoKeys,
         Signing::OtherDocument,
-        Signing::Stranger,
+        Signing::UntrustedKey,
         Signing::Armored,
         Signing::Garbage,
     ];
     for kind in kinds {
-        let Some(outcome) = assert_taken_alike(&format!("{kind:?}"), odd().signing(kind)) else {
+        let Some(outcome) = assert_same_outcome(&format!("{kind:?}"), odd().signing(kind)) else {
             return;
         };
         let expected = if kind == Signing::Publisher { 0 } else { 10 };
@@ -79,13 +79,13 @@ fn contents_and_metadata() {
         ("wrong checksum", odd().wrong_shasum()),
         ("tampered", odd().tampered()),
         ("no executable", odd().without_executable()),
-        ("no zip", odd().archive(&current(), "no zip")),
+        ("no zip", odd().archive(&current_platform(), "no zip")),
         ("protocol 4", odd().protocols(["4.0"])),
         ("protocol 6", odd().protocols(["6.0"])),
         ("protocol 7", odd().protocols(["7.0"])),
         ("protocols 5 and 6", odd().protocols(["5.1", "6.3"])),
         ("newest needs protocol 7", odd().version("1.1.0").protocols(["7.0"])),
-        ("unlisted package", odd().version("1.1.0").unpublished(&current())),
+        ("unlisted package", odd().version("1.1.0").unpublished(&current_platform())),
         ("newest lacks the platform", odd().version("1.1.0").platforms(["plan9_mips"])),
         ("listed without package", odd().only_listed("9.0.0")),
         ("never the unspecified version", provider("acme/odd").version("0.0.0")),
@@ -122,7 +122,7 @@ fn contents_and_metadata() {
         ),
     ];
     for (what, release) in cases {
-        if assert_taken_alike(what, release).is_none() {
+        if assert_same_outcome(what, release).is_none() {
             return;
         }
     }

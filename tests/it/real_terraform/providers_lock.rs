@@ -2,7 +2,7 @@
 
 use crate::support::TestRegistry;
 
-use super::scene::{HOST, IDN_HOST, Scene, configuration, provider};
+use super::scene::{Fixture, HOST, IDN_HOST, configuration, provider};
 
 /// Constraints of the root module and of a local module, empty where there is none.
 const CONSTRAINTS: [(&str, &str); 15] = [
@@ -27,13 +27,13 @@ fn registry() -> TestRegistry {
     let versions =
         ["0.9.0", "1.0.0", "1.0.4", "1.1.0+b1", "1.2.0", "1.2.3", "2.0.0", "2.1.0", "2.2.0-Beta1"];
     let net = versions.iter().fold(provider("acme/net"), |net, version| net.version(version));
-    TestRegistry::of([net, provider("acme/dns").version("2.0.0")])
+    TestRegistry::new([net, provider("acme/dns").version("2.0.0")])
 }
 
 #[test]
 fn lock_file_is_the_one_that_terraform_writes() {
     let registry = registry();
-    let Some(scene) = Scene::beside(&registry) else {
+    let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     let source = format!("{HOST}/acme/net");
@@ -41,22 +41,22 @@ fn lock_file_is_the_one_that_terraform_writes() {
         let dirs = ["install", "init", "lock"].map(|verb| format!("{verb}{number}"));
         for dir in &dirs {
             let call = "module \"m\" {\n  source = \"./m\"\n}\n";
-            scene
+            fixture
                 .context
                 .write(&format!("{dir}/main.tf"), configuration(&[(&source, of_root)]) + call);
-            scene
+            fixture
                 .context
                 .write(&format!("{dir}/m/main.tf"), configuration(&[(&source, of_module)]));
         }
         let [ours, theirs, locked] = dirs;
-        scene.install(&ours);
-        scene.terraform(&theirs, &["init", "-no-color"]).expect_code(0);
+        fixture.install(&ours);
+        fixture.terraform(&theirs, &["init", "-no-color"]).expect_code(0);
         // Local modules must be known before providers can be locked.
-        scene.terraform(&locked, &["get"]).expect_code(0);
-        scene.terraform(&locked, &["providers", "lock"]).expect_code(0);
+        fixture.terraform(&locked, &["get"]).expect_code(0);
+        fixture.terraform(&locked, &["providers", "lock"]).expect_code(0);
         let case = format!("`{of_root}` and `{of_module}`");
-        assert_eq!(scene.lock(&ours), scene.lock(&theirs), "{case}: init");
-        assert_eq!(scene.lock(&ours), scene.lock(&locked), "{case}: providers lock");
+        assert_eq!(fixture.lock(&ours), fixture.lock(&theirs), "{case}: init");
+        assert_eq!(fixture.lock(&ours), fixture.lock(&locked), "{case}: providers lock");
     }
 }
 
@@ -82,28 +82,28 @@ const EDGES: [&str; 15] = [
 #[test]
 fn constraints_at_the_edge_are_taken_or_refused_as_by_terraform() {
     let registry = registry();
-    let Some(scene) = Scene::beside(&registry) else {
+    let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     let source = format!("{HOST}/acme/net");
     for (number, constraints) in EDGES.iter().enumerate() {
         let dirs = ["install", "init"].map(|verb| format!("{verb}{number}"));
         for dir in &dirs {
-            scene.root(dir, &[(&source, constraints)]);
+            fixture.root(dir, &[(&source, constraints)]);
         }
         let [ours, theirs] = dirs;
-        let install = scene.context.run(["-C", &ours, "install"]);
-        let init = scene.terraform(&theirs, &["init", "-no-color"]);
+        let install = fixture.context.run(["-C", &ours, "install"]);
+        let init = fixture.terraform(&theirs, &["init", "-no-color"]);
         let report = format!("`{constraints}`\n{install}\n{init}");
         assert_eq!(install.code == 0, init.code == 0, "{report}");
-        assert_eq!(scene.lock(&ours), scene.lock(&theirs), "{report}");
+        assert_eq!(fixture.lock(&ours), fixture.lock(&theirs), "{report}");
     }
 }
 
 #[test]
 fn several_providers_are_locked_in_the_same_order() {
     let registry = registry();
-    let Some(scene) = Scene::beside(&registry) else {
+    let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     let sources = [(IDN_HOST, "net"), (HOST, "net"), (IDN_HOST, "dns"), (HOST, "dns")];
@@ -111,9 +111,9 @@ fn several_providers_are_locked_in_the_same_order() {
     let requirements: Vec<(&str, &str)> =
         sources.iter().map(|source| (source.as_str(), "> 0.1")).collect();
     for dir in ["install", "lock"] {
-        scene.root(dir, &requirements);
+        fixture.root(dir, &requirements);
     }
-    scene.install("install");
-    scene.terraform("lock", &["providers", "lock"]).expect_code(0);
-    assert_eq!(scene.lock("install"), scene.lock("lock"));
+    fixture.install("install");
+    fixture.terraform("lock", &["providers", "lock"]).expect_code(0);
+    assert_eq!(fixture.lock("install"), fixture.lock("lock"));
 }

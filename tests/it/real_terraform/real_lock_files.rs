@@ -9,9 +9,9 @@ use std::path::{Path, PathBuf};
 
 use provender::address::Tool;
 use provender::document::Locks;
-use provender::document::lock_file::tool_of_header;
+use provender::document::lock_file::parse_header_tool;
 
-use super::scene::Scene;
+use super::scene::Fixture;
 
 /// So many files are enough: each costs a run of `terraform`.
 const ENOUGH: usize = 20;
@@ -22,13 +22,13 @@ fn data_dir() -> PathBuf {
 }
 
 /// The lock files of Terraform, evenly chosen from all.
-fn chosen(directory: &Path) -> Vec<(PathBuf, String)> {
+fn sample(directory: &Path) -> Vec<(PathBuf, String)> {
     let entries = fs::read_dir(directory).expect("the directory is there");
     let mut files: Vec<(PathBuf, String)> = entries
         .map(|entry| entry.expect("the directory can be read").path())
         .filter(|path| path.extension().is_some_and(|extension| extension == "hcl"))
         .filter_map(|path| Some((path.clone(), fs::read_to_string(path).ok()?)))
-        .filter(|(_, text)| tool_of_header(text) != Some(Tool::Tofu))
+        .filter(|(_, text)| parse_header_tool(text) != Some(Tool::Tofu))
         .collect();
     files.sort();
     let every = (files.len() / ENOUGH).max(1);
@@ -37,7 +37,7 @@ fn chosen(directory: &Path) -> Vec<(PathBuf, String)> {
 
 #[test]
 fn real_lock_files_are_rewritten_alike() {
-    let Some(scene) = Scene::alone() else {
+    let Some(fixture) = Fixture::without_registry() else {
         return;
     };
     let directory = data_dir().join("locks");
@@ -45,17 +45,17 @@ fn real_lock_files_are_rewritten_alike() {
         crate::support::programs::report_skipped("real-world data in PROVENDER_DATA");
         return;
     }
-    scene.root("a", &[]);
+    fixture.root("a", &[]);
     let mut accepted = 0;
-    for (path, text) in chosen(&directory) {
-        fs::write(scene.lock_path("a"), &text).expect("the directory is there");
-        let outcome = scene.terraform("a", &["providers", "lock", "-no-color"]);
+    for (path, text) in sample(&directory) {
+        fs::write(fixture.lock_path("a"), &text).expect("the directory is there");
+        let outcome = fixture.terraform("a", &["providers", "lock", "-no-color"]);
         let locks = Locks::parse(&text, Tool::Terraform);
         assert_eq!(locks.is_ok(), outcome.code == 0, "{}: {outcome}", path.display());
         if let Ok(locks) = locks {
             accepted += 1;
             let rendered = locks.render(Tool::Terraform);
-            assert_eq!(rendered, scene.lock("a"), "{}", path.display());
+            assert_eq!(rendered, fixture.lock("a"), "{}", path.display());
         }
     }
     assert!(accepted > 0, "no file was accepted");

@@ -3,14 +3,14 @@
 use crate::support::{Outcome, TestRegistry, tree};
 
 use super::modules::{call, file, publish};
-use super::scene::{FOREIGN, HOST, Scene, configuration, current, provider};
+use super::scene::{FOREIGN, Fixture, HOST, configuration, current_platform, provider};
 
 /// Root modules `ours` and `theirs`, each with a provider, an installed module and its provider.
-fn scene(registry: &TestRegistry) -> Option<Scene> {
-    let mut scene = Scene::alone()?;
+fn fixture(registry: &TestRegistry) -> Option<Fixture> {
+    let mut fixture = Fixture::without_registry()?;
     let of_module = configuration(&[(&format!("{HOST}/acme/dns"), "~> 1.0")]);
     publish(registry, "acme/site/any", "1.2.0", &[file("main.tf", &of_module)]);
-    scene.context.config(&format!(
+    fixture.context.config(&format!(
         "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
         registry.url("/v1/modules/"),
         registry.url("/v1/providers/"),
@@ -19,54 +19,55 @@ fn scene(registry: &TestRegistry) -> Option<Scene> {
         + &call("site", &format!("{HOST}/acme/site/any"), "1.2.0")
         + &call("local", "./local", "");
     for dir in ["ours", "theirs"] {
-        scene.context.write(&format!("{dir}/main.tf"), &root);
-        scene.context.write(&format!("{dir}/local/main.tf"), "");
-        scene.terraform(dir, &["get"]).expect_code(0);
+        fixture.context.write(&format!("{dir}/main.tf"), &root);
+        fixture.context.write(&format!("{dir}/local/main.tf"), "");
+        fixture.terraform(dir, &["get"]).expect_code(0);
     }
-    Some(scene)
+    Some(fixture)
 }
 
 fn registry() -> TestRegistry {
     let net = provider("acme/net").version("1.0.0").version("1.1.0");
-    TestRegistry::of([net, provider("acme/dns").version("1.0.0").version("2.0.0")])
+    TestRegistry::new([net, provider("acme/dns").version("1.0.0").version("2.0.0")])
 }
 
-fn run(scene: &Scene, arguments: &[&str]) -> Outcome {
-    scene.terraform("theirs", arguments).expect_code(0);
+fn run(fixture: &Fixture, arguments: &[&str]) -> Outcome {
+    fixture.terraform("theirs", arguments).expect_code(0);
     let ours = ["-chdir=ours"].iter().chain(arguments);
-    scene.context.run(ours.copied()).expect_code(0)
+    fixture.context.run(ours.copied()).expect_code(0)
 }
 
 #[test]
 fn providers_lock_writes_the_same_bytes_and_no_module_lock() {
     let registry = registry();
-    let Some(scene) = scene(&registry) else {
+    let Some(fixture) = fixture(&registry) else {
         return;
     };
-    let platforms = [current(), FOREIGN[0].to_owned()].map(|it| format!("-platform={it}"));
-    run(&scene, &["providers", "lock", &platforms[0], &platforms[1]]);
-    assert_eq!(scene.lock("ours"), scene.lock("theirs"));
-    assert!(scene.lock("ours").contains("acme/dns"));
-    assert!(!scene.context.work().join("ours/.provender.lock.hcl").exists());
+    let platforms = [current_platform(), FOREIGN[0].to_owned()].map(|it| format!("-platform={it}"));
+    run(&fixture, &["providers", "lock", &platforms[0], &platforms[1]]);
+    assert_eq!(fixture.lock("ours"), fixture.lock("theirs"));
+    assert!(fixture.lock("ours").contains("acme/dns"));
+    assert!(!fixture.context.work_dir().join("ours/.provender.lock.hcl").exists());
     let one = format!("{HOST}/acme/net");
-    run(&scene, &["providers", "lock", &format!("-platform={}", FOREIGN[1]), &one]);
-    assert_eq!(scene.lock("ours"), scene.lock("theirs"));
+    run(&fixture, &["providers", "lock", &format!("-platform={}", FOREIGN[1]), &one]);
+    assert_eq!(fixture.lock("ours"), fixture.lock("theirs"));
 }
 
 #[test]
 fn providers_mirror_gets_the_same_archives() {
     let registry = registry();
-    let Some(scene) = scene(&registry) else {
+    let Some(fixture) = fixture(&registry) else {
         return;
     };
-    let platforms = [current(), FOREIGN[0].to_owned()].map(|it| format!("-platform={it}"));
-    run(&scene, &["providers", "mirror", &platforms[0], &platforms[1], "mirror"]);
+    let platforms = [current_platform(), FOREIGN[0].to_owned()].map(|it| format!("-platform={it}"));
+    run(&fixture, &["providers", "mirror", &platforms[0], &platforms[1], "mirror"]);
     let archives = |dir: &str| {
-        let mut files = tree::tree_with_digests(&scene.context.work().join(dir).join("mirror"));
+        let mut files =
+            tree::tree_with_digests(&fixture.context.work_dir().join(dir).join("mirror"));
         files.retain(|line| line.contains(".zip "));
         files
     };
     assert_eq!(archives("ours").len(), 4);
     assert_eq!(archives("ours"), archives("theirs"));
-    assert!(!scene.context.work().join("ours/mirror/modules").exists());
+    assert!(!fixture.context.work_dir().join("ours/mirror/modules").exists());
 }

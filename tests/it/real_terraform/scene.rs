@@ -18,29 +18,29 @@ pub(super) const IDN_HOST: &str = "bücher.example";
 pub(super) const FOREIGN: [&str; 2] = ["freebsd_386", "solaris_amd64"];
 
 /// The platform that the test runs on.
-pub(super) fn current() -> String {
+pub(super) fn current_platform() -> String {
     Platform::current().to_string()
 }
 
 /// A provider that is published for this platform and the foreign ones.
 pub(super) fn provider(address: &str) -> ProviderSpec {
-    ProviderSpec::new(address).platforms([&current(), FOREIGN[0], FOREIGN[1]])
+    ProviderSpec::new(address).platforms([&current_platform(), FOREIGN[0], FOREIGN[1]])
 }
 
 /// Both programs in one sealed home.
-pub(super) struct Scene {
+pub(super) struct Fixture {
     pub(super) context: TestContext,
     pub(super) tool: RealTool,
 }
 
-impl Scene {
+impl Fixture {
     /// A scene whose programs find `registry` under its host names; `None` where there is no `terraform`.
-    pub(super) fn beside(registry: &TestRegistry) -> Option<Self> {
-        Some(Self::alone()?.finding(registry))
+    pub(super) fn with_registry(registry: &TestRegistry) -> Option<Self> {
+        Some(Self::without_registry()?.finding(registry))
     }
 
-    /// As [`beside`](Self::beside), with one of [`terraform::all`].
-    pub(super) fn of(tool: &RealTool, registry: &TestRegistry) -> Self {
+    /// As [`with_registry`](Self::with_registry), with one of [`terraform::all`].
+    pub(super) fn with_tool(tool: &RealTool, registry: &TestRegistry) -> Self {
         Self::with(tool.clone()).finding(registry)
     }
 
@@ -51,7 +51,7 @@ impl Scene {
     }
 
     /// A scene without any registry.
-    pub(super) fn alone() -> Option<Self> {
+    pub(super) fn without_registry() -> Option<Self> {
         let program = terraform::find()?;
         let name = "terraform";
         Some(Self::with(RealTool { name, program }))
@@ -64,7 +64,7 @@ impl Scene {
     }
 
     /// Leaves one method of installation and nothing else, as on the far side of an air gap.
-    pub(super) fn only(&mut self, method: &str) {
+    pub(super) fn use_only_method(&mut self, method: &str) {
         self.context.config(&format!("provider_installation {{\n{method}\n}}\n"));
     }
 
@@ -78,7 +78,7 @@ impl Scene {
     pub(super) fn terraform(&self, dir: &str, arguments: &[&str]) -> Outcome {
         let chdir = format!("-chdir={dir}");
         let arguments = [&[chdir.as_str()], arguments].concat();
-        self.context.run_other(&self.tool.program, arguments)
+        self.context.run_program(&self.tool.program, arguments)
     }
 
     /// Runs its `init`, which must succeed.
@@ -103,7 +103,7 @@ impl Scene {
 
     /// Where the lock file of a root module is.
     pub(super) fn lock_path(&self, dir: &str) -> PathBuf {
-        self.context.work().join(dir).join(".terraform.lock.hcl")
+        self.context.work_dir().join(dir).join(".terraform.lock.hcl")
     }
 }
 

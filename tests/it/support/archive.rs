@@ -14,7 +14,7 @@ use super::reply::hex;
 
 /// A file of a package.
 #[derive(Clone, Debug)]
-pub struct Member {
+pub struct ArchiveEntry {
     /// Name in the archive.
     pub name: String,
     /// Unix permissions.
@@ -23,24 +23,32 @@ pub struct Member {
     pub content: Vec<u8>,
 }
 
-/// A zip of `members`, in that order.
-pub fn zip(members: &[Member]) -> Bytes {
+/// A zip of `entries`, in that order.
+pub fn zip(entries: &[ArchiveEntry]) -> Bytes {
     let mut writer = ZipWriter::new(Cursor::new(Vec::new()));
-    for member in members {
-        let options = SimpleFileOptions::default().unix_permissions(member.mode);
-        writer.start_file(&member.name, options).expect("names of members differ");
-        writer.write_all(&member.content).expect("a vector takes any bytes");
+    for entry in entries {
+        let options = SimpleFileOptions::default().unix_permissions(entry.mode);
+        writer.start_file(&entry.name, options).expect("names of members differ");
+        writer.write_all(&entry.content).expect("a vector takes any bytes");
     }
     Bytes::from(writer.finish().expect("a vector takes any bytes").into_inner())
 }
 
 /// The members of an ordinary release: an executable and a licence.
-pub fn release(ty: &str, version: &str, major_protocol: &str, payload: usize) -> Vec<Member> {
+pub fn release_entries(
+    ty: &str,
+    version: &str,
+    major_protocol: &str,
+    payload: usize,
+) -> Vec<ArchiveEntry> {
     let name = format!("terraform-provider-{ty}_v{version}_x{major_protocol}");
     let content = executable(&name, payload);
-    let license =
-        Member { name: "LICENSE.txt".into(), mode: 0o644, content: b"Public domain.\n".to_vec() };
-    vec![license, Member { name, mode: 0o755, content }]
+    let license = ArchiveEntry {
+        name: "LICENSE.txt".into(),
+        mode: 0o644,
+        content: b"Public domain.\n".to_vec(),
+    };
+    vec![license, ArchiveEntry { name, mode: 0o755, content }]
 }
 
 /// A script that fails, followed by so many bytes that hardly compress and that depend on the name alone.

@@ -17,13 +17,13 @@ use super::server::TestServer;
 const NAME: &str = "mirrors";
 
 /// How many keys a listing names, so that tests need not write thousands.
-const PAGE: usize = 50;
+const PAGE_SIZE: usize = 50;
 
 /// Which requests are refused.
-struct Refusal {
+struct Rejection {
     method: &'static str,
     /// How many are still served.
-    left: usize,
+    remaining: usize,
     reply: Reply,
 }
 
@@ -44,7 +44,7 @@ pub struct Object {
     /// `Cache-Control`.
     pub cache_control: String,
     /// `ETag`.
-    pub tag: String,
+    pub etag: String,
 }
 
 #[derive(Default)]
@@ -52,9 +52,9 @@ struct Objects {
     by_key: BTreeMap<String, Object>,
     /// Unfinished uploads: the key and headers, and the parts by number.
     uploads: BTreeMap<String, (String, Object, BTreeMap<usize, Bytes>)>,
-    refusal: Option<Refusal>,
+    rejection: Option<Rejection>,
     /// Whether a header with the location of its archive is sent for a module.
-    has_locations: bool,
+    sends_location_header: bool,
 }
 
 impl TestBucket {
@@ -62,7 +62,7 @@ impl TestBucket {
     pub fn start(cx: &mut TestContext) -> Self {
         let (server, objects) = (TestServer::empty(), Arc::<Mutex<Objects>>::default());
         let shared = Arc::clone(&objects);
-        server.guard(move |request| Some(lock(&shared).answer(request)));
+        server.intercept(move |request| Some(lock(&shared).respond(request)));
         cx.env("AWS_ENDPOINT_URL", server.base_url());
         cx.env("AWS_REGION", "eu-central-1");
         cx.env("AWS_ACCESS_KEY_ID", "test");
@@ -90,7 +90,7 @@ impl TestBucket {
     /// Writes an object, as somebody else could.
     pub fn put(&self, key: &str, body: impl Into<Bytes>) {
         let body = body.into();
-        let object = Object { tag: entity_tag(&body), body, ..Object::default() };
+        let object = Object { etag: entity_tag(&body), body, ..Object::default() };
         lock(&self.objects).by_key.insert(key.to_owned(), object);
     }
 
@@ -99,20 +99,20 @@ impl TestBucket {
         lock(&self.objects).by_key.keys().cloned().collect()
     }
 
-    /// Serves `left` more requests with this method, and refuses all others.
-    pub fn refuse(&self, method: &'static str, left: usize, status: u16, code: &str) {
+    /// Serves `remaining` more requests with this method, and refuses all others.
+    pub fn reject_after(&self, method: &'static str, remaining: usize, status: u16, code: &str) {
         let reply = if code.is_empty() { Reply::status(status) } else { error(status, code) };
-        lock(&self.objects).refusal = Some(Refusal { method, left, reply });
+        lock(&self.objects).rejection = Some(Rejection { method, remaining, reply });
     }
 
     /// Serves all requests again.
-    pub fn relent(&self) {
-        lock(&self.objects).refusal = None;
+    pub fn stop_rejecting(&self) {
+        lock(&self.objects).rejection = None;
     }
 
     /// From now on, sends the header that `terraform` needs for modules of registries, as a CDN can.
-    pub fn send_locations(&self) {
-        lock(&self.objects).has_locations = true;
+    pub fn enable_location_header(&self) {
+        lock(&self.objects).sends_location_header = true;
     }
 
     /// Whether uploads have begun that neither finished nor were given up.
@@ -126,14 +126,14 @@ fn lock(objects: &Mutex<Objects>) -> MutexGuard<'_, Objects> {
 }
 
 impl Objects {
-    fn answer(&mut self, request: &Request) -> Reply {
-        if let Some(refusal) = self.refusal.as_mut().filter(|it| it.method == request.method) {
-            match refusal.left.checked_sub(1) {
-                Some(left) => refusal.left = left,
-                None => return refusal.reply.clone(),
+    fn respond(&mut self, request: &Request) -> Reply {
+        if let Some(rejection) = self.rejection.as_mut().filter(|it| it.method == request.method) {
+            match rejection.remaining.checked_sub(1) {
+                Some(remaining) => rejection.remaining = remaining,
+                None => return rejection.reply.clone(),
             }
         }
-        let path = decoded(request.path());
+        let path = url_decode(request.path());
         let rest = path.strip_prefix('/').and_then(|path| path.strip_prefix(NAME));
         let Some(rest) = rest.filter(|rest| rest.is_empty() || rest.starts_with('/')) else {
             return error(404, "NoSuchBucket");
@@ -143,10 +143,10 @@ impl Objects {
         match (request.method.as_str(), upload) {
             ("GET", _) if query.contains_key("list-type") => self.list(&query),
             ("GET" | "HEAD", _) => self.read(key),
-            ("PUT", Some(upload)) => self.take_part(&upload, &query, request),
+            ("PUT", Some(upload)) => self.upload_part(&upload, &query, request),
             ("PUT", None) => self.write(key, request),
-            ("POST", Some(upload)) => self.finish(&upload),
-            ("POST", None) if query.contains_key("uploads") => self.begin(key, request),
+            ("POST", Some(upload)) => self.complete_upload(&upload),
+            ("POST", None) if query.contains_key("uploads") => self.create_upload(key, request),
             ("POST", None) if query.contains_key("delete") => self.delete(request),
             ("DELETE", Some(upload)) => {
                 self.uploads.remove(&upload);
@@ -165,9 +165,9 @@ impl Objects {
             return error(404, "NoSuchKey");
         };
         let reply = Reply::file(&object.content_type, object.body.clone());
-        let reply = reply.header("ETag", &object.tag).header("Last-Modified", DATE);
+        let reply = reply.header("ETag", &object.etag).header("Last-Modified", DATE);
         let reply = reply.header("Cache-Control", &object.cache_control);
-        if self.has_locations && key.ends_with("/download") {
+        if self.sends_location_header && key.ends_with("/download") {
             return reply.header("X-Terraform-Get", "./module.zip");
         }
         reply
@@ -176,31 +176,31 @@ impl Objects {
     fn write(&mut self, key: &str, request: &Request) -> Reply {
         let source = request.header("x-amz-copy-source");
         let Some(source) = source.or_else(|| request.header("x-goog-copy-source")) else {
-            let object = object_of(request);
-            let reply = Reply::status(200).header("ETag", &object.tag);
+            let object = object_from_request(request);
+            let reply = Reply::status(200).header("ETag", &object.etag);
             self.by_key.insert(key.to_owned(), object);
             return reply;
         };
-        let source = decoded(&source.replace('+', "%2B"));
+        let source = url_decode(&source.replace('+', "%2B"));
         let source = source.trim_start_matches('/').strip_prefix(NAME).unwrap_or_default();
         let Some(object) = self.by_key.get(source.trim_start_matches('/')).cloned() else {
             return error(404, "NoSuchKey");
         };
-        let tag = escaped(&object.tag);
+        let etag = xml_escape(&object.etag);
         self.by_key.insert(key.to_owned(), object);
-        xml(&format!("<CopyObjectResult><ETag>{tag}</ETag></CopyObjectResult>"))
+        xml(&format!("<CopyObjectResult><ETag>{etag}</ETag></CopyObjectResult>"))
     }
 
-    fn begin(&mut self, key: &str, request: &Request) -> Reply {
+    fn create_upload(&mut self, key: &str, request: &Request) -> Reply {
         let id = format!("upload-{}", request.number);
-        let upload = (key.to_owned(), object_of(request), BTreeMap::new());
+        let upload = (key.to_owned(), object_from_request(request), BTreeMap::new());
         self.uploads.insert(id.clone(), upload);
         xml(&format!(
             "<InitiateMultipartUploadResult><UploadId>{id}</UploadId></InitiateMultipartUploadResult>"
         ))
     }
 
-    fn take_part(
+    fn upload_part(
         &mut self,
         upload: &str,
         query: &BTreeMap<String, String>,
@@ -216,16 +216,16 @@ impl Objects {
         }
     }
 
-    fn finish(&mut self, upload: &str) -> Reply {
+    fn complete_upload(&mut self, upload: &str) -> Reply {
         let Some((key, object, parts)) = self.uploads.remove(upload) else {
             return error(404, "NoSuchUpload");
         };
         let body: Bytes = parts.into_values().flatten().collect();
-        let tag = format!("\"{upload}\"");
-        self.by_key.insert(key, Object { body, tag: tag.clone(), ..object });
-        let tag = escaped(&tag);
+        let etag = format!("\"{upload}\"");
+        self.by_key.insert(key, Object { body, etag: etag.clone(), ..object });
+        let etag = xml_escape(&etag);
         xml(&format!(
-            "<CompleteMultipartUploadResult><ETag>{tag}</ETag></CompleteMultipartUploadResult>"
+            "<CompleteMultipartUploadResult><ETag>{etag}</ETag></CompleteMultipartUploadResult>"
         ))
     }
 
@@ -234,9 +234,9 @@ impl Objects {
         let keys = text.split("<Key>").skip(1).filter_map(|rest| rest.split("</Key>").next());
         let mut deleted = String::new();
         for key in keys {
-            let key = unescaped(key);
+            let key = xml_unescape(key);
             self.by_key.remove(&key);
-            let key = escaped(&key);
+            let key = xml_escape(&key);
             write!(deleted, "<Deleted><Key>{key}</Key></Deleted>")
                 .expect("a string takes any text");
         }
@@ -259,12 +259,12 @@ impl Objects {
         let mut rest =
             entries.into_iter().filter(|(name, _)| after.is_empty() || name.as_str() > after);
         let (mut body, mut last) = (Vec::new(), String::new());
-        for (name, object) in rest.by_ref().take(PAGE) {
-            let key = escaped(&name);
+        for (name, object) in rest.by_ref().take(PAGE_SIZE) {
+            let key = xml_escape(&name);
             body.push(match object {
-                Some(Object { body, tag, .. }) => format!(
+                Some(Object { body, etag, .. }) => format!(
                     "<Contents><Key>{key}</Key><LastModified>2026-01-01T00:00:00.000Z</LastModified><ETag>{}</ETag><Size>{}</Size></Contents>",
-                    escaped(tag),
+                    xml_escape(etag),
                     body.len()
                 ),
                 None => format!("<CommonPrefixes><Prefix>{key}</Prefix></CommonPrefixes>"),
@@ -285,13 +285,13 @@ fn entity_tag(body: &[u8]) -> String {
 
 const DATE: &str = "Thu, 01 Jan 2026 00:00:00 GMT";
 
-fn object_of(request: &Request) -> Object {
+fn object_from_request(request: &Request) -> Object {
     let header = |name: &str| request.header(name).unwrap_or_default().to_owned();
     Object {
         body: request.body.clone(),
         content_type: header("content-type"),
         cache_control: header("cache-control"),
-        tag: entity_tag(&request.body),
+        etag: entity_tag(&request.body),
     }
 }
 
@@ -304,22 +304,22 @@ fn error(status: u16, code: &str) -> Reply {
         .with_status(status)
 }
 
-fn escaped(text: &str) -> String {
+fn xml_escape(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;")
 }
 
-fn unescaped(text: &str) -> String {
+fn xml_unescape(text: &str) -> String {
     text.replace("&lt;", "<").replace("&quot;", "\"").replace("&amp;", "&")
 }
 
 fn query(target: &str) -> BTreeMap<String, String> {
     let query = target.split_once('?').map(|(_, query)| query).unwrap_or_default();
     let pairs = query.split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
-    pairs.map(|(name, value)| (decoded(name), decoded(value))).collect()
+    pairs.map(|(name, value)| (url_decode(name), url_decode(value))).collect()
 }
 
 /// Reads `%XX`, and `+` as a space.
-fn decoded(text: &str) -> String {
+fn url_decode(text: &str) -> String {
     let (mut bytes, mut rest) = (Vec::new(), text.as_bytes());
     while let Some((first, after)) = rest.split_first() {
         let code = after.get(..2).and_then(|code| std::str::from_utf8(code).ok());

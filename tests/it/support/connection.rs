@@ -18,18 +18,18 @@ use super::state::State;
 const RESET_DELAY: Duration = Duration::from_millis(20);
 
 /// A stream that gives access to its socket, so that it can be reset.
-pub(super) trait Wire: AsyncRead + AsyncWrite + Unpin + Send {
+pub(super) trait SocketStream: AsyncRead + AsyncWrite + Unpin + Send {
     /// The socket below.
     fn socket(&self) -> &TcpStream;
 }
 
-impl Wire for TcpStream {
+impl SocketStream for TcpStream {
     fn socket(&self) -> &TcpStream {
         self
     }
 }
 
-impl Wire for TlsStream<TcpStream> {
+impl SocketStream for TlsStream<TcpStream> {
     fn socket(&self) -> &TcpStream {
         self.get_ref().0
     }
@@ -60,12 +60,12 @@ pub(super) async fn accept(
     }
 }
 
-async fn serve<S: Wire>(mut stream: S, state: &State, connection: usize) -> io::Result<()> {
+async fn serve<S: SocketStream>(mut stream: S, state: &State, connection: usize) -> io::Result<()> {
     let mut buffer = Vec::new();
     while let Some(request) = request::read(&mut stream, &mut buffer, connection).await? {
         let close = request.wants_close();
-        let (script, _in_flight) = state.answer(request);
-        if perform(&mut stream, script, state).await? == After::Close || close {
+        let (script, _in_flight) = state.respond(request);
+        if run_script(&mut stream, script, state).await? == Disposition::Close || close {
             break;
         }
     }
@@ -74,48 +74,52 @@ async fn serve<S: Wire>(mut stream: S, state: &State, connection: usize) -> io::
 
 /// What becomes of the connection after an answer.
 #[derive(PartialEq, Eq)]
-enum After {
+enum Disposition {
     KeepAlive,
     Close,
 }
 
-async fn perform<S: Wire>(stream: &mut S, script: Script, state: &State) -> io::Result<After> {
+async fn run_script<S: SocketStream>(
+    stream: &mut S,
+    script: Script,
+    state: &State,
+) -> io::Result<Disposition> {
     for step in script {
         match step {
             Step::Send(bytes) => stream.write_all(&bytes).await?,
             Step::Repeat(bytes) => repeat(stream, &bytes).await?,
             Step::Pause(time) => pause(stream, time).await?,
             Step::Hold => hold(stream, state).await?,
-            Step::Close => return Ok(After::Close),
+            Step::Close => return Ok(Disposition::Close),
             Step::Reset => return reset(stream).await,
-            Step::Vanish => {
+            Step::Abort => {
                 stream.flush().await?;
                 return Err(io::ErrorKind::ConnectionAborted.into());
             }
         }
     }
     stream.flush().await?;
-    Ok(After::KeepAlive)
+    Ok(Disposition::KeepAlive)
 }
 
-async fn repeat<S: Wire>(stream: &mut S, bytes: &[u8]) -> io::Result<()> {
+async fn repeat<S: SocketStream>(stream: &mut S, bytes: &[u8]) -> io::Result<()> {
     loop {
         stream.write_all(bytes).await?;
     }
 }
 
-async fn pause<S: Wire>(stream: &mut S, time: Duration) -> io::Result<()> {
+async fn pause<S: SocketStream>(stream: &mut S, time: Duration) -> io::Result<()> {
     stream.flush().await?;
     sleep(time).await;
     Ok(())
 }
 
 /// Waits for the release. A client that says or closes anything meanwhile has given up.
-async fn hold<S: Wire>(stream: &mut S, state: &State) -> io::Result<()> {
+async fn hold<S: SocketStream>(stream: &mut S, state: &State) -> io::Result<()> {
     stream.flush().await?;
     let mut byte = [0];
     tokio::select! {
-        () = state.released() => Ok(()),
+        () = state.wait_for_resume() => Ok(()),
         _ = stream.read(&mut byte) => Err(io::ErrorKind::ConnectionAborted.into()),
     }
 }
@@ -124,7 +128,7 @@ async fn hold<S: Wire>(stream: &mut S, state: &State) -> io::Result<()> {
 ///
 /// A reset overtakes data, so the client gets a moment to read what was sent. A slow client loses some of it
 /// nevertheless: that is what a reset is.
-async fn reset<S: Wire>(stream: &mut S) -> io::Result<After> {
+async fn reset<S: SocketStream>(stream: &mut S) -> io::Result<Disposition> {
     pause(stream, RESET_DELAY).await?;
     stream.socket().set_zero_linger()?;
     Err(io::ErrorKind::ConnectionReset.into())

@@ -16,9 +16,9 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
-use super::conversation::Conversation;
+use super::conversation::InteractiveProcess;
 use super::filter::Filters;
-use super::process::{Outcome, Running};
+use super::process::{Outcome, RunningProcess};
 use super::terraform;
 use super::tls::CaFile;
 
@@ -46,11 +46,11 @@ impl TestContext {
         for directory in ["home", "place", "cache", "tmp", "bin"] {
             fs::create_dir(context.path(directory)).expect("the temporary directory can be filled");
         }
-        context.seal();
+        context.isolate_environment();
         context
     }
 
-    fn seal(&mut self) {
+    fn isolate_environment(&mut self) {
         let ca = self.ca.path().to_owned();
         self.env("HOME", self.path("home"));
         self.env("TMPDIR", self.path("tmp"));
@@ -85,7 +85,7 @@ impl TestContext {
     }
 
     /// The directory that programs run in.
-    pub fn work(&self) -> PathBuf {
+    pub fn work_dir(&self) -> PathBuf {
         self.path("place")
     }
 
@@ -101,12 +101,12 @@ impl TestContext {
 
     /// Writes a file below the working directory, with the directories that it needs.
     pub fn write(&self, relative: &str, content: impl AsRef<[u8]>) -> PathBuf {
-        write(&self.work().join(relative), content.as_ref())
+        write(&self.work_dir().join(relative), content.as_ref())
     }
 
     /// Reads a text file below the working directory.
     pub fn read(&self, relative: &str) -> String {
-        let path = self.work().join(relative);
+        let path = self.work_dir().join(relative);
         fs::read_to_string(&path)
             .unwrap_or_else(|error| panic!("cannot read {}: {error}", path.display()))
     }
@@ -127,14 +127,14 @@ impl TestContext {
         self.environment.remove(OsStr::new(name));
     }
 
-    /// Replaces `text` by `word` in all later outcomes.
-    pub fn filter(&mut self, text: &str, word: &str) {
-        self.filters.add(text, word);
+    /// Replaces `text` by `placeholder` in all later outcomes.
+    pub fn filter(&mut self, text: &str, placeholder: &str) {
+        self.filters.add(text, placeholder);
     }
 
     /// The binary, ready to run here.
     pub fn command<S: AsRef<OsStr>>(&self, arguments: impl IntoIterator<Item = S>) -> Command {
-        self.sealed(&self.binary, arguments)
+        self.isolated_command(&self.binary, arguments)
     }
 
     /// Runs the binary to its end.
@@ -143,20 +143,20 @@ impl TestContext {
     }
 
     /// Starts the binary.
-    pub fn spawn<S: AsRef<OsStr>>(&self, arguments: impl IntoIterator<Item = S>) -> Running {
-        Running::start(self.command(arguments), self.filters.clone())
+    pub fn spawn<S: AsRef<OsStr>>(&self, arguments: impl IntoIterator<Item = S>) -> RunningProcess {
+        RunningProcess::start(self.command(arguments), self.filters.clone())
     }
 
     /// Starts the binary with its streams at hand.
-    pub fn converse<S: AsRef<OsStr>>(
+    pub fn spawn_interactive<S: AsRef<OsStr>>(
         &self,
         arguments: impl IntoIterator<Item = S>,
-    ) -> Conversation {
-        Conversation::start(self.command(arguments))
+    ) -> InteractiveProcess {
+        InteractiveProcess::start(self.command(arguments))
     }
 
     /// The outcome with paths and names of this place replaced, as all others are.
-    pub fn filtered(&self, outcome: &Outcome) -> Outcome {
+    pub fn apply_filters(&self, outcome: &Outcome) -> Outcome {
         Outcome {
             code: outcome.code,
             stdout: self.filters.apply(&outcome.stdout),
@@ -169,34 +169,35 @@ impl TestContext {
         &self,
         arguments: impl IntoIterator<Item = S>,
     ) -> Option<Outcome> {
-        Some(self.run_other(&terraform::find()?, arguments))
+        Some(self.run_program(&terraform::find()?, arguments))
     }
 
     /// Runs another program here.
-    pub fn run_other<S: AsRef<OsStr>>(
+    pub fn run_program<S: AsRef<OsStr>>(
         &self,
         program: &Path,
         arguments: impl IntoIterator<Item = S>,
     ) -> Outcome {
-        Running::start(self.sealed(program, arguments), self.filters.clone()).wait()
+        RunningProcess::start(self.isolated_command(program, arguments), self.filters.clone())
+            .wait()
     }
 
-    fn sealed<S: AsRef<OsStr>>(
+    fn isolated_command<S: AsRef<OsStr>>(
         &self,
         program: &Path,
         arguments: impl IntoIterator<Item = S>,
     ) -> Command {
         let mut command = Command::new(program);
-        command.args(arguments).current_dir(self.work()).env_clear().envs(&self.environment);
+        command.args(arguments).current_dir(self.work_dir()).env_clear().envs(&self.environment);
         command
     }
 }
 
 /// The `provender` beside the running program, where Cargo does not tell its path: examples lie in a directory beside it.
 pub fn built_binary() -> PathBuf {
-    let own = env::current_exe().expect("a program knows its own path");
+    let current_exe = env::current_exe().expect("a program knows its own path");
     let directory =
-        own.parent().and_then(Path::parent).expect("Cargo puts examples two levels deep");
+        current_exe.parent().and_then(Path::parent).expect("Cargo puts examples two levels deep");
     directory.join(format!("provender{}", env::consts::EXE_SUFFIX))
 }
 

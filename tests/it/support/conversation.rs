@@ -9,10 +9,10 @@ use std::time::Duration;
 use super::process::Outcome;
 
 /// Longer than any program under test takes for its next word.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A program with all of its streams at hand; killed when dropped.
-pub struct Conversation {
+pub struct InteractiveProcess {
     child: Child,
     stdin: Option<ChildStdin>,
     lines: Receiver<String>,
@@ -20,7 +20,7 @@ pub struct Conversation {
     stdout: Option<JoinHandle<String>>,
 }
 
-impl Conversation {
+impl InteractiveProcess {
     /// Starts `command`.
     pub fn start(mut command: Command) -> Self {
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -35,7 +35,7 @@ impl Conversation {
                 all.push_str(&line);
                 all.push('\n');
                 // The test may have heard enough.
-                let _heard = sender.send(line);
+                let _sent = sender.send(line);
             }
             all
         });
@@ -48,23 +48,23 @@ impl Conversation {
     }
 
     /// Waits for a line of stderr that fits.
-    pub fn line(&self, fits: impl Fn(&str) -> bool) -> String {
+    pub fn wait_for_line(&self, predicate: impl Fn(&str) -> bool) -> String {
         loop {
-            let line = self.lines.recv_timeout(PATIENCE);
+            let line = self.lines.recv_timeout(TIMEOUT);
             let line = line.expect("the program says what it is waited for");
-            if fits(&line) {
+            if predicate(&line) {
                 return line;
             }
         }
     }
 
     /// Waits for the URL that stands alone on its line.
-    pub fn url(&self) -> String {
-        self.line(|line| line.starts_with("http"))
+    pub fn wait_for_url(&self) -> String {
+        self.wait_for_line(|line| line.starts_with("http"))
     }
 
     /// Writes a line to its standard input, unless it has ended.
-    pub fn say(&mut self, line: &str) {
+    pub fn send_line(&mut self, line: &str) {
         let stdin = self.stdin.as_mut().expect("standard input is open");
         match writeln!(stdin, "{line}") {
             Err(error) if error.kind() == ErrorKind::BrokenPipe => {}
@@ -73,7 +73,7 @@ impl Conversation {
     }
 
     /// Ends its standard input.
-    pub fn hush(&mut self) {
+    pub fn close_stdin(&mut self) {
         self.stdin = None;
     }
 
@@ -94,7 +94,7 @@ impl Conversation {
     }
 }
 
-impl Drop for Conversation {
+impl Drop for InteractiveProcess {
     fn drop(&mut self) {
         // Both fail only where the program has ended already, which is what is wanted.
         let _killed = self.child.kill();

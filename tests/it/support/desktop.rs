@@ -10,12 +10,12 @@ pub fn session(context: &TestContext, script: &str) -> Option<Command> {
     let (session, _) =
         (programs::find("dbus-run-session")?, programs::find("gnome-keyring-daemon")?);
     let unlock = "printf pw | gnome-keyring-daemon --unlock --components=secrets > /dev/null\n";
-    let sealed = context.command([""; 0]);
-    let environment = sealed.get_envs().filter_map(|(name, value)| Some((name, value?)));
+    let isolated = context.command([""; 0]);
+    let environment = isolated.get_envs().filter_map(|(name, value)| Some((name, value?)));
     let mut command = Command::new(session);
     command
         .args(["--", "sh", "-ec", &format!("{unlock}{script}")])
-        .current_dir(context.work())
+        .current_dir(context.work_dir())
         .env_clear()
         .envs(environment)
         .env("XDG_RUNTIME_DIR", context.path("tmp"));

@@ -7,7 +7,7 @@ use super::reply::Reply;
 
 /// The file that `path` of a URL names below `root`, as an answer; `None` where there is none.
 pub(super) fn reply(root: &Path, path: &str) -> Option<Reply> {
-    let relative = PathBuf::from(percent_decoded(path).trim_start_matches('/'));
+    let relative = PathBuf::from(percent_decode(path).trim_start_matches('/'));
     if relative.components().any(|component| !matches!(component, Component::Normal(_))) {
         return None;
     }
@@ -31,7 +31,7 @@ fn content_type(name: &Path) -> &'static str {
 }
 
 /// `path` with `%XX` replaced by what it stands for; malformed ones stay.
-pub fn percent_decoded(path: &str) -> String {
+pub fn percent_decode(path: &str) -> String {
     let bytes = path.as_bytes();
     let mut decoded = Vec::with_capacity(bytes.len());
     let mut at = 0;

@@ -9,7 +9,7 @@ use flate2::write::GzEncoder;
 
 use super::reply::Reply;
 use super::request::Request;
-use super::script::{self, Announced, Script, Step};
+use super::script::{self, BodyLength, Script, Step};
 
 /// Which of the requests that match a route are spoiled, counted from 1 since the fault was set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,13 +41,13 @@ impl When {
 #[derive(Clone, Debug)]
 pub enum Fault {
     /// Sends so many bytes of the body, then resets the connection. A client that has not read them yet loses them:
-    /// where a test counts on the number, [`Fault::Cut`] is the one to take.
+    /// where a test counts on the number, [`Fault::Truncate`] is the one to take.
     Reset {
         /// Bytes sent before.
         after: usize,
     },
     /// Announces the full length, sends so many bytes, closes the connection in an orderly way.
-    Cut {
+    Truncate {
         /// Bytes sent before.
         after: usize,
     },
@@ -55,7 +55,7 @@ pub enum Fault {
     HangUp,
     /// The body without any word on its length, and no farewell of TLS after so many bytes of it; all if there are
     /// fewer.
-    Unannounced {
+    NoContentLength {
         /// Bytes sent before.
         after: usize,
     },
@@ -69,15 +69,15 @@ pub enum Fault {
         /// Bytes added.
         extra: usize,
     },
-    /// Sends so many bytes of the body, then nothing until [`TestServer::release`] or until the client goes away.
+    /// Sends so many bytes of the body, then nothing until [`TestServer::resume_stalled`] or until the client goes away.
     ///
-    /// [`TestServer::release`]: super::server::TestServer::release
+    /// [`TestServer::resume_stalled`]: super::server::TestServer::release
     Stall {
         /// Bytes sent before.
         after: usize,
     },
     /// As [`Fault::Stall`], before even the status line.
-    Silence,
+    StallBeforeHead,
     /// The honest body in small pieces with a pause before each.
     Slow {
         /// Size of a piece.
@@ -142,16 +142,20 @@ impl Fault {
     /// The spoiled answer to `request` where the honest one would be `reply`.
     pub(super) fn script(&self, reply: Reply, request: &Request) -> Script {
         match self {
-            Self::Reset { after } => broken_off(&reply.answering(request), *after, Step::Reset),
-            Self::Cut { after } => broken_off(&reply.answering(request), *after, Step::Close),
+            Self::Reset { after } => truncated(&reply.for_request(request), *after, Step::Reset),
+            Self::Truncate { after } => truncated(&reply.for_request(request), *after, Step::Close),
             Self::HangUp => vec![Step::Close],
-            Self::Unannounced { after } => unannounced(&reply.answering(request), *after),
-            Self::Stall { after } => stalled(reply.answering(request), *after),
-            Self::Silence => [vec![Step::Hold], script::honest(&reply.answering(request))].concat(),
-            Self::Slow { chunk, pause } => slow(&reply.answering(request), *chunk, *pause),
-            Self::Overrun { extra } => overrun(&reply.answering(request), *extra),
+            Self::NoContentLength { after } => {
+                without_content_length(&reply.for_request(request), *after)
+            }
+            Self::Stall { after } => stalled(reply.for_request(request), *after),
+            Self::StallBeforeHead => {
+                [vec![Step::Hold], script::well_formed(&reply.for_request(request))].concat()
+            }
+            Self::Slow { chunk, pause } => slow(&reply.for_request(request), *chunk, *pause),
+            Self::Overrun { extra } => overrun(&reply.for_request(request), *extra),
             Self::Endless { first, then } => endless(&reply, first, then),
-            Self::WrongRange => script::honest(&wrong_range(reply, request)),
+            Self::WrongRange => script::well_formed(&wrong_range(reply, request)),
             Self::Longer { .. }
             | Self::WrongBytes
             | Self::Changed(_)
@@ -160,15 +164,15 @@ impl Fault {
             | Self::NoRanges
             | Self::GzipBomb { .. }
             | Self::ContentType(_)
-            | Self::Reply(_) => script::honest(&self.replacing(reply).answering(request)),
+            | Self::Reply(_) => script::well_formed(&self.modify_reply(reply).for_request(request)),
         }
     }
 
     /// Another answer that is sent by the rules of the protocol.
-    fn replacing(&self, reply: Reply) -> Reply {
+    fn modify_reply(&self, reply: Reply) -> Reply {
         match self {
-            Self::Longer { extra } => Reply { body: lengthened(&reply.body, *extra), ..reply },
-            Self::WrongBytes => Reply { body: flipped(&reply.body), ..reply },
+            Self::Longer { extra } => Reply { body: append_bytes(&reply.body, *extra), ..reply },
+            Self::WrongBytes => Reply { body: flip_bit(&reply.body), ..reply },
             Self::Changed(body) => Reply { body: body.clone(), ..reply.without_header("ETag") },
             Self::Status { code, retry_after: None } => Reply::status(*code),
             Self::Status { code, retry_after: Some(value) } => {
@@ -184,12 +188,12 @@ impl Fault {
             Self::ContentType(None) => reply.without_header("Content-Type"),
             Self::Reply(other) => other.clone(),
             Self::Reset { .. }
-            | Self::Cut { .. }
+            | Self::Truncate { .. }
             | Self::HangUp
-            | Self::Unannounced { .. }
+            | Self::NoContentLength { .. }
             | Self::Overrun { .. }
             | Self::Stall { .. }
-            | Self::Silence
+            | Self::StallBeforeHead
             | Self::Slow { .. }
             | Self::WrongRange
             | Self::Endless { .. } => reply,
@@ -197,13 +201,13 @@ impl Fault {
     }
 }
 
-fn unannounced(reply: &Reply, after: usize) -> Script {
+fn without_content_length(reply: &Reply, after: usize) -> Script {
     let body = reply.body.slice(..after.min(reply.body.len()));
-    vec![Step::Send(script::head(reply, Announced::Nothing)), Step::Send(body), Step::Vanish]
+    vec![Step::Send(script::head(reply, BodyLength::Unspecified)), Step::Send(body), Step::Abort]
 }
 
 /// `body` with one bit changed in the middle.
-pub fn flipped(body: &[u8]) -> Bytes {
+pub fn flip_bit(body: &[u8]) -> Bytes {
     let mut body = body.to_vec();
     let middle = body.len() / 2;
     if let Some(byte) = body.get_mut(middle) {
@@ -212,30 +216,30 @@ pub fn flipped(body: &[u8]) -> Bytes {
     Bytes::from(body)
 }
 
-fn lengthened(body: &[u8], extra: usize) -> Bytes {
+fn append_bytes(body: &[u8], extra: usize) -> Bytes {
     let mut body = body.to_vec();
     body.resize(body.len() + extra, b'x');
     Bytes::from(body)
 }
 
-fn announced_head(reply: &Reply) -> Bytes {
-    script::head(reply, Announced::Bytes(reply.body.len()))
+fn head_with_length(reply: &Reply) -> Bytes {
+    script::head(reply, BodyLength::Bytes(reply.body.len()))
 }
 
-fn broken_off(reply: &Reply, after: usize, end: Step) -> Script {
-    let head = announced_head(reply);
+fn truncated(reply: &Reply, after: usize, end: Step) -> Script {
+    let head = head_with_length(reply);
     vec![Step::Send(head), Step::Send(reply.body.slice(..after.min(reply.body.len()))), end]
 }
 
 fn stalled(reply: Reply, after: usize) -> Script {
-    let head = announced_head(&reply);
+    let head = head_with_length(&reply);
     let mut rest = reply.body;
     let before = rest.split_to(after.min(rest.len()));
     vec![Step::Send(head), Step::Send(before), Step::Hold, Step::Send(rest)]
 }
 
 fn slow(reply: &Reply, chunk: usize, pause: Duration) -> Script {
-    let mut script = vec![Step::Send(announced_head(reply))];
+    let mut script = vec![Step::Send(head_with_length(reply))];
     for piece in reply.body.chunks(chunk.max(1)) {
         script.extend([Step::Pause(pause), Step::Send(Bytes::copy_from_slice(piece))]);
     }
@@ -243,12 +247,12 @@ fn slow(reply: &Reply, chunk: usize, pause: Duration) -> Script {
 }
 
 fn overrun(reply: &Reply, extra: usize) -> Script {
-    let head = announced_head(reply);
-    vec![Step::Send(head), Step::Send(lengthened(&reply.body, extra)), Step::Close]
+    let head = head_with_length(reply);
+    vec![Step::Send(head), Step::Send(append_bytes(&reply.body, extra)), Step::Close]
 }
 
 fn endless(reply: &Reply, first: &[u8], then: &[u8]) -> Script {
-    let head = script::head(reply, Announced::Chunks);
+    let head = script::head(reply, BodyLength::Chunked);
     vec![
         Step::Send(head),
         Step::Send(script::chunk(first)),
@@ -262,7 +266,7 @@ fn endless(reply: &Reply, first: &[u8], then: &[u8]) -> Script {
 fn wrong_range(reply: Reply, request: &Request) -> Reply {
     let size = reply.body.len();
     let whole = reply.body.clone();
-    let part = reply.answering(request);
+    let part = reply.for_request(request);
     if part.status != 206 {
         return part;
     }

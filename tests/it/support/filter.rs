@@ -10,17 +10,17 @@ const LOOPBACK: [&str; 2] = ["localhost:", "127.0.0.1:"];
 pub struct Filters(Vec<(String, String)>);
 
 impl Filters {
-    /// Replaces `text` by `word`.
-    pub fn add(&mut self, text: &str, word: &str) {
-        self.0.push((text.to_owned(), word.to_owned()));
+    /// Replaces `text` by `placeholder`.
+    pub fn add(&mut self, text: &str, placeholder: &str) {
+        self.0.push((text.to_owned(), placeholder.to_owned()));
     }
 
-    /// Replaces a path by `word`, as given and with its links resolved.
-    pub fn add_path(&mut self, path: &Path, word: &str) {
+    /// Replaces a path by `placeholder`, as given and with its links resolved.
+    pub fn add_path(&mut self, path: &Path, placeholder: &str) {
         if let Ok(resolved) = path.canonicalize() {
-            self.add(&resolved.to_string_lossy(), word);
+            self.add(&resolved.to_string_lossy(), placeholder);
         }
-        self.add(&path.to_string_lossy(), word);
+        self.add(&path.to_string_lossy(), placeholder);
     }
 
     /// `text` with everything replaced.

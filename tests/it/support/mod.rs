@@ -59,12 +59,12 @@ pub mod vectors;
 
 pub use bucket::TestBucket;
 pub use context::TestContext;
-pub use conversation::Conversation;
+pub use conversation::InteractiveProcess;
 pub use fault::{Fault, When};
 pub use oauth::OAuthServer;
 pub use process::Outcome;
 pub use provider::{ProviderSpec, Signing};
-pub use registry::{Dialect, TestRegistry, Urls};
+pub use registry::{Dialect, TestRegistry, UrlStyle};
 pub use reply::Reply;
 pub use request::Request;
 pub use server::TestServer;

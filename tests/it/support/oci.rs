@@ -15,10 +15,10 @@ use super::request::Request;
 use super::server::TestServer;
 
 /// How many tags a page has, so that tests need not push thousands.
-const PAGE: usize = 10;
+const PAGE_SIZE: usize = 10;
 
 /// A running registry.
-pub struct TestOci {
+pub struct TestOciRegistry {
     /// Its log has the requests, and it can be told to misbehave.
     pub server: TestServer,
     state: Arc<Mutex<State>>,
@@ -44,9 +44,9 @@ struct State {
     auth: OciAuth,
     base: String,
     /// Whether the next part of an upload arrives only in part.
-    breaks: bool,
+    fail_next_chunk: bool,
     /// Whether manifests cannot be deleted.
-    keeps: bool,
+    forbids_delete: bool,
 }
 
 #[derive(Clone, Default)]
@@ -57,13 +57,13 @@ struct Repository {
     tags: BTreeMap<String, String>,
 }
 
-impl TestOci {
+impl TestOciRegistry {
     /// Starts an empty registry.
     pub fn start(auth: OciAuth) -> Self {
         let (server, state) = (TestServer::empty(), Arc::<Mutex<State>>::default());
         (lock(&state).auth, lock(&state).base) = (auth, server.base_url());
         let shared = Arc::clone(&state);
-        server.guard(move |request| Some(lock(&shared).answer(request)));
+        server.intercept(move |request| Some(lock(&shared).respond(request)));
         Self { server, state }
     }
 
@@ -95,7 +95,7 @@ impl TestOci {
     }
 
     /// Changes the blobs of a repository, as somebody who owns the registry could.
-    pub fn change_blobs(&self, repository: &str, change: impl Fn(&mut Vec<u8>)) {
+    pub fn edit_blobs(&self, repository: &str, change: impl Fn(&mut Vec<u8>)) {
         let mut state = lock(&self.state);
         for blob in state.repositories.get_mut(repository).expect(repository).blobs.values_mut() {
             let mut bytes = blob.to_vec();
@@ -105,21 +105,21 @@ impl TestOci {
     }
 
     /// Breaks the next part of an upload off.
-    pub fn break_upload(&self) {
-        lock(&self.state).breaks = true;
+    pub fn fail_next_chunk(&self) {
+        lock(&self.state).fail_next_chunk = true;
     }
 
     /// Refuses to delete manifests from now on.
     pub fn forbid_deleting(&self) {
-        lock(&self.state).keeps = true;
+        lock(&self.state).forbids_delete = true;
     }
 
     pub fn allow_deleting(&self) {
-        lock(&self.state).keeps = false;
+        lock(&self.state).forbids_delete = false;
     }
 
     /// Loses a blob, as a registry does that collects its garbage at the wrong time.
-    pub fn lose(&self, repository: &str, digest: &str) {
+    pub fn remove_blob(&self, repository: &str, digest: &str) {
         let mut state = lock(&self.state);
         let blobs = &mut state.repositories.get_mut(repository).expect(repository).blobs;
         blobs.remove(digest).expect(digest);
@@ -168,9 +168,14 @@ impl TestOci {
     }
 
     /// Changes the manifest that a tag leads to.
-    pub fn change(&self, repository: &str, tag: &str, change: impl FnOnce(&mut Value)) {
+    pub fn edit_manifest(
+        &self,
+        repository: &str,
+        tag: &str,
+        edit_manifest: impl FnOnce(&mut Value),
+    ) {
         let mut manifest = self.manifest(repository, tag);
-        change(&mut manifest);
+        edit_manifest(&mut manifest);
         let (bytes, media_type) = (manifest.to_string(), manifest["mediaType"].as_str());
         let media_type = media_type.unwrap_or_default().to_owned();
         let mut state = lock(&self.state);
@@ -190,7 +195,7 @@ impl TestOci {
     }
 
     /// Puts an image of another kind under a tag.
-    pub fn push_other(&self, repository: &str, tag: &str) {
+    pub fn push_unrelated_image(&self, repository: &str, tag: &str) {
         let mut state = lock(&self.state);
         let target = state.repositories.entry(repository.to_owned()).or_default();
         let image = "application/vnd.oci.image.manifest.v1+json";
@@ -204,13 +209,13 @@ impl TestOci {
         let from = lock(&self.state).repositories[repository].clone();
         let mut state = lock(&to.state);
         let target = state.repositories.entry(name.to_owned()).or_default();
-        let mut wanted = vec![from.tags[tag].clone()];
-        target.tags.insert(tag.to_owned(), wanted[0].clone());
-        while let Some(digest) = wanted.pop() {
+        let mut pending = vec![from.tags[tag].clone()];
+        target.tags.insert(tag.to_owned(), pending[0].clone());
+        while let Some(digest) = pending.pop() {
             if let Some(blob) = from.blobs.get(&digest) {
                 target.blobs.insert(digest, blob.clone());
             } else if let Some(manifest) = from.manifests.get(&digest) {
-                wanted.extend(references(&manifest.1));
+                pending.extend(references(&manifest.1));
                 target.manifests.insert(digest, manifest.clone());
             }
         }
@@ -228,13 +233,13 @@ impl Repository {
 }
 
 impl State {
-    fn answer(&mut self, request: &Request) -> Reply {
+    fn respond(&mut self, request: &Request) -> Reply {
         let path = request.path().to_owned();
         if path == "/token" {
             return self.token(request);
         }
-        if let Some(refusal) = self.refusal(request) {
-            return refusal;
+        if let Some(rejection) = self.check_auth(request) {
+            return rejection;
         }
         let Some(rest) = path.strip_prefix("/v2/") else {
             return error(404, "NOT_FOUND");
@@ -246,20 +251,20 @@ impl State {
             let names: Vec<&String> = self.repositories.keys().collect();
             return Reply::json(&json!({ "repositories": names }));
         }
-        for (place, answer) in [
+        for (route, handler) in [
             ("/blobs/uploads/", Self::upload as fn(&mut Self, &str, &str, &Request) -> Reply),
             ("/blobs/", Self::blob),
             ("/manifests/", Self::manifest),
             ("/tags/list", Self::list),
         ] {
-            if let Some((name, reference)) = rest.split_once(place) {
-                return answer(self, name, reference, request);
+            if let Some((name, reference)) = rest.split_once(route) {
+                return handler(self, name, reference, request);
             }
         }
         error(404, "NOT_FOUND")
     }
 
-    fn refusal(&self, request: &Request) -> Option<Reply> {
+    fn check_auth(&self, request: &Request) -> Option<Reply> {
         let sent = request.header("authorization").unwrap_or_default();
         let (expected, challenge) = match &self.auth {
             OciAuth::None => return None,
@@ -269,9 +274,9 @@ impl State {
                 let name =
                     ["/blobs/", "/manifests/", "/tags/"].iter().find_map(|it| rest.split_once(it));
                 let name = name.map(|(name, _)| name).unwrap_or_default();
-                let rights =
+                let actions =
                     if ["GET", "HEAD"].contains(&&*request.method) { "pull" } else { "pull,push" };
-                let scope = format!("repository:{name}:{rights}");
+                let scope = format!("repository:{name}:{actions}");
                 if sent == format!("Bearer repository:{name}:pull,push") {
                     return None;
                 }
@@ -282,8 +287,8 @@ impl State {
                 )
             }
         };
-        let refusal = || error(401, "UNAUTHORIZED").header("WWW-Authenticate", &challenge);
-        (sent != expected).then(refusal)
+        let rejection = || error(401, "UNAUTHORIZED").header("WWW-Authenticate", &challenge);
+        (sent != expected).then(rejection)
     }
 
     /// The token says what it is for.
@@ -298,7 +303,7 @@ impl State {
     }
 
     fn upload(&mut self, name: &str, id: &str, request: &Request) -> Reply {
-        let place = |id: &str| format!("/v2/{name}/blobs/uploads/{id}");
+        let upload_url = |id: &str| format!("/v2/{name}/blobs/uploads/{id}");
         if request.method == "POST" {
             let mounted = query(request, "from").and_then(|from| {
                 let digest = query(request, "mount")?;
@@ -310,27 +315,27 @@ impl State {
             }
             let id = format!("u{}", request.number);
             self.uploads.insert(id.clone(), Vec::new());
-            return Reply::status(202).header("Location", &place(&id));
+            return Reply::status(202).header("Location", &upload_url(&id));
         }
         let Some(upload) = self.uploads.get_mut(id) else {
             return error(404, "BLOB_UPLOAD_UNKNOWN");
         };
         if request.method == "GET" {
             let range = format!("0-{}", upload.len().saturating_sub(1));
-            return Reply::status(204).header("Location", &place(id)).header("Range", &range);
+            return Reply::status(204).header("Location", &upload_url(id)).header("Range", &range);
         }
         let start =
             request.header("content-range").and_then(|it| it.split('-').next()?.parse().ok());
         if start.is_some_and(|start: usize| start != upload.len()) {
             return error(416, "BLOB_UPLOAD_INVALID");
         }
-        if request.method == "PATCH" && std::mem::take(&mut self.breaks) {
+        if request.method == "PATCH" && std::mem::take(&mut self.fail_next_chunk) {
             upload.extend(&request.body[..request.body.len() / 2]);
             return error(502, "UNAVAILABLE");
         }
         upload.extend(&request.body);
         if request.method == "PATCH" {
-            return Reply::status(202).header("Location", &place(id));
+            return Reply::status(202).header("Location", &upload_url(id));
         }
         let blob = self.uploads.remove(id).unwrap_or_default();
         let digest = digest(&blob);
@@ -369,7 +374,7 @@ impl State {
                 }
                 Reply::status(201)
             }
-            "DELETE" if self.keeps => error(405, "UNSUPPORTED"),
+            "DELETE" if self.forbids_delete => error(405, "UNSUPPORTED"),
             "DELETE" => {
                 repository.manifests.remove(reference);
                 repository.tags.retain(|_, digest| digest != reference);
@@ -390,12 +395,12 @@ impl State {
         };
         let last = query(request, "last").unwrap_or_default();
         let mut rest = repository.tags.keys().filter(|tag| **tag > last);
-        let tags: Vec<&String> = rest.by_ref().take(PAGE).collect();
+        let tags: Vec<&String> = rest.by_ref().take(PAGE_SIZE).collect();
         let reply = Reply::json(&json!({ "name": name, "tags": tags }));
         match (rest.next(), tags.last()) {
             (Some(_), Some(last)) => reply.header(
                 "Link",
-                &format!("</v2/{name}/tags/list?n={PAGE}&last={last}>; rel=\"next\""),
+                &format!("</v2/{name}/tags/list?n={PAGE_SIZE}&last={last}>; rel=\"next\""),
             ),
             _ => reply,
         }

@@ -24,13 +24,13 @@ pub const SECRET_KEY: &str = "test-secret";
 const SIGNATURE: &str = "se=2099-01-01T00%3A00%3A00Z&sp=c&sv=2026-10-06&ss=b&srt=c&sig=cdFu4/Q7ioUTa46QRjLTU8lpvJS9Ci/6ExWR1%2B0Z/8s%3D";
 
 /// A running server with one bucket, `mirrors`. It ends on drop.
-pub struct OtherStore {
+pub struct ExternalStore {
     child: Child,
     /// Host and port.
     pub address: String,
 }
 
-impl OtherStore {
+impl ExternalStore {
     /// Starts a store for S3, and sets the environment that leads `cx` to it. If it is not there, says that a test is
     /// skipped.
     pub fn s3(cx: &mut TestContext) -> Option<Self> {
@@ -109,13 +109,13 @@ impl OtherStore {
             "PUT {target} HTTP/1.1\r\nHost: {address}\r\n{headers}Content-Length: {length}\r\nConnection: close\r\n\r\n"
         );
         stream.write_all(&[head.as_bytes(), body].concat()).expect("the store reads");
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).expect("the store answers");
-        assert!(answer.starts_with("HTTP/1.1 20"), "{answer}");
+        let mut response = String::new();
+        stream.read_to_string(&mut response).expect("the store answers");
+        assert!(response.starts_with("HTTP/1.1 20"), "{response}");
     }
 }
 
-impl Drop for OtherStore {
+impl Drop for ExternalStore {
     fn drop(&mut self) {
         // It may have ended by itself.
         let _ = self.child.kill();

@@ -10,7 +10,7 @@ use std::time::Duration;
 use super::filter::Filters;
 
 /// Longer than any program under test runs.
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// How a program ended. It displays as one block for `insta::assert_snapshot!`, the same in every run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,14 +68,14 @@ fn with_sorted_events(text: &str) -> String {
 }
 
 /// A program that runs; killed when dropped.
-pub struct Running {
+pub struct RunningProcess {
     child: Child,
     stdout: Receiver<Vec<u8>>,
     stderr: Receiver<Vec<u8>>,
     filters: Filters,
 }
 
-impl Running {
+impl RunningProcess {
     /// Starts `command` with its streams captured.
     pub fn start(mut command: Command, filters: Filters) -> Self {
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -88,11 +88,11 @@ impl Running {
 
     /// Sends the signal of Ctrl-C.
     pub fn interrupt(&self) {
-        self.send("INT");
+        self.send_signal("INT");
     }
 
     /// Sends the signal with this name.
-    pub fn send(&self, signal: &str) {
+    pub fn send_signal(&self, signal: &str) {
         let sent = Command::new("kill").args(["-s", signal, &self.child.id().to_string()]).status();
         assert!(sent.expect("`kill` is on every Unix").success(), "the program had ended already");
     }
@@ -103,7 +103,7 @@ impl Running {
     }
 
     /// Whether it has ended.
-    pub fn has_ended(&mut self) -> bool {
+    pub fn has_exited(&mut self) -> bool {
         let status = self.child.try_wait().expect("a child can be asked");
         status.is_some()
     }
@@ -128,13 +128,13 @@ impl Running {
     }
 
     fn collect(&mut self, stream: impl Fn(&Self) -> &Receiver<Vec<u8>>) -> String {
-        let bytes = stream(self).recv_timeout(PATIENCE);
-        assert!(bytes.is_ok(), "the program did not end within {PATIENCE:?}");
+        let bytes = stream(self).recv_timeout(TIMEOUT);
+        assert!(bytes.is_ok(), "the program did not end within {TIMEOUT:?}");
         String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned()
     }
 }
 
-impl Drop for Running {
+impl Drop for RunningProcess {
     fn drop(&mut self) {
         // Both fail only where the program has ended already, which is what is wanted.
         let _killed = self.child.kill();

@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde_json::Value;
 
-use super::archive::{self, Member};
+use super::archive::{self, ArchiveEntry};
 
 /// How SHA256SUMS of a version is signed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub enum Signing {
     /// By a key that has expired, which the registry does not list by itself.
     Expired,
     /// By a key that the registry does not list.
-    Stranger,
+    UntrustedKey,
     /// By the publisher, in ASCII armor.
     Armored,
     /// Bytes that are no signature.
@@ -40,7 +40,7 @@ pub struct VersionSpec {
     pub(super) unpublished: Vec<String>,
     pub(super) protocols: Vec<String>,
     pub(super) payload: usize,
-    pub(super) more_files: Vec<Member>,
+    pub(super) extra_files: Vec<ArchiveEntry>,
     pub(super) executable: bool,
     pub(super) archives: BTreeMap<String, Bytes>,
     pub(super) signing: Signing,
@@ -52,7 +52,7 @@ pub struct VersionSpec {
 }
 
 impl VersionSpec {
-    fn usual() -> Self {
+    fn with_defaults() -> Self {
         Self {
             version: String::new(),
             listed_as: None,
@@ -60,7 +60,7 @@ impl VersionSpec {
             unpublished: Vec::new(),
             protocols: vec!["5.0".to_owned()],
             payload: 1024,
-            more_files: Vec::new(),
+            extra_files: Vec::new(),
             executable: true,
             archives: BTreeMap::new(),
             signing: Signing::Publisher,
@@ -74,20 +74,20 @@ impl VersionSpec {
 
     /// The archive for `platform`.
     pub(super) fn archive(&self, ty: &str, platform: &str) -> Bytes {
-        if let Some(given) = self.archives.get(platform) {
-            return given.clone();
+        if let Some(custom) = self.archives.get(platform) {
+            return custom.clone();
         }
         let protocol =
             self.protocols.first().map_or("5", |text| text.split('.').next().unwrap_or("5"));
-        let mut members = archive::release(ty, &self.version, protocol, self.payload);
+        let mut members = archive::release_entries(ty, &self.version, protocol, self.payload);
         members.retain(|member| self.executable || member.mode != 0o755);
-        let platform = Member {
+        let platform = ArchiveEntry {
             name: "PLATFORM".into(),
             mode: 0o644,
             content: format!("{platform}\n").into_bytes(),
         };
         members.push(platform);
-        members.extend(self.more_files.iter().cloned());
+        members.extend(self.extra_files.iter().cloned());
         archive::zip(&members)
     }
 }
@@ -103,7 +103,7 @@ pub struct ProviderSpec {
     pub(super) versions: Vec<VersionSpec>,
     pub(super) only_listed: Vec<String>,
     pub(super) warnings: Vec<String>,
-    usual: VersionSpec,
+    defaults: VersionSpec,
 }
 
 impl ProviderSpec {
@@ -116,13 +116,13 @@ impl ProviderSpec {
             versions: Vec::new(),
             only_listed: Vec::new(),
             warnings: Vec::new(),
-            usual: VersionSpec::usual(),
+            defaults: VersionSpec::with_defaults(),
         }
     }
 
     /// Adds a version.
     pub fn version(mut self, version: &str) -> Self {
-        self.versions.push(VersionSpec { version: version.to_owned(), ..self.usual.clone() });
+        self.versions.push(VersionSpec { version: version.to_owned(), ..self.defaults.clone() });
         self
     }
 
@@ -165,8 +165,8 @@ impl ProviderSpec {
 
     /// Adds a file to the archive of every platform.
     pub fn extra_file(self, name: &str, content: &[u8]) -> Self {
-        let member = Member { name: name.to_owned(), mode: 0o644, content: content.to_vec() };
-        self.set(|spec| spec.more_files.push(member))
+        let member = ArchiveEntry { name: name.to_owned(), mode: 0o644, content: content.to_vec() };
+        self.set(|spec| spec.extra_files.push(member))
     }
 
     /// Leaves the executable out.
@@ -216,7 +216,7 @@ impl ProviderSpec {
     }
 
     fn set(mut self, change: impl FnOnce(&mut VersionSpec)) -> Self {
-        change(self.versions.last_mut().unwrap_or(&mut self.usual));
+        change(self.versions.last_mut().unwrap_or(&mut self.defaults));
         self
     }
 

@@ -31,7 +31,7 @@ pub enum Dialect {
 
 /// How the metadata names its files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Urls {
+pub enum UrlStyle {
     /// `/archives/...`
     Relative,
     /// `https://localhost:PORT/archives/...`
@@ -84,11 +84,11 @@ pub mod paths {
 pub struct RegistryBuilder {
     providers: Vec<ProviderSpec>,
     dialect: Dialect,
-    urls: Urls,
+    urls: UrlStyle,
     transport: Transport,
     names: Vec<String>,
     token: Option<String>,
-    elsewhere: bool,
+    separate_download_host: bool,
     services: Map<String, Value>,
 }
 
@@ -105,7 +105,7 @@ impl RegistryBuilder {
     }
 
     /// Chooses how files are named; relative if not called.
-    pub fn urls(self, urls: Urls) -> Self {
+    pub fn urls(self, urls: UrlStyle) -> Self {
         Self { urls, ..self }
     }
 
@@ -126,8 +126,8 @@ impl RegistryBuilder {
     }
 
     /// Keeps archives, sums and signatures on a second server with another host name, `127.0.0.1`.
-    pub fn downloads_elsewhere(self) -> Self {
-        Self { elsewhere: true, ..self }
+    pub fn separate_download_host(self) -> Self {
+        Self { separate_download_host: true, ..self }
     }
 
     /// Announces another service, such as `modules.v1` with `/v1/modules/`.
@@ -145,7 +145,7 @@ impl RegistryBuilder {
         };
         let registry = TestRegistry {
             server: start(&self.names),
-            downloads: self.elsewhere.then(|| start(&[])),
+            downloads: self.separate_download_host.then(|| start(&[])),
             dialect: self.dialect,
             urls: self.urls,
             services: self.services,
@@ -166,7 +166,7 @@ impl RegistryBuilder {
 
 fn require_token(server: &TestServer, token: &str) {
     let expected = format!("Bearer {token}");
-    server.guard(move |request| {
+    server.intercept(move |request| {
         let guarded = request.path().starts_with(paths::PROVIDERS);
         let refused = guarded && request.header("authorization") != Some(expected.as_str());
         refused.then(|| Reply::status(401))
@@ -178,7 +178,7 @@ pub struct TestRegistry {
     server: TestServer,
     downloads: Option<TestServer>,
     dialect: Dialect,
-    urls: Urls,
+    urls: UrlStyle,
     services: Map<String, Value>,
     archives: Mutex<BTreeMap<String, Bytes>>,
 }
@@ -197,17 +197,17 @@ impl TestRegistry {
         RegistryBuilder {
             providers: Vec::new(),
             dialect: Dialect::Terraform,
-            urls: Urls::Relative,
+            urls: UrlStyle::Relative,
             transport: Transport::Tls,
             names: Vec::new(),
             token: None,
-            elsewhere: false,
+            separate_download_host: false,
             services: Map::new(),
         }
     }
 
     /// An ordinary registry of these providers.
-    pub fn of<const N: usize>(providers: [ProviderSpec; N]) -> Self {
+    pub fn new<const N: usize>(providers: [ProviderSpec; N]) -> Self {
         providers.into_iter().fold(Self::builder(), RegistryBuilder::provider).start()
     }
 
@@ -218,7 +218,10 @@ impl TestRegistry {
 
     /// Publishes a provider, in place of what was published under its address before.
     pub fn publish(&self, provider: &ProviderSpec) {
-        self.server.route(&paths::versions(&provider.address()), Reply::json(&list(provider)));
+        self.server.route(
+            &paths::versions(&provider.address()),
+            Reply::json(&versions_response(provider)),
+        );
         for spec in &provider.versions {
             self.publish_version(provider, spec);
         }
@@ -235,7 +238,7 @@ impl TestRegistry {
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner)
                 .insert(path, archive.clone());
-            let metadata = release.metadata(platform, self.dialect, |path| self.announced(path));
+            let metadata = release.metadata(platform, self.dialect, |path| self.download_url(path));
             self.server
                 .route(&paths::download(&address, version, platform), Reply::json(&metadata));
         }
@@ -247,11 +250,11 @@ impl TestRegistry {
     }
 
     /// What the metadata calls `path` of the file server.
-    fn announced(&self, path: String) -> String {
+    fn download_url(&self, path: String) -> String {
         match (&self.downloads, self.urls) {
             (Some(server), _) => server.numeric_url() + &path,
-            (None, Urls::Absolute) => self.server.url(&path),
-            (None, Urls::Relative) => path,
+            (None, UrlStyle::Absolute) => self.server.url(&path),
+            (None, UrlStyle::Relative) => path,
         }
     }
 
@@ -286,7 +289,7 @@ impl TestRegistry {
 }
 
 /// The answer to `.../versions`.
-fn list(provider: &ProviderSpec) -> Value {
+fn versions_response(provider: &ProviderSpec) -> Value {
     let platform = |platform: &String| {
         let (os, arch) = split_platform(platform);
         json!({ "os": os, "arch": arch })

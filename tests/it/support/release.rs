@@ -6,7 +6,7 @@ use bytes::Bytes;
 use serde_json::{Value, json};
 
 use super::archive;
-use super::fault::flipped;
+use super::fault::flip_bit;
 use super::provider::{ProviderSpec, Signing, VersionSpec};
 use super::registry::{Dialect, paths};
 use super::signing::Signer;
@@ -39,7 +39,7 @@ impl<'a> Release<'a> {
     /// The archive as the server sends it.
     pub(super) fn served(&self, platform: &str) -> Bytes {
         let archive = &self.archives[platform];
-        if self.spec.tampered { flipped(archive) } else { archive.clone() }
+        if self.spec.tampered { flip_bit(archive) } else { archive.clone() }
     }
 
     /// The answer to `.../VERSION/download/OS/ARCH`; `url` turns a path of the file server into what is announced.
@@ -127,12 +127,10 @@ fn sums(provider: &ProviderSpec, spec: &VersionSpec, archives: &BTreeMap<String,
 
 fn signature(spec: &VersionSpec, sums: &[u8]) -> Vec<u8> {
     match spec.signing {
-        Signing::Publisher | Signing::NoKeys => {
-            Signer::publisher().sign_in_the_past(sums, spec.age)
-        }
+        Signing::Publisher | Signing::NoKeys => Signer::publisher().sign_backdated(sums, spec.age),
         Signing::OtherDocument => Signer::publisher().sign(b"another document\n"),
         Signing::Expired => Signer::expired().sign(sums),
-        Signing::Stranger => Signer::stranger().sign(sums),
+        Signing::UntrustedKey => Signer::untrusted().sign(sums),
         Signing::Armored => Signer::publisher().sign_armored(sums),
         Signing::Garbage => b"this is no signature".to_vec(),
     }

@@ -105,25 +105,25 @@ impl Reply {
     }
 
     /// The answer to this very request: the part asked for, where ranges are served.
-    pub fn answering(self, request: &Request) -> Self {
+    pub fn for_request(self, request: &Request) -> Self {
         if self.ranges == Ranges::Ignored || self.status != 200 {
             return self;
         }
         let etag = self.etag();
         let reply = self.header("Accept-Ranges", "bytes").header("ETag", &etag);
-        let Some(wanted) = request.header("range") else {
+        let Some(range) = request.header("range") else {
             return reply;
         };
         if request.header("if-range").is_some_and(|known| known != etag) {
             return reply;
         }
         let size = reply.body.len();
-        match parse_range(wanted, size) {
+        match parse_range(range, size) {
             RangeHeader::Part(part) => reply.part(part),
-            RangeHeader::Outside => {
+            RangeHeader::Unsatisfiable => {
                 Self::status(416).header("Content-Range", &format!("bytes */{size}"))
             }
-            RangeHeader::NotUnderstood => reply,
+            RangeHeader::Invalid => reply,
         }
     }
 
@@ -149,21 +149,21 @@ pub fn entity_tag(body: &[u8]) -> String {
 
 enum RangeHeader {
     Part(Range<usize>),
-    Outside,
-    NotUnderstood,
+    Unsatisfiable,
+    Invalid,
 }
 
 /// Reads a single range; several at once are answered by the whole, which the protocol allows.
 fn parse_range(value: &str, size: usize) -> RangeHeader {
     let Some((first, last)) = value.strip_prefix("bytes=").and_then(|range| range.split_once('-'))
     else {
-        return RangeHeader::NotUnderstood;
+        return RangeHeader::Invalid;
     };
     let part = match (first.parse::<usize>(), last.parse::<usize>()) {
         (Ok(first), Ok(last)) => first..size.min(last + 1),
         (Ok(first), Err(_)) if last.is_empty() => first..size,
         (Err(_), Ok(suffix)) if first.is_empty() => size.saturating_sub(suffix)..size,
-        _ => return RangeHeader::NotUnderstood,
+        _ => return RangeHeader::Invalid,
     };
-    if part.is_empty() { RangeHeader::Outside } else { RangeHeader::Part(part) }
+    if part.is_empty() { RangeHeader::Unsatisfiable } else { RangeHeader::Part(part) }
 }

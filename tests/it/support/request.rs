@@ -14,7 +14,7 @@ pub struct Request {
     /// Number of the request on this server, from 1, in order of arrival.
     pub number: usize,
     /// Other requests that the server was answering when this one arrived.
-    pub beside: usize,
+    pub concurrent: usize,
     /// Number of the connection that it came on, from 1.
     pub connection: usize,
     /// `GET`, `HEAD`, ...
@@ -56,7 +56,7 @@ pub(super) async fn read<S: AsyncRead + Unpin>(
     buffer: &mut Vec<u8>,
     connection: usize,
 ) -> io::Result<Option<Request>> {
-    let Some(end) = fill_until_head_ends(stream, buffer).await? else {
+    let Some(end) = read_head(stream, buffer).await? else {
         return Ok(None);
     };
     let head: Vec<u8> = buffer.drain(..end).collect();
@@ -73,7 +73,7 @@ pub(super) async fn read<S: AsyncRead + Unpin>(
 }
 
 /// Position after the blank line that ends the head.
-async fn fill_until_head_ends<S: AsyncRead + Unpin>(
+async fn read_head<S: AsyncRead + Unpin>(
     stream: &mut S,
     buffer: &mut Vec<u8>,
 ) -> io::Result<Option<usize>> {
@@ -101,7 +101,7 @@ fn parse_head(head: &str, connection: usize) -> Option<Request> {
         .collect::<Option<Vec<_>>>()?;
     Some(Request {
         number: 0,
-        beside: 0,
+        concurrent: 0,
         connection,
         method: method.to_owned(),
         target: target.to_owned(),

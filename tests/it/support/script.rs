@@ -16,12 +16,12 @@ pub enum Step {
     Repeat(Bytes),
     /// Wait that long.
     Pause(Duration),
-    /// Wait until `TestServer::release`, or until the client goes away.
+    /// Wait until `TestServer::resume_stalled`, or until the client goes away.
     Hold,
     /// Reset the connection.
     Reset,
     /// Close the connection without the farewell of TLS.
-    Vanish,
+    Abort,
     /// Close the connection in an orderly way.
     Close,
 }
@@ -31,24 +31,24 @@ pub type Script = Vec<Step>;
 
 /// Body length as the head announces it.
 #[derive(Clone, Copy, Debug)]
-pub enum Announced {
+pub enum BodyLength {
     /// `Content-Length`.
     Bytes(usize),
     /// Chunks.
-    Chunks,
+    Chunked,
     /// Not at all: the body ends with the connection.
-    Nothing,
+    Unspecified,
 }
 
 /// The head of `reply`, ready to send.
-pub fn head(reply: &Reply, announced: Announced) -> Bytes {
+pub fn head(reply: &Reply, body_length: BodyLength) -> Bytes {
     let mut lines = vec![format!("HTTP/1.1 {} {}", reply.status, reason(reply.status))];
     lines.extend(reply.headers.iter().map(|(name, value)| format!("{name}: {value}")));
-    match announced {
-        Announced::Bytes(_) if is_bodiless(reply.status) => {}
-        Announced::Bytes(length) => lines.push(format!("Content-Length: {length}")),
-        Announced::Nothing => {}
-        Announced::Chunks => lines.push("Transfer-Encoding: chunked".to_owned()),
+    match body_length {
+        BodyLength::Bytes(_) if is_bodiless(reply.status) => {}
+        BodyLength::Bytes(length) => lines.push(format!("Content-Length: {length}")),
+        BodyLength::Unspecified => {}
+        BodyLength::Chunked => lines.push("Transfer-Encoding: chunked".to_owned()),
     }
     Bytes::from(lines.join("\r\n") + "\r\n\r\n")
 }
@@ -62,17 +62,17 @@ pub fn chunk(bytes: &[u8]) -> Bytes {
 }
 
 /// The honest script of `reply`.
-pub fn honest(reply: &Reply) -> Script {
+pub fn well_formed(reply: &Reply) -> Script {
     match reply.framing {
         Framing::Length if is_bodiless(reply.status) => head_only(reply),
         Framing::Length => {
             vec![
-                Step::Send(head(reply, Announced::Bytes(reply.body.len()))),
+                Step::Send(head(reply, BodyLength::Bytes(reply.body.len()))),
                 Step::Send(reply.body.clone()),
             ]
         }
         Framing::Chunked => {
-            let mut script = vec![Step::Send(head(reply, Announced::Chunks))];
+            let mut script = vec![Step::Send(head(reply, BodyLength::Chunked))];
             script.extend(reply.body.chunks(16 * 1024).map(|piece| Step::Send(chunk(piece))));
             script.push(Step::Send(Bytes::from_static(b"0\r\n\r\n")));
             script
@@ -82,7 +82,7 @@ pub fn honest(reply: &Reply) -> Script {
 
 /// The script that answers `HEAD`: the head alone.
 pub fn head_only(reply: &Reply) -> Script {
-    vec![Step::Send(head(reply, Announced::Bytes(reply.body.len())))]
+    vec![Step::Send(head(reply, BodyLength::Bytes(reply.body.len())))]
 }
 
 /// Statuses whose answers end with the head; a body after it would be taken for the next answer.

@@ -87,7 +87,7 @@ impl TestServer {
     }
 
     /// Serves `directory` over TLS, as a network mirror is served.
-    pub fn of_directory(directory: &Path) -> Self {
+    pub fn serve_directory(directory: &Path) -> Self {
         Self::builder().directory(directory).start()
     }
 
@@ -144,8 +144,8 @@ impl TestServer {
     }
 
     /// Asks `guard` before any route; what it answers is sent instead.
-    pub fn guard(&self, guard: impl Fn(&Request) -> Option<Reply> + Send + Sync + 'static) {
-        self.state.lock().guard = Some(Arc::new(guard));
+    pub fn intercept(&self, intercept: impl Fn(&Request) -> Option<Reply> + Send + Sync + 'static) {
+        self.state.lock().interceptor = Some(Arc::new(intercept));
     }
 
     /// Spoils every answer of a route.
@@ -155,7 +155,7 @@ impl TestServer {
 
     /// Spoils some answers of a route. Of several faults the first set that applies acts.
     pub fn fault_when(&self, key: &str, when: When, fault: Fault) {
-        self.state.lock().plan(key, when, fault);
+        self.state.lock().add_fault(key, when, fault);
     }
 
     /// Makes the server honest again.
@@ -164,8 +164,8 @@ impl TestServer {
     }
 
     /// Lets all stalled answers, present and future, go on.
-    pub fn release(&self) {
-        self.state.open_gate();
+    pub fn resume_stalled(&self) {
+        self.state.resume_stalled();
     }
 
     /// All requests so far, in order of arrival.
@@ -179,7 +179,7 @@ impl TestServer {
             .lock()
             .log
             .iter()
-            .filter(|request| state::names(request, path))
+            .filter(|request| state::matches_path(request, path))
             .cloned()
             .collect()
     }

@@ -13,7 +13,7 @@ use pgp::ser::Serialize;
 use pgp::types::{Duration, KeyDetails, Password, Tag, Timestamp};
 
 /// When all keys were made: in 2020.
-const BORN: u32 = 1_600_000_000;
+const CREATED_AT: u32 = 1_600_000_000;
 
 /// Whoever signs releases: an Ed25519 key made in this process.
 pub struct Signer {
@@ -31,7 +31,7 @@ impl Signer {
             .can_certify(true)
             .can_sign(true)
             .can_encrypt(EncryptionCaps::None)
-            .created_at(Timestamp::from_secs(BORN))
+            .created_at(Timestamp::from_secs(CREATED_AT))
             .primary_user_id(format!("{user} <{user}@example.test>"));
         let params = params.build().expect("the parameters are complete");
         let secret = params.generate(rand::thread_rng()).expect("an Ed25519 key can be made");
@@ -49,19 +49,19 @@ impl Signer {
     }
 
     /// Somebody whom no registry lists.
-    pub fn stranger() -> &'static Self {
-        static STRANGER: OnceLock<Signer> = OnceLock::new();
-        STRANGER.get_or_init(|| Self::generate("stranger"))
+    pub fn untrusted() -> &'static Self {
+        static UNTRUSTED: OnceLock<Signer> = OnceLock::new();
+        UNTRUSTED.get_or_init(|| Self::generate("stranger"))
     }
 
     /// A publisher whose key was made in 2020 and expired a day later.
     pub fn expired() -> &'static Self {
         static EXPIRED: OnceLock<Signer> = OnceLock::new();
-        EXPIRED.get_or_init(|| Self::generate("expired").with_a_day_of_life())
+        EXPIRED.get_or_init(|| Self::generate("expired").expiring_after_one_day())
     }
 
     /// Replaces the key's signature on itself by one that says how long it lasts.
-    fn with_a_day_of_life(mut self) -> Self {
+    fn expiring_after_one_day(mut self) -> Self {
         let key = &self.secret.primary_key;
         let mut config = SignatureConfig::v4(
             SignatureType::CertPositive,
@@ -72,7 +72,7 @@ impl Signer {
         flags.set_sign(true);
         flags.set_certify(true);
         config.hashed_subpackets = [
-            SubpacketData::SignatureCreationTime(Timestamp::from_secs(BORN)),
+            SubpacketData::SignatureCreationTime(Timestamp::from_secs(CREATED_AT)),
             SubpacketData::IssuerFingerprint(key.fingerprint()),
             SubpacketData::KeyFlags(flags),
             SubpacketData::KeyExpirationTime(Duration::from_secs(86_400)),
@@ -104,7 +104,7 @@ impl Signer {
             HashAlgorithm::Sha256,
         );
         config.hashed_subpackets = [
-            SubpacketData::SignatureCreationTime(Timestamp::from_secs(BORN)),
+            SubpacketData::SignatureCreationTime(Timestamp::from_secs(CREATED_AT)),
             SubpacketData::IssuerFingerprint(key.fingerprint()),
         ]
         .map(|data| Subpacket::regular(data).expect("the data are short"))
@@ -132,15 +132,16 @@ impl Signer {
     }
 
     /// A signature that says it was made `age` ago.
-    pub fn sign_in_the_past(&self, document: &[u8], age: time::Duration) -> Vec<u8> {
+    pub fn sign_backdated(&self, document: &[u8], age: time::Duration) -> Vec<u8> {
         let key = &self.secret.primary_key;
         let mut config =
             SignatureConfig::v4(SignatureType::Binary, key.algorithm(), HashAlgorithm::Sha256);
-        let born = SystemTime::now() - age;
-        let born = born.duration_since(SystemTime::UNIX_EPOCH).expect("it is after 1970");
-        let born = u32::try_from(born.as_secs()).expect("it is before 2106");
+        let created_at = SystemTime::now() - age;
+        let created_at =
+            created_at.duration_since(SystemTime::UNIX_EPOCH).expect("it is after 1970");
+        let created_at = u32::try_from(created_at.as_secs()).expect("it is before 2106");
         config.hashed_subpackets = [
-            SubpacketData::SignatureCreationTime(Timestamp::from_secs(born)),
+            SubpacketData::SignatureCreationTime(Timestamp::from_secs(created_at)),
             SubpacketData::IssuerFingerprint(key.fingerprint()),
         ]
         .map(|data| Subpacket::regular(data).expect("the data are short"))

@@ -7,20 +7,20 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 
-use super::directory::{self, percent_decoded};
+use super::directory::{self, percent_decode};
 use super::fault::{Fault, When};
 use super::reply::Reply;
 use super::request::Request;
 use super::script::{self, Script};
 
 /// Longer than any honest test waits for a request.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 type Handler = Arc<dyn Fn(&Request) -> Reply + Send + Sync>;
-type Guard = Arc<dyn Fn(&Request) -> Option<Reply> + Send + Sync>;
+type Interceptor = Arc<dyn Fn(&Request) -> Option<Reply> + Send + Sync>;
 
 /// A fault, and how many requests for its route have come since it was set.
-pub(super) struct Planned {
+pub(super) struct PlannedFault {
     key: String,
     when: When,
     fault: Fault,
@@ -29,36 +29,36 @@ pub(super) struct Planned {
 
 /// How many of something there are, were at most, and were in all.
 #[derive(Default)]
-pub(super) struct Count {
-    pub(super) now: usize,
+pub(super) struct Gauge {
+    pub(super) current: usize,
     pub(super) peak: usize,
     pub(super) total: usize,
 }
 
-impl Count {
-    fn up(&mut self) -> usize {
-        self.now += 1;
+impl Gauge {
+    fn increment(&mut self) -> usize {
+        self.current += 1;
         self.total += 1;
-        self.peak = self.peak.max(self.now);
+        self.peak = self.peak.max(self.current);
         self.total
     }
 }
 
 /// All that changes while a server runs.
 #[derive(Default)]
-pub(super) struct Books {
+pub(super) struct Inner {
     pub(super) routes: HashMap<String, Handler>,
-    pub(super) guard: Option<Guard>,
-    pub(super) faults: Vec<Planned>,
+    pub(super) interceptor: Option<Interceptor>,
+    pub(super) faults: Vec<PlannedFault>,
     pub(super) log: Vec<Request>,
     received: usize,
-    pub(super) connections: Count,
-    pub(super) in_flight: Count,
+    pub(super) connections: Gauge,
+    pub(super) in_flight: Gauge,
 }
 
 /// What the connections of a server share.
 pub(super) struct State {
-    books: Mutex<Books>,
+    inner: Mutex<Inner>,
     arrived: Condvar,
     release: watch::Sender<bool>,
     directory: Option<PathBuf>,
@@ -68,79 +68,79 @@ impl State {
     /// Nothing routed, nothing logged.
     pub(super) fn new(directory: Option<PathBuf>) -> Self {
         let release = watch::Sender::new(false);
-        Self { books: Mutex::default(), arrived: Condvar::new(), release, directory }
+        Self { inner: Mutex::default(), arrived: Condvar::new(), release, directory }
     }
 
     /// The books, locked; a panic of another thread does not hide them.
-    pub(super) fn lock(&self) -> MutexGuard<'_, Books> {
-        self.books.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn lock(&self) -> MutexGuard<'_, Inner> {
+        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Counts a connection for as long as the result lives.
     pub(super) fn connection_opened(self: &Arc<Self>) -> OpenConnection {
-        let number = self.lock().connections.up();
+        let number = self.lock().connections.increment();
         OpenConnection { number, state: Arc::clone(self) }
     }
 
     /// Waits until `count` requests for `path` have arrived.
     pub(super) fn wait_for(&self, path: &str, count: usize) {
-        let missing = |books: &mut Books| {
-            books.log.iter().filter(|request| names(request, path)).count() < count
+        let missing = |inner: &mut Inner| {
+            inner.log.iter().filter(|request| matches_path(request, path)).count() < count
         };
-        let (books, waited) = self
+        let (inner, waited) = self
             .arrived
-            .wait_timeout_while(self.lock(), PATIENCE, missing)
+            .wait_timeout_while(self.lock(), TIMEOUT, missing)
             .unwrap_or_else(PoisonError::into_inner);
-        drop(books);
-        assert!(!waited.timed_out(), "no {count} requests for `{path}` within {PATIENCE:?}");
+        drop(inner);
+        assert!(!waited.timed_out(), "no {count} requests for `{path}` within {TIMEOUT:?}");
     }
 
     /// Lets stalled answers go on, for good.
-    pub(super) fn open_gate(&self) {
+    pub(super) fn resume_stalled(&self) {
         self.release.send_replace(true);
     }
 
     /// Waits until stalled answers may go on.
-    pub(super) async fn released(&self) {
+    pub(super) async fn wait_for_resume(&self) {
         let mut gate = self.release.subscribe();
         // An error would say that the sender is gone, but it lives as long as `self`.
         let _open = gate.wait_for(|open| *open).await;
     }
 
     /// Logs the request and decides what is sent; the request counts as in flight while the second result lives.
-    pub(super) fn answer(&self, mut request: Request) -> (Script, InFlight<'_>) {
-        let mut books = self.lock();
-        books.received += 1;
-        request.number = books.received;
-        request.beside = books.in_flight.now;
-        books.log.push(request.clone());
-        books.in_flight.up();
-        let (guard, handler, fault) =
-            (books.guard.clone(), books.handler(&request), books.fault(&request));
-        drop(books);
+    pub(super) fn respond(&self, mut request: Request) -> (Script, InFlight<'_>) {
+        let mut inner = self.lock();
+        inner.received += 1;
+        request.number = inner.received;
+        request.concurrent = inner.in_flight.current;
+        inner.log.push(request.clone());
+        inner.in_flight.increment();
+        let (interceptor, handler, fault) =
+            (inner.interceptor.clone(), inner.handler(&request), inner.fault(&request));
+        drop(inner);
         self.arrived.notify_all();
 
         // Handlers run without the lock: they may look at the server themselves.
-        let honest = guard
-            .and_then(|guard| guard(&request))
+        let reply = interceptor
+            .and_then(|interceptor| interceptor(&request))
             .or_else(|| handler.map(|handler| handler(&request)))
             .or_else(|| {
                 self.directory.as_deref().and_then(|root| directory::reply(root, request.path()))
             })
             .unwrap_or_else(|| Reply::status(404));
         let script = match fault {
-            Some(fault) => fault.script(honest, &request),
-            None if request.method == "HEAD" => script::head_only(&honest.answering(&request)),
-            None => script::honest(&honest.answering(&request)),
+            Some(fault) => fault.script(reply, &request),
+            None if request.method == "HEAD" => script::head_only(&reply.for_request(&request)),
+            None => script::well_formed(&reply.for_request(&request)),
         };
         (script, InFlight(self))
     }
 }
 
-impl Books {
+impl Inner {
     /// Adds a fault.
-    pub(super) fn plan(&mut self, key: &str, when: When, fault: Fault) {
-        self.faults.push(Planned { key: key.to_owned(), when, fault, seen: 0 });
+    pub(super) fn add_fault(&mut self, key: &str, when: When, fault: Fault) {
+        self.faults.push(PlannedFault { key: key.to_owned(), when, fault, seen: 0 });
     }
 
     fn handler(&self, request: &Request) -> Option<Handler> {
@@ -166,14 +166,14 @@ impl Books {
 /// Route keys that a request matches, the most exact first.
 fn keys(request: &Request) -> Vec<String> {
     let (method, target, path) = (&request.method, &request.target, request.path());
-    let decoded = percent_decoded(path);
+    let decoded = percent_decode(path);
     let exact = [target.as_str(), path, &decoded];
     exact.iter().flat_map(|name| [format!("{method} {name}"), (*name).to_owned()]).collect()
 }
 
 /// Whether `path` is what the request asks for, with or without its query.
-pub(super) fn names(request: &Request, path: &str) -> bool {
-    request.target == path || request.path() == path || percent_decoded(request.path()) == path
+pub(super) fn matches_path(request: &Request, path: &str) -> bool {
+    request.target == path || request.path() == path || percent_decode(request.path()) == path
 }
 
 /// A connection that is open.
@@ -191,7 +191,7 @@ impl OpenConnection {
 
 impl Drop for OpenConnection {
     fn drop(&mut self) {
-        self.state.lock().connections.now -= 1;
+        self.state.lock().connections.current -= 1;
     }
 }
 
@@ -200,6 +200,6 @@ pub(super) struct InFlight<'a>(&'a State);
 
 impl Drop for InFlight<'_> {
     fn drop(&mut self) {
-        self.0.lock().in_flight.now -= 1;
+        self.0.lock().in_flight.current -= 1;
     }
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use super::filter::Filters;
-use super::process::Running;
+use super::process::RunningProcess;
 use super::programs;
 
 /// Set to `1` where the absence of `terraform` is a failure, as in CI.
@@ -31,7 +31,8 @@ impl RealTool {
     pub fn version(&self) -> (u64, u64) {
         let mut command = Command::new(&self.program);
         command.args(["version", "-json"]).env_clear().env("CHECKPOINT_DISABLE", "1");
-        let output = Running::start(command, Filters::default()).wait().expect_code(0).json();
+        let output =
+            RunningProcess::start(command, Filters::default()).wait().expect_code(0).json();
         let version = output["terraform_version"].as_str().expect("both tools use this key");
         let version = semver::Version::parse(version).expect("it is a semantic version");
         (version.major, version.minor)

@@ -34,11 +34,11 @@ pub struct Authority {
 impl Authority {
     /// Makes a new authority, which nobody trusts yet.
     pub fn generate() -> Self {
-        Self::named("unknown test authority")
+        Self::with_name("unknown test authority")
     }
 
     /// Authorities need names of their own: by the name a client finds whom to believe.
-    fn named(name: &str) -> Self {
+    fn with_name(name: &str) -> Self {
         let mut params = CertificateParams::default();
         params.distinguished_name = common_name(name);
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -51,7 +51,7 @@ impl Authority {
     /// The authority that all servers of this process share.
     pub fn shared() -> &'static Self {
         static SHARED: OnceLock<Authority> = OnceLock::new();
-        SHARED.get_or_init(|| Self::named("provender test authority"))
+        SHARED.get_or_init(|| Self::with_name("provender test authority"))
     }
 
     /// The authority's certificate as PEM text.
@@ -59,9 +59,9 @@ impl Authority {
         self.certificate.pem()
     }
 
-    /// A TLS server configuration with a fresh certificate for the usual names and `more`.
-    pub fn server_config(&self, more: &[String]) -> Arc<ServerConfig> {
-        let (certificate, key) = self.issue(more);
+    /// A TLS server configuration with a fresh certificate for the usual names and `extra_names`.
+    pub fn server_config(&self, extra_names: &[String]) -> Arc<ServerConfig> {
+        let (certificate, key) = self.issue(extra_names);
         let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key.serialize_der()));
         let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
             .with_safe_default_protocol_versions()
@@ -72,15 +72,15 @@ impl Authority {
         Arc::new(config)
     }
 
-    /// A fresh certificate for the usual names and `more`, and its key, as PEM texts for another server.
-    pub fn server_pem(&self, more: &[String]) -> (String, String) {
-        let (certificate, key) = self.issue(more);
+    /// A fresh certificate for the usual names and `extra_names`, and its key, as PEM texts for another server.
+    pub fn server_pem(&self, extra_names: &[String]) -> (String, String) {
+        let (certificate, key) = self.issue(extra_names);
         (certificate.pem(), key.serialize_pem())
     }
 
-    fn issue(&self, more: &[String]) -> (Certificate, KeyPair) {
+    fn issue(&self, extra_names: &[String]) -> (Certificate, KeyPair) {
         let names: Vec<String> =
-            NAMES.iter().map(ToString::to_string).chain(more.iter().cloned()).collect();
+            NAMES.iter().map(ToString::to_string).chain(extra_names.iter().cloned()).collect();
         let mut params = CertificateParams::new(names).expect("the names are ASCII");
         params.distinguished_name = common_name("provender test server");
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];

@@ -9,18 +9,18 @@ use super::reply::hex;
 
 /// Files with their sizes, links with their targets, empty directories with a final slash; sorted, paths from `root`.
 pub fn tree(root: &Path) -> Vec<String> {
-    listed(root, &|content| content.len().to_string())
+    list_entries(root, &|content| content.len().to_string())
 }
 
 /// As [`tree`], with the start of each file's SHA-256 in place of its size.
 pub fn tree_with_digests(root: &Path) -> Vec<String> {
-    listed(root, &|content| hex(&Sha256::digest(content)[..8]))
+    list_entries(root, &|content| hex(&Sha256::digest(content)[..8]))
 }
 
 /// Only the paths of files and links.
 pub fn names(root: &Path) -> Vec<String> {
     let first_word = |line: &String| line.split(" -> ").next().unwrap_or_default().to_owned();
-    listed(root, &|_| String::new())
+    list_entries(root, &|_| String::new())
         .iter()
         .map(|line| first_word(line).trim_end().to_owned())
         .collect()
@@ -40,7 +40,7 @@ pub fn copy(from: &Path, to: &Path) {
     }
 }
 
-fn listed(root: &Path, describe: &dyn Fn(&[u8]) -> String) -> Vec<String> {
+fn list_entries(root: &Path, describe: &dyn Fn(&[u8]) -> String) -> Vec<String> {
     let mut lines = Vec::new();
     if root.is_dir() {
         walk(root, "", describe, &mut lines);

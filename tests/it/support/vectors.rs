@@ -40,8 +40,8 @@ pub fn name(case: &Value) -> &str {
 pub fn serve(case: &Value) -> Option<TestServer> {
     let routes = case["routes"].as_object()?;
     let server = TestServer::empty();
-    for (key, described) in routes {
-        server.route(key, reply(key, described));
+    for (key, route) in routes {
+        server.route(key, reply(key, route));
     }
     Some(server)
 }
@@ -61,7 +61,7 @@ pub fn serve_hang_ups(path: &str) -> TestServer {
 }
 
 /// `text` with `HOST:PORT` or `HOST` replaced by the server's; only outside routes, which need none.
-pub fn filled_in(text: &str, server: &TestServer) -> String {
+pub fn substitute_host(text: &str, server: &TestServer) -> String {
     text.replace("HOST:PORT", "HOST").replace("HOST", &server.host())
 }
 
@@ -78,8 +78,8 @@ pub fn environment(case: &Value) -> Vec<(String, String)> {
 }
 
 /// The answer that a route describes.
-pub fn reply(key: &str, described: &Value) -> Reply {
-    let fields = described.as_object().expect("a route is an object");
+pub fn reply(key: &str, route: &Value) -> Reply {
+    let fields = route.as_object().expect("a route is an object");
     let status = fields["status"]
         .as_u64()
         .and_then(|status| u16::try_from(status).ok())
@@ -101,7 +101,7 @@ fn with_body(mut reply: Reply, key: &str, fields: &Map<String, Value>) -> Reply 
             }
             "file" => reply.body = file(text(value)).into(),
             "body" => reply.body = text(value).to_owned().into(),
-            "body_note" => reply.body = padded(key, text(value)).into(),
+            "body_note" => reply.body = padded_discovery_document(key, text(value)).into(),
             other => panic!("{key}: unknown field `{other}`"),
         }
     }
@@ -113,7 +113,7 @@ fn file(relative: &str) -> Vec<u8> {
 }
 
 /// `large body, N bytes`: the ordinary discovery document, blanks up to that size.
-fn padded(key: &str, note: &str) -> String {
+fn padded_discovery_document(key: &str, note: &str) -> String {
     assert_eq!(key, paths::DISCOVERY, "only the discovery document is known to be padded");
     let size = note.strip_prefix("large body, ").and_then(|rest| rest.strip_suffix(" bytes"));
     let size: usize =

@@ -1,27 +1,27 @@
 //! Functions that convert values, and those for sensitive and ephemeral values.
 
-use super::arguments::{Arguments, Outcome};
+use super::arguments::{Arguments, EvalResult};
 use super::table::Function;
-use crate::config::values::problem::ValueProblem;
+use crate::config::values::problem::EvalError;
 use crate::config::values::types::Type;
 use crate::config::values::value::Value;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    ("ephemeralasnull", 1..=1, |it| Ok(it.all[0].clone())),
+    ("ephemeralasnull", 1..=1, |it| Ok(it.values[0].clone())),
     ("issensitive", 1..=1, |_| Ok(Value::Bool(false))),
-    ("nonsensitive", 1..=1, |it| Ok(it.all[0].clone())),
+    ("nonsensitive", 1..=1, |it| Ok(it.values[0].clone())),
     ("sensitive", 1..=1, |_| {
         let name = "sensitive".to_owned();
-        Err(ValueProblem::Guarded { name })
+        Err(EvalError::Sensitive { name })
     }),
-    ("tobool", 1..=1, |it| it.all[0].convert(&Type::Bool)),
-    ("tolist", 1..=1, |it| to(it, Type::List)),
-    ("tomap", 1..=1, |it| to(it, Type::Map)),
-    ("tonumber", 1..=1, |it| it.all[0].convert(&Type::Number)),
-    ("toset", 1..=1, |it| to(it, Type::Set)),
-    ("tostring", 1..=1, |it| it.all[0].convert(&Type::Text)),
+    ("tobool", 1..=1, |it| it.values[0].convert(&Type::Bool)),
+    ("tolist", 1..=1, |it| convert_to_collection(it, Type::List)),
+    ("tomap", 1..=1, |it| convert_to_collection(it, Type::Map)),
+    ("tonumber", 1..=1, |it| it.values[0].convert(&Type::Number)),
+    ("toset", 1..=1, |it| convert_to_collection(it, Type::Set)),
+    ("tostring", 1..=1, |it| it.values[0].convert(&Type::String)),
 ];
 
-fn to(arguments: &Arguments<'_>, ty: fn(Box<Type>) -> Type) -> Outcome {
-    arguments.all[0].convert(&ty(Box::default()))
+fn convert_to_collection(arguments: &Arguments<'_>, ty: fn(Box<Type>) -> Type) -> EvalResult {
+    arguments.values[0].convert(&ty(Box::default()))
 }

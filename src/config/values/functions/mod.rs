@@ -17,5 +17,5 @@ mod table;
 mod texts;
 mod yaml;
 
-pub(super) use encodings::of_json;
+pub(super) use encodings::decode_json;
 pub(super) use table::call;

@@ -1,5 +1,5 @@
 //! `regex` and related functions. Patterns differ between Go and Rust in many places, so only those
-//! that [`COMMON`] accepts are evaluated.
+//! that [`PORTABLE_PATTERN`] accepts are evaluated.
 //!
 //! The time of a match is proportional to the length of the text multiplied by that of the pattern,
 //! so this is charged in advance. Patterns that need much memory are refused.
@@ -8,74 +8,79 @@ use std::sync::LazyLock;
 
 use regex::{Captures, Regex, RegexBuilder};
 
-use super::arguments::{Arguments, NOT_PLAIN, Outcome, is_plain};
+use super::arguments::{Arguments, EvalResult, NON_ASCII_TEXT, is_plain_ascii};
 use super::table::Function;
-use crate::config::values::problem::ValueProblem;
+use crate::config::values::problem::EvalError;
 use crate::config::values::types::Type;
-use crate::config::values::value::{Sequence, Value};
+use crate::config::values::value::{SequenceKind, Value};
 
 /// The maximum size of a compiled pattern in bytes.
-const LARGEST: usize = 1 << 18;
+const MAX_COMPILED_BYTES: usize = 1 << 18;
 /// The factor by which counted repetitions such as `a{100}` can enlarge a pattern.
-const REPEATED: usize = 100;
+const REPETITION_FACTOR: usize = 100;
 /// The minimum length that is charged for a pattern, because compiling takes long.
-const COMPILED: usize = 30;
+const COMPILE_COST: usize = 30;
 
 /// Patterns that Go and Rust interpret alike for ASCII text.
-static COMMON: LazyLock<Regex> = LazyLock::new(|| {
+static PORTABLE_PATTERN: LazyLock<Regex> = LazyLock::new(|| {
     const LETTER: &str = r#"[0-9A-Za-z _/:@,=#%!'"<>~&;-]|\\[.+*?()|\[\]{}^$/ds-]|\\w"#;
     const CLASS: &str = r"\[\^?(?:[0-9A-Za-z]-[0-9A-Za-z]|[0-9A-Za-z _./:@,=#%+*]|\\[dsw./-])+-?\]";
     // With a leading zero, Go reads a count as text.
     const COUNT: &str = r"(?:[*+?]|\{[1-9]?[0-9](?:,(?:[1-9]?[0-9])?)?\})?\??";
     const GROUP: &str = r"\((?:\?:|\?P<[a-z_]+>)?|\)\??";
-    known(&format!(r"(?:{LETTER}|\.|{CLASS}){COUNT}|{GROUP}|[|^$]"))
+    repetition_regex(&format!(r"(?:{LETTER}|\.|{CLASS}){COUNT}|{GROUP}|[|^$]"))
 });
 
 /// Replacements that both interpret alike. Groups can be written as `$1` and `${1}`. For Go, `$1é` is one name.
-static COMMON_REPLACEMENT: LazyLock<Regex> =
-    LazyLock::new(|| known(r"[[:ascii:]&&[^$]]|\$[0-9](?-u:\b)|\$\{[0-9]\}"));
+static PORTABLE_REPLACEMENT: LazyLock<Regex> =
+    LazyLock::new(|| repetition_regex(r"[[:ascii:]&&[^$]]|\$[0-9](?-u:\b)|\$\{[0-9]\}"));
 
 /// A pattern for texts that consist only of parts like this one.
-fn known(part: &str) -> Regex {
+fn repetition_regex(part: &str) -> Regex {
     Regex::new(&format!("^(?:{part})*$")).expect("it is a pattern")
 }
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("regex", 2..=2, |it| {
-        let (pattern, text) = (it.text(0)?, it.text(1)?);
-        let pattern = compiled(it, &pattern, &text)?;
+        let (pattern, text) = (it.string(0)?, it.string(1)?);
+        let pattern = compile(it, &pattern, &text)?;
         let names = group_names(&pattern)?;
-        let found = pattern.captures(&text);
-        let found = found.ok_or_else(|| ValueProblem::invalid("the pattern does not match"))?;
-        Ok(result(&names, &found))
+        let captures = pattern.captures(&text);
+        let captures = captures.ok_or_else(|| EvalError::invalid("the pattern does not match"))?;
+        Ok(captures_to_value(&names, &captures))
     }),
     ("regexall", 2..=2, |it| {
-        let (pattern, text) = (it.text(0)?, it.text(1)?);
-        let pattern = compiled(it, &pattern, &text)?;
+        let (pattern, text) = (it.string(0)?, it.string(1)?);
+        let pattern = compile(it, &pattern, &text)?;
         let names = group_names(&pattern)?;
         let mut all = Vec::new();
-        for found in pattern.captures_iter(&text) {
-            it.budget.charge(cost_of_match(&text, found.len()))?;
-            all.push(result(&names, &found));
+        for captures in pattern.captures_iter(&text) {
+            it.limit.charge(cost_of_match(&text, captures.len()))?;
+            all.push(captures_to_value(&names, &captures));
         }
-        Ok(Value::sequence(Sequence::List, all))
+        Ok(Value::sequence(SequenceKind::List, all))
     }),
 ];
 
 /// `replace` with a pattern. `new` can refer to groups.
-pub(super) fn replace(arguments: &Arguments<'_>, text: &str, pattern: &str, new: &str) -> Outcome {
-    if !COMMON_REPLACEMENT.is_match(new) {
-        return Err(ValueProblem::ToolOnly("this replacement"));
+pub(super) fn replace(
+    arguments: &Arguments<'_>,
+    text: &str,
+    pattern: &str,
+    new: &str,
+) -> EvalResult {
+    if !PORTABLE_REPLACEMENT.is_match(new) {
+        return Err(EvalError::Unsupported("this replacement"));
     }
-    let pattern = compiled(arguments, pattern, text)?;
+    let pattern = compile(arguments, pattern, text)?;
     let mut replaced = String::new();
     let mut end = 0;
-    for found in pattern.captures_iter(text) {
-        let whole = found.get_match();
+    for captures in pattern.captures_iter(text) {
+        let whole = captures.get_match();
         let longest = new.len() + new.matches('$').count() * whole.len();
-        arguments.budget.charge(cost_of_match(text, whole.start() - end + longest))?;
+        arguments.limit.charge(cost_of_match(text, whole.start() - end + longest))?;
         replaced.push_str(&text[end..whole.start()]);
-        found.expand(new, &mut replaced);
+        captures.expand(new, &mut replaced);
         end = whole.end();
     }
     replaced.push_str(&text[end..]);
@@ -88,45 +93,50 @@ fn cost_of_match(text: &str, parts: usize) -> usize {
 }
 
 /// Compiles a pattern for a search in `text`.
-fn compiled(arguments: &Arguments<'_>, pattern: &str, text: &str) -> Result<Regex, ValueProblem> {
-    let repeated = if pattern.contains('{') { REPEATED } else { 1 };
+fn compile(arguments: &Arguments<'_>, pattern: &str, text: &str) -> Result<Regex, EvalError> {
+    let repeated = if pattern.contains('{') { REPETITION_FACTOR } else { 1 };
     // Each state carries the positions of all groups.
     let states = pattern.len().saturating_mul(repeated * (1 + pattern.matches('(').count() / 8));
-    let steps = (states + COMPILED).saturating_mul(text.len() + REPEATED);
-    arguments.budget.charge(steps)?;
-    if !COMMON.is_match(pattern) {
-        return Err(ValueProblem::ToolOnly("this pattern"));
+    let steps = (states + COMPILE_COST).saturating_mul(text.len() + REPETITION_FACTOR);
+    arguments.limit.charge(steps)?;
+    if !PORTABLE_PATTERN.is_match(pattern) {
+        return Err(EvalError::Unsupported("this pattern"));
     }
-    if !is_plain(text) {
-        return Err(NOT_PLAIN);
+    if !is_plain_ascii(text) {
+        return Err(NON_ASCII_TEXT);
     }
     let ascii = [(r"\d", "[0-9]"), (r"\w", "[0-9A-Za-z_]"), (r"\s", "[\t\n ]")];
     let pattern = ascii
         .iter()
         .fold(pattern.to_owned(), |pattern, (class, letters)| pattern.replace(class, letters));
-    let pattern = RegexBuilder::new(&pattern).size_limit(LARGEST).dfa_size_limit(LARGEST).build();
-    pattern.map_err(|_| ValueProblem::ToolOnly("this pattern"))
+    let pattern = RegexBuilder::new(&pattern)
+        .size_limit(MAX_COMPILED_BYTES)
+        .dfa_size_limit(MAX_COMPILED_BYTES)
+        .build();
+    pattern.map_err(|_| EvalError::Unsupported("this pattern"))
 }
 
 /// The names of all groups, or none. The tools refuse a mix even if nothing matches.
-fn group_names(pattern: &Regex) -> Result<Vec<&str>, ValueProblem> {
+fn group_names(pattern: &Regex) -> Result<Vec<&str>, EvalError> {
     let names: Vec<&str> = pattern.capture_names().flatten().collect();
     if !names.is_empty() && names.len() + 1 != pattern.captures_len() {
-        return Err(ValueProblem::invalid("only some groups of the pattern have names"));
+        return Err(EvalError::invalid("only some groups of the pattern have names"));
     }
     Ok(names)
 }
 
 /// The whole match, or its groups if there are any, by name if they have `names`.
-fn result(names: &[&str], found: &Captures<'_>) -> Value {
-    let text = |at: usize| {
-        let group = found.get(at);
-        group.map_or(Value::NullOf(Type::Text), |it| it.as_str().into())
+fn captures_to_value(names: &[&str], captures: &Captures<'_>) -> Value {
+    let text = |index: usize| {
+        let group = captures.get(index);
+        group.map_or(Value::TypedNull(Type::String), |it| it.as_str().into())
     };
-    match (names, found.len()) {
+    match (names, captures.len()) {
         (_, 1) => text(0),
         ([], count) => Value::tuple((1..count).map(text)),
-        _ => Value::object(names.iter().zip(1..).map(|(name, at)| ((*name).into(), text(at)))),
+        _ => {
+            Value::object(names.iter().zip(1..).map(|(name, index)| ((*name).into(), text(index))))
+        }
     }
 }
 
@@ -135,20 +145,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn replacements_mean_the_same_in_go_or_are_not_known() {
+    fn only_replacements_that_mean_the_same_in_go_are_supported() {
         for (new, is_known) in
             [("v$1-${2}a", true), ("$1a", false), ("$1é", false), ("$1٣", false), ("$é", false)]
         {
-            assert_eq!(COMMON_REPLACEMENT.is_match(new), is_known, "{new}");
+            assert_eq!(PORTABLE_REPLACEMENT.is_match(new), is_known, "{new}");
         }
     }
 
     #[test]
-    fn patterns_mean_the_same_in_go_or_are_not_known() {
+    fn only_patterns_that_mean_the_same_in_go_are_supported() {
         for pattern in
             [r"^v?(\d+)\.(\d+)$", "(?P<name>[a-z0-9-]+)(?:/|$)", r"[^/]+?\.git", "[0-9a-f]{8}"]
         {
-            assert!(COMMON.is_match(pattern), "{pattern}");
+            assert!(PORTABLE_PATTERN.is_match(pattern), "{pattern}");
         }
         for pattern in [
             "(?i)a",
@@ -169,7 +179,7 @@ mod tests {
             "é",
             r"\\d",
         ] {
-            assert!(!COMMON.is_match(pattern), "{pattern}");
+            assert!(!PORTABLE_PATTERN.is_match(pattern), "{pattern}");
         }
     }
 }

@@ -2,30 +2,32 @@
 
 use std::collections::BTreeSet;
 
-use super::arguments::{Arguments, Outcome};
-use super::collections::alike;
-use super::table::{ANY, Function};
+use super::arguments::{Arguments, EvalResult};
+use super::collections::unified_items;
+use super::table::{Function, VARIADIC};
 use crate::config::values::types::Type;
-use crate::config::values::value::{Sequence, Value};
+use crate::config::values::value::{SequenceKind, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    ("setintersection", 1..=ANY, |it| {
-        combined(it, |all, next| all.retain(|item| next.contains(item)))
+    ("setintersection", 1..=VARIADIC, |it| {
+        combine_sets(it, |all, next| all.retain(|item| next.contains(item)))
     }),
-    ("setproduct", 2..=ANY, product),
-    ("setsubtract", 2..=2, |it| combined(it, |all, next| all.retain(|item| !next.contains(item)))),
-    ("setunion", 1..=ANY, |it| combined(it, |all, next| all.extend(next.iter().cloned()))),
+    ("setproduct", 2..=VARIADIC, product),
+    ("setsubtract", 2..=2, |it| {
+        combine_sets(it, |all, next| all.retain(|item| !next.contains(item)))
+    }),
+    ("setunion", 1..=VARIADIC, |it| combine_sets(it, |all, next| all.extend(next.iter().cloned()))),
 ];
 
-fn combined(
+fn combine_sets(
     arguments: &Arguments<'_>,
     combine: fn(&mut BTreeSet<Value>, &BTreeSet<Value>),
-) -> Outcome {
+) -> EvalResult {
     let any_set = Type::Set(Box::default());
-    let sets = (0..arguments.all.len()).map(|at| arguments.value(at)?.convert(&any_set));
+    let sets = (0..arguments.values.len()).map(|index| arguments.value(index)?.convert(&any_set));
     let sets = sets.collect::<Result<Vec<_>, _>>()?;
     // The tools convert sets of different types before they compare items.
-    Type::common(&sets.iter().map(Type::of).collect::<Vec<_>>())?;
+    Type::unify(&sets.iter().map(Type::for_value).collect::<Vec<_>>())?;
     let mut sets = sets.iter().map(|set| {
         let items = set.as_sequence().map_or(&[][..], |(_, items)| items);
         items.iter().cloned().collect::<BTreeSet<_>>()
@@ -38,14 +40,14 @@ fn combined(
 }
 
 /// All combinations of one item from each argument. The result is a set if the arguments are sets.
-fn product(arguments: &Arguments<'_>) -> Outcome {
+fn product(arguments: &Arguments<'_>) -> EvalResult {
     let mut rows: Vec<Vec<Value>> = vec![Vec::new()];
-    for at in 0..arguments.all.len() {
-        let items = alike(arguments, at)?;
+    for index in 0..arguments.values.len() {
+        let items = unified_items(arguments, index)?;
         let count = rows.len().saturating_mul(items.len());
-        let cells = count.saturating_mul(at + 1);
+        let cells = count.saturating_mul(index + 1);
         let bytes = cells.saturating_mul(size_of::<Value>());
-        arguments.budget.charge(bytes)?;
+        arguments.limit.charge(bytes)?;
         let longer = |row: &Vec<Value>, item: &Value| {
             let mut row = row.clone();
             row.push(item.clone());
@@ -54,9 +56,9 @@ fn product(arguments: &Arguments<'_>) -> Outcome {
         let next = rows.iter().flat_map(|row| items.iter().map(move |item| longer(row, item)));
         rows = next.collect();
     }
-    let is_set = |value: &Value| matches!(value, Value::Items(Sequence::Set, _));
+    let is_set = |value: &Value| matches!(value, Value::Sequence(SequenceKind::Set, _));
     let rows = rows.into_iter().map(Value::tuple);
-    if arguments.all.iter().any(is_set) {
+    if arguments.values.iter().any(is_set) {
         return Value::set(rows);
     }
     Ok(Value::list(rows))

@@ -13,10 +13,10 @@ use serde_saphyr::{
     DuplicateKeyPolicy, Error, MergeKeyPolicy, NonFiniteFloatPolicy, Spanned, Tagged,
 };
 
-use super::arguments::{Arguments, Outcome};
+use super::arguments::{Arguments, EvalResult};
 use super::table::Function;
-use crate::config::values::budget::Budget;
-use crate::config::values::problem::ValueProblem;
+use crate::config::values::budget::CostLimit;
+use crate::config::values::problem::EvalError;
 use crate::config::values::value::Value;
 use crate::document::hcl::Number;
 
@@ -29,28 +29,30 @@ const MAX_DEPTH: usize = 100;
 const MERGE: &str = "<<";
 
 /// Charges six times the length of the text, because values take more memory than their YAML.
-fn yamldecode(arguments: &Arguments<'_>) -> Outcome {
-    let text = arguments.text(0)?;
-    arguments.budget.charge(text.len().saturating_mul(6))?;
-    if !is_read_alike(&text) {
-        return Err(ValueProblem::ToolOnly("the value of this YAML text"));
+fn yamldecode(arguments: &Arguments<'_>) -> EvalResult {
+    let text = arguments.string(0)?;
+    arguments.limit.charge(text.len().saturating_mul(6))?;
+    if !is_portable(&text) {
+        return Err(EvalError::Unsupported("the value of this YAML text"));
     }
     let text = text.strip_prefix('\u{feff}').unwrap_or(&text);
     let root = parse(text)?;
     // The tools indent a block at the top in another way, and add no line break to one at the end.
-    if has_block(text) && (matches!(root.0.value, Content::Text(_)) || may_end_in_block(text)) {
-        return Err(ValueProblem::ToolOnly(
+    if has_block_scalar(text)
+        && (matches!(root.0.value, Content::Text(_)) || may_end_in_block(text))
+    {
+        return Err(EvalError::Unsupported(
             "YAML that is a single block, or has one and no final line break",
         ));
     }
-    let converter = Converter { text, budget: arguments.budget };
+    let converter = Converter { text, limit: arguments.limit };
     if matches!(root.0.value, Content::Null) && converter.source(&root).is_empty() {
-        return Err(ValueProblem::invalid("the document has no value"));
+        return Err(EvalError::invalid("the document has no value"));
     }
     converter.value(&root)
 }
 
-fn parse(text: &str) -> Result<Node, ValueProblem> {
+fn parse(text: &str) -> Result<Node, EvalError> {
     let options = serde_saphyr::options! {
         budget: serde_saphyr::budget! { max_depth: MAX_DEPTH, enforce_alias_anchor_ratio: false },
         duplicate_keys: DuplicateKeyPolicy::PassThrough,
@@ -60,24 +62,24 @@ fn parse(text: &str) -> Result<Node, ValueProblem> {
     };
     serde_saphyr::from_str_with_options(text, options).map_err(|error| {
         if matches!(error, Error::Budget { .. } | Error::AliasReplayLimitExceeded { .. }) {
-            ValueProblem::TooLarge
+            EvalError::TooLarge
         } else if words_after(text, '!').next().is_some() {
-            ValueProblem::ToolOnly("a YAML value with a tag")
+            EvalError::Unsupported("a YAML value with a tag")
         } else {
-            ValueProblem::invalid(format!("the text is not YAML: {error}"))
+            EvalError::invalid(format!("the text is not YAML: {error}"))
         }
     })
 }
 
 /// Whether the parser of the tools certainly reads the same in a text. It ends lines at more characters, and has
 /// its own rules for comments after quotes, for the escape `\/`, for keys in braces, and for the names of anchors.
-fn is_read_alike(text: &str) -> bool {
-    const ODD: [char; 5] = ['\u{7f}', '\u{85}', '\u{2028}', '\u{2029}', '\u{feff}'];
+fn is_portable(text: &str) -> bool {
+    const SPECIAL_CHARS: [char; 5] = ['\u{7f}', '\u{85}', '\u{2028}', '\u{2029}', '\u{feff}'];
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    !text.contains(ODD)
+    !text.contains(SPECIAL_CHARS)
         && !["\"#", "'#", ":,", ":]", ":}", "\\/"].iter().any(|it| text.contains(it))
         && words_after(text, '?').chain(words_after(text, ':')).all(str::is_empty)
-        && words_after(text, '&').all(|name| name.chars().all(|c| c == '&' || is_of_anchor(c)))
+        && words_after(text, '&').all(|name| name.chars().all(|c| c == '&' || is_anchor_char(c)))
         && !repeats_anchor(text)
 }
 
@@ -86,12 +88,12 @@ fn is_read_alike(text: &str) -> bool {
 fn repeats_anchor(text: &str) -> bool {
     let mut names = BTreeSet::new();
     words_after(text, '&')
-        .filter(|name| name.starts_with(is_of_anchor))
+        .filter(|name| name.starts_with(is_anchor_char))
         .any(|name| !names.insert(name))
 }
 
 /// Whether a line ends in the header of a block, such as `|` or `>-`.
-fn has_block(text: &str) -> bool {
+fn has_block_scalar(text: &str) -> bool {
     let is_header = |word: &str| {
         matches!(word.trim_end_matches(|c: char| "+-".contains(c) || c.is_ascii_digit()), "|" | ">")
     };
@@ -109,7 +111,7 @@ fn words_after(text: &str, mark: char) -> impl Iterator<Item = &str> {
     words.filter_map(move |word| word.strip_prefix(mark))
 }
 
-fn is_of_anchor(c: char) -> bool {
+fn is_anchor_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || "-_".contains(c)
 }
 
@@ -181,7 +183,7 @@ impl<'de> Visitor<'de> for ContentVisitor {
 
 struct Converter<'t> {
     text: &'t str,
-    budget: &'t Budget,
+    limit: &'t CostLimit,
 }
 
 impl Converter<'_> {
@@ -193,27 +195,27 @@ impl Converter<'_> {
         range.and_then(|(start, length)| self.text.get(start..start + length)).unwrap_or_default()
     }
 
-    fn value(&self, node: &Node) -> Outcome {
+    fn value(&self, node: &Node) -> EvalResult {
         if node.1.is_some() {
-            return Err(ValueProblem::ToolOnly("a YAML value with a tag"));
+            return Err(EvalError::Unsupported("a YAML value with a tag"));
         }
         let source = self.source(node);
         if is_alias(node) {
-            self.budget.charge(size_of::<Value>() + source.len())?;
+            self.limit.charge(size_of::<Value>() + source.len())?;
         }
         match &node.0.value {
             Content::Null if !source.eq_ignore_ascii_case("null") => Ok(Value::Null),
-            Content::Null | Content::Literal => plain(source),
+            Content::Null | Content::Literal => parse_plain_scalar(source),
             Content::Text(text) if source.starts_with(['"', '\'']) => Ok(text.as_str().into()),
             // For the tools, a block can be a number or null, too.
-            Content::Text(text) => plain(text),
+            Content::Text(text) => parse_plain_scalar(text),
             Content::Sequence(items) => {
                 let items: Result<Vec<_>, _> = items.iter().map(|item| self.value(item)).collect();
                 items.map(Value::tuple)
             }
             Content::Mapping(members) => {
                 if !is_alias(node) && members.iter().any(|(key, _)| is_alias(key)) {
-                    return Err(ValueProblem::ToolOnly("a YAML alias as a key"));
+                    return Err(EvalError::Unsupported("a YAML alias as a key"));
                 }
                 self.object(members)
             }
@@ -221,11 +223,11 @@ impl Converter<'_> {
     }
 
     /// The last value of a key counts, even if it comes from a merged map.
-    fn object(&self, nodes: &[(Node, Node)]) -> Outcome {
+    fn object(&self, nodes: &[(Node, Node)]) -> EvalResult {
         let mut members = Vec::new();
         for (key, value) in nodes {
-            let key = self.value(key)?.as_text();
-            let key = key.ok_or_else(|| ValueProblem::invalid("a key is not a string"))?;
+            let key = self.value(key)?.to_text();
+            let key = key.ok_or_else(|| EvalError::invalid("a key is not a string"))?;
             let value = self.value(value)?;
             if &*key != MERGE {
                 members.push((key, value));
@@ -233,9 +235,9 @@ impl Converter<'_> {
                 members.extend(merged.iter().map(|(key, value)| (Arc::clone(key), value.clone())));
             } else if value.as_sequence().is_some() {
                 // Only newer versions of the tools accept several maps.
-                return Err(ValueProblem::ToolOnly("a merged list of maps"));
+                return Err(EvalError::Unsupported("a merged list of maps"));
             } else {
-                return Err(ValueProblem::invalid("the value of `<<` must be a map"));
+                return Err(EvalError::invalid("the value of `<<` must be a map"));
             }
         }
         Ok(Value::object(members))
@@ -248,7 +250,7 @@ fn is_alias(node: &Node) -> bool {
 }
 
 /// The value of a text without quotes.
-fn plain(text: &str) -> Outcome {
+fn parse_plain_scalar(text: &str) -> EvalResult {
     Ok(match text {
         "" | "~" | "null" | "Null" | "NULL" => Value::Null,
         "y" | "Y" | "yes" | "Yes" | "YES" | "on" | "On" | "ON" | "true" | "True" | "TRUE" => {
@@ -257,36 +259,36 @@ fn plain(text: &str) -> Outcome {
         "n" | "N" | "no" | "No" | "NO" | "off" | "Off" | "OFF" | "false" | "False" | "FALSE" => {
             false.into()
         }
-        _ => match number(text)? {
+        _ => match parse_number(text)? {
             Some(number) => number.into(),
-            None => timestamp(text)?.into(),
+            None => normalize_timestamp(text)?.into(),
         },
     })
 }
 
-fn number(text: &str) -> Result<Option<Number>, ValueProblem> {
-    let whole = |prefix: &str, radix| {
+fn parse_number(text: &str) -> Result<Option<Number>, EvalError> {
+    let integer = |prefix: &str, radix| {
         let digits = text.strip_prefix(prefix).filter(|it| !it.starts_with('+'))?;
         u64::from_str_radix(digits, radix).ok()
     };
-    let whole = whole("0x", 16).or_else(|| whole("0o", 8));
-    let decimal = whole.map_or_else(|| text.to_owned(), |number| number.to_string());
+    let integer = integer("0x", 16).or_else(|| integer("0o", 8));
+    let decimal = integer.map_or_else(|| text.to_owned(), |number| number.to_string());
     let is_number = decimal.bytes().all(|byte| b"+-.eE0123456789".contains(&byte))
         && decimal.parse::<f64>().is_ok();
     if is_number {
         let number = Number::parse(&decimal);
-        return number.map(Some).ok_or(ValueProblem::ToolOnly("this YAML number"));
+        return number.map(Some).ok_or(EvalError::Unsupported("this YAML number"));
     }
     match text.trim_start_matches(['+', '-']) {
         ".inf" | ".Inf" | ".INF" | ".nan" | ".NaN" | ".NAN" => {
-            Err(ValueProblem::invalid(format!("`{text}` is not a finite number")))
+            Err(EvalError::invalid(format!("`{text}` is not a finite number")))
         }
         _ => Ok(None),
     }
 }
 
 /// Adds a time to dates and a time zone to times. Other texts stay as they are.
-fn timestamp(text: &str) -> Result<String, ValueProblem> {
+fn normalize_timestamp(text: &str) -> Result<String, EvalError> {
     let (date, time) = text.split_at(text.find(['T', 't', ' ']).unwrap_or(text.len()));
     let mut parts = date.split('-').map(|part| (part.len(), part.parse::<u16>()));
     let parts = (parts.next(), parts.next(), parts.next(), parts.next());
@@ -294,7 +296,7 @@ fn timestamp(text: &str) -> Result<String, ValueProblem> {
     else {
         return Ok(text.to_owned());
     };
-    if date.contains('+') || !(1..=days(year, month)).contains(&day) {
+    if date.contains('+') || !(1..=days_in_month(year, month)).contains(&day) {
         return Ok(text.to_owned());
     }
     let in_utc = || time.strip_prefix('T')?.strip_suffix('Z');
@@ -302,18 +304,18 @@ fn timestamp(text: &str) -> Result<String, ValueProblem> {
         "" => Some("00:00:00"),
         _ => time.strip_prefix(' ').or_else(in_utc),
     };
-    if let Some(clock) = clock.filter(|it| is_clock(it)) {
+    if let Some(clock) = clock.filter(|it| is_time_of_day(it)) {
         return Ok(format!("{year:04}-{month:02}-{day:02}T{clock}Z"));
     }
     let clock = time.trim_start_matches(['T', 't', ' ']);
     if clock.starts_with(|c: char| c.is_ascii_digit()) {
-        return Err(ValueProblem::ToolOnly("this YAML timestamp"));
+        return Err(EvalError::Unsupported("this YAML timestamp"));
     }
     Ok(text.to_owned())
 }
 
 /// Whether a text is a time such as `10:00:00`.
-fn is_clock(text: &str) -> bool {
+fn is_time_of_day(text: &str) -> bool {
     let parts = text.split(':').zip([24, 60, 60]);
     let is_part = |(part, end): (&str, u8)| {
         part.len() == 2 && part.parse::<u8>().is_ok_and(|number| number < end)
@@ -321,7 +323,7 @@ fn is_clock(text: &str) -> bool {
     text.len() == 8 && !text.contains('+') && parts.map(is_part).eq([true; 3])
 }
 
-fn days(year: u16, month: u16) -> u16 {
+fn days_in_month(year: u16, month: u16) -> u16 {
     match month {
         2 if year.is_multiple_of(if year.is_multiple_of(100) { 400 } else { 4 }) => 29,
         2 => 28,
@@ -345,16 +347,17 @@ mod tests {
             ("# é\n- &a \"1.10\"", "1.10"),
             ("# é\n- &a 1.10 # b", "1.1"),
         ] {
-            let list = Converter { text, budget: &Budget::default() }.value(&parse(text).unwrap());
-            let first = list.unwrap().as_sequence().unwrap().1[0].as_text().unwrap();
+            let list =
+                Converter { text, limit: &CostLimit::default() }.value(&parse(text).unwrap());
+            let first = list.unwrap().as_sequence().unwrap().1[0].to_text().unwrap();
             assert_eq!(&*first, expected, "{text}");
         }
     }
 
     #[test]
-    fn texts_that_the_tools_may_read_in_another_way_have_no_value() {
+    fn ambiguous_yaml_is_unsupported() {
         for text in ["a: b", "a: |\n  x\n", "- 1 # x\n", "- |\n  a\n- b", "a: &b-1 x && y?z=1&w"] {
-            assert!(is_read_alike(text), "{text}");
+            assert!(is_portable(text), "{text}");
         }
         for text in [
             "# b\u{2028}a: c\n",
@@ -365,7 +368,7 @@ mod tests {
             "{c:}",
             "[!!str :1]",
         ] {
-            assert!(!is_read_alike(text), "{text}");
+            assert!(!is_portable(text), "{text}");
         }
     }
 }

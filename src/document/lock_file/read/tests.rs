@@ -3,21 +3,21 @@
 use super::*;
 use crate::failure::Classify;
 
-fn refused(text: &str) -> HclFileError {
+fn parse_error(text: &str) -> HclFileError {
     Locks::parse(text, Tool::Terraform).unwrap_err()
 }
 
 fn messages(text: &str) -> Vec<String> {
-    refused(text).problems.into_iter().map(|problem| problem.refusal.text).collect()
+    parse_error(text).problems.into_iter().map(|problem| problem.message.text).collect()
 }
 
 #[test]
-fn all_problems_are_told_with_their_places() {
+fn all_problems_are_reported_with_their_positions() {
     let text = "foo = 1\nprovider \"a.b/c/d\" {\n  hashes = [\"é\", null,\n    \"x\"]\n  version = \"1.0\"\n}\nprovider \"aws\" {}\n";
-    let error = refused(text);
-    let told: Vec<String> = error.problems.iter().map(ToString::to_string).collect();
+    let error = parse_error(text);
+    let lines: Vec<String> = error.problems.iter().map(ToString::to_string).collect();
     assert_eq!(
-        told,
+        lines,
         [
             "line 1, column 1: unexpected argument `foo`",
             "line 3, column 13: `é` is not a package hash; expected a scheme and a value, e.g. `h1:…`",
@@ -35,9 +35,9 @@ fn all_problems_are_told_with_their_places() {
 }
 
 #[test]
-fn merge_conflicts_are_named() {
+fn merge_conflicts_are_reported() {
     let text = "provider \"a.b/c/d\" {\n<<<<<<< HEAD\n  version = \"1.0.0\"\n=======\n  version = \"1.0.1\"\n>>>>>>> other\n}\n";
-    let error = refused(text);
+    let error = parse_error(text);
     assert_eq!(error.to_string(), "line 2, column 1: the file has an unresolved merge conflict");
     assert!(error.hints()[0].to_string().contains("git checkout --ours"));
 }
@@ -57,21 +57,21 @@ fn deep_nesting_is_refused() {
 #[test]
 fn addresses_and_versions_that_leave_their_directory_are_refused() {
     for label in ["a.b/../d", "../c/d", "a.b/c/d/..", "a.b/c\\\\d/e", "a.b/‥/d"] {
-        let found = messages(&format!("provider \"{label}\" {{\n  version = \"1.0.0\"\n}}\n"));
-        assert!(found[0].contains("provider address"), "{found:?}");
+        let errors = messages(&format!("provider \"{label}\" {{\n  version = \"1.0.0\"\n}}\n"));
+        assert!(errors[0].contains("provider address"), "{errors:?}");
     }
     for version in ["1.0.0-/../x", "../1.0.0", "1.0.0\\\\x"] {
-        let found = messages(&format!("provider \"a.b/c/d\" {{\n  version = \"{version}\"\n}}\n"));
-        assert!(found[0].contains("is not a version"), "{found:?}");
+        let errors = messages(&format!("provider \"a.b/c/d\" {{\n  version = \"{version}\"\n}}\n"));
+        assert!(errors[0].contains("is not a version"), "{errors:?}");
     }
 }
 
 #[test]
 fn second_block_for_a_provider_is_refused_even_after_a_wrong_one() {
     let block = "provider \"a.b/c/d\" {\n  version = \"x\"\n}\n";
-    let found = messages(&block.repeat(2));
-    assert!(found[0].contains("is not a version"), "{found:?}");
-    assert_eq!(found[1], "provider `a.b/c/d` is locked twice");
+    let errors = messages(&block.repeat(2));
+    assert!(errors[0].contains("is not a version"), "{errors:?}");
+    assert_eq!(errors[1], "provider `a.b/c/d` is locked twice");
 }
 
 #[test]
@@ -79,15 +79,15 @@ fn references_and_functions_are_not_followed() {
     for value in
         ["file(\"/etc/passwd\")", "\"${file(\"x\")}\"", "var.x", "\"%{ if true }1%{ endif }\""]
     {
-        let found = messages(&format!("provider \"a.b/c/d\" {{\n  version = {value}\n}}\n"));
-        assert!(found[0].starts_with("expected a string in `version`"), "{found:?}");
+        let errors = messages(&format!("provider \"a.b/c/d\" {{\n  version = {value}\n}}\n"));
+        assert!(errors[0].starts_with("expected a string in `version`"), "{errors:?}");
     }
 }
 
 #[test]
-fn a_file_made_of_problems_is_read_in_one_pass() {
+fn number_of_reported_problems_is_limited() {
     let text = format!("provider \"a.b/c/d\" {{\n  hashes = [{}]\n}}\n", "1,".repeat(50_000));
-    assert_eq!(refused(&text).problems.len(), 100);
+    assert_eq!(parse_error(&text).problems.len(), 100);
 }
 
 #[test]
@@ -109,12 +109,15 @@ fn rules_follow_the_tool() {
 fn unknown_blocks_are_kept_byte_for_byte() {
     let provider = "provider \"a.b/c/d\" {\n  version = \"1.0.0\"\n}";
     let empty = "module \"x\" {}";
-    let odd = "module \"x\" \"y\" {\r\n\tversion=\"1\" # é }\n\n  hashes = [f(x),\n]\n  z { }\n  t = <<E\n}\nE\n  }";
+    let unusual = "module \"x\" \"y\" {\r\n\tversion=\"1\" # é }\n\n  hashes = [f(x),\n]\n  z { }\n  t = <<E\n}\nE\n  }";
     for (file, blocks) in [
         (vec![empty], vec![empty]),
-        (vec![provider, odd], vec![provider, odd]),
-        (vec![odd, provider], vec![odd, provider]),
-        (vec![odd, empty, provider, empty, odd], vec![odd, empty, provider, empty, odd]),
+        (vec![provider, unusual], vec![provider, unusual]),
+        (vec![unusual, provider], vec![unusual, provider]),
+        (
+            vec![unusual, empty, provider, empty, unusual],
+            vec![unusual, empty, provider, empty, unusual],
+        ),
         (vec![empty, empty], vec![empty, empty]),
         (vec!["# a\nsymbols {} # b"], vec!["symbols {}"]),
     ] {
@@ -127,7 +130,7 @@ fn unknown_blocks_are_kept_byte_for_byte() {
 }
 
 #[test]
-fn a_lock_that_hides_in_a_block_of_another_type_locks_nothing() {
+fn provider_block_inside_an_unknown_block_locks_nothing() {
     let lock = "provider \"a.b/c/d\" {\n  version = \"1.0.0\"\n}\n";
     for text in [format!("module \"x\" {{\n{lock}}}\n"), format!("P{}", &lock[1..])] {
         let locks = Locks::parse(&text, Tool::Terraform).unwrap();

@@ -1,7 +1,7 @@
 //! What project files mean, and what is refused.
 
 use super::*;
-use crate::document::{AgeLimit, Refusal};
+use crate::document::{AgeLimit, BlockReason};
 
 fn parse(text: &str) -> ProjectFile {
     ProjectFile::parse(text, "provender.hcl").unwrap_or_else(|error| panic!("{text}: {error:?}"))
@@ -11,7 +11,7 @@ fn parse(text: &str) -> ProjectFile {
 fn problems(text: &str) -> Vec<String> {
     let error = ProjectFile::parse(text, "provender.hcl").unwrap_err();
     let problems = error.problems.iter();
-    problems.map(|problem| format!("{}: {}", problem.position.line, problem.refusal.text)).collect()
+    problems.map(|problem| format!("{}: {}", problem.position.line, problem.message.text)).collect()
 }
 
 #[test]
@@ -38,13 +38,13 @@ module "terraform-aws-modules/vpc/aws" {}
     let age = &file.rules.age;
     assert_eq!(age.min_age, Some(Duration::from_secs(7 * 86_400)));
     assert_eq!(age.not_after.unwrap().to_string(), "2026-12-01T23:59:59.999999999Z");
-    assert_eq!(age.min_age_of.len(), 1);
+    assert_eq!(age.min_age_overrides.len(), 1);
     for tool in Tool::ALL {
         let providers = file.providers(tool);
-        let (addr, wish) = providers.first_key_value().unwrap();
+        let (addr, entry) = providers.first_key_value().unwrap();
         assert_eq!(addr.to_string(), format!("{}/hashicorp/aws", tool.default_host()));
-        assert_eq!(wish.constraints.to_string(), ">= 5.0.0");
-        assert_eq!((wish.latest.count.get(), wish.latest.per), (3, Series::Major));
+        assert_eq!(entry.constraints.to_string(), ">= 5.0.0");
+        assert_eq!((entry.latest.count.get(), entry.latest.per), (3, VersionGrouping::Major));
         assert_eq!(file.modules(tool).len(), 1);
     }
 }
@@ -52,25 +52,25 @@ module "terraform-aws-modules/vpc/aws" {}
 #[test]
 fn patterns_for_directories_have_a_limit() {
     let exclude = |count| format!("exclude = [{}]", "\"a\", ".repeat(count));
-    assert_eq!(parse(&exclude(MOST_EXCLUSIONS)).exclude.len(), MOST_EXCLUSIONS);
+    assert_eq!(parse(&exclude(MAX_EXCLUSIONS)).exclude.len(), MAX_EXCLUSIONS);
     assert_eq!(problems(&exclude(1001)), ["1: `exclude` has more than 1000 patterns"]);
 }
 
 #[test]
-fn of_several_wishes_for_one_package_the_last_one_counts() {
+fn last_mirror_entry_for_a_package_wins() {
     let text =
         "provider \"registry.opentofu.org/a/b\" { latest = 1 }\nprovider \"a/b\" { latest = 2 }";
     let count = |tool| {
         let file = parse(text);
         let providers = file.providers(tool);
-        providers.values().map(|wish| wish.latest.count.get()).collect::<Vec<_>>()
+        providers.values().map(|entry| entry.latest.count.get()).collect::<Vec<_>>()
     };
     assert_eq!(count(Tool::Tofu), [2]);
     assert_eq!(count(Tool::Terraform), [1, 2]);
 }
 
 #[test]
-fn the_last_ruling_on_a_release_counts() {
+fn last_matching_rule_wins() {
     let rules = parse(
         r#"
 deny  "acme/net@~> 1.2.0" { reason = "deletes buckets" }
@@ -106,7 +106,7 @@ deny  "*/*/*/google" {}
 }
 
 #[test]
-fn the_age_of_a_release_has_the_last_limit_that_matches() {
+fn last_matching_age_limit_wins() {
     let rules = parse(
         r#"
 min_age = "7d"
@@ -119,9 +119,11 @@ allow "example.com/evil/net@1.0.0" {}
     .rules;
     let now: Timestamp = "2026-12-08T12:00:00Z".parse().unwrap();
     let released = "2026-12-08T11:00:00Z".parse().unwrap();
-    let until = |limit: Option<AgeLimit>| match limit?.refusal(released, now)? {
-        Refusal::TooNew { until, .. } => Some(until.to_string()),
-        other @ (Refusal::Denied { .. } | Refusal::After { .. }) => panic!("{other:?}"),
+    let until = |limit: Option<AgeLimit>| match limit?.block_reason(released, now)? {
+        BlockReason::TooNew { until, .. } => Some(until.to_string()),
+        other @ (BlockReason::Denied { .. } | BlockReason::AfterCutoff { .. }) => {
+            panic!("{other:?}")
+        }
     };
     for (addr, version, expected) in [
         ("other.example/acme/net", "1.0.0", Some("2026-12-15T11:00:00Z")),
@@ -129,12 +131,12 @@ allow "example.com/evil/net@1.0.0" {}
         ("example.com/evil/net", "1.0.0", None),
         ("example.com/acme/net", "1.0.0", None),
     ] {
-        let limit = rules.age_of_provider(&addr.parse().unwrap(), &version.parse().unwrap());
+        let limit = rules.provider_age_limit(&addr.parse().unwrap(), &version.parse().unwrap());
         assert_eq!(until(limit).as_deref(), expected, "{addr} {version}");
     }
     // An hour old is old enough.
     let module = ModuleAddr::parse("example.com/a/b/c", Tool::Terraform).unwrap();
-    let limit = rules.age_of_module(&module, &"1.0.0".parse().unwrap());
+    let limit = rules.module_age_limit(&module, &"1.0.0".parse().unwrap());
     assert!(limit.is_some() && until(limit).is_none());
 }
 
@@ -185,12 +187,12 @@ allow "a/b@" {}
 
 #[test]
 fn times_have_an_offset() {
-    let moment = |text: &str| read_moment(text).ok().map(|it| it.to_string());
+    let timestamp = |text: &str| read_timestamp(text).ok().map(|it| it.to_string());
     let noon = Some("2026-12-01T12:00:00Z".to_owned());
-    assert_eq!(moment("2026-12-01T12:00:00Z"), noon);
-    assert_eq!(moment("2026-12-01T13:00:00+01:00"), noon);
+    assert_eq!(timestamp("2026-12-01T12:00:00Z"), noon);
+    assert_eq!(timestamp("2026-12-01T13:00:00+01:00"), noon);
     for text in ["2026-12-01T12:00:00", "", "yesterday", "2026-02-30"] {
-        assert_eq!(moment(text), None, "{text}");
+        assert_eq!(timestamp(text), None, "{text}");
     }
 }
 

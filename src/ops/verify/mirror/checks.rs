@@ -7,34 +7,34 @@ use std::path::Path;
 use url::Url;
 
 use crate::address::Platform;
-use crate::document::{ArchiveEntry, PackageId, Record};
+use crate::document::{ArchiveEntry, PackageId, ProviderCatalogEntry};
 use crate::hash::{HashScheme, PackageHash};
-use crate::ops::verify::lock_file::listed;
-use crate::ops::verify::mirror::facts::Facts;
-use crate::ops::verify::mirror::index_checks::{absent_archives, index_findings};
+use crate::ops::verify::lock_file::format_hashes;
+use crate::ops::verify::mirror::facts::ComputedHashes;
+use crate::ops::verify::mirror::index_checks::{index_findings, missing_archives};
 use crate::ops::verify::mirror::state::ProviderState;
-use crate::ops::verify::mirror::views::view_findings;
-use crate::ops::{Finding, FindingKind, Subject};
+use crate::ops::verify::mirror::views::index_file_findings;
+use crate::ops::{Finding, FindingKind, FindingSubject};
 use crate::package::PackageContents;
 use crate::store::MirrorStore;
 use crate::version::Version;
 
 /// Which package each hash belongs to, as far as the mirror knows.
-type Owners<'c> = BTreeMap<PackageHash, &'c (Version, Platform)>;
+type HashOwners<'c> = BTreeMap<PackageHash, &'c (Version, Platform)>;
 
 /// A provider in a mirror, with the facts about its packages.
-pub(in crate::ops) struct Checks<'c> {
+pub(in crate::ops) struct ProviderChecks<'c> {
     pub(in crate::ops) state: &'c ProviderState,
-    pub(in crate::ops) facts: &'c BTreeMap<PackageId, Facts>,
-    owners: Owners<'c>,
+    pub(in crate::ops) facts: &'c BTreeMap<PackageId, ComputedHashes>,
+    owners: HashOwners<'c>,
 }
 
-impl<'c> Checks<'c> {
+impl<'c> ProviderChecks<'c> {
     pub(in crate::ops) fn new(
         state: &'c ProviderState,
-        facts: &'c BTreeMap<PackageId, Facts>,
+        facts: &'c BTreeMap<PackageId, ComputedHashes>,
     ) -> Self {
-        let mut owners = Owners::new();
+        let mut owners = HashOwners::new();
         for key in state.there.archives.keys() {
             let id = state.id(key);
             let facts = facts.get(&id);
@@ -59,9 +59,9 @@ impl<'c> Checks<'c> {
                 findings.extend(self.not_unpacked(key, path));
             }
         }
-        findings.extend(absent_archives(self.state));
-        findings.extend(if there.is_ours() {
-            view_findings(self.state)
+        findings.extend(missing_archives(self.state));
+        findings.extend(if there.is_managed() {
+            index_file_findings(self.state)
         } else {
             index_findings(self.state)
         });
@@ -71,20 +71,18 @@ impl<'c> Checks<'c> {
         for (key, path) in &there.elsewhere {
             findings.push(self.elsewhere(key, path));
         }
-        let stray = there.stray.iter().map(|path| (FindingKind::Stray, path));
+        let stray = there.stray.iter().map(|path| (FindingKind::UnexpectedFile, path));
         let leftovers = there.leftovers.iter().map(|path| (FindingKind::Leftover, path));
-        findings.extend(
-            leftovers.chain(stray).map(|(kind, path)| {
-                Finding::new(kind, Subject::provider(&self.state.addr)).at(path)
-            }),
-        );
+        findings.extend(leftovers.chain(stray).map(|(kind, path)| {
+            Finding::new(kind, FindingSubject::provider(&self.state.addr)).at(path)
+        }));
         findings
     }
 
     fn lower_cased(&self, key: &(Version, Platform), path: &Path) -> Finding {
-        Finding::new(FindingKind::Stray, &self.state.id(key))
+        Finding::new(FindingKind::UnexpectedFile, &self.state.id(key))
             .at(path)
-            .got(&key.0.to_string().to_lowercase())
+            .actual(&key.0.to_string().to_lowercase())
             .expected(&key.0)
             .because(
                 "the tools lower-case the names of archives, so they read it as another version",
@@ -99,24 +97,24 @@ impl<'c> Checks<'c> {
             return vec![Finding::new(FindingKind::WrongIndex, &id).at(path).because(why)];
         }
         let facts = self.facts.get(&id);
-        let record = self.state.record(key);
+        let record = self.state.catalog_entry(key);
         let other = match record {
             Some(record) => other_than_record(&id, (path, self.state.size(path)), record, facts),
-            None => self.other_than_listed(key, path),
+            None => self.digest_mismatch(key, path),
         };
         if other.is_some() {
             return other.into_iter().collect();
         }
         let damaged = facts.and_then(|it| it.contents.as_ref()?.as_ref().err());
         let damaged =
-            damaged.map(|text| Finding::new(FindingKind::Damaged, &id).at(path).got(text));
+            damaged.map(|text| Finding::new(FindingKind::Damaged, &id).at(path).actual(text));
         let more = match (record, self.state.entry(key)) {
             (Some(record), _) => self.other_h1(key, record).into_iter().collect(),
             // The record may be one that cannot be read, which is reported elsewhere.
             (None, _) if self.state.unreadable.contains(&key.0) => Vec::new(),
-            (None, _) if self.listed(key).is_some() => vec![
+            (None, _) if self.listed_digest(key).is_some() => vec![
                 Finding::new(FindingKind::Missing, &id)
-                    .at(self.state.layout.records_dir(&id.addr).unchecked())
+                    .at(self.state.layout.catalog_dir(&id.addr).unchecked())
                     .because("the archive has no record, so `provender mirror` will not list it"),
             ],
             (None, Some(_)) if self.is_unsigned(key) => vec![
@@ -124,22 +122,26 @@ impl<'c> Checks<'c> {
                     .at(path)
                     .because("the provider is signed, but no signed document proves this package"),
             ],
-            (None, Some(entry)) if !self.state.there.is_ours() => self.entry(key, path, entry),
+            (None, Some(entry)) if !self.state.there.is_managed() => self.entry(key, path, entry),
             (None, _) => self.unknown(key, path).into_iter().collect(),
         };
         damaged.into_iter().chain(more).collect()
     }
 
     /// Reports a record with another `h1:` than the archive's, which clients would accept, too.
-    fn other_h1(&self, key: &(Version, Platform), record: &Record) -> Option<Finding> {
+    fn other_h1(
+        &self,
+        key: &(Version, Platform),
+        record: &ProviderCatalogEntry,
+    ) -> Option<Finding> {
         let id = self.state.id(key);
         let right = &self.facts.get(&id).and_then(sound)?.h1_zip;
         let wrong = Some(&record.h1).filter(|h1| *h1 != right)?;
-        let path = self.state.layout.record(&id, record.sha256);
+        let path = self.state.layout.catalog_entry(&id, record.sha256);
         Some(
             Finding::new(FindingKind::Mismatch, &id)
                 .at(path.unchecked())
-                .got(wrong)
+                .actual(wrong)
                 .expected(right),
         )
     }
@@ -148,11 +150,11 @@ impl<'c> Checks<'c> {
     fn unknown(&self, key: &(Version, Platform), path: &Path) -> Option<Finding> {
         let there = &self.state.there;
         let is_unread = self.state.unread.contains(&key.0)
-            || (there.documents.contains_key(&key.0) && !there.is_ours());
+            || (there.documents.contains_key(&key.0) && !there.is_managed());
         // Unreadable documents are reported elsewhere.
         let is_told = is_unread && !self.state.documents.contains_key(&key.0);
         (!is_told).then(|| {
-            Finding::new(FindingKind::Stray, &self.state.id(key)).at(path).because(
+            Finding::new(FindingKind::UnexpectedFile, &self.state.id(key)).at(path).because(
                 "neither an index nor a record describes it, but the tools would install it from here",
             )
         })
@@ -160,14 +162,14 @@ impl<'c> Checks<'c> {
 
     /// Whether only an index names the archive, although the provider is signed.
     fn is_unsigned(&self, key: &(Version, Platform)) -> bool {
-        self.state.proofs.is_signed() && !self.is_proved_before(key)
+        self.state.verifier.is_signed() && !self.is_verified_before(key)
     }
 
     /// Whether this machine has verified the archive before, so that no document is needed.
-    fn is_proved_before(&self, key: &(Version, Platform)) -> bool {
+    fn is_verified_before(&self, key: &(Version, Platform)) -> bool {
         let id = self.state.id(key);
         let digest = self.facts.get(&id).and_then(|it| it.digest);
-        digest.is_some_and(|it| self.state.proofs.has_proved(&id, &PackageHash::zh(it)))
+        digest.is_some_and(|it| self.state.verifier.was_verified_locally(&id, &PackageHash::zh(it)))
     }
 
     /// Checks the index entry of an archive in a mirror without records.
@@ -196,13 +198,13 @@ impl<'c> Checks<'c> {
             findings.push(match contents {
                 Some(contents) if *wrong == contents.h1_directory => {
                     let finding = Finding::new(FindingKind::Incomparable, &id).at(&document);
-                    finding.got(wrong).expected(right).because(
+                    finding.actual(wrong).expected(right).because(
                         "clients compare the hash of the archive's own entries, but this is the hash of the unpacked directory",
                     )
                 }
                 Some(_) | None if !self.owners.contains_key(wrong) => {
                     // It is unknown which of the two is correct.
-                    Finding::new(FindingKind::Mismatch, &id).at(path).got(right).expected(wrong)
+                    Finding::new(FindingKind::Mismatch, &id).at(path).actual(right).expected(wrong)
                 }
                 Some(_) | None => self.wrong_hash(key, wrong, right),
             });
@@ -222,7 +224,7 @@ impl<'c> Checks<'c> {
         let kind = if owner.is_some() { FindingKind::WrongIndex } else { FindingKind::Mismatch };
         let finding = Finding::new(kind, &id)
             .at(&self.state.document_path(&key.0))
-            .got(wrong)
+            .actual(wrong)
             .expected(right);
         match owner {
             Some((version, platform)) => {
@@ -240,7 +242,7 @@ impl<'c> Checks<'c> {
         let fits = [&expected, &bare].into_iter().any(|it| is_same_reference(it, &entry.url));
         (!fits).then(|| {
             let finding = Finding::new(FindingKind::WrongIndex, id).at(document);
-            finding.got(&entry.url).expected(&expected).because("its `url` leads elsewhere")
+            finding.actual(&entry.url).expected(&expected).because("its `url` leads elsewhere")
         })
     }
 
@@ -249,7 +251,7 @@ impl<'c> Checks<'c> {
     fn not_unpacked(&self, key: &(Version, Platform), path: &Path) -> Option<Finding> {
         let id = self.state.id(key);
         let unpacked = self.state.layout.unpacked(&id);
-        let is_on_disk = self.state.store.tree().directory().is_some();
+        let is_on_disk = self.state.store.tree().local_dir().is_some();
         let is_needed = is_on_disk && unpacked.unchecked().parent() == path.parent();
         (is_needed && !self.state.there.unpacked.contains_key(key)).then(|| {
             Finding::new(FindingKind::Missing, &id)
@@ -265,38 +267,38 @@ impl<'c> Checks<'c> {
         let finding = |kind| Finding::new(kind, &id).at(path);
         let h1 = match facts.directory.as_ref()? {
             Ok(h1) => h1,
-            Err(text) => return Some(finding(FindingKind::Damaged).got(text)),
+            Err(text) => return Some(finding(FindingKind::Damaged).actual(text)),
         };
         match sound(facts) {
             Some(contents) if contents.h1_directory == *h1 => {
-                let dir = self.state.store.tree().directory()?.join(path);
+                let dir = self.state.store.tree().local_dir()?.join(path);
                 // Hashing the files has reported what cannot be read.
-                let page = MirrorStore::page_in(dir.unchecked()).ok()??;
-                Some(finding(FindingKind::Stray).got(&page).because("a web server could show or run this file"))
+                let page = MirrorStore::find_executable_page(dir.unchecked()).ok()??;
+                Some(finding(FindingKind::UnexpectedFile).actual(&page).because("a web server could show or run this file"))
             }
             Some(contents) => Some(
                 finding(FindingKind::Mismatch)
-                    .got(h1)
+                    .actual(h1)
                     .expected(&contents.h1_directory)
                     .because("the archive beside it has different files, and the tools prefer the unpacked ones"),
             ),
             None if self.state.there.archives.contains_key(key) => None,
-            None if self.state.proofs.has_proved(&id, h1) => None,
-            None => Some(finding(FindingKind::Stray).got(h1).because(
+            None if self.state.verifier.was_verified_locally(&id, h1) => None,
+            None => Some(finding(FindingKind::UnexpectedFile).actual(h1).because(
                 "nothing proves the unpacked files, but the tools would install them from here",
             )),
         }
     }
 }
 
-impl Checks<'_> {
+impl ProviderChecks<'_> {
     /// Reports a package in a second place, which the tools may use instead.
     fn elsewhere(&self, key: &(Version, Platform), path: &Path) -> Finding {
         let id = self.state.id(key);
         let facts = self.facts.get(&id);
         let finding = |kind| Finding::new(kind, &id).at(path);
         let got = match facts.and_then(|it| it.elsewhere.get(path)) {
-            Some(Err(text)) => return finding(FindingKind::Damaged).got(text),
+            Some(Err(text)) => return finding(FindingKind::Damaged).actual(text),
             Some(Ok(h1)) => Some(h1),
             None => None,
         };
@@ -304,17 +306,17 @@ impl Checks<'_> {
         let usual = usual.or_else(|| facts?.directory.as_ref()?.as_ref().ok());
         match (got, usual) {
             (Some(got), Some(usual)) if got != usual => finding(FindingKind::Mismatch)
-                .got(got)
+                .actual(got)
                 .expected(usual)
                 .because("the package is in two places, with different files"),
-            _ => finding(FindingKind::Stray)
+            _ => finding(FindingKind::UnexpectedFile)
                 .because("the package is in two places, and the tools may install either"),
         }
     }
 }
 
 /// The contents of an archive, if the archive is valid.
-fn sound(facts: &Facts) -> Option<&PackageContents> {
+fn sound(facts: &ComputedHashes) -> Option<&PackageContents> {
     facts.contents.as_ref()?.as_ref().ok()
 }
 
@@ -322,17 +324,17 @@ fn sound(facts: &Facts) -> Option<&PackageContents> {
 fn other_than_record(
     id: &PackageId,
     (path, size): (&Path, u64),
-    record: &Record,
-    facts: Option<&Facts>,
+    record: &ProviderCatalogEntry,
+    facts: Option<&ComputedHashes>,
 ) -> Option<Finding> {
     let finding = || Finding::new(FindingKind::Mismatch, id).at(path);
     if size != record.size {
         let bytes = |size: u64| format!("{size} bytes");
-        return Some(finding().got(&bytes(size)).expected(&bytes(record.size)));
+        return Some(finding().actual(&bytes(size)).expected(&bytes(record.size)));
     }
     let digest = facts?.digest.filter(|digest| *digest != record.sha256)?;
     let (got, expected) = (PackageHash::zh(digest), PackageHash::zh(record.sha256));
-    Some(finding().got(&listed(&[&got])).expected(&expected))
+    Some(finding().actual(&format_hashes(&[&got])).expected(&expected))
 }
 
 /// Whether `other` is a relative reference that leads to the same place as `one`.

@@ -17,21 +17,21 @@ use tracing::Instrument;
 
 use crate::address::ProviderAddr;
 use crate::disk::TreeFile;
-use crate::document::{KnownSigners, PackageId, Verdict, withheld_sentences};
+use crate::document::{KnownSigners, PackageId, Verdict, describe_yanked};
 use crate::failure::Diagnostic;
 use crate::hash::HashScheme;
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::results::verification::Known;
+use crate::ops::blocking::run_blocking;
+use crate::ops::results::verification::CheckedDetails;
 use crate::ops::spans::provider_span;
-use crate::ops::verify::mirror::checks::Checks;
-use crate::ops::verify::mirror::facts::{AllFacts, KnownArchives, Question, facts_of};
+use crate::ops::verify::mirror::checks::ProviderChecks;
+use crate::ops::verify::mirror::facts::{ArchiveHashCache, HashJob, HashResults, compute_hashes};
 use crate::ops::verify::mirror::modules::{VerifiedModules, verify_modules};
 use crate::ops::verify::mirror::state::ProviderState;
 use crate::ops::{
-    Action, Authority, Finding, FindingKind, MirrorDepth, Reporter, SignaturePolicy, Subject,
-    Verification,
+    Action, Finding, FindingKind, FindingSubject, Reporter, SignaturePolicy, VerifiedAgainst,
+    VerifyDepth, VerifyReport,
 };
-use crate::package::{ExpiredKeys, Signer};
+use crate::package::{ExpiredKeyPolicy, Signer};
 use crate::store::{MirrorStore, MirroredProvider};
 use crate::version::Version;
 
@@ -39,11 +39,11 @@ use crate::version::Version;
 pub struct VerifyMirrorRequest {
     /// The mirror, with the rules for its proofs.
     pub store: MirrorStore,
-    pub depth: MirrorDepth,
+    pub depth: VerifyDepth,
     pub signatures: SignaturePolicy,
     /// How many files are read at once.
     pub jobs: usize,
-    pub known: KnownArchives,
+    pub known: ArchiveHashCache,
 }
 
 /// Why a mirror cannot be verified at all.
@@ -71,9 +71,9 @@ impl From<VerifyMirrorError> for Diagnostic {
 pub async fn verify_mirror(
     request: &VerifyMirrorRequest,
     reporter: &dyn Reporter,
-) -> Result<Verification, VerifyMirrorError> {
+) -> Result<VerifyReport, VerifyMirrorError> {
     let store = request.store.clone();
-    let listed = on_blocking_pool(move || store.readable_inventory()).await;
+    let listed = run_blocking(move || store.readable_inventory()).await;
     let (inventory, unreadable) = listed.map_err(Diagnostic::from)?;
     let modules = verify_modules(&request.store, request.depth, request.jobs).await;
     let has_modules = |it: &VerifiedModules| {
@@ -85,22 +85,24 @@ pub async fn verify_mirror(
     }
     let mut failures: Vec<Diagnostic> = unreadable.into_iter().map(Diagnostic::from).collect();
     let tree = request.store.tree();
-    let stray =
-        |path: &PathBuf| Finding::new(FindingKind::Stray, Subject::default()).at(&tree.place(path));
+    let stray = |path: &PathBuf| {
+        Finding::new(FindingKind::UnexpectedFile, FindingSubject::default())
+            .at(&tree.display_path(path))
+    };
     let mut findings: Vec<Finding> = inventory.stray.iter().map(stray).collect();
     let mut looked_at = BTreeMap::new();
     let mut unread = BTreeSet::new();
     let mut unknown = KnownSigners::default();
-    let hands = Semaphore::new(request.jobs);
+    let permits = Semaphore::new(request.jobs);
     let mut providers = stream::iter(inventory.providers)
         .map(|(addr, there)| {
             let span = provider_span(&addr);
-            verify_provider(addr, there, request, &hands).instrument(span)
+            verify_provider(addr, there, request, &permits).instrument(span)
         })
         .buffered(request.jobs);
     while let Some(provider) = providers.next().await {
         provider.expired.iter().for_each(|text| tracing::warn!("{text}"));
-        provider.withheld.iter().for_each(|text| reporter.note(text));
+        provider.yanked.iter().for_each(|text| reporter.note(text));
         findings.extend(provider.findings);
         looked_at.extend(provider.looked_at);
         unread.extend(provider.unread);
@@ -117,9 +119,9 @@ pub async fn verify_mirror(
     }
     findings.extend(modules.findings);
     failures.extend(modules.failures);
-    let mut verification = Verification {
-        authority: Authority::Evidence,
-        ..Verification::of(looked_at, findings, failures)
+    let mut verification = VerifyReport {
+        verified_against: VerifiedAgainst::Signatures,
+        ..VerifyReport::new(looked_at, findings, failures)
     };
     verification.summary.modules = modules.outcomes;
     let packages = &mut verification.summary.packages;
@@ -132,7 +134,7 @@ pub async fn verify_mirror(
 
 /// The result for one provider. Nothing else is kept, since a mirror may have any number of them.
 struct VerifiedProvider {
-    looked_at: Vec<(PackageId, Known)>,
+    looked_at: Vec<(PackageId, CheckedDetails)>,
     findings: Vec<Finding>,
     failures: Vec<Diagnostic>,
     /// Packages that cannot be read, or whose documents cannot.
@@ -142,39 +144,39 @@ struct VerifiedProvider {
     /// Warnings about expired keys.
     expired: Vec<String>,
     /// What clients learn of versions that they do not see.
-    withheld: Vec<String>,
+    yanked: Vec<String>,
 }
 
 /// Verifies the signatures of a provider while its packages are read. Each file takes one of the
-/// `hands`.
+/// `permits`.
 async fn verify_provider(
     addr: ProviderAddr,
     there: MirroredProvider,
     request: &VerifyMirrorRequest,
-    hands: &Semaphore,
+    permits: &Semaphore,
 ) -> VerifiedProvider {
     let store = request.store.clone();
-    let state = on_blocking_pool(move || ProviderState::read(addr, &store, there)).await;
+    let state = run_blocking(move || ProviderState::read(addr, &store, there)).await;
     let questions = questions(&state, request.depth);
-    let proved = on_blocking_pool(move || state.proved());
+    let verified = run_blocking(move || state.verify());
     let (state, hashed) =
-        join(proved, facts_of(questions, &request.known, request.jobs, hands)).await;
+        join(verified, compute_hashes(questions, &request.known, request.jobs, permits)).await;
     let signatures = request.signatures;
-    on_blocking_pool(move || VerifiedProvider::of(state, hashed, signatures)).await
+    run_blocking(move || VerifiedProvider::new(state, hashed, signatures)).await
 }
 
 impl VerifiedProvider {
-    fn of(mut state: ProviderState, hashed: AllFacts, signatures: SignaturePolicy) -> Self {
+    fn new(mut state: ProviderState, hashed: HashResults, signatures: SignaturePolicy) -> Self {
         let (mut failures, mut unread) = (hashed.failures, hashed.unread);
         failures.extend(std::mem::take(&mut state.failures).into_iter().map(Diagnostic::from));
         unread.extend(unread_packages(&state));
-        let checks = Checks::new(&state, &hashed.facts);
+        let checks = ProviderChecks::new(&state, &hashed.facts);
         let mut findings = checks.findings();
         findings.extend(unsigned(&checks, signatures));
         let looked_at = known(&checks);
         findings.append(&mut state.findings);
         for path in findings.iter_mut().filter_map(|it| it.path.as_mut()) {
-            *path = state.store.tree().place(path);
+            *path = state.store.tree().display_path(path);
         }
         Self {
             looked_at,
@@ -183,7 +185,7 @@ impl VerifiedProvider {
             unread,
             unknown_signers: unknown_signers(&state),
             expired: expired(&state),
-            withheld: withheld(&state),
+            yanked: yanked(&state),
         }
     }
 }
@@ -196,7 +198,7 @@ fn unread_packages(state: &ProviderState) -> impl Iterator<Item = PackageId> + '
 }
 
 /// What has to be computed for a provider's packages.
-fn questions(state: &ProviderState, depth: MirrorDepth) -> Vec<(PackageId, Question)> {
+fn questions(state: &ProviderState, depth: VerifyDepth) -> Vec<(PackageId, HashJob)> {
     let file = |path: &PathBuf| TreeFile::new(Arc::clone(state.store.tree()), path);
     let mut questions = Vec::new();
     for (key, path) in &state.there.archives {
@@ -204,7 +206,7 @@ fn questions(state: &ProviderState, depth: MirrorDepth) -> Vec<(PackageId, Quest
             continue;
         }
         // If the size differs, the archive is wrong and need not be read.
-        let record = state.record(key);
+        let record = state.catalog_entry(key);
         if record.is_some_and(|record| record.size != state.size(path)) {
             continue;
         }
@@ -218,22 +220,22 @@ fn questions(state: &ProviderState, depth: MirrorDepth) -> Vec<(PackageId, Quest
             && !state.there.elsewhere.iter().any(|(other, _)| other == key);
         let is_digest_enough = || is_alone && (record.is_some() || has_zh());
         let question = match depth {
-            MirrorDepth::Digests if is_digest_enough() => Question::Digest(file(path)),
-            MirrorDepth::Digests | MirrorDepth::Contents => Question::Contents(file(path)),
+            VerifyDepth::Digests if is_digest_enough() => HashJob::Digest(file(path)),
+            VerifyDepth::Digests | VerifyDepth::Contents => HashJob::Contents(file(path)),
         };
         questions.push((state.id(key), question));
     }
     // Unpacked files are rare, and the tools prefer them.
     let unpacked = state.there.unpacked.iter();
-    questions.extend(unpacked.map(|(key, path)| (state.id(key), Question::Directory(file(path)))));
+    questions.extend(unpacked.map(|(key, path)| (state.id(key), HashJob::Directory(file(path)))));
     let elsewhere = state.there.elsewhere.iter();
-    questions.extend(elsewhere.map(|(key, path)| (state.id(key), Question::Elsewhere(file(path)))));
+    questions.extend(elsewhere.map(|(key, path)| (state.id(key), HashJob::Elsewhere(file(path)))));
     questions
 }
 
 /// Reports packages without a proved signature, if one is required.
-fn unsigned(checks: &Checks<'_>, signatures: SignaturePolicy) -> Vec<Finding> {
-    if signatures == SignaturePolicy::AsTheSourceRequires {
+fn unsigned(checks: &ProviderChecks<'_>, signatures: SignaturePolicy) -> Vec<Finding> {
+    if signatures == SignaturePolicy::SourceDefault {
         return Vec::new();
     }
     let is_signed = |key| matches!(checks.verdict(key), Verdict::Signed { .. });
@@ -247,10 +249,10 @@ fn unsigned(checks: &Checks<'_>, signatures: SignaturePolicy) -> Vec<Finding> {
 }
 
 /// What is known about each archive that was checked.
-fn known(checks: &Checks<'_>) -> Vec<(PackageId, Known)> {
+fn known(checks: &ProviderChecks<'_>) -> Vec<(PackageId, CheckedDetails)> {
     let known = |(key, path): (&(_, _), &PathBuf)| {
         let size = Some(checks.state.size(path));
-        let known = Known { verdict: Some(checks.verdict(key)), size };
+        let known = CheckedDetails { verdict: Some(checks.verdict(key)), size };
         (checks.state.id(key), known)
     };
     checks.state.there.archives.iter().map(known).collect()
@@ -259,7 +261,7 @@ fn known(checks: &Checks<'_>) -> Vec<(PackageId, Known)> {
 fn unknown_signers(state: &ProviderState) -> KnownSigners {
     let mut unknown = KnownSigners::default();
     let keys: Vec<String> = state.signers().map(|(_, it)| it.fingerprint.clone()).collect();
-    if !keys.is_empty() && state.rules.signers_of(&state.addr).is_empty() {
+    if !keys.is_empty() && state.rules.allowed_signers(&state.addr).is_empty() {
         unknown.add(&state.addr, keys, "");
     }
     unknown
@@ -276,13 +278,13 @@ fn tell_unknown_signers(unknown: &KnownSigners, reporter: &dyn Reporter) {
     }
 }
 
-fn withheld(state: &ProviderState) -> Vec<String> {
-    let sentences = withheld_sentences(&state.withheld).into_iter();
+fn yanked(state: &ProviderState) -> Vec<String> {
+    let sentences = describe_yanked(&state.yanked).into_iter();
     sentences.map(|sentence| format!("`{}`: {sentence}", state.addr)).collect()
 }
 
 fn expired(state: &ProviderState) -> Vec<String> {
-    if state.rules.expired_keys != ExpiredKeys::Warn {
+    if state.rules.expired_keys != ExpiredKeyPolicy::Warn {
         return Vec::new();
     }
     let expired = state.signers().filter(|(_, signer)| signer.expired.is_some());

@@ -10,23 +10,23 @@ use futures_util::stream;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Semaphore;
 
-use crate::disk::{self, FileStamp, TreeFile};
+use crate::disk::{self, FileFingerprint, TreeFile};
 use crate::document::PackageId;
 use crate::failure::{Classify, Diagnostic, ExitCode, with_causes};
 use crate::hash::{PackageHash, Sha256Digest};
-use crate::ops::PackageFailure;
-use crate::ops::blocking::on_blocking_pool;
+use crate::ops::PackageError;
+use crate::ops::blocking::run_blocking;
 use crate::ops::results::outcome::package_error;
 use crate::ops::spans::package_span;
-use crate::package::{ArchiveError, DirectoryHashError, PackageContents, h1_of_directory, inspect};
+use crate::package::{ArchiveError, DirectoryHashError, PackageContents, hash_directory, inspect};
 
 /// What an earlier look at the same mirror has computed. It holds as long as a file does not change.
 #[derive(Debug, Clone, Default)]
-pub struct KnownArchives(Arc<Mutex<BTreeMap<Question, (FileStamp, Facts)>>>);
+pub struct ArchiveHashCache(Arc<Mutex<BTreeMap<HashJob, (FileFingerprint, ComputedHashes)>>>);
 
 /// What to compute for a package.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::ops) enum Question {
+pub(in crate::ops) enum HashJob {
     /// The digest of an archive.
     Digest(TreeFile),
     /// The digest of an archive, and the hashes of its contents.
@@ -39,7 +39,7 @@ pub(in crate::ops) enum Question {
 
 /// What was computed for one package.
 #[derive(Debug, Clone, Default)]
-pub(in crate::ops) struct Facts {
+pub(in crate::ops) struct ComputedHashes {
     /// Digest of the archive.
     pub(in crate::ops) digest: Option<Sha256Digest>,
     /// The hashes of the archive's contents, or why it is not a valid package.
@@ -52,38 +52,38 @@ pub(in crate::ops) struct Facts {
 
 /// The facts about all packages, and the errors.
 #[derive(Debug, Default)]
-pub(in crate::ops) struct AllFacts {
-    pub(in crate::ops) facts: BTreeMap<PackageId, Facts>,
+pub(in crate::ops) struct HashResults {
+    pub(in crate::ops) facts: BTreeMap<PackageId, ComputedHashes>,
     pub(in crate::ops) failures: Vec<Diagnostic>,
     /// The packages that could not be read.
     pub(in crate::ops) unread: BTreeSet<PackageId>,
 }
 
-/// Answers all questions, the largest files first, with at most `jobs` tasks and as many as `hands`
+/// Answers all questions, the largest files first, with at most `jobs` tasks and as many as `permits`
 /// allows.
-pub(in crate::ops) async fn facts_of(
-    questions: Vec<(PackageId, Question)>,
-    known: &KnownArchives,
+pub(in crate::ops) async fn compute_hashes(
+    questions: Vec<(PackageId, HashJob)>,
+    known: &ArchiveHashCache,
     jobs: usize,
-    hands: &Semaphore,
-) -> AllFacts {
-    let mut sized: Vec<(u64, PackageId, Question)> =
+    permits: &Semaphore,
+) -> HashResults {
+    let mut sized: Vec<(u64, PackageId, HashJob)> =
         questions.into_iter().map(|(id, question)| (question.size(), id, question)).collect();
     sized.sort_by_key(|(size, ..)| std::cmp::Reverse(*size));
-    let mut answers = stream::iter(sized)
+    let mut responses = stream::iter(sized)
         .map(|(_, id, question)| async move {
-            let _hand = hands.acquire().await;
+            let _hand = permits.acquire().await;
             let known = known.clone();
-            on_blocking_pool(move || {
-                let answer = package_span(&id).in_scope(|| known.answer(question, &id));
-                (id, answer)
+            run_blocking(move || {
+                let response = package_span(&id).in_scope(|| known.get_or_compute(question, &id));
+                (id, response)
             })
             .await
         })
         .buffer_unordered(jobs);
-    let mut all = AllFacts::default();
-    while let Some((id, answer)) = answers.next().await {
-        match answer {
+    let mut all = HashResults::default();
+    while let Some((id, response)) = responses.next().await {
+        match response {
             Ok(facts) => all.facts.entry(id).or_default().add(facts),
             Err(failure) => {
                 let failure = package_error("verify", &id, failure);
@@ -95,30 +95,34 @@ pub(in crate::ops) async fn facts_of(
     all
 }
 
-impl KnownArchives {
-    fn answer(&self, question: Question, id: &PackageId) -> Result<Facts, PackageFailure> {
+impl ArchiveHashCache {
+    fn get_or_compute(
+        &self,
+        question: HashJob,
+        id: &PackageId,
+    ) -> Result<ComputedHashes, PackageError> {
         let path = match &question {
-            Question::Digest(file) | Question::Contents(file) => file.on_disk(),
-            Question::Directory(_) | Question::Elsewhere(_) => None,
+            HashJob::Digest(file) | HashJob::Contents(file) => file.local_path(),
+            HashJob::Directory(_) | HashJob::Elsewhere(_) => None,
         };
         // Links have no stamp.
-        let Some(stamp) = path.and_then(|path| FileStamp::of(&path).ok()) else {
-            return question.answer(id);
+        let Some(stamp) = path.and_then(|path| FileFingerprint::read(&path).ok()) else {
+            return question.run(id);
         };
         if let Some((_, facts)) = self.all().get(&question).filter(|(of, _)| *of == stamp) {
             return Ok(facts.clone());
         }
-        let facts = question.clone().answer(id)?;
+        let facts = question.clone().run(id)?;
         self.all().insert(question, (stamp, facts.clone()));
         Ok(facts)
     }
 
-    fn all(&self) -> MutexGuard<'_, BTreeMap<Question, (FileStamp, Facts)>> {
+    fn all(&self) -> MutexGuard<'_, BTreeMap<HashJob, (FileFingerprint, ComputedHashes)>> {
         self.0.lock()
     }
 }
 
-impl Question {
+impl HashJob {
     fn size(&self) -> u64 {
         match self {
             Self::Digest(file) | Self::Contents(file) | Self::Elsewhere(file) => {
@@ -129,13 +133,13 @@ impl Question {
         }
     }
 
-    fn answer(self, id: &PackageId) -> Result<Facts, PackageFailure> {
-        let mut facts = Facts::default();
+    fn run(self, id: &PackageId) -> Result<ComputedHashes, PackageError> {
+        let mut facts = ComputedHashes::default();
         match self {
-            Self::Digest(file) => facts.digest = Some(disk::sha256(&file.fetch()?)?),
+            Self::Digest(file) => facts.digest = Some(disk::sha256_file(&file.fetch()?)?),
             Self::Contents(file) => {
                 let archive = file.fetch()?;
-                facts.digest = Some(disk::sha256(&archive)?);
+                facts.digest = Some(disk::sha256_file(&archive)?);
                 facts.contents = Some(contents(&archive, id.addr.ty())?);
             }
             Self::Directory(file) => facts.directory = Some(directory(&file.fetch()?)?),
@@ -153,7 +157,7 @@ impl Question {
     }
 }
 
-impl Facts {
+impl ComputedHashes {
     fn add(&mut self, other: Self) {
         self.digest = other.digest.or(self.digest);
         if other.contents.is_some() {
@@ -177,10 +181,10 @@ fn contents(path: &Path, ty: &str) -> Result<Result<PackageContents, String>, Ar
 
 fn directory(path: &Path) -> Result<Result<PackageHash, String>, DirectoryHashError> {
     // The target of a link could be exchanged after this check.
-    if let Err(error) = disk::stamps_below(path) {
+    if let Err(error) = disk::fingerprint_files(path) {
         return Ok(Err(format!("`{}`: {}", error.path.display(), error.source)));
     }
-    match h1_of_directory(path) {
+    match hash_directory(path) {
         Ok(h1) => Ok(Ok(h1)),
         Err(error) if error.exit_code() == ExitCode::Verification => Ok(Err(with_causes(&error))),
         Err(error) => Err(error),

@@ -6,21 +6,21 @@ use std::path::Path;
 
 use crate::address::Platform;
 use crate::ops::verify::mirror::state::ProviderState;
-use crate::ops::{Finding, FindingKind, Subject};
+use crate::ops::{Finding, FindingKind, FindingSubject};
 use crate::version::Version;
 
 /// Packages that are named in documents but do not exist.
-pub(in crate::ops) fn absent_archives(state: &ProviderState) -> Vec<Finding> {
+pub(in crate::ops) fn missing_archives(state: &ProviderState) -> Vec<Finding> {
     let mut named: BTreeMap<(Version, Platform), &'static str> = BTreeMap::new();
     for (version, document) in &state.documents {
-        if state.is_of_lower_cased(version) {
+        if state.has_lowercased_match(version) {
             continue;
         }
         for platform in document.archives.keys() {
             named.insert((version.clone(), platform.clone()), "the index lists it");
         }
     }
-    for (version, records) in state.proofs.records() {
+    for (version, records) in state.verifier.catalog() {
         if state.hidden(version).is_some() {
             continue;
         }
@@ -32,7 +32,8 @@ pub(in crate::ops) fn absent_archives(state: &ProviderState) -> Vec<Finding> {
         // A recorded package is only found under its exact name.
         let usual = state.layout.archive(&state.id(key));
         let there = state.there.archives.get(key);
-        !there.is_some_and(|path| **path == *usual.unchecked() || state.record(key).is_none())
+        !there
+            .is_some_and(|path| **path == *usual.unchecked() || state.catalog_entry(key).is_none())
     });
     let finding = |(key, why): ((Version, Platform), &'static str)| {
         let id = state.id(&key);
@@ -54,27 +55,28 @@ pub(in crate::ops) fn index_findings(state: &ProviderState) -> Vec<Finding> {
         document.is_some_and(|document| document.archives.is_empty())
     };
     let missing =
-        |subject: Subject, path: &Path| Finding::new(FindingKind::Missing, subject).at(path);
+        |subject: FindingSubject, path: &Path| Finding::new(FindingKind::Missing, subject).at(path);
     let outdated = |version: &Version, why: &str| {
-        let subject = Subject::version(&state.addr, version);
+        let subject = FindingSubject::version(&state.addr, version);
         Finding::new(FindingKind::StaleIndex, subject).at(&path).because(why)
     };
     let without_document = packed.iter().filter(|version| is_unread(version) && is_listed(version));
     let mut findings: Vec<Finding> = without_document
         .map(|version| {
-            let subject = Subject::version(&state.addr, version);
+            let subject = FindingSubject::version(&state.addr, version);
             missing(subject, &state.document_path(version))
         })
         .collect();
     let empty = state.there.documents.iter().filter(|(version, _)| is_empty(version));
     findings.extend(empty.map(|(version, path)| {
-        let subject = Subject::version(&state.addr, version);
-        let finding = Finding::new(FindingKind::Stray, subject).at(path);
+        let subject = FindingSubject::version(&state.addr, version);
+        let finding = Finding::new(FindingKind::UnexpectedFile, subject).at(path);
         finding.because("it lists no archives")
     }));
     if state.there.index.is_none() {
         let has_documents = !(packed.is_empty() && state.documents.is_empty());
-        findings.extend(has_documents.then(|| missing(Subject::provider(&state.addr), &path)));
+        findings
+            .extend(has_documents.then(|| missing(FindingSubject::provider(&state.addr), &path)));
         return findings;
     }
     if !state.has_index {
@@ -83,7 +85,7 @@ pub(in crate::ops) fn index_findings(state: &ProviderState) -> Vec<Finding> {
     let vanished = listed.iter().filter(|version| {
         (is_unread(version) || is_empty(version))
             && !packed.contains(version)
-            && !state.is_of_lower_cased(version)
+            && !state.has_lowercased_match(version)
     });
     findings.extend(
         vanished.map(|version| outdated(version, "it lists a version that does not exist")),

@@ -10,14 +10,14 @@ use std::path::Path;
 use crate::address::Platform;
 use crate::document::Verdict;
 use crate::hash::{PackageHash, Sha256Digest};
-use crate::ops::verify::mirror::checks::Checks;
+use crate::ops::verify::mirror::checks::ProviderChecks;
 use crate::ops::{Finding, FindingKind};
 use crate::version::Version;
 
-impl Checks<'_> {
+impl ProviderChecks<'_> {
     /// The digest of a package in the document of its version.
-    pub(in crate::ops) fn listed(&self, key: &(Version, Platform)) -> Option<Sha256Digest> {
-        self.state.proved.get(&key.0)?.sums.digest_of_package(&self.state.id(key))
+    pub(in crate::ops) fn listed_digest(&self, key: &(Version, Platform)) -> Option<Sha256Digest> {
+        self.state.verified.get(&key.0)?.sums.find_package_digest(&self.state.id(key))
     }
 
     /// The computed digest.
@@ -26,16 +26,16 @@ impl Checks<'_> {
     }
 
     /// The problem if an archive without a record has another digest than the listed one.
-    pub(in crate::ops) fn other_than_listed(
+    pub(in crate::ops) fn digest_mismatch(
         &self,
         key: &(Version, Platform),
         path: &Path,
     ) -> Option<Finding> {
-        let listed = self.listed(key)?;
+        let listed = self.listed_digest(key)?;
         let digest = self.digest(key).filter(|digest| *digest != listed)?;
         let finding = Finding::new(FindingKind::Mismatch, &self.state.id(key))
             .at(path)
-            .got(&PackageHash::zh(digest))
+            .actual(&PackageHash::zh(digest))
             .expected(&PackageHash::zh(listed))
             .because("the SHA256SUMS document of the version has another digest for it");
         Some(finding)
@@ -43,10 +43,10 @@ impl Checks<'_> {
 
     /// The verdict for an archive, from its record or from the document that lists it.
     pub(in crate::ops) fn verdict(&self, key: &(Version, Platform)) -> Verdict {
-        let record = self.state.record(key);
-        let listed = self.listed(key);
+        let record = self.state.catalog_entry(key);
+        let listed = self.listed_digest(key);
         let is_vouched = record.is_some() || (listed.is_some() && listed == self.digest(key));
-        let document = self.state.proved.get(&key.0).filter(|_| is_vouched);
+        let document = self.state.verified.get(&key.0).filter(|_| is_vouched);
         match (document.and_then(|it| it.signer.as_ref()), record) {
             (Some(signer), _) => {
                 Verdict::Signed { key_id: signer.key_id.clone(), expired: signer.expired.is_some() }

@@ -20,52 +20,52 @@ use parking_lot::{Mutex, MutexGuard};
 
 use crate::address::Platform;
 use crate::disk::{self, RootedPath, TempDir};
-use crate::document::{OfferedVersion, PackageId, ProviderLock, Verdict};
+use crate::document::{AvailableVersion, PackageId, ProviderLock, Verdict};
 use crate::failure::{Classify, Diagnostic, ExitCode, with_causes};
 use crate::hash::{HashScheme, PackageHash};
-use crate::http::Memo;
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::packages::ahead::Contents;
-use crate::ops::packages::fetch::new_file;
-use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
-use crate::ops::results::verification::Known;
+use crate::http::SingleFlightCache;
+use crate::ops::blocking::run_blocking;
+use crate::ops::packages::ahead::UnpackMode;
+use crate::ops::packages::fetch::open_download_file;
+use crate::ops::packages::pipeline::{Prepared, WorkerSlot, run_largest_first};
+use crate::ops::results::verification::CheckedDetails;
 use crate::ops::spans::package_span;
-use crate::ops::verify::lock_file::{LockUnderTest, comparable, listed};
-use crate::ops::verify::locks_read::{LocksOf, ReadLocks};
+use crate::ops::verify::lock_file::{ParsedLockFile, comparable_hashes, format_hashes};
+use crate::ops::verify::locks_read::{LockFileSet, PackageLocks};
 use crate::ops::verify::mirror::locked_modules::missing_modules;
 use crate::ops::{
-    Action, Fetcher, Finding, FindingKind, MirrorPlace, PackageFailure, PackageOutcome,
-    Verification, VerifyLocksRequest,
+    Action, Finding, FindingKind, MirrorToVerify, PackageError, PackageOutcome, ProviderFetcher,
+    VerifyLocksRequest, VerifyReport,
 };
 use crate::package::{PackageContents, UnpackedPackage, inspect};
-use crate::source::{PackageLocation, PackageMeta, Source, SourceError};
+use crate::source::{PackageLocation, PackageMeta, PackageSource, SourceError};
 
 /// Compares lock files with what a mirror serves.
 pub async fn verify_mirrored(
-    source: &dyn Source,
-    fetcher: &Fetcher<'_>,
+    source: &dyn PackageSource,
+    fetcher: &ProviderFetcher<'_>,
     request: &VerifyLocksRequest,
-    place: &MirrorPlace,
-) -> Verification {
-    let read = ReadLocks::of(request);
-    let run = Run {
+    path: &MirrorToVerify,
+) -> VerifyReport {
+    let read = LockFileSet::read(request);
+    let run = LockCheckRun {
         source,
         fetcher,
-        place,
+        path,
         platforms: &request.platforms,
-        examined: Memo::default(),
+        examined: SingleFlightCache::default(),
         account: Mutex::default(),
     };
-    let wanted = read.wanted(&request.platforms);
-    fetcher.reporter.planned(wanted.len());
+    let wanted = read.locked_packages(&request.platforms);
+    fetcher.reporter.on_plan(wanted.len());
     let prepare = |(id, locks)| run.prepare(id, locks);
     let work = |work, slot| run.examine(work, slot);
-    heaviest_first(wanted, request.jobs, |(id, _)| package_span(id), prepare, work).await;
+    run_largest_first(wanted, request.jobs, |(id, _)| package_span(id), prepare, work).await;
     let mut account = run.account.into_inner();
-    let invented = read.invented_hashes(place).await;
-    if let MirrorPlace::Directory(store) = place {
-        for site in &request.locks {
-            match missing_modules(&store.modules(), site) {
+    let invented = read.find_unpublished_hashes(path).await;
+    if let MirrorToVerify::Directory(store) = path {
+        for location in &request.locks {
+            match missing_modules(&store.modules(), location) {
                 Ok(warning) => warning.iter().for_each(|it| tracing::warn!("{it}")),
                 Err(error) => account.failures.push(error),
             }
@@ -76,30 +76,30 @@ pub async fn verify_mirrored(
     findings.extend(account.findings);
     let mut failures = read.failures;
     failures.extend(account.failures);
-    Verification::of(account.looked_at, findings, failures)
+    VerifyReport::new(account.looked_at, findings, failures)
 }
 
 /// The results so far.
 #[derive(Default)]
-pub(in crate::ops) struct Account {
-    pub(in crate::ops) looked_at: BTreeMap<PackageId, Known>,
+pub(in crate::ops) struct Results {
+    pub(in crate::ops) looked_at: BTreeMap<PackageId, CheckedDetails>,
     pub(in crate::ops) findings: Vec<Finding>,
     pub(in crate::ops) failures: Vec<Diagnostic>,
 }
 
-struct Run<'a> {
-    source: &'a dyn Source,
-    fetcher: &'a Fetcher<'a>,
-    place: &'a MirrorPlace,
+struct LockCheckRun<'a> {
+    source: &'a dyn PackageSource,
+    fetcher: &'a ProviderFetcher<'a>,
+    path: &'a MirrorToVerify,
     platforms: &'a BTreeSet<Platform>,
-    examined: Memo<PackageId, Examined>,
-    account: Mutex<Account>,
+    examined: SingleFlightCache<PackageId, CheckResult>,
+    account: Mutex<Results>,
 }
 
 /// A package to check.
-struct Work<'l> {
+struct PackageCheck<'l> {
     meta: Box<PackageMeta>,
-    locks: LocksOf<'l>,
+    locks: PackageLocks<'l>,
 }
 
 /// The hashes of a package in a mirror.
@@ -118,40 +118,44 @@ impl Hashes {
 }
 
 /// The result for a package: its hashes, size and verdict, or why it is not valid.
-enum Examined {
-    Hashes(Hashes, Known),
-    Wrong(FindingKind, String),
+enum CheckResult {
+    Hashes(Hashes, CheckedDetails),
+    Invalid(FindingKind, String),
 }
 
-impl Run<'_> {
-    async fn prepare<'l>(&self, id: PackageId, locks: LocksOf<'l>) -> Prepared<Work<'l>, ()> {
+impl LockCheckRun<'_> {
+    async fn prepare<'l>(
+        &self,
+        id: PackageId,
+        locks: PackageLocks<'l>,
+    ) -> Prepared<PackageCheck<'l>, ()> {
         if self.is_unlisted(&id).await {
             let text =
                 "the mirror's index does not list the version, so the tools do not find it there";
-            let missing = |lock: &LockUnderTest| {
+            let missing = |lock: &ParsedLockFile| {
                 lock.label(Finding::new(FindingKind::Missing, &id).because(text))
             };
             let found = locks.iter().map(|(lock, _)| missing(lock)).collect();
-            self.enter(id, Known::default(), found);
+            self.enter(id, CheckedDetails::default(), found);
             return Prepared::Done(());
         }
         match self.source.package_meta(&id).await {
             Ok(meta) => Prepared::Work {
-                weight: self.fetcher.weight(&meta).max(size_on_disk(&meta.location)),
-                work: Work { meta: Box::new(meta), locks },
+                size: self.fetcher.estimated_size(&meta).max(size_on_disk(&meta.location)),
+                work: PackageCheck { meta: Box::new(meta), locks },
             },
-            Err(error) if is_absent(&error) || matches!(error, SourceError::Unproved(_)) => {
+            Err(error) if is_absent(&error) || matches!(error, SourceError::NoValidRecord(_)) => {
                 let kind =
                     if is_absent(&error) { FindingKind::Missing } else { FindingKind::Mismatch };
                 let text = with_causes(&error);
                 let missing =
-                    |lock: &LockUnderTest| lock.label(Finding::new(kind, &id).because(&text));
+                    |lock: &ParsedLockFile| lock.label(Finding::new(kind, &id).because(&text));
                 let found = locks.iter().map(|(lock, _)| missing(lock)).collect();
-                self.enter(id, Known::default(), found);
+                self.enter(id, CheckedDetails::default(), found);
                 Prepared::Done(())
             }
             Err(error) => {
-                self.fail(&id, PackageFailure::Source(error));
+                self.fail(&id, PackageError::Source(error));
                 Prepared::Done(())
             }
         }
@@ -160,35 +164,35 @@ impl Run<'_> {
     /// Whether a network mirror has an index without the version. In a directory, packages are
     /// found without an index.
     async fn is_unlisted(&self, id: &PackageId) -> bool {
-        match self.place {
-            MirrorPlace::Directory(_) => false,
-            MirrorPlace::Network { .. } => {
+        match self.path {
+            MirrorToVerify::Directory(_) => false,
+            MirrorToVerify::Network { .. } => {
                 let offered = self.source.available_versions(&id.addr).await;
-                let lists = |it: &OfferedVersion| it.version == id.version;
+                let lists = |it: &AvailableVersion| it.version == id.version;
                 offered.is_ok_and(|offered| !offered.versions.iter().any(lists))
             }
         }
     }
 
-    async fn examine(&self, work: Work<'_>, slot: Slot) {
+    async fn examine(&self, work: PackageCheck<'_>, slot: WorkerSlot) {
         let id = work.meta.id.clone();
-        let place = work.meta.location.to_string();
+        let path = work.meta.location.to_string();
         let examined = match self.examined(&work.meta, &slot).await {
             Ok(examined) => examined,
             Err(failure) => return self.fail(&id, failure),
         };
         let mut found = Vec::new();
         let known = match &*examined {
-            Examined::Wrong(kind, text) => {
-                let wrong = |(lock, _): &(&LockUnderTest, _)| {
-                    lock.label(Finding::new(*kind, &id).got(text))
+            CheckResult::Invalid(kind, text) => {
+                let wrong = |(lock, _): &(&ParsedLockFile, _)| {
+                    lock.label(Finding::new(*kind, &id).actual(text))
                 };
                 found.extend(work.locks.iter().map(wrong));
-                Known::default()
+                CheckedDetails::default()
             }
-            Examined::Hashes(hashes, known) => {
+            CheckResult::Hashes(hashes, known) => {
                 for (lock, locked) in &work.locks {
-                    let Some(wrong) = compared(&id, hashes, locked, &place) else {
+                    let Some(wrong) = compared(&id, hashes, locked, &path) else {
                         continue;
                     };
                     let others = if wrong.kind == FindingKind::Mismatch {
@@ -217,12 +221,12 @@ impl Run<'_> {
         &self,
         id: &PackageId,
         lock: &ProviderLock,
-        slot: &Slot,
+        slot: &WorkerSlot,
     ) -> Option<Vec<Platform>> {
         if has_list_of_publisher(lock) {
             return None;
         }
-        let mut left = comparable(lock, |hash| hash.scheme() != HashScheme::Other);
+        let mut left = comparable_hashes(lock, |hash| hash.scheme() != HashScheme::Other);
         let mut platforms = Vec::new();
         for platform in self.other_platforms(id).await {
             let other = PackageId { platform: platform.clone(), ..id.clone() };
@@ -230,7 +234,7 @@ impl Run<'_> {
                 continue;
             };
             let examined = self.examined(&meta, slot).await.ok();
-            if let Some(Examined::Hashes(hashes, _)) = examined.as_deref() {
+            if let Some(CheckResult::Hashes(hashes, _)) = examined.as_deref() {
                 let count = left.len();
                 left.retain(|hash| !hashes.all().contains(hash));
                 platforms.extend((left.len() < count).then_some(platform));
@@ -255,85 +259,89 @@ impl Run<'_> {
     async fn examined(
         &self,
         meta: &PackageMeta,
-        slot: &Slot,
-    ) -> Result<Arc<Examined>, PackageFailure> {
+        slot: &WorkerSlot,
+    ) -> Result<Arc<CheckResult>, PackageError> {
         let examine = || self.examined_anew(meta, slot);
-        self.examined.get_or_ask(meta.id.clone(), examine).await
+        self.examined.get_or_try_init(meta.id.clone(), examine).await
     }
 
     async fn examined_anew(
         &self,
         meta: &PackageMeta,
-        slot: &Slot,
-    ) -> Result<Examined, PackageFailure> {
+        slot: &WorkerSlot,
+    ) -> Result<CheckResult, PackageError> {
         let id = meta.id.clone();
         match &meta.location {
             PackageLocation::Url(_) => self.fetched(meta, slot).await,
             PackageLocation::Archive(file) => {
                 let file = file.clone();
-                on_blocking_pool(move || of_archive(&id, &file.fetch()?)).await
+                run_blocking(move || of_archive(&id, &file.fetch()?)).await
             }
             PackageLocation::Directory(path) => {
                 let path = path.clone();
-                on_blocking_pool(move || of_directory(id, path)).await
+                run_blocking(move || of_directory(id, path)).await
             }
         }
     }
 
     /// Downloads the package, which also has to match the mirror's own metadata.
-    async fn fetched(&self, meta: &PackageMeta, slot: &Slot) -> Result<Examined, PackageFailure> {
-        let scratch = match self.place {
-            MirrorPlace::Network { scratch } => RootedPath::new(scratch),
-            MirrorPlace::Directory(store) => store.tree().staging(Path::new("")),
+    async fn fetched(
+        &self,
+        meta: &PackageMeta,
+        slot: &WorkerSlot,
+    ) -> Result<CheckResult, PackageError> {
+        let scratch = match self.path {
+            MirrorToVerify::Network { temp_dir: scratch } => RootedPath::new(scratch),
+            MirrorToVerify::Directory(store) => store.tree().staging_path(Path::new("")),
         };
         let dir = TempDir::create_private_in(&scratch)?;
         let target = dir.path().join("package.zip");
-        let file = new_file(meta, &target)?;
-        let fetching = self.fetcher.fetch(meta, &target, file, slot, Contents::Hashes);
+        let file = open_download_file(meta, &target)?;
+        let fetching = self.fetcher.fetch(meta, &target, file, slot, UnpackMode::HashesOnly);
         let fetched = match fetching.await {
             Ok(fetched) => fetched,
             Err(failure) => return wrong_or_failed(failure),
         };
-        let known = Known {
+        let known = CheckedDetails {
             verdict: Some(fetched.package.verdict().clone()),
             size: Some(fetched.package.size()),
         };
         let zh = PackageHash::zh(fetched.package.digest());
-        let contents = on_blocking_pool(move || {
+        let contents = run_blocking(move || {
             let contents = fetched.package.inspect();
             drop((fetched, dir));
             contents
         });
         match contents.await {
-            Ok(contents) => Ok(Examined::Hashes(Hashes::Archive { zh, contents }, known)),
+            Ok(contents) => Ok(CheckResult::Hashes(Hashes::Archive { zh, contents }, known)),
             Err(error) => wrong_or_failed(error.into()),
         }
     }
 
-    fn fail(&self, id: &PackageId, failure: PackageFailure) {
+    fn fail(&self, id: &PackageId, failure: PackageError) {
         let outcome = PackageOutcome::failed("verify", id.clone(), failure);
-        self.fetcher.reporter.finished(&outcome);
+        self.fetcher.reporter.on_finish(&outcome);
         self.account().failures.extend(outcome.error);
     }
 
-    fn enter(&self, id: PackageId, known: Known, findings: Vec<Finding>) {
+    fn enter(&self, id: PackageId, known: CheckedDetails, findings: Vec<Finding>) {
         let action = if findings.is_empty() { Action::Verified } else { Action::Failed };
         let (verdict, size) = (known.verdict.clone(), known.size);
-        let outcome = PackageOutcome::done(id.clone(), action, verdict, size);
-        self.fetcher.reporter.finished(&outcome);
+        let outcome = PackageOutcome::new(id.clone(), action, verdict, size);
+        self.fetcher.reporter.on_finish(&outcome);
         let mut account = self.account();
         account.looked_at.insert(id, known);
         account.findings.extend(findings);
     }
 
-    fn account(&self) -> MutexGuard<'_, Account> {
+    fn account(&self) -> MutexGuard<'_, Results> {
         self.account.lock()
     }
 }
 
 /// Whether the mirror itself says that it does not have the package.
 fn is_absent(error: &SourceError) -> bool {
-    error.is_absence() && !matches!(error, SourceError::Offline)
+    error.is_not_found() && !matches!(error, SourceError::Offline)
 }
 
 fn size_on_disk(location: &PackageLocation) -> u64 {
@@ -345,63 +353,63 @@ fn size_on_disk(location: &PackageLocation) -> u64 {
 
 fn local(location: &PackageLocation) -> Option<PathBuf> {
     match location {
-        PackageLocation::Archive(file) => Some(file.place()),
+        PackageLocation::Archive(file) => Some(file.display_path()),
         PackageLocation::Directory(path) => Some(path.clone()),
         PackageLocation::Url(_) => None,
     }
 }
 
 /// An invalid package is a result. A package that could not be obtained is an error.
-fn wrong_or_failed(failure: PackageFailure) -> Result<Examined, PackageFailure> {
+fn wrong_or_failed(failure: PackageError) -> Result<CheckResult, PackageError> {
     if failure.exit_code() != ExitCode::Verification {
         return Err(failure);
     }
-    Ok(Examined::Wrong(kind_of(&failure), with_causes(&failure)))
+    Ok(CheckResult::Invalid(finding_kind(&failure), with_causes(&failure)))
 }
 
 /// The kind of problem that an invalid package is.
-pub(in crate::ops) fn kind_of(failure: &PackageFailure) -> FindingKind {
+pub(in crate::ops) fn finding_kind(failure: &PackageError) -> FindingKind {
     match failure {
-        PackageFailure::Archive(_)
-        | PackageFailure::Unpacked(_)
-        | PackageFailure::DirectoryHash(_) => FindingKind::Damaged,
-        PackageFailure::Unsigned(_) => FindingKind::Unsigned,
-        PackageFailure::ExpiredKey(_) => FindingKind::ExpiredKey,
-        PackageFailure::ChangedKey(_) => FindingKind::ChangedKey,
-        PackageFailure::RevokedKey(_) => FindingKind::BadSignature,
-        PackageFailure::Source(_)
-        | PackageFailure::Download(_)
-        | PackageFailure::LockMismatch(_)
-        | PackageFailure::OtherArchive(_)
-        | PackageFailure::Disk(_)
-        | PackageFailure::Other(_) => FindingKind::Mismatch,
+        PackageError::Archive(_) | PackageError::Unpacked(_) | PackageError::DirectoryHash(_) => {
+            FindingKind::Damaged
+        }
+        PackageError::Unsigned(_) => FindingKind::Unsigned,
+        PackageError::ExpiredKey(_) => FindingKind::ExpiredKey,
+        PackageError::ChangedKey(_) => FindingKind::ChangedKey,
+        PackageError::RevokedKey(_) => FindingKind::BadSignature,
+        PackageError::Source(_)
+        | PackageError::Download(_)
+        | PackageError::LockMismatch(_)
+        | PackageError::OtherArchive(_)
+        | PackageError::Disk(_)
+        | PackageError::Other(_) => FindingKind::Mismatch,
     }
 }
 
-fn of_archive(id: &PackageId, path: &Path) -> Result<Examined, PackageFailure> {
-    let zh = PackageHash::zh(disk::sha256(path)?);
-    let known = Known {
+fn of_archive(id: &PackageId, path: &Path) -> Result<CheckResult, PackageError> {
+    let zh = PackageHash::zh(disk::sha256_file(path)?);
+    let known = CheckedDetails {
         verdict: Some(Verdict::Unauthenticated),
         size: path.metadata().ok().map(|found| found.len()),
     };
     match inspect(path, id.addr.ty()) {
-        Ok(contents) => Ok(Examined::Hashes(Hashes::Archive { zh, contents }, known)),
+        Ok(contents) => Ok(CheckResult::Hashes(Hashes::Archive { zh, contents }, known)),
         Err(error) => wrong_or_failed(error.into()),
     }
 }
 
-fn of_directory(id: PackageId, path: PathBuf) -> Result<Examined, PackageFailure> {
-    match UnpackedPackage::examine(id, path) {
+fn of_directory(id: PackageId, path: PathBuf) -> Result<CheckResult, PackageError> {
+    match UnpackedPackage::open(id, path) {
         Ok(package) => {
             let hashes = Hashes::Directory(package.h1().clone());
-            Ok(Examined::Hashes(hashes, Known::default()))
+            Ok(CheckResult::Hashes(hashes, CheckedDetails::default()))
         }
-        Err(error) => wrong_or_failed(PackageFailure::Unpacked(error)),
+        Err(error) => wrong_or_failed(PackageError::Unpacked(error)),
     }
 }
 
 /// Compares the hashes of a package with its lock (facts/providers 3.12, 4.6).
-fn compared(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, place: &str) -> Option<Finding> {
+fn compared(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, path: &str) -> Option<Finding> {
     let is_locked = |hash: &PackageHash| lock.hashes.contains(hash);
     let (got, scheme_fits): (Vec<&PackageHash>, fn(&PackageHash) -> bool) = match hashes {
         Hashes::Archive { zh, contents } => {
@@ -412,8 +420,8 @@ fn compared(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, place: &str) -
     if got.iter().any(|hash| is_locked(hash)) {
         return None;
     }
-    let finding = |kind| Finding::new(kind, id).got(&listed(&got));
-    let known = comparable(lock, scheme_fits);
+    let finding = |kind| Finding::new(kind, id).actual(&format_hashes(&got));
+    let known = comparable_hashes(lock, scheme_fits);
     Some(match hashes {
         Hashes::Archive { contents, .. } if is_locked(&contents.h1_directory) => {
             finding(FindingKind::Incomparable)
@@ -422,10 +430,10 @@ fn compared(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, place: &str) -
         }
         Hashes::Archive { .. } | Hashes::Directory(_) if known.is_empty() => {
             finding(FindingKind::Incomparable)
-                .because(format!("the lock file has no hash that `{place}` can be compared with"))
+                .because(format!("the lock file has no hash that `{path}` can be compared with"))
         }
         Hashes::Archive { .. } | Hashes::Directory(_) => {
-            finding(FindingKind::Mismatch).expected(&listed(&known))
+            finding(FindingKind::Mismatch).expected(&format_hashes(&known))
         }
     })
 }
@@ -433,7 +441,7 @@ fn compared(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, place: &str) -
 /// Whether the `zh` hashes come from a signed document. Otherwise each comes with the `h1` hash of
 /// its package.
 fn has_list_of_publisher(lock: &ProviderLock) -> bool {
-    let count = |scheme| comparable(lock, |hash| hash.scheme() == scheme).len();
+    let count = |scheme| comparable_hashes(lock, |hash| hash.scheme() == scheme).len();
     count(HashScheme::Zh) > count(HashScheme::H1)
 }
 

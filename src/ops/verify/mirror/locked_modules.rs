@@ -3,25 +3,25 @@
 
 use std::path::Path;
 
-use crate::address::{ModuleSource, PackagePlace};
-use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleEvidence};
+use crate::address::{MirrorPackagePath, ModuleSource};
+use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleCatalogEntry};
 use crate::failure::Diagnostic;
-use crate::ops::LockSite;
-use crate::ops::modules::binding::module_lock_in;
+use crate::ops::LockFileLocation;
+use crate::ops::modules::binding::read_module_lock_in;
 use crate::store::ModuleMirror;
 
 /// A warning about the module lock beside a lock file; `None` if the mirror has all of its modules,
 /// or no modules at all. Blocks.
 pub(in crate::ops) fn missing_modules(
     mirror: &ModuleMirror,
-    site: &LockSite,
+    location: &LockFileLocation,
 ) -> Result<Option<String>, Diagnostic> {
     let dirs = [mirror.registry_dir(), mirror.repositories_dir(), mirror.archives_dir()];
-    let dir = site.path.parent().unwrap_or(Path::new(""));
+    let dir = location.path.parent().unwrap_or(Path::new(""));
     let has_modules = || dirs.iter().any(|dir| mirror.has_files_in(dir));
-    let lock = module_lock_in(dir, site.within.as_ref())?.filter(|_| has_modules());
+    let lock = read_module_lock_in(dir, location.read_root.as_ref())?.filter(|_| has_modules());
     let calls = lock.iter().flat_map(|lock| &lock.calls);
-    let is_missing = |module: &LockedModule| is_there(mirror, module, site) == Some(false);
+    let is_missing = |module: &LockedModule| is_there(mirror, module, location) == Some(false);
     let missing = calls.filter(|(_, module)| is_missing(module));
     let missing: Vec<String> = missing.map(|(key, _)| format!("`{key}`")).collect();
     if missing.is_empty() {
@@ -35,16 +35,21 @@ pub(in crate::ops) fn missing_modules(
 }
 
 /// Whether the mirror has the package of a module; `None` if no mirror can have it.
-fn is_there(mirror: &ModuleMirror, module: &LockedModule, site: &LockSite) -> Option<bool> {
+fn is_there(
+    mirror: &ModuleMirror,
+    module: &LockedModule,
+    location: &LockFileLocation,
+) -> Option<bool> {
     if let Some(version) = &module.version {
-        let source = ModuleSource::parse_versioned(&module.source, site.tool);
+        let source = ModuleSource::parse_versioned(&module.source, location.tool);
         let Ok(ModuleSource::Registry(source)) = source else {
             return None;
         };
         let archive = mirror.tree().size(&mirror.module_archive(&source.addr, version));
         return Some(archive.is_ok_and(|found| found.is_some()));
     }
-    let Ok(ModuleSource::Remote(source)) = ModuleSource::parse(&module.source, site.tool) else {
+    let Ok(ModuleSource::Remote(source)) = ModuleSource::parse(&module.source, location.tool)
+    else {
         return None;
     };
     // A lock file has no logins, but a mirror keeps the repositories of each account apart.
@@ -52,13 +57,13 @@ fn is_there(mirror: &ModuleMirror, module: &LockedModule, site: &LockSite) -> Op
         return None;
     }
     if source.getter().eq_ignore_ascii_case("git") {
-        let place = PackagePlace::of_repository(source.url()).ok()?;
-        return Some(mirror.has_files_in(&mirror.repository(&place)));
+        let path = MirrorPackagePath::for_repository(source.url()).ok()?;
+        return Some(mirror.has_files_in(&mirror.repository(&path)));
     }
     if ["s3", "gcs", "oci"].contains(&source.getter().as_str()) {
         return None;
     }
-    let place = PackagePlace::of_archive(source.url()).ok()?;
-    let evidence = mirror.evidence_of(&mirror.archive(&place)).ok()?;
-    Some(evidence != ModuleEvidence::default())
+    let path = MirrorPackagePath::for_archive(source.url()).ok()?;
+    let catalog_entry = mirror.read_archive_entry(&mirror.archive(&path)).ok()?;
+    Some(catalog_entry != ModuleCatalogEntry::default())
 }

@@ -7,16 +7,16 @@ use futures_util::StreamExt;
 use futures_util::stream;
 use tracing::{Instrument, Span};
 
-use crate::address::{ModuleAddr, PackagePlace};
+use crate::address::{MirrorPackagePath, ModuleAddr};
 use crate::disk;
-use crate::document::{KeptFile, ModuleEvidence, withheld_sentences};
+use crate::document::{ModuleCatalogEntry, StoredFile, describe_yanked};
 use crate::failure::{Diagnostic, ResultExt, with_causes};
-use crate::ops::blocking::on_blocking_pool;
-use crate::ops::module_mirror::{FarSideState, check_far_side};
+use crate::ops::blocking::run_blocking;
+use crate::ops::module_mirror::{ClientConfigDiff, check_client_config};
 use crate::ops::spans::labelled_span;
-use crate::ops::{Action, Finding, FindingKind, MirrorDepth, ModuleOutcome, Subject};
-use crate::source::{GitProgram, RepositoryFault, ServedRepository};
-use crate::store::{MirrorError, MirrorStore, ModuleInventory, ModuleMirror, download_answer};
+use crate::ops::{Action, Finding, FindingKind, FindingSubject, ModuleOutcome, VerifyDepth};
+use crate::source::{GitClient, RepositoryFinding, ServedRepository};
+use crate::store::{MirrorError, MirrorStore, ModuleInventory, ModuleMirror, download_response};
 use crate::version::ModuleVersion;
 
 /// The results for the modules of a mirror.
@@ -33,29 +33,29 @@ pub(in crate::ops) struct VerifiedModules {
 
 impl VerifiedModules {
     /// Reports the denied versions of a module, and those that clients still see.
-    fn take_withheld(&mut self, mirror: &ModuleMirror, addr: &ModuleAddr) {
-        let dir = mirror.place(&mirror.module_dir(addr));
-        let read = || Ok((mirror.withheld(addr)?, mirror.versions(addr)?));
-        let (withheld, versions) = match read() {
+    fn add_yanked(&mut self, mirror: &ModuleMirror, addr: &ModuleAddr) {
+        let dir = mirror.display_path(&mirror.module_dir(addr));
+        let read = || Ok((mirror.yanked(addr)?, mirror.versions(addr)?));
+        let (yanked, versions) = match read() {
             Ok(read) => read,
             Err(error) => return self.findings.push(unreadable(&dir, &error)),
         };
-        let sentences = withheld_sentences(&withheld).into_iter();
+        let sentences = describe_yanked(&yanked).into_iter();
         self.notes.extend(sentences.map(|sentence| format!("`{addr}`: {sentence}")));
-        let shown = withheld.keys().filter(|version| versions.contains(version));
+        let shown = yanked.keys().filter(|version| versions.contains(version));
         self.findings.extend(shown.map(|version| {
-            let dir = mirror.place(&mirror.version_dir(addr, version));
+            let dir = mirror.display_path(&mirror.version_dir(addr, version));
             let finding = finding(FindingKind::WrongIndex, &dir);
             finding.because("clients see this version, although it is denied")
         }));
     }
 
-    fn take_far_side(&mut self, checked: Result<FarSideState, MirrorError>) {
+    fn add_client_config(&mut self, checked: Result<ClientConfigDiff, MirrorError>) {
         match checked {
             Ok(state) => {
                 self.notes.extend(state.notes);
                 let leaving = state.leaving.iter().map(|(path, target)| {
-                    let finding = finding(FindingKind::WrongIndex, path).got(target);
+                    let finding = finding(FindingKind::WrongIndex, path).actual(target);
                     finding.because(
                         "the mirror does not have this package, so clients would leave the mirror",
                     )
@@ -68,7 +68,7 @@ impl VerifiedModules {
                 });
                 self.findings.extend(changed);
                 let stray = state.stray.iter().map(|path| {
-                    let finding = finding(FindingKind::Stray, path);
+                    let finding = finding(FindingKind::UnexpectedFile, path);
                     finding.because("`provender mirror` did not write it")
                 });
                 self.findings.extend(stray);
@@ -81,23 +81,23 @@ impl VerifiedModules {
 /// Verifies the modules of a mirror, `jobs` packages at once, and its settings for clients.
 pub(in crate::ops) async fn verify_modules(
     store: &MirrorStore,
-    depth: MirrorDepth,
+    depth: VerifyDepth,
     jobs: usize,
 ) -> Result<VerifiedModules, Diagnostic> {
     let read = store.clone();
-    let (inventory, far_side) = on_blocking_pool(move || {
+    let (inventory, client_config) = run_blocking(move || {
         let inventory = read.module_inventory()?;
-        let far_side = check_far_side(&read, &inventory);
-        Ok::<_, MirrorError>((inventory, far_side))
+        let client_config = check_client_config(&read, &inventory);
+        Ok::<_, MirrorError>((inventory, client_config))
     })
     .await?;
     let (mut verified, mirror) = (VerifiedModules::default(), store.modules());
     let stray = inventory.stray.iter();
-    let stray = stray.map(|path| finding(FindingKind::Stray, &mirror.place(path)));
+    let stray = stray.map(|path| finding(FindingKind::UnexpectedFile, &mirror.display_path(path)));
     verified.findings.extend(stray);
     verified.findings.extend(listed(&mirror, &inventory));
-    inventory.withheld.iter().for_each(|addr| verified.take_withheld(&mirror, addr));
-    verified.take_far_side(far_side);
+    inventory.yanked.iter().for_each(|addr| verified.add_yanked(&mirror, addr));
+    verified.add_client_config(client_config);
     let checks = stream::iter(checks(&inventory)).map(|check| {
         let span = check.span();
         check.run(&mirror, depth).instrument(span)
@@ -119,8 +119,8 @@ pub(in crate::ops) async fn verify_modules(
 /// One step of the verification.
 enum Check {
     Module(ModuleAddr, ModuleVersion, PathBuf),
-    Archive(PackagePlace, PathBuf),
-    Repository(PackagePlace, PathBuf),
+    Archive(MirrorPackagePath, PathBuf),
+    Repository(MirrorPackagePath, PathBuf),
 }
 
 type Checked = (String, Option<ModuleVersion>, Result<Vec<Finding>, Diagnostic>);
@@ -129,9 +129,10 @@ fn checks(inventory: &ModuleInventory) -> Vec<Check> {
     let modules = inventory.modules.iter().cloned();
     let modules = modules.map(|(addr, version, dir)| Check::Module(addr, version, dir));
     let archives = inventory.archives.iter().cloned();
-    let archives = archives.map(|(place, path)| Check::Archive(place, path));
+    let archives = archives.map(|(display_path, path)| Check::Archive(display_path, path));
     let repositories = inventory.repositories.iter().cloned();
-    let repositories = repositories.map(|(place, path)| Check::Repository(place, path));
+    let repositories =
+        repositories.map(|(display_path, path)| Check::Repository(display_path, path));
     modules.chain(archives).chain(repositories).collect()
 }
 
@@ -143,21 +144,21 @@ impl Check {
         }
     }
 
-    async fn run(self, mirror: &ModuleMirror, depth: MirrorDepth) -> Checked {
+    async fn run(self, mirror: &ModuleMirror, depth: VerifyDepth) -> Checked {
         let mirror = mirror.clone();
         match self {
             Self::Module(addr, version, dir) => {
-                let found = on_blocking_pool(move || of_module(&mirror, &dir)).await;
+                let found = run_blocking(move || of_module(&mirror, &dir)).await;
                 (addr.to_string(), Some(version), Ok(found))
             }
-            Self::Archive(place, path) => {
-                let named = format!("archives/{place}");
-                let found = on_blocking_pool(move || of_archive(&mirror, &place, &path)).await;
+            Self::Archive(display_path, path) => {
+                let named = format!("archives/{display_path}");
+                let found = run_blocking(move || of_archive(&mirror, &display_path, &path)).await;
                 (named, None, Ok(found))
             }
-            Self::Repository(place, path) => {
+            Self::Repository(display_path, path) => {
                 let found = of_repository(&mirror, &path, depth).await;
-                (format!("git/{place}"), None, found)
+                (format!("git/{display_path}"), None, found)
             }
         }
     }
@@ -167,20 +168,22 @@ impl Check {
 fn listed(mirror: &ModuleMirror, inventory: &ModuleInventory) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (addr, path) in &inventory.lists {
-        let listed = match mirror.listed(addr) {
+        let listed = match mirror.listed_versions(addr) {
             Ok(listed) => listed,
             Err(error) => {
-                findings.push(unreadable(&mirror.place(path), &error));
+                findings.push(unreadable(&mirror.display_path(path), &error));
                 continue;
             }
         };
         let of_addr = || inventory.modules.iter().filter(|(of, _, _)| of == addr);
         for (_, version, _) in of_addr().filter(|(_, version, _)| !listed.contains(version)) {
-            findings.push(finding(FindingKind::StaleIndex, &mirror.place(path)).expected(version));
+            findings.push(
+                finding(FindingKind::StaleIndex, &mirror.display_path(path)).expected(version),
+            );
         }
         for version in &listed {
             if !of_addr().any(|(_, there, _)| there == version) {
-                let dir = mirror.place(&mirror.version_dir(addr, version));
+                let dir = mirror.display_path(&mirror.version_dir(addr, version));
                 findings.push(finding(FindingKind::Missing, &dir));
             }
         }
@@ -189,76 +192,89 @@ fn listed(mirror: &ModuleMirror, inventory: &ModuleInventory) -> Vec<Finding> {
 }
 
 fn of_module(mirror: &ModuleMirror, dir: &Path) -> Vec<Finding> {
-    let evidence = match mirror.evidence_in(dir) {
-        Ok(evidence) => evidence,
-        Err(error) => return vec![unreadable(&mirror.place(dir), &error)],
+    let catalog_entry = match mirror.read_dir_entry(dir) {
+        Ok(catalog_entry) => catalog_entry,
+        Err(error) => return vec![unreadable(&mirror.display_path(dir), &error)],
     };
     let archive = dir.join("module.zip");
-    let mut findings = of_file(mirror, &archive, &evidence);
+    let mut findings = of_file(mirror, &archive, &catalog_entry);
     let download = dir.join("download");
-    if let Some(expected) = download_answer(&evidence) {
+    if let Some(expected) = download_response(&catalog_entry) {
         findings.extend(of_text(mirror, &download, &expected));
     } else {
-        let location = evidence.location.unwrap_or_default();
-        let finding = finding(FindingKind::WrongIndex, &mirror.place(&download)).got(&location);
+        let location = catalog_entry.location.unwrap_or_default();
+        let finding =
+            finding(FindingKind::WrongIndex, &mirror.display_path(&download)).actual(&location);
         findings.push(finding.because("a module is in the archive beside this file"));
     }
     findings
 }
 
 /// Compares an archive with its evidence, which has to be about a URL for this place.
-fn of_archive(mirror: &ModuleMirror, place: &PackagePlace, path: &Path) -> Vec<Finding> {
-    let evidence = match mirror.evidence_of(path) {
-        Ok(evidence) => evidence,
-        Err(error) => return vec![unreadable(&mirror.place(path), &error)],
+fn of_archive(
+    mirror: &ModuleMirror,
+    display_path: &MirrorPackagePath,
+    path: &Path,
+) -> Vec<Finding> {
+    let catalog_entry = match mirror.read_archive_entry(path) {
+        Ok(catalog_entry) => catalog_entry,
+        Err(error) => return vec![unreadable(&mirror.display_path(path), &error)],
     };
-    let is_of = |url: &String| PackagePlace::of_archive(url).is_ok_and(|of_url| of_url == *place);
-    if !evidence.sources.iter().any(is_of) {
-        return vec![without_evidence(&mirror.place(path))];
+    let is_of = |url: &String| {
+        MirrorPackagePath::for_archive(url).is_ok_and(|of_url| of_url == *display_path)
+    };
+    if !catalog_entry.sources.iter().any(is_of) {
+        return vec![missing_entry_finding(&mirror.display_path(path))];
     }
     let is_there = || mirror.tree().size(path).is_ok_and(|size| size.is_some());
-    match evidence.location {
-        Some(_) if is_there() => vec![finding(FindingKind::Stray, &mirror.place(path))],
+    match catalog_entry.location {
+        Some(_) if is_there() => {
+            vec![finding(FindingKind::UnexpectedFile, &mirror.display_path(path))]
+        }
         Some(_) => Vec::new(),
-        None => of_file(mirror, path, &evidence),
+        None => of_file(mirror, path, &catalog_entry),
     }
 }
 
 /// Compares a file with its recorded size and digest.
-fn of_file(mirror: &ModuleMirror, path: &Path, evidence: &ModuleEvidence) -> Vec<Finding> {
-    let (tree, place) = (mirror.tree(), mirror.place(path));
-    let Some(KeptFile { sha256, size }) = evidence.file else {
-        return vec![without_evidence(&place)];
+fn of_file(mirror: &ModuleMirror, path: &Path, catalog_entry: &ModuleCatalogEntry) -> Vec<Finding> {
+    let (tree, display_path) = (mirror.tree(), mirror.display_path(path));
+    let Some(StoredFile { sha256, size }) = catalog_entry.file else {
+        return vec![missing_entry_finding(&display_path)];
     };
     let found = match tree.size(path) {
         Ok(Some(found)) => found,
-        Ok(None) => return vec![finding(FindingKind::Missing, &place).expected(&sha256)],
-        Err(error) => return vec![unreadable(&place, &error.into())],
+        Ok(None) => return vec![finding(FindingKind::Missing, &display_path).expected(&sha256)],
+        Err(error) => return vec![unreadable(&display_path, &error.into())],
     };
     if found != size {
         let got = format!("{found} bytes");
         let expected = format!("{size} bytes");
-        return vec![finding(FindingKind::Mismatch, &place).got(&got).expected(&expected)];
+        return vec![
+            finding(FindingKind::Mismatch, &display_path).actual(&got).expected(&expected),
+        ];
     }
-    match tree.fetch(path).and_then(|file| disk::sha256(&file)) {
+    match tree.fetch(path).and_then(|file| disk::sha256_file(&file)) {
         Ok(got) if got == sha256 => Vec::new(),
-        Ok(got) => vec![finding(FindingKind::Mismatch, &place).got(&got).expected(&sha256)],
-        Err(error) => vec![unreadable(&place, &error.into())],
+        Ok(got) => {
+            vec![finding(FindingKind::Mismatch, &display_path).actual(&got).expected(&sha256)]
+        }
+        Err(error) => vec![unreadable(&display_path, &error.into())],
     }
 }
 
 /// Checks a small file that has to contain exactly this text.
 fn of_text(mirror: &ModuleMirror, path: &Path, expected: &str) -> Option<Finding> {
-    let (tree, place) = (mirror.tree(), mirror.place(path));
+    let (tree, display_path) = (mirror.tree(), mirror.display_path(path));
     if !tree.size(path).is_ok_and(|size| size.is_some()) {
-        return Some(finding(FindingKind::Missing, &place));
+        return Some(finding(FindingKind::Missing, &display_path));
     }
     let cap = expected.len() as u64 + 4096;
     let bytes = tree.read(path, cap).ok().flatten().unwrap_or_default();
     let got = String::from_utf8_lossy(&bytes);
     let problem = || {
-        let found = finding(FindingKind::WrongIndex, &place);
-        found.got(&got.trim_end()).expected(expected.trim_end())
+        let found = finding(FindingKind::WrongIndex, &display_path);
+        found.actual(&got.trim_end()).expected(expected.trim_end())
     };
     (got != expected).then(problem)
 }
@@ -266,31 +282,32 @@ fn of_text(mirror: &ModuleMirror, path: &Path, expected: &str) -> Option<Finding
 async fn of_repository(
     mirror: &ModuleMirror,
     dir: &Path,
-    depth: MirrorDepth,
+    depth: VerifyDepth,
 ) -> Result<Vec<Finding>, Diagnostic> {
     let served = ServedRepository::new(mirror.tree(), dir);
-    let faults = GitProgram::default().examine(&served, depth == MirrorDepth::Contents).await;
     let faults =
-        faults.with_context(|| format!("cannot mirror `{}`", mirror.place(dir).display()))?;
-    let finding = |kind, path: &Path| finding(kind, &mirror.place(path));
+        GitClient::default().verify_mirrored(&served, depth == VerifyDepth::Contents).await;
+    let faults = faults
+        .with_context(|| format!("cannot mirror `{}`", mirror.display_path(dir).display()))?;
+    let finding = |kind, path: &Path| finding(kind, &mirror.display_path(path));
     let findings = faults.into_iter().map(|fault| match fault {
-        RepositoryFault::Damaged(words) => finding(FindingKind::Damaged, dir).because(words),
-        RepositoryFault::Missing(path) => finding(FindingKind::Missing, &path),
-        RepositoryFault::Changed(path) => finding(FindingKind::StaleIndex, &path)
+        RepositoryFinding::Damaged(words) => finding(FindingKind::Damaged, dir).because(words),
+        RepositoryFinding::Missing(path) => finding(FindingKind::Missing, &path),
+        RepositoryFinding::Changed(path) => finding(FindingKind::StaleIndex, &path)
             .because("it does not match the packs, branches and tags of the repository"),
-        RepositoryFault::Stray(path) => finding(FindingKind::Stray, &path),
+        RepositoryFinding::Stray(path) => finding(FindingKind::UnexpectedFile, &path),
     });
     Ok(findings.collect())
 }
 
 fn finding(kind: FindingKind, path: &Path) -> Finding {
-    Finding::new(kind, Subject::default()).at(path)
+    Finding::new(kind, FindingSubject::default()).at(path)
 }
 
-fn without_evidence(path: &Path) -> Finding {
+fn missing_entry_finding(path: &Path) -> Finding {
     finding(FindingKind::Incomparable, path).because("there is no evidence for it")
 }
 
 fn unreadable(path: &Path, error: &MirrorError) -> Finding {
-    finding(FindingKind::Unreadable, path).got(&with_causes(error))
+    finding(FindingKind::Unreadable, path).actual(&with_causes(error))
 }

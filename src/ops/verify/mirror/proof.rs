@@ -1,36 +1,45 @@
 //! Turns flaws in the proofs of a mirror's versions into problems. The rules are in
-//! `store::ProviderProofs`.
+//! `store::ProviderVerifier`.
 
 use crate::address::ProviderAddr;
 use crate::failure::with_causes;
 use crate::hash::PackageHash;
-use crate::ops::{Finding, FindingKind, Subject};
-use crate::store::{Flaw, FlawKind};
+use crate::ops::{Finding, FindingKind, FindingSubject};
+use crate::store::{VerificationIssue, VerificationIssueKind};
 use crate::version::Version;
 
-pub(in crate::ops) fn problem(addr: &ProviderAddr, version: &Version, flaw: Flaw) -> Finding {
-    let subject = Subject { platform: Some(flaw.platform), ..Subject::version(addr, version) };
-    let finding = |kind| Finding::new(kind, subject).at(&flaw.path);
-    match flaw.kind {
-        FlawKind::Absent | FlawKind::Unsigned => {
-            finding(FindingKind::Unsigned).because(flaw.kind.to_string())
+pub(in crate::ops) fn issue_to_finding(
+    addr: &ProviderAddr,
+    version: &Version,
+    issue: VerificationIssue,
+) -> Finding {
+    let subject =
+        FindingSubject { platform: Some(issue.platform), ..FindingSubject::version(addr, version) };
+    let finding = |kind| Finding::new(kind, subject).at(&issue.path);
+    match issue.kind {
+        VerificationIssueKind::Absent | VerificationIssueKind::Unsigned => {
+            finding(FindingKind::Unsigned).because(issue.kind.to_string())
         }
-        FlawKind::Signature(error) => finding(FindingKind::BadSignature).got(&with_causes(&error)),
-        FlawKind::Unlisted(error) => finding(FindingKind::BadSignature).got(&error),
-        FlawKind::OtherSigner { got, expected } => finding(FindingKind::ChangedKey)
-            .got(&got)
+        VerificationIssueKind::Signature(error) => {
+            finding(FindingKind::BadSignature).actual(&with_causes(&error))
+        }
+        VerificationIssueKind::Unlisted(error) => finding(FindingKind::BadSignature).actual(&error),
+        VerificationIssueKind::OtherSigner { got, expected } => finding(FindingKind::ChangedKey)
+            .actual(&got)
             .expected(&expected)
             .because("another key was used when the packages were fetched"),
-        FlawKind::UnknownSigner { got, known } => finding(FindingKind::ChangedKey)
-            .got(&got)
+        VerificationIssueKind::UnknownSigner { got, known } => finding(FindingKind::ChangedKey)
+            .actual(&got)
             .expected(&known.join(" "))
             .because("this key is not known to sign the provider"),
-        FlawKind::ExpiredKey { key_id } => finding(FindingKind::ExpiredKey).got(&key_id),
-        FlawKind::Contradicted { listed, got } => finding(FindingKind::Mismatch)
-            .got(&PackageHash::zh(got))
+        VerificationIssueKind::ExpiredKey { key_id } => {
+            finding(FindingKind::ExpiredKey).actual(&key_id)
+        }
+        VerificationIssueKind::Contradicted { listed, got } => finding(FindingKind::Mismatch)
+            .actual(&PackageHash::zh(got))
             .expected(&PackageHash::zh(listed)),
-        FlawKind::OtherDigest { listed, expected } => finding(FindingKind::Mismatch)
-            .got(&PackageHash::zh(listed))
+        VerificationIssueKind::OtherDigest { listed, expected } => finding(FindingKind::Mismatch)
+            .actual(&PackageHash::zh(listed))
             .expected(&PackageHash::zh(expected)),
     }
 }

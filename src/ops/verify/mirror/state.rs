@@ -7,15 +7,15 @@ use std::sync::Arc;
 
 use crate::address::{Platform, ProviderAddr};
 use crate::document::{
-    ArchiveEntry, JsonError, MirrorIndex, PackageId, Record, VersionDocument, Withheld,
+    ArchiveEntry, JsonError, MirrorIndex, PackageId, ProviderCatalogEntry, VersionDocument, Yanked,
 };
 use crate::failure::with_causes;
-use crate::ops::verify::mirror::proof::problem;
-use crate::ops::{Finding, FindingKind, Subject};
+use crate::ops::verify::mirror::proof::issue_to_finding;
+use crate::ops::{Finding, FindingKind, FindingSubject};
 use crate::package::Signer;
 use crate::store::{
-    MirrorError, MirrorLayout, MirrorStore, MirroredProvider, ProofRules, ProvedDocument,
-    ProviderProofs, ReadRecords, WithheldVersions,
+    MirrorError, MirrorLayout, MirrorStore, MirroredProvider, PartialCatalog, ProviderVerifier,
+    TrustPolicy, VerifiedDocument, YankedVersions,
 };
 use crate::version::Version;
 
@@ -29,10 +29,10 @@ pub(in crate::ops) struct ProviderState {
     pub(in crate::ops) there: MirroredProvider,
     /// The versions that the tools read from archive names that they lower-case.
     lower_cased: BTreeSet<String>,
-    pub(in crate::ops) proofs: ProviderProofs,
-    pub(in crate::ops) withheld: WithheldVersions,
+    pub(in crate::ops) verifier: ProviderVerifier,
+    pub(in crate::ops) yanked: YankedVersions,
     /// The verified document of each version.
-    pub(in crate::ops) proved: BTreeMap<Version, ProvedDocument>,
+    pub(in crate::ops) verified: BTreeMap<Version, VerifiedDocument>,
     /// Versions with a record that is missing or proves nothing. What clients should see of them is
     /// unknown.
     pub(in crate::ops) doubted: BTreeSet<Version>,
@@ -45,7 +45,7 @@ pub(in crate::ops) struct ProviderState {
     /// The documents of versions with archives that have no record.
     pub(in crate::ops) documents: BTreeMap<Version, VersionDocument>,
     /// The rules for proofs.
-    pub(in crate::ops) rules: Arc<ProofRules>,
+    pub(in crate::ops) rules: Arc<TrustPolicy>,
     /// Problems of invalid documents, and of records that prove nothing.
     pub(in crate::ops) findings: Vec<Finding>,
     /// Errors from reading documents.
@@ -66,43 +66,43 @@ impl ProviderState {
         let lower_cased = archives.filter(|key| there.is_lower_cased(&addr, key));
         let lower_cased =
             lower_cased.map(|(version, _)| version.to_string().to_lowercase()).collect();
-        let (read, unlisted) = match store.records(&addr) {
+        let (read, unlisted) = match store.read_catalog(&addr) {
             Ok(read) => (read, None),
-            Err(error) => (ReadRecords::default(), Some(error)),
+            Err(error) => (PartialCatalog::default(), Some(error)),
         };
-        let (withheld, unread) = match store.withheld(&addr) {
-            Ok(withheld) => (withheld, None),
-            Err(error) => (WithheldVersions::new(), Some(error)),
+        let (yanked, unread) = match store.yanked(&addr) {
+            Ok(yanked) => (yanked, None),
+            Err(error) => (YankedVersions::new(), Some(error)),
         };
         let mut state = Self {
-            withheld,
+            yanked,
             lower_cased,
-            proofs: ProviderProofs::new(&addr, store.rules(), read.records),
+            verifier: ProviderVerifier::new(&addr, store.trust_policy(), read.records),
             addr,
             layout: store.layout().clone(),
             store: store.clone(),
-            proved: BTreeMap::new(),
+            verified: BTreeMap::new(),
             doubted: BTreeSet::new(),
             unreadable: BTreeSet::new(),
             index: MirrorIndex::default(),
             has_index: false,
             documents: BTreeMap::new(),
-            rules: Arc::clone(store.rules()),
+            rules: Arc::clone(store.trust_policy()),
             findings: Vec::new(),
             failures: unlisted.into_iter().collect(),
             unread: BTreeSet::new(),
             there,
         };
         if let Some(error) = unread {
-            state.fail(Subject::provider(&state.addr), error);
+            state.fail(FindingSubject::provider(&state.addr), error);
         }
         for (version, error) in read.failures {
-            let subject = Subject::version(&state.addr, &version);
+            let subject = FindingSubject::version(&state.addr, &version);
             state.doubted.insert(version.clone());
             state.unreadable.insert(version);
             state.fail(subject, error);
         }
-        if state.there.is_ours() {
+        if state.there.is_managed() {
             state.read_unrecorded();
         } else {
             state.read_documents();
@@ -113,7 +113,7 @@ impl ProviderState {
     /// Reads what clients see of archives without a record. Nothing else in these documents counts.
     fn read_unrecorded(&mut self) {
         let archives = self.there.archives.keys().cloned();
-        let unrecorded: Vec<_> = archives.filter(|key| self.record(key).is_none()).collect();
+        let unrecorded: Vec<_> = archives.filter(|key| self.catalog_entry(key).is_none()).collect();
         for key in unrecorded {
             let path = self.layout.version_document(&self.addr, &key.0);
             let document =
@@ -128,13 +128,16 @@ impl ProviderState {
     /// Reads the documents of a mirror by another program.
     fn read_documents(&mut self) {
         if let Some(path) = self.there.index.clone() {
-            let index =
-                self.parsed(&path, Subject::provider(&self.addr.clone()), MirrorIndex::parse);
+            let index = self.parsed(
+                &path,
+                FindingSubject::provider(&self.addr.clone()),
+                MirrorIndex::parse,
+            );
             self.has_index = index.is_some();
             self.index = index.unwrap_or_default();
         }
         for (version, path) in self.there.documents.clone() {
-            let subject = Subject::version(&self.addr, &version);
+            let subject = FindingSubject::version(&self.addr, &version);
             let document = self.parsed(&path, subject, VersionDocument::parse);
             self.documents.extend(document.map(|it| (version, it)));
         }
@@ -143,7 +146,7 @@ impl ProviderState {
     fn parsed<T>(
         &mut self,
         path: &Path,
-        subject: Subject,
+        subject: FindingSubject,
         parse: impl FnOnce(&[u8]) -> Result<T, JsonError>,
     ) -> Option<T> {
         match self.store.document(path, parse) {
@@ -156,15 +159,15 @@ impl ProviderState {
     }
 
     /// An invalid document is a problem of the mirror. One that cannot be read is an error.
-    fn fail(&mut self, subject: Subject, error: MirrorError) {
+    fn fail(&mut self, subject: FindingSubject, error: MirrorError) {
         let MirrorError::Document { path, source } = error else {
             self.failures.push(error);
             self.unread.extend(subject.version);
             return;
         };
         let finding = Finding::new(FindingKind::Unreadable, subject);
-        let finding = finding.at(&path).got(&with_causes(&source));
-        self.findings.push(if finding.is_about_record() {
+        let finding = finding.at(&path).actual(&with_causes(&source));
+        self.findings.push(if finding.is_in_record() {
             finding.because(UNREADABLE_RECORD)
         } else {
             finding
@@ -172,15 +175,15 @@ impl ProviderState {
     }
 
     /// Verifies the signatures of the provider. Blocks for some milliseconds per version.
-    pub(in crate::ops) fn proved(mut self) -> Self {
-        for version in self.proofs.records().keys() {
-            let proof = self.proofs.prove(version);
-            if !proof.flaws.is_empty() {
+    pub(in crate::ops) fn verify(mut self) -> Self {
+        for version in self.verifier.catalog().keys() {
+            let proof = self.verifier.verify_version(version);
+            if !proof.issues.is_empty() {
                 self.doubted.insert(version.clone());
             }
-            let flaws = proof.flaws.values().cloned();
-            self.findings.extend(flaws.map(|flaw| problem(&self.addr, version, flaw)));
-            self.proved.extend(proof.document.clone().map(|it| (version.clone(), it)));
+            let issues = proof.issues.values().cloned();
+            self.findings.extend(issues.map(|issue| issue_to_finding(&self.addr, version, issue)));
+            self.verified.extend(proof.document.clone().map(|it| (version.clone(), it)));
         }
         self
     }
@@ -188,26 +191,29 @@ impl ProviderState {
     /// The size of an archive as the tools see it, which follow links.
     pub(in crate::ops) fn size(&self, path: &Path) -> u64 {
         let tree = self.store.tree();
-        let target = || Some(tree.directory()?.join(path).unchecked().metadata().ok()?.len());
+        let target = || Some(tree.local_dir()?.join(path).unchecked().metadata().ok()?.len());
         tree.size(path).ok().flatten().or_else(target).unwrap_or_default()
     }
 
     /// Why clients must not see a version.
-    pub(in crate::ops) fn hidden(&self, version: &Version) -> Option<&Withheld> {
-        self.withheld.get(version).filter(|it| it.is_hidden())
+    pub(in crate::ops) fn hidden(&self, version: &Version) -> Option<&Yanked> {
+        self.yanked.get(version).filter(|it| it.is_hidden())
     }
 
     /// The signer of each version.
     pub(in crate::ops) fn signers(&self) -> impl Iterator<Item = (&Version, &Signer)> {
-        self.proved.iter().filter_map(|(version, it)| Some((version, it.signer.as_ref()?)))
+        self.verified.iter().filter_map(|(version, it)| Some((version, it.signer.as_ref()?)))
     }
 
     pub(in crate::ops) fn id(&self, (version, platform): &(Version, Platform)) -> PackageId {
         PackageId { addr: self.addr.clone(), version: version.clone(), platform: platform.clone() }
     }
 
-    pub(in crate::ops) fn record(&self, key: &(Version, Platform)) -> Option<&Record> {
-        self.proofs.record_of(&self.id(key))
+    pub(in crate::ops) fn catalog_entry(
+        &self,
+        key: &(Version, Platform),
+    ) -> Option<&ProviderCatalogEntry> {
+        self.verifier.package_entry(&self.id(key))
     }
 
     pub(in crate::ops) fn entry(
@@ -233,7 +239,7 @@ impl ProviderState {
 
     /// Whether the mirror has a package that the tools read as this version, because they
     /// lower-case its name.
-    pub(in crate::ops) fn is_of_lower_cased(&self, version: &Version) -> bool {
+    pub(in crate::ops) fn has_lowercased_match(&self, version: &Version) -> bool {
         self.lower_cased.contains(&version.to_string())
     }
 }

@@ -5,35 +5,36 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::ops::verify::mirror::state::ProviderState;
-use crate::ops::{Finding, FindingKind, Subject};
-use crate::store::{View, ViewSubject, each_view};
+use crate::ops::{Finding, FindingKind, FindingSubject};
+use crate::store::{IndexFile, IndexFileSubject, for_each_index_file};
 
 /// The views of a provider with records that are missing, differ, or should not exist.
-pub(in crate::ops) fn view_findings(state: &ProviderState) -> Vec<Finding> {
+pub(in crate::ops) fn index_file_findings(state: &ProviderState) -> Vec<Finding> {
     let tree = state.store.tree();
     let mut expected = BTreeSet::new();
     let mut findings = Vec::new();
-    let mut compare = |view: View| {
-        let found = tree.read(&view.path, view.bytes.len() as u64);
+    let mut compare = |index_file: IndexFile| {
+        let found = tree.read(&index_file.path, index_file.bytes.len() as u64);
         let problem = match &found {
             Ok(None) => Some("it is missing"),
-            Ok(Some(found)) if *found == view.bytes => None,
+            Ok(Some(found)) if *found == index_file.bytes => None,
             Ok(_) | Err(_) => {
                 Some("it differs from what `provender mirror` writes for this mirror")
             }
         };
-        if !is_doubted(state, &view.path) {
-            findings.extend(problem.map(|problem| finding(state, &view.path, problem)));
+        if !is_doubted(state, &index_file.path) {
+            findings.extend(problem.map(|problem| finding(state, &index_file.path, problem)));
         }
-        expected.insert(view.path);
+        expected.insert(index_file.path);
     };
-    let Ok(_) = each_view(&state.proofs, &state.withheld, tree.clients(), |views| {
-        views.into_iter().for_each(&mut compare);
-        Ok::<_, std::convert::Infallible>(())
-    });
+    let Ok(_) =
+        for_each_index_file(&state.verifier, &state.yanked, tree.protocol(), |index_files| {
+            index_files.into_iter().for_each(&mut compare);
+            Ok::<_, std::convert::Infallible>(())
+        });
     let there = &state.there;
-    let views = there.index.iter().chain(there.documents.values()).chain(&there.registry);
-    for path in views.filter(|path| !expected.contains(*path)) {
+    let index_files = there.index.iter().chain(there.documents.values()).chain(&there.registry);
+    for path in index_files.filter(|path| !expected.contains(*path)) {
         if !is_doubted(state, path) {
             findings.push(finding(state, path, "no proved package needs it"));
         }
@@ -49,11 +50,11 @@ fn is_doubted(state: &ProviderState, path: &Path) -> bool {
     }
 }
 
-fn subject(state: &ProviderState, path: &Path) -> Subject {
-    match ViewSubject::of(&state.addr, path) {
-        Some(ViewSubject::Package(id)) => Subject::from(&id),
-        Some(ViewSubject::Version(version)) => Subject::version(&state.addr, &version),
-        Some(ViewSubject::Provider) | None => Subject::provider(&state.addr),
+fn subject(state: &ProviderState, path: &Path) -> FindingSubject {
+    match IndexFileSubject::from_path(&state.addr, path) {
+        Some(IndexFileSubject::Package(id)) => FindingSubject::from(&id),
+        Some(IndexFileSubject::Version(version)) => FindingSubject::version(&state.addr, &version),
+        Some(IndexFileSubject::Provider) | None => FindingSubject::provider(&state.addr),
     }
 }
 

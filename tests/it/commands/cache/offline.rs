@@ -2,13 +2,13 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{HOST, Scene};
+use crate::commands::scene::{Fixture, HOST};
 
 #[test]
 fn unlocked_provider_is_named() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    assert_snapshot!(scene.install(["--offline"]), @"
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    assert_snapshot!(fixture.install(["--offline"]), @"
     code: 12
     --- stdout
     1 failure
@@ -18,22 +18,22 @@ fn unlocked_provider_is_named() {
 
     hint: run the command once without `--offline`; locked packages in the cache then need no network
     ");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn locked_package_that_is_not_cached_is_named_and_the_rest_installed() {
-    let scene = Scene::of([
+    let fixture = Fixture::with_providers([
         crate::support::ProviderSpec::new("acme/net").version("1.0.0"),
         crate::support::ProviderSpec::new("acme/dns").version("2.0.0"),
     ]);
-    scene.root_in("a", [("acme/dns", "2.0.0")]);
-    scene.install_in("a", []).expect_code(0);
-    scene.root([("acme/net", "1.0.0"), ("acme/dns", "2.0.0")]);
-    scene.install(["--no-cache"]).expect_code(0);
-    scene.uninstall_in(".");
-    scene.registry.clear_requests();
-    assert_snapshot!(scene.install(["--offline", "-j", "1"]), @"
+    fixture.root_in("a", [("acme/dns", "2.0.0")]);
+    fixture.install_in("a", []).expect_code(0);
+    fixture.root([("acme/net", "1.0.0"), ("acme/dns", "2.0.0")]);
+    fixture.install(["--no-cache"]).expect_code(0);
+    fixture.uninstall_in(".");
+    fixture.registry.clear_requests();
+    assert_snapshot!(fixture.install(["--offline", "-j", "1"]), @"
     code: 12
     --- stdout
     installed 1 provider in [TIME], 1 failure
@@ -45,41 +45,41 @@ fn locked_package_that_is_not_cached_is_named_and_the_rest_installed() {
 
     hint: run the command once without `--offline`; locked packages in the cache then need no network
     ");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn what_is_installed_or_mirrored_is_kept() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
     let lock = ["--lock", ".terraform.lock.hcl"];
-    scene.mirror(lock).expect_code(0);
-    scene.registry.clear_requests();
-    assert_snapshot!(scene.install(["--offline"]), @"
+    fixture.mirror(lock).expect_code(0);
+    fixture.registry.clear_requests();
+    assert_snapshot!(fixture.install(["--offline"]), @"
     code: 0
     --- stdout
     kept 1 provider in [TIME]
     --- stderr
     ");
     let [option, file] = lock;
-    assert_snapshot!(scene.mirror([option, file, "--offline"]), @"
+    assert_snapshot!(fixture.mirror([option, file, "--offline"]), @"
     code: 0
     --- stdout
     kept 1 package (1.3 KiB)
     --- stderr
     ");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn other_commands_name_what_is_missing() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let address = format!("{HOST}/acme/net");
-    scene.run(["versions", &address, "--offline"]).expect_code(12);
-    scene.mirror([&address, "--offline"]).expect_code(12);
-    let outcome = scene.run(["--offline", "--json", "install", &address, "--dir", "d"]);
+    fixture.run(["versions", &address, "--offline"]).expect_code(12);
+    fixture.mirror([&address, "--offline"]).expect_code(12);
+    let outcome = fixture.run(["--offline", "--json", "install", &address, "--dir", "d"]);
     let error = &outcome.expect_code(12).json()["error"];
     assert_eq!(error["kind"], "not_found");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }

@@ -7,52 +7,52 @@ use std::io::{BufRead, BufReader, Read};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
-use provender::disk::{RecordLock, RootedPath};
+use provender::disk::{FcntlLock, RootedPath};
 
-use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::tree;
 
 const WAITS: &str = "waiting for another process that is adding `registry.example.test/acme/net` 1.0.0 for \
                      `linux_amd64` to the plugin cache";
 
-fn scene() -> Scene {
-    let mut scene = Scene::usual();
-    let plugins = scene.cx.path("plugins");
-    fs::create_dir_all(version_dir(&scene)).unwrap();
-    scene.cx.env("TF_PLUGIN_CACHE_DIR", plugins);
-    scene.root([("acme/net", "1.0.0")]);
-    scene
+fn fixture() -> Fixture {
+    let mut fixture = Fixture::standard();
+    let plugins = fixture.cx.path("plugins");
+    fs::create_dir_all(version_dir(&fixture)).unwrap();
+    fixture.cx.env("TF_PLUGIN_CACHE_DIR", plugins);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture
 }
 
-fn version_dir(scene: &Scene) -> PathBuf {
-    let plugins = scene.cx.path("plugins");
+fn version_dir(fixture: &Fixture) -> PathBuf {
+    let plugins = fixture.cx.path("plugins");
     plugins.join(format!("{HOST}/acme/net/1.0.0"))
 }
 
 /// What stands in the plugin cache, beside the lock file.
-fn names(scene: &Scene) -> Vec<String> {
-    let mut names = tree::names(&version_dir(scene));
+fn names(fixture: &Fixture) -> Vec<String> {
+    let mut names = tree::names(&version_dir(fixture));
     names.retain(|name| name != "linux_amd64.lock");
     names
 }
 
 /// Locks the entry as `tofu` does.
-fn lock(scene: &Scene) -> RecordLock {
+fn lock(fixture: &Fixture) -> FcntlLock {
     let lock =
-        RecordLock::try_exclusive(&RootedPath::new(version_dir(scene)).join("linux_amd64.lock"));
+        FcntlLock::try_exclusive(&RootedPath::new(version_dir(fixture)).join("linux_amd64.lock"));
     lock.unwrap().expect("nobody else has it")
 }
 
 /// An installation that has said that it waits.
-struct Waiting {
+struct BlockedInstall {
     child: Child,
     stderr: BufReader<Box<dyn Read>>,
 }
 
-impl Waiting {
-    fn start(scene: &Scene, tool: &str) -> Self {
+impl BlockedInstall {
+    fn start(fixture: &Fixture, tool: &str) -> Self {
         let arguments = ["install", "--platform", LINUX, "--tool", tool, "-v"];
-        let mut command: Command = scene.cx.command(arguments);
+        let mut command: Command = fixture.cx.command(arguments);
         command.stdout(Stdio::null()).stderr(Stdio::piped());
         let mut child = command.spawn().unwrap();
         let stderr = child.stderr.take().unwrap();
@@ -66,7 +66,7 @@ impl Waiting {
         Self { child, stderr }
     }
 
-    fn end(mut self) -> (Option<i32>, String) {
+    fn finish(mut self) -> (Option<i32>, String) {
         let mut rest = String::new();
         self.stderr.read_to_string(&mut rest).unwrap();
         (self.child.wait().unwrap().code(), rest)
@@ -75,59 +75,59 @@ impl Waiting {
 
 #[test]
 fn install_waits_for_tofu_and_then_fills() {
-    let scene = scene();
-    let held = lock(&scene);
-    let waiting = Waiting::start(&scene, "tofu");
-    assert_eq!(names(&scene), [""; 0]);
+    let fixture = fixture();
+    let held = lock(&fixture);
+    let waiting = BlockedInstall::start(&fixture, "tofu");
+    assert_eq!(names(&fixture), [""; 0]);
     drop(held);
-    let (code, stderr) = waiting.end();
+    let (code, stderr) = waiting.finish();
     assert_eq!(code, Some(0), "{stderr}");
-    assert_eq!(names(&scene).len(), 3);
-    assert!(version_dir(&scene).join("linux_amd64.lock").is_file());
-    lock(&scene);
+    assert_eq!(names(&fixture).len(), 3);
+    assert!(version_dir(&fixture).join("linux_amd64.lock").is_file());
+    lock(&fixture);
 }
 
 #[test]
 fn waiting_for_the_lock_can_be_interrupted() {
-    let scene = scene();
-    let _held = lock(&scene);
-    let waiting = Waiting::start(&scene, "tofu");
+    let fixture = fixture();
+    let _held = lock(&fixture);
+    let waiting = BlockedInstall::start(&fixture, "tofu");
     let pid = waiting.child.id().to_string();
     let sent = Command::new("kill").args(["-INT", &pid]).status();
     assert!(sent.unwrap().success());
-    let (code, stderr) = waiting.end();
+    let (code, stderr) = waiting.finish();
     assert_eq!(code, Some(130), "{stderr}");
-    assert_eq!(names(&scene), [""; 0]);
-    assert_eq!(scene.lock_file(), None);
+    assert_eq!(names(&fixture), [""; 0]);
+    assert_eq!(fixture.lock_file(), None);
 }
 
 #[test]
-fn entry_that_is_being_filled_is_waited_for_where_any_will_do() {
-    let mut scene = scene();
+fn install_waits_for_an_entry_being_written_if_any_entry_is_accepted() {
+    let mut fixture = fixture();
     let name = "TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE";
-    scene.cx.env(name, "1");
-    let held = lock(&scene);
-    let entry = version_dir(&scene).join(LINUX);
+    fixture.cx.env(name, "1");
+    let held = lock(&fixture);
+    let entry = version_dir(&fixture).join(LINUX);
     fs::create_dir(&entry).unwrap();
-    let waiting = Waiting::start(&scene, "tofu");
+    let waiting = BlockedInstall::start(&fixture, "tofu");
     fs::write(entry.join("terraform-provider-net"), "whole").unwrap();
     drop(held);
-    let (code, stderr) = waiting.end();
+    let (code, stderr) = waiting.finish();
     assert_eq!(code, Some(0), "{stderr}");
     assert!(stderr.contains("(unauthenticated)"), "{stderr}");
-    assert_eq!(names(&scene), ["linux_amd64/terraform-provider-net"]);
+    assert_eq!(names(&fixture), ["linux_amd64/terraform-provider-net"]);
 }
 
 #[test]
-fn terraform_knows_no_lock() {
-    let scene = scene();
-    let path = version_dir(&scene).join("linux_amd64.lock");
-    let held = lock(&scene);
-    scene.install(["--tool", "terraform"]).expect_code(0);
+fn terraform_takes_no_lock() {
+    let fixture = fixture();
+    let path = version_dir(&fixture).join("linux_amd64.lock");
+    let held = lock(&fixture);
+    fixture.install(["--tool", "terraform"]).expect_code(0);
     drop(held);
     fs::remove_file(&path).unwrap();
-    fs::remove_dir_all(scene.cx.work().join(".terraform")).unwrap();
-    fs::remove_dir_all(version_dir(&scene).join(LINUX)).unwrap();
-    scene.install(["--tool", "terraform"]).expect_code(0);
+    fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
+    fs::remove_dir_all(version_dir(&fixture).join(LINUX)).unwrap();
+    fixture.install(["--tool", "terraform"]).expect_code(0);
     assert!(!path.exists());
 }

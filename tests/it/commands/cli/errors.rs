@@ -4,7 +4,7 @@ use std::net::{TcpListener, TcpStream};
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::Scene;
+use crate::commands::scene::Fixture;
 use crate::support::registry::paths;
 use crate::support::server::Transport;
 use crate::support::{Fault, ProviderSpec, Reply, TestRegistry, TestServer, When};
@@ -13,13 +13,13 @@ const NET: &str = "registry.example.test/acme/net";
 
 #[test]
 fn host_that_refuses_connections() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     // The near end of a connection: taken as long as it lives, and nobody listens there.
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let taken = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
     let port = taken.local_addr().unwrap().port();
     let address = format!("localhost:{port}/acme/net");
-    assert_snapshot!(scene.run(["versions", &address]), @"
+    assert_snapshot!(fixture.run(["versions", &address]), @"
     code: 13
     --- stdout
     --- stderr
@@ -36,7 +36,7 @@ fn host_that_refuses_connections() {
 
 #[test]
 fn dead_host_is_asked_once_and_reported_once() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let server = TestServer::empty();
     server.fault(paths::DISCOVERY, Fault::retry_after(503, "0"));
     let host = server.host();
@@ -47,12 +47,12 @@ fn dead_host_is_asked_once_and_reported_once() {
     let text = format!(
         "terraform {{\n  required_providers {{\n{providers}  }}\n}}\nmodule \"m\" {{\n  source = \"{host}/acme/m/any\"\n}}\n"
     );
-    scene.cx.write("main.tf", &text);
+    fixture.cx.write("main.tf", &text);
     for (arguments, verb) in
         [(&["lock"][..], ""), (&["lock", "--recursive"], "cannot lock the root modules `.`, `b`: ")]
     {
         server.clear_requests();
-        let outcome = scene.cx.run(arguments).expect_code(13);
+        let outcome = fixture.cx.run(arguments).expect_code(13);
         let causes = outcome.stderr.matches("answered 503").count();
         assert_eq!(causes, 1, "{outcome}");
         for name in names {
@@ -63,18 +63,18 @@ fn dead_host_is_asked_once_and_reported_once() {
         let module = outcome.stderr.matches("cannot lock module `m`").count();
         assert_eq!(module, 1, "{outcome}");
         assert_eq!(server.requests_for(paths::DISCOVERY).len(), 2);
-        scene.cx.write("b/main.tf", &text);
+        fixture.cx.write("b/main.tf", &text);
     }
 }
 
 #[test]
 fn host_without_a_provider_registry() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let server = TestServer::empty();
     let document = serde_json::json!({ "modules.v1": "/v1/modules/" });
     server.route(paths::DISCOVERY, Reply::json(&document));
     let address = format!("{}/acme/net", server.host());
-    assert_snapshot!(scene.run(["versions", &address]), @r#"
+    assert_snapshot!(fixture.run(["versions", &address]), @r#"
     code: 12
     --- stdout
     --- stderr
@@ -88,32 +88,33 @@ fn host_without_a_provider_registry() {
 
 #[test]
 fn host_without_discovery_offers_nothing() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let server = TestServer::empty();
     let address = format!("{}/acme/net", server.host());
-    scene.run(["versions", &address]).expect_code(12);
+    fixture.run(["versions", &address]).expect_code(12);
 }
 
 #[test]
 fn discovery_is_tried_four_times() {
-    let mut scene = Scene::usual();
-    scene.cx.env_remove("TF_REGISTRY_DISCOVERY_RETRY");
-    let address = format!("{}/acme/net", scene.registry.host());
+    let mut fixture = Fixture::standard();
+    fixture.cx.env_remove("TF_REGISTRY_DISCOVERY_RETRY");
+    let address = format!("{}/acme/net", fixture.registry.host());
     for (failures, code) in [(3, 0), (4, 13)] {
-        scene.registry.clear_requests();
-        scene.registry.clear_faults();
+        fixture.registry.clear_requests();
+        fixture.registry.clear_faults();
         let busy = Fault::retry_after(503, "0");
-        scene.registry.fault_when(paths::DISCOVERY, When::First(failures), busy);
-        scene.run(["versions", &address]).expect_code(code);
-        assert_eq!(scene.registry.requests_for(paths::DISCOVERY).len(), 4);
+        fixture.registry.fault_when(paths::DISCOVERY, When::First(failures), busy);
+        fixture.run(["versions", &address]).expect_code(code);
+        assert_eq!(fixture.registry.requests_for(paths::DISCOVERY).len(), 4);
     }
 }
 
 #[test]
 fn certificate_of_an_unknown_authority() {
     let builder = TestRegistry::builder().transport(Transport::UntrustedTls);
-    let scene = Scene::built(builder.provider(ProviderSpec::new("acme/net").version("1.0.0")));
-    assert_snapshot!(scene.run(["versions", NET]), @"
+    let fixture =
+        Fixture::from_builder(builder.provider(ProviderSpec::new("acme/net").version("1.0.0")));
+    assert_snapshot!(fixture.run(["versions", NET]), @"
     code: 13
     --- stdout
     --- stderr
@@ -129,7 +130,7 @@ fn certificate_of_an_unknown_authority() {
 
 #[test]
 fn provider_that_the_registry_does_not_know() {
-    assert_snapshot!(Scene::usual().mirror(["registry.example.test/acme/dns"]), @"
+    assert_snapshot!(Fixture::standard().mirror(["registry.example.test/acme/dns"]), @"
     code: 12
     --- stdout
     1 failure
@@ -143,7 +144,7 @@ fn provider_that_the_registry_does_not_know() {
 
 #[test]
 fn no_version_that_meets_the_constraint() {
-    assert_snapshot!(Scene::usual().mirror(["registry.example.test/acme/net@~>3.0"]), @"
+    assert_snapshot!(Fixture::standard().mirror(["registry.example.test/acme/net@~>3.0"]), @"
     code: 12
     --- stdout
     1 failure
@@ -157,7 +158,7 @@ fn no_version_that_meets_the_constraint() {
 #[test]
 fn only_prereleases() {
     let net = ProviderSpec::new("acme/net").version("1.0.0-beta1");
-    assert_snapshot!(Scene::of([net]).mirror([NET]), @"
+    assert_snapshot!(Fixture::with_providers([net]).mirror([NET]), @"
     code: 12
     --- stdout
     1 failure
@@ -173,7 +174,7 @@ fn only_prereleases() {
 fn platform_that_only_an_older_version_has() {
     let net =
         ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0").platforms(["darwin_arm64"]);
-    assert_snapshot!(Scene::of([net]).mirror([NET]), @"
+    assert_snapshot!(Fixture::with_providers([net]).mirror([NET]), @"
     code: 12
     --- stdout
     1 failure
@@ -190,7 +191,7 @@ fn platform_that_only_an_older_version_has() {
 #[test]
 fn protocol_that_the_tools_do_not_speak() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0").protocols(["7.0"]);
-    assert_snapshot!(Scene::of([net]).mirror([NET]), @"
+    assert_snapshot!(Fixture::with_providers([net]).mirror([NET]), @"
     code: 12
     --- stdout
     1 failure
@@ -204,11 +205,11 @@ fn protocol_that_the_tools_do_not_speak() {
 }
 
 #[test]
-fn malformed_answer_of_a_registry() {
-    let scene = Scene::usual();
+fn malformed_response_of_a_registry() {
+    let fixture = Fixture::standard();
     let html = Reply::body("<html>").header("Content-Type", "text/html");
-    scene.registry.fault(&paths::versions("acme/net"), Fault::Reply(html));
-    assert_snapshot!(scene.run(["versions", NET]), @"
+    fixture.registry.fault(&paths::versions("acme/net"), Fault::Reply(html));
+    assert_snapshot!(fixture.run(["versions", NET]), @"
     code: 13
     --- stdout
     --- stderr
@@ -222,10 +223,10 @@ fn malformed_answer_of_a_registry() {
 }
 
 #[test]
-fn registry_in_trouble() {
-    let scene = Scene::usual();
-    scene.registry.fault(&paths::versions("acme/net"), Fault::status(502));
-    assert_snapshot!(scene.run(["versions", NET]), @"
+fn registry_with_server_errors() {
+    let fixture = Fixture::standard();
+    fixture.registry.fault(&paths::versions("acme/net"), Fault::status(502));
+    assert_snapshot!(fixture.run(["versions", NET]), @"
     code: 13
     --- stdout
     --- stderr
@@ -234,5 +235,5 @@ fn registry_in_trouble() {
 
     hint: the registry has a problem; try again later
     ");
-    assert_eq!(scene.registry.requests_for(&paths::versions("acme/net")).len(), 2);
+    assert_eq!(fixture.registry.requests_for(&paths::versions("acme/net")).len(), 2);
 }

@@ -6,16 +6,16 @@ use insta::assert_snapshot;
 use serde_json::json;
 
 use crate::commands::install::modules;
-use crate::commands::scene::{LINUX, Scene, module};
+use crate::commands::scene::{Fixture, LINUX, module};
 use crate::support::ProviderSpec;
 
 const NET: &str = "registry.example.test/acme/net";
 
 #[test]
 fn mirror_as_json() {
-    let scene = Scene::usual();
-    let outcome = scene.mirror(["--json", NET]).expect_code(0);
-    let size = scene.registry.archive_bytes("acme/net", "2.0.0", LINUX).len();
+    let fixture = Fixture::standard();
+    let outcome = fixture.mirror(["--json", NET]).expect_code(0);
+    let size = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX).len();
     assert_eq!(
         outcome.json(),
         json!({
@@ -41,21 +41,21 @@ fn mirror_as_json() {
 
 #[test]
 fn install_as_json() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    let document = scene.install(["--json"]).expect_code(0).json();
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    let document = fixture.install(["--json"]).expect_code(0).json();
     assert_eq!(document["command"], "install");
     assert_eq!(document["packages"][0]["action"], "installed");
     assert_eq!(document["packages"][0]["verdict"], "signed");
     assert_eq!(document["summary"]["installed"], 1);
-    let document = scene.install(["--json"]).expect_code(0).json();
+    let document = fixture.install(["--json"]).expect_code(0).json();
     assert_eq!(document["packages"][0]["action"], "kept");
     assert_eq!(document["summary"]["kept"], 1);
 }
 
 #[test]
 fn dry_run_as_json() {
-    let document = Scene::usual().mirror(["--json", "--dry-run", NET]).expect_code(0).json();
+    let document = Fixture::standard().mirror(["--json", "--dry-run", NET]).expect_code(0).json();
     assert_eq!(document["packages"][0]["action"], "fetch");
     assert!(document["packages"][0]["size"].as_u64().is_some_and(|size| size > 0), "{document}");
     assert_eq!(document["summary"]["fetch"], 1);
@@ -65,10 +65,10 @@ fn dry_run_as_json() {
 fn partial_failure_as_json_has_packages_and_error() {
     let good = ProviderSpec::new("acme/good").version("1.0.0");
     let bad = ProviderSpec::new("acme/bad").version("1.0.0").tampered();
-    let scene = Scene::of([good, bad]);
+    let fixture = Fixture::with_providers([good, bad]);
     let addresses = ["registry.example.test/acme/bad", "registry.example.test/acme/good"];
     let [bad, good] = addresses;
-    let outcome = scene.mirror(["--json", bad, good]).expect_code(10);
+    let outcome = fixture.mirror(["--json", bad, good]).expect_code(10);
     let document = outcome.json();
     let actions: Vec<_> = document["packages"]
         .as_array()
@@ -85,14 +85,14 @@ fn partial_failure_as_json_has_packages_and_error() {
 
 #[test]
 fn errors_as_json() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     for (arguments, kind, code) in [
         (&["mirror", "--to", "m", "registry.example.test/acme/dns"][..], "not_found", 12),
         (&["versions", "registry.example.test/acme/dns"], "not_found", 12),
         (&["versions", "registry.example.test/acme/net@x"], "usage", 2),
         (&["install"], "local", 1),
     ] {
-        let outcome = scene.cx.run(arguments.iter().copied().chain(["--json"]));
+        let outcome = fixture.cx.run(arguments.iter().copied().chain(["--json"]));
         let outcome = outcome.expect_code(code);
         let document = outcome.json();
         assert_eq!(document["format_version"], "1.0", "{outcome}");
@@ -108,28 +108,28 @@ fn errors_as_json() {
 
 #[test]
 fn usage_errors_as_json() {
-    let scene = Scene::usual();
-    let outcome = scene.run(["mirror", "--json", NET]).expect_code(2);
+    let fixture = Fixture::standard();
+    let outcome = fixture.run(["mirror", "--json", NET]).expect_code(2);
     let document = outcome.json();
     assert_eq!(document["error"]["kind"], "usage");
     assert_eq!(document["error"]["exit_code"], 2);
     let message = "the following required arguments were not provided: --to <DEST>";
     assert_eq!(document["error"]["message"], message);
     assert_eq!(outcome.stderr, "");
-    let help = scene.run(["--json", "--help"]).expect_code(0);
+    let help = fixture.run(["--json", "--help"]).expect_code(0);
     assert!(help.stdout.contains("Usage:"), "{help}");
 }
 
 #[test]
-fn quiet_prints_the_answer_alone() {
+fn quiet_prints_only_the_result() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").warning("old");
-    let scene = Scene::of([net]);
-    assert_snapshot!(scene.mirror(["-q", NET]), @"
+    let fixture = Fixture::with_providers([net]);
+    assert_snapshot!(fixture.mirror(["-q", NET]), @"
     code: 0
     --- stdout
     --- stderr
     ");
-    assert_snapshot!(scene.run(["versions", "-q", NET]), @"
+    assert_snapshot!(fixture.run(["versions", "-q", NET]), @"
     code: 0
     --- stdout
     version  protocols  platforms
@@ -140,8 +140,8 @@ fn quiet_prints_the_answer_alone() {
 
 #[test]
 fn verbose_shows_the_requests() {
-    let scene = Scene::usual();
-    let outcome = scene.mirror(["-v", NET]).expect_code(0);
+    let fixture = Fixture::standard();
+    let outcome = fixture.mirror(["-v", NET]).expect_code(0);
     for path in [
         "/v1/providers/acme/net/versions",
         "/v1/providers/acme/net/2.0.0/download/linux/amd64",
@@ -150,15 +150,15 @@ fn verbose_shows_the_requests() {
     ] {
         assert!(outcome.stderr.contains(path), "{path} is not in\n{outcome}");
     }
-    let quiet = scene.mirror([NET]).expect_code(0);
+    let quiet = fixture.mirror([NET]).expect_code(0);
     assert!(!quiet.stderr.contains("/v1/providers/"), "{quiet}");
 }
 
 #[test]
 fn verbose_lines_start_with_their_package() {
-    let scene = modules::scene();
-    scene.cx.write("main.tf", modules::far() + &module([("acme/dns", "")]));
-    let outcome = scene.install(["-v"]).expect_code(0);
+    let fixture = modules::scene();
+    fixture.cx.write("main.tf", modules::far() + &module([("acme/dns", "")]));
+    let outcome = fixture.install(["-v"]).expect_code(0);
     for (text, label) in [
         ("/acme/far/any/versions`", "registry.example.test/acme/far/any"),
         ("/module.zip`", "registry.example.test/acme/far/any"),
@@ -179,28 +179,28 @@ fn verbose_lines_start_with_their_package() {
 }
 
 #[test]
-fn colours_mark_labels_only_when_asked_for() {
-    let mut scene = Scene::usual();
+fn labels_are_coloured_only_on_request() {
+    let mut fixture = Fixture::standard();
     let absent = "registry.example.test/acme/dns";
-    let plain = scene.run(["versions", absent]).expect_code(12);
+    let plain = fixture.run(["versions", absent]).expect_code(12);
     assert!(!plain.stderr.contains('\u{1b}'), "{plain}");
-    let painted = scene.run(["versions", "--color", "always", absent]).expect_code(12);
+    let painted = fixture.run(["versions", "--color", "always", absent]).expect_code(12);
     assert!(painted.stderr.starts_with("\u{1b}[31;1merror:\u{1b}[0m "), "{painted}");
     assert_eq!(painted.stdout, "");
-    scene.cx.env("CLICOLOR_FORCE", "1");
-    let forced = scene.run(["versions", absent]);
+    fixture.cx.env("CLICOLOR_FORCE", "1");
+    let forced = fixture.run(["versions", absent]);
     assert_eq!(forced.stderr, painted.stderr);
-    scene.cx.env("NO_COLOR", "1");
-    assert_eq!(scene.run(["versions", absent]).stderr, plain.stderr);
-    let painted_answer = scene.run(["versions", "--color", "always", NET]).expect_code(0);
+    fixture.cx.env("NO_COLOR", "1");
+    assert_eq!(fixture.run(["versions", absent]).stderr, plain.stderr);
+    let painted_answer = fixture.run(["versions", "--color", "always", NET]).expect_code(0);
     assert!(!painted_answer.stdout.contains('\u{1b}'), "{painted_answer}");
 }
 
 #[test]
-fn answer_that_cannot_be_written_is_a_failure() {
-    let scene = Scene::usual();
+fn output_that_cannot_be_written_is_a_failure() {
+    let fixture = Fixture::standard();
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
-    let mut command = scene.cx.command(["versions", NET, "--json"]);
+    let mut command = fixture.cx.command(["versions", NET, "--json"]);
     let output = command.stdout(full).output().unwrap();
     assert_eq!(output.status.code(), Some(1));
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
@@ -208,11 +208,11 @@ fn answer_that_cannot_be_written_is_a_failure() {
 }
 
 #[test]
-fn words_of_strangers_stay_on_one_line_and_short() {
+fn untrusted_text_stays_on_one_line_and_is_truncated() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let forged = format!("moved\nerror: forged {}", "x".repeat(9999));
-    let scene = Scene::of([net.warning(&forged)]);
-    let outcome = scene.run(["versions", NET]).expect_code(0);
+    let fixture = Fixture::with_providers([net.warning(&forged)]);
+    let outcome = fixture.run(["versions", NET]).expect_code(0);
     let start =
         format!("warning: the registry has a warning about `{NET}`: moved error: forged xxx");
     assert!(outcome.stderr.starts_with(&start), "{outcome}");

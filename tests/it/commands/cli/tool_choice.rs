@@ -7,7 +7,7 @@ use crate::support::{Outcome, ProviderSpec, TestContext, TestRegistry};
 use crate::commands::scene::{LINUX, lock_header};
 
 /// The registries of both tools, which offer `hashicorp/net`, and a repository that requires it.
-struct Scene {
+struct Fixture {
     cx: TestContext,
     terraform: TestRegistry,
     tofu: TestRegistry,
@@ -20,9 +20,9 @@ const TERRAFORM: Choice = ("terraform", false);
 const TOFU: Choice = ("tofu", false);
 const ASSUMED: Choice = ("terraform", true);
 
-impl Scene {
+impl Fixture {
     fn new() -> Self {
-        let registry = || TestRegistry::of([ProviderSpec::new("hashicorp/net").version("1.0.0")]);
+        let registry = || TestRegistry::new([ProviderSpec::new("hashicorp/net").version("1.0.0")]);
         let (terraform, tofu) = (registry(), registry());
         let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
         cx.config(
@@ -46,14 +46,14 @@ impl Scene {
         let arguments = arguments.into_iter().chain(["--platform", LINUX]);
         let outcome = self.cx.run(arguments).expect_code(0);
         let case = format!("{command} with {signs}: {outcome}");
-        assert_eq!(self.choice_of(&outcome), expected, "{case}");
+        assert_eq!(self.detected_choice(&outcome), expected, "{case}");
         if command != "mirror" {
             let header = lock_header(expected.0);
             assert!(self.cx.read(LOCK_FILE).starts_with(&header), "{case}");
         }
     }
 
-    fn choice_of(&self, outcome: &Outcome) -> Choice {
+    fn detected_choice(&self, outcome: &Outcome) -> Choice {
         let asked =
             [&self.terraform, &self.tofu].map(|registry| !registry.request_lines().is_empty());
         let registry = match asked {
@@ -95,14 +95,14 @@ const SIGNS: &[(&[(&str, &str)], Choice)] = &[
 ];
 
 #[test]
-fn signs_choose_the_registry_and_the_lock_file() {
+fn tool_hints_choose_the_registry_and_the_lock_file() {
     for (files, expected) in SIGNS {
         for command in ["install", "lock", "mirror"] {
-            let scene = Scene::new();
+            let fixture = Fixture::new();
             for (path, text) in *files {
-                scene.cx.write(path, text);
+                fixture.cx.write(path, text);
             }
-            scene.check(command, *expected, &format!("{files:?}"));
+            fixture.check(command, *expected, &format!("{files:?}"));
         }
     }
 }
@@ -111,129 +111,132 @@ fn signs_choose_the_registry_and_the_lock_file() {
 fn lock_files_decide_for_a_whole_repository() {
     for tool in ["terraform", "tofu"] {
         for command in [&["lock", "hashicorp/net"][..], &["mirror", "--to", "mirror"]] {
-            let scene = Scene::new();
-            scene.cx.write(LOCK_FILE, lock_header(tool));
+            let fixture = Fixture::new();
+            fixture.cx.write(LOCK_FILE, lock_header(tool));
             let arguments = command.iter().chain(&["--recursive", "--platform", LINUX]);
-            let outcome = scene.cx.run(arguments).expect_code(0);
-            assert_eq!(scene.choice_of(&outcome), (tool, false), "{outcome}");
+            let outcome = fixture.cx.run(arguments).expect_code(0);
+            assert_eq!(fixture.detected_choice(&outcome), (tool, false), "{outcome}");
         }
     }
 }
 
 #[test]
-fn a_program_that_is_installed_alone_is_a_sign() {
+fn the_only_installed_tool_is_chosen() {
     for (programs, expected) in [(&["tofu"][..], TOFU), (&["tofu", "terraform"], ASSUMED)] {
-        let scene = Scene::new();
+        let fixture = Fixture::new();
         for name in programs {
             let name = format!("{name}{}", std::env::consts::EXE_SUFFIX);
-            fs::write(scene.cx.path("bin").join(name), "").expect("the directory is there");
+            fs::write(fixture.cx.path("bin").join(name), "").expect("the directory is there");
         }
-        scene.check("install", expected, &format!("{programs:?}"));
+        fixture.check("install", expected, &format!("{programs:?}"));
     }
 }
 
 #[test]
-fn the_user_has_the_last_word() {
-    let mut scene = Scene::new();
-    scene.cx.write("root/more.tofu", "");
-    scene.cx.env("PROVENDER_TOOL", "terraform");
-    scene.check("install", TERRAFORM, "a `.tofu` file");
+fn explicit_tool_wins_over_detection() {
+    let mut fixture = Fixture::new();
+    fixture.cx.write("root/more.tofu", "");
+    fixture.cx.env("PROVENDER_TOOL", "terraform");
+    fixture.check("install", TERRAFORM, "a `.tofu` file");
 }
 
 #[test]
-fn settings_of_tofu_alone_are_a_sign() {
-    let mut scene = Scene::new();
-    let settings = fs::read_to_string(scene.cx.path("cli.tfrc")).expect("it is written");
-    scene.cx.env_remove("TF_CLI_CONFIG_FILE");
-    fs::write(scene.cx.home().join(".tofurc"), settings).expect("the home is there");
-    let outcome = scene.cx.run(["-C", "root", "install", "--platform", LINUX]).expect_code(0);
-    assert_eq!(scene.choice_of(&outcome), TOFU, "{outcome}");
+fn tofu_is_chosen_if_only_its_settings_exist() {
+    let mut fixture = Fixture::new();
+    let settings = fs::read_to_string(fixture.cx.path("cli.tfrc")).expect("it is written");
+    fixture.cx.env_remove("TF_CLI_CONFIG_FILE");
+    fs::write(fixture.cx.home().join(".tofurc"), settings).expect("the home is there");
+    let outcome = fixture.cx.run(["-C", "root", "install", "--platform", LINUX]).expect_code(0);
+    assert_eq!(fixture.detected_choice(&outcome), TOFU, "{outcome}");
 }
 
 #[test]
-fn an_assumption_that_matters_to_nothing_is_not_mentioned() {
-    let mut scene = Scene::new();
+fn irrelevant_tool_assumption_is_not_reported() {
+    let mut fixture = Fixture::new();
     let host = "registry.example.test";
-    scene.cx.config(&scene.terraform.host_block(host));
-    scene.cx.write("root/main.tf", REQUIRED.replace("hashicorp/", &format!("{host}/hashicorp/")));
-    let outcome = scene.cx.run(["-C", "root", "install", "--platform", LINUX]).expect_code(0);
-    assert_eq!(scene.choice_of(&outcome), TERRAFORM, "{outcome}");
+    fixture.cx.config(&fixture.terraform.host_block(host));
+    fixture.cx.write("root/main.tf", REQUIRED.replace("hashicorp/", &format!("{host}/hashicorp/")));
+    let outcome = fixture.cx.run(["-C", "root", "install", "--platform", LINUX]).expect_code(0);
+    assert_eq!(fixture.detected_choice(&outcome), TERRAFORM, "{outcome}");
 }
 
 #[test]
 fn a_repository_gets_one_tool_where_its_roots_say_nothing() {
-    let scene = Scene::new();
-    scene.cx.write("other/main.tf", REQUIRED);
-    let outcome = scene.cx.run(["install", "--recursive", "--platform", LINUX]).expect_code(0);
-    assert_eq!(scene.choice_of(&outcome), ASSUMED, "{outcome}");
+    let fixture = Fixture::new();
+    fixture.cx.write("other/main.tf", REQUIRED);
+    let outcome = fixture.cx.run(["install", "--recursive", "--platform", LINUX]).expect_code(0);
+    assert_eq!(fixture.detected_choice(&outcome), ASSUMED, "{outcome}");
     assert_eq!(outcome.stderr.matches("assuming").count(), 1, "{outcome}");
-    let scene = Scene::new();
-    scene.cx.write("other/main.tofu", REQUIRED);
-    let outcome = scene.cx.run(["install", "--recursive", "--platform", LINUX]).expect_code(0);
-    assert_eq!(scene.choice_of(&outcome), TOFU, "{outcome}");
+    let fixture = Fixture::new();
+    fixture.cx.write("other/main.tofu", REQUIRED);
+    let outcome = fixture.cx.run(["install", "--recursive", "--platform", LINUX]).expect_code(0);
+    assert_eq!(fixture.detected_choice(&outcome), TOFU, "{outcome}");
 }
 
 #[test]
 fn a_repository_moves_from_one_tool_to_the_other_and_back() {
-    let scene = Scene::new();
-    scene.cx.write("other/main.tf", REQUIRED);
+    let fixture = Fixture::new();
+    fixture.cx.write("other/main.tf", REQUIRED);
     for tool in ["terraform", "tofu", "terraform"] {
         let arguments = ["lock", "--recursive", "--platform", LINUX, "--tool", tool];
-        scene.cx.run(arguments).expect_code(0);
+        fixture.cx.run(arguments).expect_code(0);
         for root in ["root", "other"] {
-            let lock_file = scene.cx.read(&format!("{root}/.terraform.lock.hcl"));
+            let lock_file = fixture.cx.read(&format!("{root}/.terraform.lock.hcl"));
             assert!(lock_file.starts_with(&lock_header(tool)), "{lock_file}");
             assert_eq!(lock_file.matches("provider \"").count(), 1, "{lock_file}");
         }
         // From now on the lock files decide.
         let check = ["install", "--recursive", "--locked", "--platform", LINUX];
-        scene.cx.run(check).expect_code(0);
+        fixture.cx.run(check).expect_code(0);
     }
     let arguments = ["mirror", "--recursive", "--to", "mirror", "--platform", LINUX];
-    scene.cx.run(arguments).expect_code(0);
+    fixture.cx.run(arguments).expect_code(0);
     let index = "mirror/registry.terraform.io/hashicorp/net/index.json";
-    assert!(scene.cx.read(index).contains("1.0.0"));
+    assert!(fixture.cx.read(index).contains("1.0.0"));
 }
 
 #[test]
 fn one_mirror_serves_both_tools() {
-    let scene = Scene::new();
+    let fixture = Fixture::new();
     let arguments =
         ["--to", "mirror", "--platform", LINUX, "--tool", "both", "--served-at", "https://m.test/"];
     let outcome =
-        scene.cx.run(["mirror", "hashicorp/net"].into_iter().chain(arguments)).expect_code(0);
-    assert_eq!(scene.choice_of(&outcome), ("both", false), "{outcome}");
+        fixture.cx.run(["mirror", "hashicorp/net"].into_iter().chain(arguments)).expect_code(0);
+    assert_eq!(fixture.detected_choice(&outcome), ("both", false), "{outcome}");
     for host in ["registry.terraform.io", "registry.opentofu.org"] {
         let index = format!("mirror/{host}/hashicorp/net/index.json");
-        assert!(scene.cx.read(&index).contains("1.0.0"), "{host}");
+        assert!(fixture.cx.read(&index).contains("1.0.0"), "{host}");
     }
     assert!(
-        scene.cx.read("mirror/README.md").contains("This mirror is for `terraform` and `tofu`.\n")
+        fixture
+            .cx
+            .read("mirror/README.md")
+            .contains("This mirror is for `terraform` and `tofu`.\n")
     );
     assert!(
-        scene
+        fixture
             .cx
             .read("mirror/client/terraform.rc")
             .starts_with("# CLI configuration of `terraform` and `tofu` ")
     );
     // A lock file of one of them stands for both.
-    scene.cx.run(["-C", "root", "lock", "--platform", LINUX]).expect_code(0);
+    fixture.cx.run(["-C", "root", "lock", "--platform", LINUX]).expect_code(0);
     let lock_file =
         ["mirror", "--lock", "root/.terraform.lock.hcl", "--to", "second", "--tool", "both"];
-    scene.cx.run(lock_file.into_iter().chain(["--platform", LINUX])).expect_code(0);
+    fixture.cx.run(lock_file.into_iter().chain(["--platform", LINUX])).expect_code(0);
     assert!(
-        scene.cx.read("second/registry.opentofu.org/hashicorp/net/index.json").contains("1.0.0")
+        fixture.cx.read("second/registry.opentofu.org/hashicorp/net/index.json").contains("1.0.0")
     );
-    let outcome = scene.cx.run(["lock", "--tool", "both"]).expect_code(2);
+    let outcome = fixture.cx.run(["lock", "--tool", "both"]).expect_code(2);
     assert!(outcome.stderr.contains("`--tool both` works only with `mirror`"), "{outcome}");
 }
 
 #[test]
 fn a_mirror_says_which_tool_it_is_for() {
-    let scene = Scene::new();
+    let fixture = Fixture::new();
     let arguments =
         ["mirror", "hashicorp/net", "--to", "mirror", "--platform", LINUX, "--tool", "terraform"];
-    scene.cx.run(arguments.into_iter().chain(["--served-at", "https://m.test/"])).expect_code(0);
-    let readme = scene.cx.read("mirror/README.md");
+    fixture.cx.run(arguments.into_iter().chain(["--served-at", "https://m.test/"])).expect_code(0);
+    let readme = fixture.cx.read("mirror/README.md");
     assert!(readme.contains("This mirror is for `terraform`. `tofu` looks up addresses without a host on `registry.opentofu.org`"), "{readme}");
 }

@@ -2,13 +2,13 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::Scene;
+use crate::commands::scene::Fixture;
 
 const NET: &str = "registry.example.test/acme/net";
 
 #[test]
 fn constraint_that_does_not_parse() {
-    assert_snapshot!(Scene::usual().run(["versions", "registry.example.test/acme/net@=>1"]), @"
+    assert_snapshot!(Fixture::standard().run(["versions", "registry.example.test/acme/net@=>1"]), @"
     code: 2
     --- stdout
     --- stderr
@@ -21,7 +21,7 @@ fn constraint_that_does_not_parse() {
 
 #[test]
 fn module_address() {
-    assert_snapshot!(Scene::usual().run(["lock", "terraform-aws-modules/vpc/aws"]), @"
+    assert_snapshot!(Fixture::standard().run(["lock", "terraform-aws-modules/vpc/aws"]), @"
     code: 2
     --- stdout
     --- stderr
@@ -32,8 +32,8 @@ fn module_address() {
 }
 
 #[test]
-fn address_that_is_none() {
-    assert_snapshot!(Scene::usual().run(["versions", "registry.example.test/acme/n_t"]), @"
+fn invalid_address() {
+    assert_snapshot!(Fixture::standard().run(["versions", "registry.example.test/acme/n_t"]), @"
     code: 2
     --- stdout
     --- stderr
@@ -45,8 +45,8 @@ fn address_that_is_none() {
 }
 
 #[test]
-fn platform_that_is_none() {
-    assert_snapshot!(Scene::usual().run(["mirror", "--to", "m", "--platform", "linux", NET]), @"
+fn invalid_platform() {
+    assert_snapshot!(Fixture::standard().run(["mirror", "--to", "m", "--platform", "linux", NET]), @"
     code: 2
     --- stdout
     --- stderr
@@ -57,8 +57,8 @@ fn platform_that_is_none() {
 }
 
 #[test]
-fn command_lines_that_make_no_sense() {
-    let scene = Scene::usual();
+fn invalid_command_lines() {
+    let fixture = Fixture::standard();
     for arguments in [
         &["mirror", NET][..],
         &["mirror", "--to", "m"],
@@ -70,18 +70,18 @@ fn command_lines_that_make_no_sense() {
         &["versions", "--tool", "pulumi", NET],
         &[],
     ] {
-        let outcome = scene.cx.run(arguments).expect_code(2);
+        let outcome = fixture.cx.run(arguments).expect_code(2);
         assert_eq!(outcome.stdout, "", "{arguments:?}");
         assert!(!outcome.stderr.is_empty(), "{arguments:?}");
     }
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn variable_with_an_unknown_tool() {
-    let mut scene = Scene::usual();
-    scene.cx.env("PROVENDER_TOOL", "pulumi");
-    assert_snapshot!(scene.run(["versions", NET]), @"
+    let mut fixture = Fixture::standard();
+    fixture.cx.env("PROVENDER_TOOL", "pulumi");
+    assert_snapshot!(fixture.run(["versions", NET]), @"
     code: 2
     --- stdout
     --- stderr
@@ -91,14 +91,14 @@ fn variable_with_an_unknown_tool() {
 }
 
 #[test]
-fn directory_that_is_not_there() {
-    assert_snapshot!(Scene::usual().run(["-C", "nowhere", "install"]), @"
+fn missing_directory() {
+    assert_snapshot!(Fixture::standard().run(["-C", "nowhere", "install"]), @"
     code: 1
     --- stdout
     --- stderr
     error: `[TEMP]/place/nowhere` is not a directory
     ");
-    assert_snapshot!(Scene::usual().mirror(["--root", "nowhere"]), @"
+    assert_snapshot!(Fixture::standard().mirror(["--root", "nowhere"]), @"
     code: 1
     --- stdout
     --- stderr
@@ -107,25 +107,25 @@ fn directory_that_is_not_there() {
 }
 
 #[test]
-fn help_and_version_are_answers() {
-    let scene = Scene::usual();
+fn help_and_version_succeed() {
+    let fixture = Fixture::standard();
     for arguments in [&["--help"][..], &["-h"], &["help", "mirror"], &["install", "--help"]] {
-        let outcome = scene.cx.run(arguments).expect_code(0);
+        let outcome = fixture.cx.run(arguments).expect_code(0);
         assert!(outcome.stdout.contains("Usage:"), "{outcome}");
         assert_eq!(outcome.stderr, "");
     }
-    let outcome = scene.run(["--version"]).expect_code(0);
+    let outcome = fixture.run(["--version"]).expect_code(0);
     assert_eq!(outcome.stdout, concat!("provender ", env!("CARGO_PKG_VERSION"), "\n"));
 }
 
 #[test]
 fn completions_and_manual_pages_come_from_the_program() {
-    let scene = Scene::usual();
-    let script = scene.run(["completions", "bash"]).expect_code(0).stdout;
+    let fixture = Fixture::standard();
+    let script = fixture.run(["completions", "bash"]).expect_code(0).stdout;
     assert!(script.contains("complete -F"), "{script}");
-    assert!(scene.run(["man"]).expect_code(0).stdout.contains(".TH provender 1"));
-    assert_eq!(scene.run(["man", "pages"]).expect_code(0).stdout, "");
-    let names = scene.names("pages");
+    assert!(fixture.run(["man"]).expect_code(0).stdout.contains(".TH provender 1"));
+    assert_eq!(fixture.run(["man", "pages"]).expect_code(0).stdout, "");
+    let names = fixture.names("pages");
     for name in ["provender.1", "provender-install.1", "provender-cache-gc.1"] {
         assert!(names.iter().any(|it| it == name), "{names:?}");
     }

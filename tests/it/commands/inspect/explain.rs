@@ -6,22 +6,23 @@ use serde_json::{Value, json};
 use crate::support::registry::paths;
 use crate::support::{Reply, TestServer};
 
-use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::scene::{Fixture, HOST, LINUX};
 
-fn explained(scene: &Scene, code: i32) -> Value {
+fn explain(fixture: &Fixture, code: i32) -> Value {
     let address = format!("{HOST}/acme/net");
-    let outcome = scene.run(["explain", &address, "--platform", LINUX, "--json"]).expect_code(code);
+    let outcome =
+        fixture.run(["explain", &address, "--platform", LINUX, "--json"]).expect_code(code);
     let document: Value = serde_json::from_str(&outcome.stdout).expect("a JSON document");
     document["explanation"].clone()
 }
 
 #[test]
 fn registry_is_shown_with_its_host_block_and_the_variable_of_its_token() {
-    let mut scene = Scene::usual();
-    scene.cx.env("TF_TOKEN_registry_example_test", "hunter2");
-    scene.cx.filter(&scene.registry.host(), "[HOST]");
+    let mut fixture = Fixture::standard();
+    fixture.cx.env("TF_TOKEN_registry_example_test", "hunter2");
+    fixture.cx.filter(&fixture.registry.host(), "[HOST]");
     let address = format!("{HOST}/acme/net@< 2");
-    let outcome = scene.run(["explain", &address, "--platform", LINUX]);
+    let outcome = fixture.run(["explain", &address, "--platform", LINUX]);
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
@@ -37,13 +38,13 @@ fn registry_is_shown_with_its_host_block_and_the_variable_of_its_token() {
 
 #[test]
 fn every_hop_of_discovery_is_shown() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let moved = "/moved/terraform.json";
     let document = json!({ "providers.v1": paths::PROVIDERS });
-    scene.registry.route(paths::DISCOVERY, Reply::redirect(moved));
-    scene.registry.route(moved, Reply::json(&document));
-    let address = format!("{}/acme/net", scene.registry.host());
-    let outcome = scene.run(["explain", &address, "--platform", LINUX, "--json"]).expect_code(0);
+    fixture.registry.route(paths::DISCOVERY, Reply::redirect(moved));
+    fixture.registry.route(moved, Reply::json(&document));
+    let address = format!("{}/acme/net", fixture.registry.host());
+    let outcome = fixture.run(["explain", &address, "--platform", LINUX, "--json"]).expect_code(0);
     let document: Value = serde_json::from_str(&outcome.stdout).expect("a JSON document");
     let host = &document["explanation"]["hosts"][0];
     let url = |path: &str| format!("https://localhost:[PORT]{path}");
@@ -53,13 +54,13 @@ fn every_hop_of_discovery_is_shown() {
 }
 
 #[test]
-fn every_method_is_shown_with_its_place_and_reason() {
-    let mut scene = Scene::usual();
-    scene.mirror([format!("{HOST}/acme/net@1.0.0").as_str()]).expect_code(0);
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    let host = scene.registry.host_block(HOST);
-    let mirror = scene.cx.work().join("mirror");
-    scene.cx.config(&format!(
+fn every_method_is_shown_with_its_location_and_reason() {
+    let mut fixture = Fixture::standard();
+    fixture.mirror([format!("{HOST}/acme/net@1.0.0").as_str()]).expect_code(0);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    let host = fixture.registry.host_block(HOST);
+    let mirror = fixture.cx.work_dir().join("mirror");
+    fixture.cx.config(&format!(
         "{host}
 provider_installation {{
   dev_overrides {{
@@ -80,8 +81,8 @@ provider_installation {{
         mirror.display(),
         server.url("/")
     ));
-    scene.cx.env(format!("TF_TOKEN_{}", server.host()), "hunter2");
-    let explanation = explained(&scene, 0);
+    fixture.cx.env(format!("TF_TOKEN_{}", server.host()), "hunter2");
+    let explanation = explain(&fixture, 0);
     assert_eq!(explanation["dev_override"], "/opt/net");
     assert_eq!(explanation["version"], "1.0.0");
     let methods = explanation["methods"].as_array().expect("a list");
@@ -102,15 +103,15 @@ provider_installation {{
 
 #[test]
 fn failing_method_is_shown_and_the_run_fails_as_an_installation_would() {
-    let mut scene = Scene::usual();
+    let mut fixture = Fixture::standard();
     let server = TestServer::empty();
     server.route(&format!("/{HOST}/acme/net/index.json"), Reply::status(401));
-    let host = scene.registry.host_block(HOST);
-    scene.cx.config(&format!(
+    let host = fixture.registry.host_block(HOST);
+    fixture.cx.config(&format!(
         "{host}\nprovider_installation {{\n  network_mirror {{\n    url = \"{}\"\n  }}\n  direct {{}}\n}}\n",
         server.url("/")
     ));
-    let explanation = explained(&scene, 4);
+    let explanation = explain(&fixture, 4);
     let failure = explanation["methods"][0]["failure"].as_str().expect("text");
     assert!(failure.contains("requires credentials"), "{failure}");
     assert_eq!(explanation["methods"][1]["versions"], 3);

@@ -1,6 +1,6 @@
 //! `list`: root modules and mirrors.
 
-use crate::commands::scene::Scene;
+use crate::commands::scene::Fixture;
 use insta::assert_snapshot;
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -8,14 +8,14 @@ use std::fs;
 
 #[test]
 fn root_module_shows_what_is_locked_and_installed() {
-    let scene = Scene::usual();
-    scene.root_in("a", [("acme/net", "1.0.0")]);
-    scene.install_in("a", []).expect_code(0);
-    scene.root_in("b", [("acme/net", "1.1.0")]);
-    scene.install_in("b", []).expect_code(0);
-    scene.uninstall_in("b");
-    scene.registry.clear_requests();
-    assert_snapshot!(scene.run(["list", "--recursive"]), @"
+    let fixture = Fixture::standard();
+    fixture.root_in("a", [("acme/net", "1.0.0")]);
+    fixture.install_in("a", []).expect_code(0);
+    fixture.root_in("b", [("acme/net", "1.1.0")]);
+    fixture.install_in("b", []).expect_code(0);
+    fixture.uninstall_in("b");
+    fixture.registry.clear_requests();
+    assert_snapshot!(fixture.run(["list", "--recursive"]), @"
     code: 0
     --- stdout
     address                         locked  installed  module  root
@@ -23,37 +23,37 @@ fn root_module_shows_what_is_locked_and_installed() {
     registry.example.test/acme/net  1.1.0   -                  b
     --- stderr
     ");
-    let document = scene.run(["list", "--json", "-C", "a"]).expect_code(0).json();
+    let document = fixture.run(["list", "--json", "-C", "a"]).expect_code(0).json();
     assert_eq!(document["listed"][0]["locked"], "1.0.0");
     assert_eq!(document["listed"][0]["installed"][0], "1.0.0");
-    assert_snapshot!(scene.run(["list"]), @"
+    assert_snapshot!(fixture.run(["list"]), @"
     code: 0
     --- stdout
     nothing is locked or installed
     --- stderr
     ");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn mirror_shows_what_needs_each_version() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let net = "registry.example.test/acme/net";
-    fs::create_dir(scene.cx.work().join(".git")).unwrap();
+    fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     for dir in ["envs/a", "envs/b"] {
-        scene.root_in(dir, [("acme/net", "1.0.0")]);
+        fixture.root_in(dir, [("acme/net", "1.0.0")]);
         // One after the other, as two repositories do.
-        scene.mirror(["--root", dir]).expect_code(0);
+        fixture.mirror(["--root", dir]).expect_code(0);
     }
     let lock = format!("provider \"{net}\" {{\n  version = \"1.1.0\"\n}}\n");
-    scene.cx.write("envs/a/.terraform.lock.hcl", lock);
-    scene.mirror(["--lock", "envs/a/.terraform.lock.hcl"]).expect_code(0);
-    scene.cx.write("provender.hcl", format!("provider \"{net}\" {{ versions = \"2.0.0\" }}\n"));
-    fs::remove_dir_all(scene.cx.work().join("envs")).unwrap();
-    scene.mirror([]).expect_code(0);
-    scene.run(["mirror", "--from", "mirror", "--to", "far"]).expect_code(0);
+    fixture.cx.write("envs/a/.terraform.lock.hcl", lock);
+    fixture.mirror(["--lock", "envs/a/.terraform.lock.hcl"]).expect_code(0);
+    fixture.cx.write("provender.hcl", format!("provider \"{net}\" {{ versions = \"2.0.0\" }}\n"));
+    fs::remove_dir_all(fixture.cx.work_dir().join("envs")).unwrap();
+    fixture.mirror([]).expect_code(0);
+    fixture.run(["mirror", "--from", "mirror", "--to", "far"]).expect_code(0);
     for mirror in ["mirror", "far"] {
-        let outcome = scene.run(["list", "--mirror", mirror]).expect_code(0);
+        let outcome = fixture.run(["list", "--mirror", mirror]).expect_code(0);
         let lines: Vec<&str> = outcome.stdout.lines().skip(1).collect();
         let names = [
             "place/envs/a, place/envs/b",
@@ -63,18 +63,18 @@ fn mirror_shows_what_needs_each_version() {
         assert_eq!(lines.len(), names.len(), "{outcome}");
         assert!(lines.iter().zip(names).all(|(line, name)| line.ends_with(name)), "{outcome}");
     }
-    let document = scene.run(["list", "--json", "--mirror", "mirror"]).expect_code(0).json();
+    let document = fixture.run(["list", "--json", "--mirror", "mirror"]).expect_code(0).json();
     assert_eq!(document["mirrored"][2]["wanted_by"], json!(["place/provender.hcl"]));
 }
 
 #[test]
 fn mirror_shows_versions_platforms_sizes_and_signers() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let address = "registry.example.test/acme/net";
     let older = format!("{address}@1.0.0");
-    scene.mirror(["--platform", "darwin_arm64", address]).expect_code(0);
-    scene.mirror([older.as_str()]).expect_code(0);
-    let mut outcome = scene.run(["list", "--mirror", "mirror"]);
+    fixture.mirror(["--platform", "darwin_arm64", address]).expect_code(0);
+    fixture.mirror([older.as_str()]).expect_code(0);
+    let mut outcome = fixture.run(["list", "--mirror", "mirror"]);
     let is_date = |word: &&str| word.len() == 10 && word.starts_with("20");
     let dates: BTreeSet<String> =
         outcome.stdout.split_whitespace().filter(is_date).map(str::to_owned).collect();
@@ -89,12 +89,12 @@ fn mirror_shows_versions_platforms_sizes_and_signers() {
     registry.example.test/acme/net  2.0.0    darwin_arm64, linux_amd64  2.7 KiB  signed by [KEY]  2026-12-24  2026-12-24
     --- stderr
     ");
-    let document = scene.run(["list", "--json", "--mirror", "mirror"]).expect_code(0).json();
+    let document = fixture.run(["list", "--json", "--mirror", "mirror"]).expect_code(0).json();
     assert_eq!(document["packages"].as_array().unwrap().len(), 3);
     let [older, newer] = [0, 1].map(|at| &document["mirrored"][at]);
     assert_eq!((&older["version"], &newer["version"]), (&json!("1.0.0"), &json!("2.0.0")));
     assert!(older["signed"].is_string() && newer["wanted"].is_string(), "{document}");
-    scene.cx.write("other/file", "");
-    scene.run(["list", "--mirror", "other"]).expect_code(1);
-    scene.run(["list", "--mirror", "nowhere"]).expect_code(1);
+    fixture.cx.write("other/file", "");
+    fixture.run(["list", "--mirror", "other"]).expect_code(1);
+    fixture.run(["list", "--mirror", "nowhere"]).expect_code(1);
 }

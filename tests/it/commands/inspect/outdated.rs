@@ -3,29 +3,29 @@
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{HOST, Scene};
+use crate::commands::scene::{Fixture, HOST};
 use crate::support::ProviderSpec;
 
 /// `acme/net` up to 2.0.0 with a prerelease beyond, `acme/dns` with prereleases alone.
-fn scene() -> Scene {
+fn fixture() -> Fixture {
     let net = ["1.0.0", "1.1.0", "2.0.0", "2.1.0-beta1"];
     let net = net.into_iter().fold(ProviderSpec::new("acme/net"), ProviderSpec::version);
     let dns = ProviderSpec::new("acme/dns").version("0.9.0-rc1");
-    Scene::of([net, dns])
+    Fixture::with_providers([net, dns])
 }
 
-fn locked(scene: &Scene, dir: &str, version: &str) {
+fn locked(fixture: &Fixture, dir: &str, version: &str) {
     let text = format!("provider \"{HOST}/acme/net\" {{\n  version = \"{version}\"\n}}\n");
-    scene.cx.write(&format!("{dir}/.terraform.lock.hcl"), text);
+    fixture.cx.write(&format!("{dir}/.terraform.lock.hcl"), text);
 }
 
 #[test]
 fn versions_of_all_required_providers_as_one_block() {
-    let scene = scene();
-    scene.root([("acme/net", "~> 1.0"), ("acme/dns", "")]);
-    locked(&scene, ".", "1.0.0");
-    let before = scene.lock_file();
-    assert_snapshot!(scene.run(["outdated", "--all"]), @"
+    let fixture = fixture();
+    fixture.root([("acme/net", "~> 1.0"), ("acme/dns", "")]);
+    locked(&fixture, ".", "1.0.0");
+    let before = fixture.lock_file();
+    assert_snapshot!(fixture.run(["outdated", "--all"]), @"
     code: 0
     --- stdout
     address                         current  allowed  newest
@@ -34,19 +34,19 @@ fn versions_of_all_required_providers_as_one_block() {
     1 of 2 providers can be upgraded within their constraints; 1 has a new major version
     --- stderr
     ");
-    assert_eq!(scene.lock_file(), before);
-    let asked = scene.registry.request_lines();
+    assert_eq!(fixture.lock_file(), before);
+    let asked = fixture.registry.request_lines();
     assert!(asked.iter().all(|line| !line.contains("download")), "{asked:?}");
 }
 
 #[test]
 fn providers_that_are_up_to_date_are_left_out_and_root_modules_counted() {
-    let scene = scene();
+    let fixture = fixture();
     for (dir, version) in [("a", "1.0.0"), ("b", "1.1.0"), ("c", "1.0.0")] {
-        scene.root_in(dir, [("acme/net", "~> 1.0"), ("acme/dns", "")]);
-        locked(&scene, dir, version);
+        fixture.root_in(dir, [("acme/net", "~> 1.0"), ("acme/dns", "")]);
+        locked(&fixture, dir, version);
     }
-    assert_snapshot!(scene.run(["outdated", "--recursive"]), @"
+    assert_snapshot!(fixture.run(["outdated", "--recursive"]), @"
     code: 0
     --- stdout
     address                         current  allowed  newest                           roots
@@ -59,23 +59,23 @@ fn providers_that_are_up_to_date_are_left_out_and_root_modules_counted() {
 
 #[test]
 fn check_fails_where_a_newer_version_is_allowed() {
-    let scene = scene();
-    scene.root([("acme/net", "~> 1.0")]);
-    let unlocked = scene.run(["outdated", "--check"]).expect_code(11);
+    let fixture = fixture();
+    fixture.root([("acme/net", "~> 1.0")]);
+    let unlocked = fixture.run(["outdated", "--check"]).expect_code(11);
     assert!(unlocked.stderr.contains("`provender lock --upgrade`"), "{unlocked}");
-    locked(&scene, ".", "1.1.0");
-    scene.run(["outdated", "--check"]).expect_code(0);
+    locked(&fixture, ".", "1.1.0");
+    fixture.run(["outdated", "--check"]).expect_code(0);
 }
 
 #[test]
-fn root_modules_are_told_apart_and_a_provider_is_asked_for_once() {
-    let scene = scene();
+fn root_modules_are_distinguished_and_a_provider_is_requested_once() {
+    let fixture = fixture();
     for (dir, constraint, version) in [("a", "< 2", "1.0.0"), ("b", "", "2.0.0")] {
-        scene.root_in(dir, [("acme/net", constraint)]);
-        locked(&scene, dir, version);
+        fixture.root_in(dir, [("acme/net", constraint)]);
+        locked(&fixture, dir, version);
     }
-    scene.root_in("c", [("acme/gone", "")]);
-    let outcome = scene.run(["outdated", "--recursive", "--json"]).expect_code(12);
+    fixture.root_in("c", [("acme/gone", "")]);
+    let outcome = fixture.run(["outdated", "--recursive", "--json"]).expect_code(12);
     let document = outcome.json();
     let row = |root: &str, constraints: &str, locked: &str, allowed: &str| {
         json!({
@@ -87,17 +87,17 @@ fn root_modules_are_told_apart_and_a_provider_is_asked_for_once() {
     let expected = [row("a", "< 2.0.0", "1.0.0", "1.1.0"), row("b", "", "2.0.0", "2.0.0")];
     assert_eq!(document["outdated"], json!(expected));
     assert_eq!(document["error"]["kind"], "not_found");
-    let lines = scene.registry.request_lines();
+    let lines = fixture.registry.request_lines();
     assert_eq!(lines.iter().filter(|line| line.ends_with("acme/net/versions")).count(), 1);
 }
 
 #[test]
-fn a_provider_of_which_nothing_is_offered_any_more_is_not_behind() {
-    let scene = scene();
-    scene.root([("acme/net", "")]);
-    locked(&scene, ".", "1.0.0");
+fn provider_without_available_versions_is_not_outdated() {
+    let fixture = fixture();
+    fixture.root([("acme/net", "")]);
+    locked(&fixture, ".", "1.0.0");
     let path = crate::support::registry::paths::versions("acme/net");
     let none = crate::support::Reply::json(&json!({ "versions": [] }));
-    scene.registry.route(&path, none);
-    scene.run(["outdated", "--check"]).expect_code(0);
+    fixture.registry.route(&path, none);
+    fixture.run(["outdated", "--check"]).expect_code(0);
 }

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::Scene;
+use crate::commands::scene::Fixture;
 use crate::support::ProviderSpec;
 
 const NET: &str = "registry.example.test/acme/net";
@@ -15,8 +15,8 @@ fn versions_are_a_table_with_the_newest_first() {
         .protocols(["5.0", "6.0"])
         .version("1.10.0")
         .platforms(["linux_amd64"]);
-    let scene = Scene::of([net]);
-    assert_snapshot!(scene.run(["versions", NET]), @"
+    let fixture = Fixture::with_providers([net]);
+    assert_snapshot!(fixture.run(["versions", NET]), @"
     code: 0
     --- stdout
     version    protocols  platforms
@@ -29,7 +29,7 @@ fn versions_are_a_table_with_the_newest_first() {
 
 #[test]
 fn constraint_leaves_out_the_rest() {
-    assert_snapshot!(Scene::usual().run(["versions", "registry.example.test/acme/net@~>1.0"]), @"
+    assert_snapshot!(Fixture::standard().run(["versions", "registry.example.test/acme/net@~>1.0"]), @"
     code: 0
     --- stdout
     version  protocols  platforms
@@ -41,7 +41,7 @@ fn constraint_leaves_out_the_rest() {
 
 #[test]
 fn constraint_that_nothing_meets_is_not_found() {
-    assert_snapshot!(Scene::usual().run(["versions", "registry.example.test/acme/net@>=3"]), @"
+    assert_snapshot!(Fixture::standard().run(["versions", "registry.example.test/acme/net@>=3"]), @"
     code: 12
     --- stdout
     --- stderr
@@ -52,14 +52,14 @@ fn constraint_that_nothing_meets_is_not_found() {
 }
 
 #[test]
-fn odd_versions_and_words_of_the_registry_are_shown() {
+fn invalid_versions_and_registry_warnings_are_shown() {
     let net = ProviderSpec::new("acme/net")
         .version("1.0.0")
         .listed_as("1.0")
         .only_listed("v2")
         .only_listed("nightly")
         .warning("This provider is no longer maintained.");
-    assert_snapshot!(Scene::of([net]).run(["versions", NET]), @"
+    assert_snapshot!(Fixture::with_providers([net]).run(["versions", NET]), @"
     code: 0
     --- stdout
     version  protocols  platforms
@@ -73,16 +73,16 @@ fn odd_versions_and_words_of_the_registry_are_shown() {
 #[test]
 fn escapes_of_a_registry_do_not_reach_the_terminal() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let scene = Scene::of([net.warning("look \u{1b}[2J here")]);
-    let outcome = scene.run(["versions", NET]).expect_code(0);
+    let fixture = Fixture::with_providers([net.warning("look \u{1b}[2J here")]);
+    let outcome = fixture.run(["versions", NET]).expect_code(0);
     assert!(!outcome.stderr.contains('\u{1b}'), "{outcome}");
     assert!(outcome.stderr.contains("look \\u{1b}[2J here"), "{outcome}");
 }
 
 #[test]
 fn versions_as_json() {
-    let scene = Scene::usual();
-    let document = scene.run(["versions", "--json", NET]).expect_code(0).json();
+    let fixture = Fixture::standard();
+    let document = fixture.run(["versions", "--json", NET]).expect_code(0).json();
     assert_eq!(document["format_version"], "1.0");
     assert_eq!(document["command"], "versions");
     let row = serde_json::json!({
@@ -98,12 +98,12 @@ fn versions_as_json() {
 #[test]
 fn default_host_follows_the_tool() {
     let net = ProviderSpec::new("hashicorp/net").version("1.0.0");
-    let mut scene = Scene::of([net]);
-    scene.cx.config(&scene.registry.host_block("registry.opentofu.org"));
-    scene.run(["versions", "--tool", "tofu", "net"]).expect_code(0);
-    scene.cx.config(&scene.registry.host_block("registry.terraform.io"));
-    scene.run(["versions", "net"]).expect_code(0);
-    scene.cx.env("PROVENDER_TOOL", "tofu");
-    scene.cx.config(&scene.registry.host_block("registry.opentofu.org"));
-    scene.run(["versions", "hashicorp/net"]).expect_code(0);
+    let mut fixture = Fixture::with_providers([net]);
+    fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
+    fixture.run(["versions", "--tool", "tofu", "net"]).expect_code(0);
+    fixture.cx.config(&fixture.registry.host_block("registry.terraform.io"));
+    fixture.run(["versions", "net"]).expect_code(0);
+    fixture.cx.env("PROVENDER_TOOL", "tofu");
+    fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
+    fixture.run(["versions", "hashicorp/net"]).expect_code(0);
 }

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::tree;
 
 /// The files of packages, without the notes beside them.
@@ -14,8 +14,8 @@ fn packages(names: &[String]) -> Vec<String> {
 
 #[test]
 fn packages_are_unpacked_into_the_directory() {
-    let scene = Scene::usual();
-    let outcome = scene.install(["--dir", "plugins", "registry.example.test/acme/net@~>1.0"]);
+    let fixture = Fixture::standard();
+    let outcome = fixture.install(["--dir", "plugins", "registry.example.test/acme/net@~>1.0"]);
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
@@ -24,17 +24,17 @@ fn packages_are_unpacked_into_the_directory() {
     installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
     assert_eq!(
-        packages(&scene.names("plugins")),
+        packages(&fixture.names("plugins")),
         ["LICENSE.txt", "PLATFORM", "terraform-provider-net_v1.1.0_x5"]
             .map(|name| format!("{HOST}/acme/net/1.1.0/linux_amd64/{name}"))
     );
-    assert_eq!(scene.lock_file(), None);
+    assert_eq!(fixture.lock_file(), None);
 }
 
 #[test]
 fn several_platforms_and_addresses_are_one_run() {
-    let scene = Scene::usual();
-    let outcome = scene.install([
+    let fixture = Fixture::standard();
+    let outcome = fixture.install([
         "-j1",
         "--platform",
         "darwin_arm64",
@@ -53,29 +53,29 @@ fn several_platforms_and_addresses_are_one_run() {
     installed `registry.example.test/acme/net` 2.0.0 for `darwin_arm64` (signed, 1.3 KiB)
     installed `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    assert_eq!(packages(&scene.names("plugins")).len(), 12);
+    assert_eq!(packages(&fixture.names("plugins")).len(), 12);
 }
 
 #[test]
 fn package_that_is_there_is_kept() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let address = "registry.example.test/acme/net@1.0.0";
-    scene.install(["--dir", "plugins", address]).expect_code(0);
-    scene.registry.clear_requests();
-    assert_snapshot!(scene.install(["--dir", "plugins", address]), @"
+    fixture.install(["--dir", "plugins", address]).expect_code(0);
+    fixture.registry.clear_requests();
+    assert_snapshot!(fixture.install(["--dir", "plugins", address]), @"
     code: 0
     --- stdout
     kept 1 package
     --- stderr
     ");
     let download = format!("/v1/providers/acme/net/1.0.0/download/{}", LINUX.replace('_', "/"));
-    assert_eq!(scene.registry.requests_for(&download).len(), 0);
+    assert_eq!(fixture.registry.requests_for(&download).len(), 0);
 }
 
 #[test]
 fn address_needs_a_target_directory() {
-    let scene = Scene::usual();
-    assert_snapshot!(scene.install(["registry.example.test/acme/net@1.0.0"]), @"
+    let fixture = Fixture::standard();
+    assert_snapshot!(fixture.install(["registry.example.test/acme/net@1.0.0"]), @"
     code: 2
     --- stdout
     --- stderr
@@ -83,9 +83,9 @@ fn address_needs_a_target_directory() {
 
     hint: add `--dir DIR`; without an address, `provender install` installs what the root module needs
     ");
-    assert_eq!(tree::names(&scene.cx.home()), [""; 0]);
-    scene.root_in("envs/dev", []);
-    assert_snapshot!(scene.install(["./envs/dev"]), @"
+    assert_eq!(tree::names(&fixture.cx.home()), [""; 0]);
+    fixture.root_in("envs/dev", []);
+    assert_snapshot!(fixture.install(["./envs/dev"]), @"
     code: 2
     --- stdout
     --- stderr
@@ -97,9 +97,9 @@ fn address_needs_a_target_directory() {
 
 #[test]
 fn package_for_an_unpublished_platform_fails_and_the_rest_is_installed() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let address = "registry.example.test/acme/net@1.0.0";
-    let outcome = scene.install(["-j1", "--platform", "plan9_arm", "--dir", "plugins", address]);
+    let outcome = fixture.install(["-j1", "--platform", "plan9_arm", "--dir", "plugins", address]);
     assert_snapshot!(outcome, @"
     code: 12
     --- stdout
@@ -112,35 +112,35 @@ fn package_for_an_unpublished_platform_fails_and_the_rest_is_installed() {
 
     hint: 1.0.0 is published for: darwin_arm64, linux_amd64
     ");
-    assert_eq!(packages(&scene.names("plugins")).len(), 3);
+    assert_eq!(packages(&fixture.names("plugins")).len(), 3);
 }
 
 #[test]
-fn what_is_not_the_package_is_replaced() {
-    let scene = Scene::usual();
-    let install = || scene.install(["--dir", "plugins", "registry.example.test/acme/net@1.0.0"]);
+fn files_that_differ_from_the_package_are_replaced() {
+    let fixture = Fixture::standard();
+    let install = || fixture.install(["--dir", "plugins", "registry.example.test/acme/net@1.0.0"]);
     let dir = format!("plugins/{HOST}/acme/net/1.0.0/{LINUX}");
     let plugin = format!("{dir}/terraform-provider-net_v1.0.0_x5");
     // Made by somebody else, and without the note that `install` leaves.
-    scene.cx.write(&format!("{dir}/stray"), "stray");
+    fixture.cx.write(&format!("{dir}/stray"), "stray");
     install().expect_code(0);
-    assert_eq!(packages(&scene.names("plugins")).len(), 3);
-    let good = std::fs::read(scene.cx.work().join(&plugin)).unwrap();
-    scene.cx.write(&plugin, "corrupted");
+    assert_eq!(packages(&fixture.names("plugins")).len(), 3);
+    let good = std::fs::read(fixture.cx.work_dir().join(&plugin)).unwrap();
+    fixture.cx.write(&plugin, "corrupted");
     let outcome = install().expect_code(0);
     assert!(outcome.stdout.starts_with("installed 1 package"), "{outcome}");
-    assert_eq!(std::fs::read(scene.cx.work().join(&plugin)).unwrap(), good);
+    assert_eq!(std::fs::read(fixture.cx.work_dir().join(&plugin)).unwrap(), good);
 }
 
 #[test]
-fn root_module_options_make_no_sense_with_addresses() {
-    let scene = Scene::usual();
+fn root_module_options_conflict_with_addresses() {
+    let fixture = Fixture::standard();
     let address = "registry.example.test/acme/net";
-    scene.install(["--upgrade", address]).expect_code(2);
-    scene.install(["--locked", address]).expect_code(2);
-    scene.install(["--dir", "plugins"]).expect_code(2);
-    scene.root([("acme/net", "")]);
-    assert_snapshot!(scene.install(["--platform", "darwin_arm64"]), @"
+    fixture.install(["--upgrade", address]).expect_code(2);
+    fixture.install(["--locked", address]).expect_code(2);
+    fixture.install(["--dir", "plugins"]).expect_code(2);
+    fixture.root([("acme/net", "")]);
+    assert_snapshot!(fixture.install(["--platform", "darwin_arm64"]), @"
     code: 2
     --- stdout
     --- stderr

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{HOST, Scene, without_digests};
+use crate::commands::scene::{Fixture, HOST, without_digests};
 use crate::support::ProviderSpec;
 
 /// An `h1:` that no package has.
@@ -15,21 +15,21 @@ fn lock_with_hash(hash: &str) -> String {
 }
 
 /// A scene whose lock file was made by `install` for `constraint`.
-fn installed(constraint: &str) -> Scene {
-    let scene = Scene::usual();
-    scene.root([("acme/net", constraint)]);
-    scene.install([]).expect_code(0);
-    scene
+fn installed(constraint: &str) -> Fixture {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", constraint)]);
+    fixture.install([]).expect_code(0);
+    fixture
 }
 
 #[test]
-fn package_that_fits_no_locked_hash_is_refused() {
-    let mut scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.cx.filter(&scene.registry.h1("acme/net", "1.0.0", "linux_amd64"), "[H1]");
-    scene.cx.filter(&scene.registry.zh("acme/net", "1.0.0", "linux_amd64"), "[ZH]");
-    scene.cx.write(".terraform.lock.hcl", lock_with_hash(WRONG));
-    assert_snapshot!(scene.install([]), @"
+fn package_that_matches_no_locked_hash_is_refused() {
+    let mut fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.cx.filter(&fixture.registry.h1("acme/net", "1.0.0", "linux_amd64"), "[H1]");
+    fixture.cx.filter(&fixture.registry.zh("acme/net", "1.0.0", "linux_amd64"), "[ZH]");
+    fixture.cx.write(".terraform.lock.hcl", lock_with_hash(WRONG));
+    assert_snapshot!(fixture.install([]), @"
     code: 10
     --- stdout
     1 failure
@@ -40,37 +40,37 @@ fn package_that_fits_no_locked_hash_is_refused() {
 
     hint: if the publisher replaced the package, find out why before you delete its entry from the lock file; if only other platforms are locked, add this one with `provender lock`
     ");
-    assert_eq!(scene.lock_file(), Some(lock_with_hash(WRONG)));
-    let files = scene.names(".terraform/providers");
+    assert_eq!(fixture.lock_file(), Some(lock_with_hash(WRONG)));
+    let files = fixture.names(".terraform/providers");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}");
 }
 
 #[test]
-fn package_that_fits_no_locked_hash_is_a_difference_under_locked() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.cx.write(".terraform.lock.hcl", lock_with_hash(WRONG));
-    scene.install(["--locked"]).expect_code(11);
-    assert_eq!(scene.lock_file(), Some(lock_with_hash(WRONG)));
+fn package_that_matches_no_locked_hash_is_a_difference_under_locked() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.cx.write(".terraform.lock.hcl", lock_with_hash(WRONG));
+    fixture.install(["--locked"]).expect_code(11);
+    assert_eq!(fixture.lock_file(), Some(lock_with_hash(WRONG)));
 }
 
 #[test]
-fn hashes_of_unknown_schemes_bind_only_under_locked() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.cx.write(".terraform.lock.hcl", lock_with_hash("h9:abc"));
-    scene.install(["--locked"]).expect_code(11);
-    scene.install([]).expect_code(0);
-    assert!(!scene.lock_file().unwrap().contains("h9:abc"));
+fn hashes_of_unknown_schemes_are_enforced_only_under_locked() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.cx.write(".terraform.lock.hcl", lock_with_hash("h9:abc"));
+    fixture.install(["--locked"]).expect_code(11);
+    fixture.install([]).expect_code(0);
+    assert!(!fixture.lock_file().unwrap().contains("h9:abc"));
 }
 
 #[test]
 fn locked_installs_what_the_lock_file_names_and_leaves_it() {
-    let scene = installed("1.0.0");
-    let zh = scene.registry.zh("acme/net", "1.0.0", "linux_amd64");
-    scene.cx.write(".terraform.lock.hcl", lock_with_hash(&zh));
-    std::fs::remove_dir_all(scene.cx.work().join(".terraform")).unwrap();
-    assert_snapshot!(scene.install(["--locked"]), @"
+    let fixture = installed("1.0.0");
+    let zh = fixture.registry.zh("acme/net", "1.0.0", "linux_amd64");
+    fixture.cx.write(".terraform.lock.hcl", lock_with_hash(&zh));
+    std::fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
+    assert_snapshot!(fixture.install(["--locked"]), @"
     code: 0
     --- stdout
     installed 1 provider in [TIME]
@@ -78,14 +78,14 @@ fn locked_installs_what_the_lock_file_names_and_leaves_it() {
     installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
     // The `h1:` is new, but that is neither written nor an error.
-    assert_eq!(scene.lock_file(), Some(lock_with_hash(&zh)));
+    assert_eq!(fixture.lock_file(), Some(lock_with_hash(&zh)));
 }
 
 #[test]
 fn locked_refuses_a_provider_that_is_not_locked() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    assert_snapshot!(scene.install(["--locked"]), @"
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    assert_snapshot!(fixture.install(["--locked"]), @"
     code: 11
     --- stdout
     --- stderr
@@ -93,17 +93,17 @@ fn locked_refuses_a_provider_that_is_not_locked() {
 
     hint: run `provender lock`, with `--platform` if several are locked, then commit the lock files
     ");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-    assert_eq!(scene.lock_file(), None);
-    assert_eq!(scene.names(".terraform"), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.lock_file(), None);
+    assert_eq!(fixture.names(".terraform"), [""; 0]);
 }
 
 #[test]
 fn locked_refuses_a_version_that_the_constraints_no_longer_allow() {
-    let scene = installed("1.0.0");
-    let lock_file = scene.lock_file();
-    scene.root([("acme/net", "~> 2.0")]);
-    assert_snapshot!(scene.install(["--locked"]), @"
+    let fixture = installed("1.0.0");
+    let lock_file = fixture.lock_file();
+    fixture.root([("acme/net", "~> 2.0")]);
+    assert_snapshot!(fixture.install(["--locked"]), @"
     code: 11
     --- stdout
     --- stderr
@@ -111,7 +111,7 @@ fn locked_refuses_a_version_that_the_constraints_no_longer_allow() {
 
     hint: run `provender lock --upgrade registry.example.test/acme/net`, then commit the lock file
     ");
-    assert_snapshot!(scene.install([]), @"
+    assert_snapshot!(fixture.install([]), @"
     code: 11
     --- stdout
     1 failure
@@ -120,14 +120,14 @@ fn locked_refuses_a_version_that_the_constraints_no_longer_allow() {
 
     hint: run `provender lock --upgrade registry.example.test/acme/net` to select another version, or change the constraint
     ");
-    assert_eq!(scene.lock_file(), lock_file);
+    assert_eq!(fixture.lock_file(), lock_file);
 }
 
 #[test]
 fn locked_refuses_an_entry_that_nothing_requires() {
-    let scene = installed("1.0.0");
-    scene.cx.write("main.tf", "locals {}\n");
-    assert_snapshot!(scene.install(["--locked"]), @"
+    let fixture = installed("1.0.0");
+    fixture.cx.write("main.tf", "locals {}\n");
+    assert_snapshot!(fixture.install(["--locked"]), @"
     code: 11
     --- stdout
     --- stderr
@@ -141,9 +141,9 @@ fn locked_refuses_an_entry_that_nothing_requires() {
 fn lock_file_stays_if_any_provider_fails() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let dns = ProviderSpec::new("acme/dns").version("1.0.0").tampered();
-    let scene = Scene::of([net, dns]);
-    scene.root([("acme/net", ""), ("acme/dns", "")]);
-    let outcome = scene.install(["-j1"]);
+    let fixture = Fixture::with_providers([net, dns]);
+    fixture.root([("acme/net", ""), ("acme/dns", "")]);
+    let outcome = fixture.install(["-j1"]);
     assert_snapshot!(without_digests(&outcome), @"
     code: 10
     --- stdout
@@ -156,17 +156,17 @@ fn lock_file_stays_if_any_provider_fails() {
 
     hint: a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source
     ");
-    assert_eq!(scene.lock_file(), None);
-    let files = scene.names(".terraform/providers");
+    assert_eq!(fixture.lock_file(), None);
+    let files = fixture.names(".terraform/providers");
     assert!(!files.iter().any(|name| name.contains("provider-dns")), "{files:?}");
 }
 
 #[test]
-fn unreadable_lock_file_is_told_with_its_line() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "")]);
-    scene.cx.write(".terraform.lock.hcl", "provider \"x\" {\n");
-    let outcome = scene.install([]);
+fn unreadable_lock_file_is_reported_with_its_line() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "")]);
+    fixture.cx.write(".terraform.lock.hcl", "provider \"x\" {\n");
+    let outcome = fixture.install([]);
     assert_snapshot!(outcome, @r#"
     code: 1
     --- stdout
@@ -177,11 +177,11 @@ fn unreadable_lock_file_is_told_with_its_line() {
       1 | provider "x" {
         |              ^
     "#);
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn upgrade_and_locked_exclude_each_other() {
-    let scene = Scene::usual();
-    scene.install(["--upgrade", "--locked"]).expect_code(2);
+    let fixture = Fixture::standard();
+    fixture.install(["--upgrade", "--locked"]).expect_code(2);
 }

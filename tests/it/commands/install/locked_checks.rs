@@ -7,58 +7,58 @@ use std::os::unix::fs::symlink;
 
 use super::modules::{far, scene};
 use crate::commands::module_scene::call;
-use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::scene::{Fixture, HOST, LINUX};
 
 /// Runs all checks of a tree; all have to refuse it, and to say why.
-fn is_refused_by_checks(scene: &Scene, reason: &str) {
+fn is_refused_by_checks(fixture: &Fixture, reason: &str) {
     for check in [&["install", "--locked"][..], &["lock", "--check"]] {
-        let outcome = scene.cx.run(check.iter().chain(&["--recursive"]));
+        let outcome = fixture.cx.run(check.iter().chain(&["--recursive"]));
         assert!(outcome.code != 0 && outcome.stderr.contains(reason), "{outcome}");
     }
 }
 
 #[test]
 fn directories_whose_tests_call_each_other_are_checked() {
-    let scene = scene();
+    let fixture = scene();
     let run =
         |dir: &str| format!("run \"r\" {{\n  module {{\n    source = \"../{dir}\"\n  }}\n}}\n");
-    scene.cx.write("ok/main.tf", "");
-    scene.cx.write("a/main.tf", "");
-    scene.cx.write("b/main.tf", far());
-    scene.cx.write("a/tests/t.tftest.hcl", run("b"));
-    scene.cx.write("b/tests/t.tftest.hcl", run("a"));
-    is_refused_by_checks(&scene, "far");
+    fixture.cx.write("ok/main.tf", "");
+    fixture.cx.write("a/main.tf", "");
+    fixture.cx.write("b/main.tf", far());
+    fixture.cx.write("a/tests/t.tftest.hcl", run("b"));
+    fixture.cx.write("b/tests/t.tftest.hcl", run("a"));
+    is_refused_by_checks(&fixture, "far");
 }
 
 #[test]
 fn a_file_whose_name_is_not_text_is_checked() {
-    let scene = scene();
-    scene.cx.write("main.tf", "");
+    let fixture = scene();
+    fixture.cx.write("main.tf", "");
     let name = OsStr::from_bytes(b"m\xff.tf");
-    fs::write(scene.cx.work().join(name), far()).unwrap();
-    is_refused_by_checks(&scene, "far");
+    fs::write(fixture.cx.work_dir().join(name), far()).unwrap();
+    is_refused_by_checks(&fixture, "far");
 }
 
 #[test]
 fn root_module_that_is_only_behind_a_link_causes_a_warning() {
     for (hidden, link) in [(".prod", "prod"), (".envs/prod", "envs")] {
-        let scene = scene();
-        scene.cx.write("ok/main.tf", "");
-        scene.cx.write(&format!("{hidden}/main.tf"), far());
+        let fixture = scene();
+        fixture.cx.write("ok/main.tf", "");
+        fixture.cx.write(&format!("{hidden}/main.tf"), far());
         let target = hidden.split('/').next().unwrap();
-        symlink(target, scene.cx.work().join(link)).unwrap();
+        symlink(target, fixture.cx.work_dir().join(link)).unwrap();
         let reason = format!(
             "the link `{link}` to configuration in `[TEMP]/place/{target}` is not followed"
         );
-        let outcome = scene.install(["--locked", "--recursive"]).expect_code(0);
+        let outcome = fixture.install(["--locked", "--recursive"]).expect_code(0);
         assert!(outcome.stderr.contains(&reason), "{outcome}");
     }
 }
 
 #[test]
 fn a_state_hides_no_provider_from_a_check() {
-    let scene = Scene::usual();
-    scene.cx.write("main.tf", "");
+    let fixture = Fixture::standard();
+    fixture.cx.write("main.tf", "");
     let provider = format!("provider[\\\"{HOST}/acme/net\\\"]");
     let state = format!("{{\"version\":4,\"resources\":[{{\"provider\":\"{provider}\"}}]}}");
     for (member, other) in [
@@ -69,51 +69,51 @@ fn a_state_hides_no_provider_from_a_check() {
     ] {
         let state = state.replace(member, other);
         for (workspace, dir) in [("default", ""), ("..", ""), ("a/b", "terraform.tfstate.d/a/b/")] {
-            scene.cx.write(&format!("{dir}terraform.tfstate"), &state);
-            scene.cx.write(".terraform/environment", workspace);
-            let outcome = scene.install(["--locked"]).expect_code(11);
+            fixture.cx.write(&format!("{dir}terraform.tfstate"), &state);
+            fixture.cx.write(".terraform/environment", workspace);
+            let outcome = fixture.install(["--locked"]).expect_code(11);
             assert!(outcome.stderr.contains("acme/net"), "{outcome}");
         }
     }
     // The backend `local` also keeps it in the checkout.
     for (dir, backend) in [("", ""), ("sub/", "path = \"sub/terraform.tfstate\"")] {
-        scene.cx.write(".terraform/environment", "default");
-        fs::remove_file(scene.cx.work().join("terraform.tfstate")).unwrap();
-        scene.cx.write(&format!("{dir}terraform.tfstate"), &state);
+        fixture.cx.write(".terraform/environment", "default");
+        fs::remove_file(fixture.cx.work_dir().join("terraform.tfstate")).unwrap();
+        fixture.cx.write(&format!("{dir}terraform.tfstate"), &state);
         let backend = format!("terraform {{\n  backend \"local\" {{\n    {backend}\n  }}\n}}\n");
-        scene.cx.write("main.tf", backend);
-        scene.install(["--locked"]).expect_code(11);
+        fixture.cx.write("main.tf", backend);
+        fixture.install(["--locked"]).expect_code(11);
     }
 }
 
 #[test]
 fn a_state_is_read_as_the_tools_would_find_it() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let provider = format!("provider[\\\"{HOST}/acme/net\\\"]");
     let state = format!(r#"{{"version":4,"resources":[{{"provider":"{provider}"}}]"#);
     let refused = |backend: &str, code, reason: &str| {
         let text = format!("terraform {{\n  backend \"local\" {{ {backend} }}\n}}\n");
-        scene.cx.write("main.tf", text);
-        let outcome = scene.install(["--locked"]).expect_code(code);
+        fixture.cx.write("main.tf", text);
+        let outcome = fixture.install(["--locked"]).expect_code(code);
         assert!(outcome.stderr.contains(reason), "{outcome}");
     };
-    scene.cx.write("twice", format!(r#"{state},"Resources":[{{}}]}}"#));
+    fixture.cx.write("twice", format!(r#"{state},"Resources":[{{}}]}}"#));
     refused("path = \"twice\"", 1, "duplicate field `resources`");
     for path in ["1e40", "\"$${p}\""] {
         refused(&format!("path = {path}"), 0, "is not a plain string");
     }
-    scene.cx.write("plain", format!("{state}}}"));
+    fixture.cx.write("plain", format!("{state}}}"));
     if cfg!(target_os = "linux") {
         refused("path = \"/proc/self/cwd/plain\"", 1, "/proc");
     }
-    scene.cx.write("odd", format!(r#"{state},"encrypted_data":1}}"#));
+    fixture.cx.write("odd", format!(r#"{state},"encrypted_data":1}}"#));
     refused("path = \"odd\"", 11, "acme/net");
     // `init` replaces a workspace that does not exist.
-    scene.cx.write(".terraform/environment", "missing");
-    scene.cx.write("\u{e9}", format!("{state}}}"));
+    fixture.cx.write(".terraform/environment", "missing");
+    fixture.cx.write("\u{e9}", format!("{state}}}"));
     refused("path = \"e\u{301}\"", 11, "acme/net");
     let saved = r#"{"version":3,"backend":{"type":"local","config":{"path":"plain"}}}"#;
-    scene.cx.write(".terraform/terraform.tfstate", saved);
+    fixture.cx.write(".terraform/terraform.tfstate", saved);
     refused("", 11, "hint: the local state needs a provider");
 }
 
@@ -125,29 +125,29 @@ fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
         ("terraform.tfstate", ".terraform/modules/m/later"),
         ("tests", ".terraform/modules/m/later"),
     ] {
-        let scene = scene();
+        let fixture = scene();
         for file in [".git/HEAD", "main.tf", "decoy", ".terraform/modules/m/main.tf"] {
-            scene.cx.write(file, "");
+            fixture.cx.write(file, "");
         }
-        scene.install(["--locked", "--recursive"]).expect_code(0);
-        symlink(target, scene.cx.work().join(link)).unwrap();
-        assert_ne!(scene.install(["--locked", "--recursive"]).code, 0, "{link} -> {target}");
+        fixture.install(["--locked", "--recursive"]).expect_code(0);
+        symlink(target, fixture.cx.work_dir().join(link)).unwrap();
+        assert_ne!(fixture.install(["--locked", "--recursive"]).code, 0, "{link} -> {target}");
     }
-    let scene = scene();
-    scene.cx.write(".terraform/modules/m/main.tf", "");
-    scene.cx.write("main.tf", call("x", "./.terraform/modules/m"));
-    let outcome = scene.install([]).expect_code(1);
+    let fixture = scene();
+    fixture.cx.write(".terraform/modules/m/main.tf", "");
+    fixture.cx.write("main.tf", call("x", "./.terraform/modules/m"));
+    let outcome = fixture.install([]).expect_code(1);
     assert!(outcome.stderr.contains("is part of an installed package"), "{outcome}");
 }
 
 #[test]
 fn a_provider_that_only_a_remote_state_may_require_is_checked() {
-    let scene = scene();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
-    scene.cx.write("main.tf", "terraform {\n  backend \"http\" {}\n}\n");
+    let fixture = scene();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    fixture.cx.write("main.tf", "terraform {\n  backend \"http\" {}\n}\n");
     let planted =
-        scene.cx.write(&format!(".terraform/providers/{HOST}/acme/net/1.0.0/{LINUX}/evil"), "");
-    scene.install(["--locked"]).expect_code(0);
+        fixture.cx.write(&format!(".terraform/providers/{HOST}/acme/net/1.0.0/{LINUX}/evil"), "");
+    fixture.install(["--locked"]).expect_code(0);
     assert!(!planted.exists());
 }

@@ -4,14 +4,14 @@ use std::process::Command;
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{HOST, Scene, module};
-use crate::support::archive::{Member, zip};
+use crate::commands::scene::{Fixture, HOST, module};
+use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::{ProviderSpec, Reply};
 
 pub(crate) const MANIFEST: &str = ".terraform/modules/modules.json";
 
-pub(crate) fn file(name: &str, content: &str) -> Member {
-    Member { name: name.to_owned(), mode: 0o644, content: content.as_bytes().to_vec() }
+pub(crate) fn file(name: &str, content: &str) -> ArchiveEntry {
+    ArchiveEntry { name: name.to_owned(), mode: 0o644, content: content.as_bytes().to_vec() }
 }
 
 pub(crate) fn call(name: &str, source: &str) -> String {
@@ -19,23 +19,24 @@ pub(crate) fn call(name: &str, source: &str) -> String {
 }
 
 /// A registry of providers and modules: `acme/far/any` 1.0.0, which requires `acme/net`.
-pub(crate) fn scene() -> Scene {
+pub(crate) fn scene() -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let mut scene = Scene::of([net, ProviderSpec::new("acme/dns").version("1.0.0")]);
+    let mut fixture =
+        Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("1.0.0")]);
     let base = "/v1/modules/acme/far/any";
     let versions = "{\"modules\":[{\"versions\":[{\"version\":\"1.0.0\"},{\"version\":\"v0.9\"},{\"version\":\"2.0.0-rc1\"}]}]}";
-    scene.registry.route(&format!("{base}/versions"), Reply::body(versions));
+    fixture.registry.route(&format!("{base}/versions"), Reply::body(versions));
     let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
-    scene.registry.route(&format!("{base}/1.0.0/download"), location);
+    fixture.registry.route(&format!("{base}/1.0.0/download"), location);
     let members = [file("main.tf", &module([("acme/net", "")]))];
-    scene.registry.route(&format!("{base}/1.0.0/module.zip"), Reply::body(zip(&members)));
+    fixture.registry.route(&format!("{base}/1.0.0/module.zip"), Reply::body(zip(&members)));
     let config = format!(
         "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
-        scene.registry.url("/v1/modules/"),
-        scene.registry.url("/v1/providers/"),
+        fixture.registry.url("/v1/modules/"),
+        fixture.registry.url("/v1/providers/"),
     );
-    scene.cx.config(&config);
-    scene
+    fixture.cx.config(&config);
+    fixture
 }
 
 pub(crate) fn far() -> String {
@@ -43,10 +44,10 @@ pub(crate) fn far() -> String {
 }
 
 #[test]
-fn modules_are_placed_and_their_providers_installed() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    assert_snapshot!(scene.install(["-j1"]), @"
+fn modules_and_their_providers_are_installed() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    assert_snapshot!(fixture.install(["-j1"]), @"
     code: 0
     --- stdout
     installed 1 provider and 1 module in [TIME]
@@ -55,16 +56,16 @@ fn modules_are_placed_and_their_providers_installed() {
     installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
     let expected = "{\"Modules\":[{\"Key\":\"\",\"Source\":\"\",\"Dir\":\".\"},{\"Key\":\"far\",\"Source\":\"registry.example.test/acme/far/any\",\"Version\":\"1.0.0\",\"Dir\":\".terraform/modules/far\"}]}";
-    assert_eq!(scene.cx.read(MANIFEST), expected);
-    assert!(scene.lock_file().unwrap().contains("acme/net"));
-    scene.registry.clear_requests();
-    assert_snapshot!(scene.install(["--offline"]), @"
+    assert_eq!(fixture.cx.read(MANIFEST), expected);
+    assert!(fixture.lock_file().unwrap().contains("acme/net"));
+    fixture.registry.clear_requests();
+    assert_snapshot!(fixture.install(["--offline"]), @"
     code: 0
     --- stdout
     kept 1 provider and 1 module in [TIME]
     --- stderr
     ");
-    let json = scene.install(["--json", "--upgrade"]).expect_code(0).json();
+    let json = fixture.install(["--json", "--upgrade"]).expect_code(0).json();
     let modules = json["packages"].as_array().unwrap().iter();
     let of_far = modules.filter(|it| it["kind"] == "module").collect::<Vec<_>>();
     assert_eq!(of_far[0]["key"], "far");
@@ -73,12 +74,12 @@ fn modules_are_placed_and_their_providers_installed() {
 }
 
 #[test]
-fn one_module_that_cannot_be_had_stops_nothing_else() {
-    let scene = scene();
+fn one_module_that_cannot_be_fetched_stops_nothing_else() {
+    let fixture = scene();
     let git = "git::https://localhost:1/x.git?ref=--upload-pack=evil";
     let calls = far() + &call("mercurial", "hg::https://hg.example.test/x") + &call("option", git);
-    scene.cx.write("main.tf", calls);
-    assert_snapshot!(scene.install(["-j1"]), @"
+    fixture.cx.write("main.tf", calls);
+    assert_snapshot!(fixture.install(["-j1"]), @"
     code: 1
     --- stdout
     installed 1 provider and 1 module in [TIME], 2 failures
@@ -92,15 +93,15 @@ fn one_module_that_cannot_be_had_stops_nothing_else() {
     error: cannot install module `option` ([TEMP]/place/main.tf:7)
       caused by: refused the git source: its ref starts with `-`
     ");
-    assert!(scene.lock_file().unwrap().contains("acme/net"));
-    assert!(!scene.cx.read(MANIFEST).contains("mercurial"));
+    assert!(fixture.lock_file().unwrap().contains("acme/net"));
+    assert!(!fixture.cx.read(MANIFEST).contains("mercurial"));
 }
 
 #[test]
 fn either_kind_can_be_installed_alone() {
-    let scene = scene();
-    scene.cx.write("main.tf", far() + &module([("acme/dns", "")]));
-    assert_snapshot!(scene.install(["--providers-only"]), @"
+    let fixture = scene();
+    fixture.cx.write("main.tf", far() + &module([("acme/dns", "")]));
+    assert_snapshot!(fixture.install(["--providers-only"]), @"
     code: 0
     --- stdout
     installed 1 provider in [TIME]
@@ -108,51 +109,51 @@ fn either_kind_can_be_installed_alone() {
     warning: module `far` from `registry.example.test/acme/far/any` is not installed, so providers that only it requires are left out ([TEMP]/place/main.tf:1)
     installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    assert!(!scene.cx.work().join(MANIFEST).exists());
-    let lock = scene.lock_file();
-    assert_snapshot!(scene.install(["--modules-only"]), @"
+    assert!(!fixture.cx.work_dir().join(MANIFEST).exists());
+    let lock = fixture.lock_file();
+    assert_snapshot!(fixture.install(["--modules-only"]), @"
     code: 0
     --- stdout
     installed 1 module in [TIME]
     --- stderr
     installed module `far` from `registry.example.test/acme/far/any` 1.0.0
     ");
-    assert_eq!(scene.lock_file(), lock);
-    scene.install(["--providers-only"]).expect_code(0);
-    assert!(scene.lock_file().unwrap().contains("acme/net"));
-    scene.install(["--providers-only", "--modules-only"]).expect_code(2);
+    assert_eq!(fixture.lock_file(), lock);
+    fixture.install(["--providers-only"]).expect_code(0);
+    assert!(fixture.lock_file().unwrap().contains("acme/net"));
+    fixture.install(["--providers-only", "--modules-only"]).expect_code(2);
 }
 
 #[test]
-fn refuses_a_location_on_this_machines_disk() {
-    let scene = scene();
-    let secret = scene.cx.write("secret.zip", zip(&[file("main.tf", "")]));
+fn refuses_a_location_on_the_local_disk() {
+    let fixture = scene();
+    let secret = fixture.cx.write("secret.zip", zip(&[file("main.tf", "")]));
     for location in [format!("file://{}", secret.display()), format!("git::{}", secret.display())] {
         let reply = Reply::status(204).header("X-Terraform-Get", &location);
-        scene.registry.route("/v1/modules/acme/far/any/1.0.0/download", reply);
-        scene.cx.write("main.tf", far());
-        let outcome = scene.install(["--modules-only"]).expect_code(13);
+        fixture.registry.route("/v1/modules/acme/far/any/1.0.0/download", reply);
+        fixture.cx.write("main.tf", far());
+        let outcome = fixture.install(["--modules-only"]).expect_code(13);
         assert!(outcome.stderr.contains("it is a path on this machine"), "{outcome}");
     }
-    assert!(!scene.cx.work().join(".terraform/modules/far").exists());
+    assert!(!fixture.cx.work_dir().join(".terraform/modules/far").exists());
 }
 
 #[test]
-fn refuses_archives_that_climb_out_and_leaves_nothing() {
-    let scene = scene();
+fn rejects_archives_with_path_traversal_and_leaves_nothing() {
+    let fixture = scene();
     let archive = zip(&[file("main.tf", ""), file("../evil.tf", "")]);
-    scene.registry.route("/v1/modules/acme/far/any/1.0.0/module.zip", Reply::body(archive));
-    scene.cx.write("main.tf", far());
-    let outcome = scene.install(["--modules-only"]).expect_code(10);
+    fixture.registry.route("/v1/modules/acme/far/any/1.0.0/module.zip", Reply::body(archive));
+    fixture.cx.write("main.tf", far());
+    let outcome = fixture.install(["--modules-only"]).expect_code(10);
     assert!(outcome.stderr.contains("leads out of its directory"), "{outcome}");
-    assert!(!scene.cx.work().join(".terraform/modules/far").exists());
-    assert!(!scene.cx.work().join(".terraform/modules/evil.tf").exists());
+    assert!(!fixture.cx.work_dir().join(".terraform/modules/far").exists());
+    assert!(!fixture.cx.work_dir().join(".terraform/modules/evil.tf").exists());
 }
 
 #[test]
-fn a_repository_is_cloned_with_its_ref_and_nobody_is_asked_for_passwords() {
-    let scene = scene();
-    let dir = scene.cx.path("repository");
+fn repository_is_cloned_at_its_ref_without_password_prompts() {
+    let fixture = scene();
+    let dir = fixture.cx.path("repository");
     std::fs::create_dir_all(&dir).unwrap();
     let git = |arguments: &[&str]| {
         let usual = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
@@ -176,40 +177,44 @@ fn a_repository_is_cloned_with_its_ref_and_nobody_is_asked_for_passwords() {
     ];
     let calls: String =
         calls.iter().map(|(name, query)| call(name, &format!("{url}{query}"))).collect();
-    scene.cx.write("main.tf", calls + &call("gone", &format!("{url}-nope")));
-    let outcome = scene.install(["--modules-only"]).expect_code(12);
+    fixture.cx.write("main.tf", calls + &call("gone", &format!("{url}-nope")));
+    let outcome = fixture.install(["--modules-only"]).expect_code(12);
     assert!(outcome.stderr.contains("there is no git repository at"), "{outcome}");
     for (name, content) in
         [("tag", "# one\n"), ("head", "# two\n"), ("branch", "# one\n"), ("shallow", "# one\n")]
     {
-        assert_eq!(scene.cx.read(&format!(".terraform/modules/{name}/main.tf")), content, "{name}");
+        assert_eq!(
+            fixture.cx.read(&format!(".terraform/modules/{name}/main.tf")),
+            content,
+            "{name}"
+        );
     }
-    let clone = scene.cx.work().join(".terraform/modules/shallow/.git");
+    let clone = fixture.cx.work_dir().join(".terraform/modules/shallow/.git");
     assert!(!clone.exists());
 }
 
 #[test]
 fn each_use_of_a_local_directory_is_a_link() {
-    let scene = scene();
-    scene.cx.write("../elsewhere/main.tf", "");
-    let dir = scene.cx.path("elsewhere");
+    let fixture = scene();
+    fixture.cx.write("../elsewhere/main.tf", "");
+    let dir = fixture.cx.path("elsewhere");
     let calls = call("a", &dir.display().to_string()) + &call("b", &dir.display().to_string());
-    scene.cx.write("main.tf", calls);
-    scene.install(["--modules-only", "--offline"]).expect_code(0);
-    let modules = scene.cx.work().join(".terraform/modules");
+    fixture.cx.write("main.tf", calls);
+    fixture.install(["--modules-only", "--offline"]).expect_code(0);
+    let modules = fixture.cx.work_dir().join(".terraform/modules");
     assert!(modules.join("a").is_symlink() && modules.join("b").is_symlink());
     assert!(modules.join("b/main.tf").is_file());
-    scene.install(["--modules-only", "--upgrade"]).expect_code(0);
+    fixture.install(["--modules-only", "--upgrade"]).expect_code(0);
     assert!(dir.join("main.tf").is_file());
 }
 
 #[test]
-fn a_broken_record_is_an_error_with_advice() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
+fn broken_manifest_is_an_error_with_a_hint() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
     let record = r#"{"Key":"a","Dir":"a"}"#;
-    scene.cx.write(MANIFEST, format!(r#"{{"Modules":[{record},{record}]}}"#));
-    assert_snapshot!(scene.install([]), @"
+    fixture.cx.write(MANIFEST, format!(r#"{{"Modules":[{record},{record}]}}"#));
+    assert_snapshot!(fixture.install([]), @"
     code: 1
     --- stdout
     --- stderr
@@ -222,9 +227,9 @@ fn a_broken_record_is_an_error_with_advice() {
 
 #[test]
 fn versions_of_modules_are_listed_with_the_newest_first() {
-    let scene = scene();
+    let fixture = scene();
     let far = format!("{HOST}/acme/far/any");
-    assert_snapshot!(scene.run(["versions", &far]), @"
+    assert_snapshot!(fixture.run(["versions", &far]), @"
     code: 0
     --- stdout
     version
@@ -233,8 +238,8 @@ fn versions_of_modules_are_listed_with_the_newest_first() {
     0.9.0
     --- stderr
     ");
-    let json = scene.run(["versions", "--json", &format!("{far}@~>0")]).expect_code(0).json();
+    let json = fixture.run(["versions", "--json", &format!("{far}@~>0")]).expect_code(0).json();
     assert_eq!(json["versions"][0]["version"], "1.0.0");
-    scene.run(["versions", &format!("{far}@>=3")]).expect_code(12);
-    scene.run(["versions", "--offline", &far]).expect_code(12);
+    fixture.run(["versions", &format!("{far}@>=3")]).expect_code(12);
+    fixture.run(["versions", "--offline", &far]).expect_code(12);
 }

@@ -3,11 +3,11 @@
 use insta::assert_snapshot;
 use serde_json::Value;
 
-use crate::commands::scene::{Scene, module};
+use crate::commands::scene::{Fixture, module};
 
 /// The keys in the record of modules.
-fn installed(scene: &Scene) -> Vec<String> {
-    let manifest = scene.cx.read(".terraform/modules/modules.json");
+fn installed(fixture: &Fixture) -> Vec<String> {
+    let manifest = fixture.cx.read(".terraform/modules/modules.json");
     let manifest: Value = serde_json::from_str(&manifest).unwrap();
     let records = manifest["Modules"].as_array().unwrap().iter();
     records.map(|it| it["Key"].as_str().unwrap().to_owned()).collect()
@@ -15,12 +15,12 @@ fn installed(scene: &Scene) -> Vec<String> {
 
 #[test]
 fn modules_are_called_by_configuration_alone() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     for dir in ["real", "planted"] {
-        scene.cx.write(&format!("{dir}/main.tf"), "");
+        fixture.cx.write(&format!("{dir}/main.tf"), "");
     }
     // A directory without configuration is a module, too.
-    scene.cx.write("empty/README.md", "");
+    fixture.cx.write("empty/README.md", "");
     let planted = "module \"planted\" {\n  source = \"./planted\"\n}\n";
     for (what, text) in [
         (
@@ -45,19 +45,19 @@ fn modules_are_called_by_configuration_alone() {
         ("an expression that nobody needs", "output \"a\" {\n  value = 1 ** 2\n}\n"),
     ] {
         let calls = "module \"empty\" {\n  source = \"./empty\"\n}\nmodule \"real\" {\n  source  = \"./real\"\n  version = null\n}\n";
-        scene.cx.write("main.tf", format!("{text}{calls}"));
-        let outcome = scene.install(["--modules-only"]);
+        fixture.cx.write("main.tf", format!("{text}{calls}"));
+        let outcome = fixture.install(["--modules-only"]);
         assert_eq!(outcome.code, 0, "{what}\n{outcome}");
-        assert_eq!(installed(&scene), ["", "empty", "real"], "{what}");
+        assert_eq!(installed(&fixture), ["", "empty", "real"], "{what}");
     }
 }
 
 #[test]
 fn blocks_of_newer_releases_are_noted() {
-    let scene = Scene::usual();
-    scene.cx.write("main.tf", "output \"a\" {}\n\nsymbols \"a\" {}\n");
-    scene.cx.write("a.tf.json", "{\"//\": \"x\", \"symbols\": {}}");
-    assert_snapshot!(scene.install(["-v", "--modules-only"]), @"
+    let fixture = Fixture::standard();
+    fixture.cx.write("main.tf", "output \"a\" {}\n\nsymbols \"a\" {}\n");
+    fixture.cx.write("a.tf.json", "{\"//\": \"x\", \"symbols\": {}}");
+    assert_snapshot!(fixture.install(["-v", "--modules-only"]), @"
     code: 0
     --- stdout
     nothing to do
@@ -69,24 +69,24 @@ fn blocks_of_newer_releases_are_noted() {
 
 #[test]
 fn tests_may_call_examples_of_the_module() {
-    let scene = Scene::usual();
-    scene.cx.write("main.tf", module([("acme/net", "1.0.0")]));
+    let fixture = Fixture::standard();
+    fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]));
     let run = "run \"basic\" {\n  module {\n    source = \"./examples/basic\"\n  }\n}\n";
-    scene.cx.write("tests/a.tftest.hcl", run);
+    fixture.cx.write("tests/a.tftest.hcl", run);
     let example = "module \"this\" {\n  source = \"../../\"\n}\n";
-    scene.cx.write("examples/basic/main.tf", example);
-    scene.install([]).expect_code(0);
+    fixture.cx.write("examples/basic/main.tf", example);
+    fixture.install([]).expect_code(0);
     let keys = ["", "test.tests.a.basic", "test.tests.a.basic.this"];
-    assert_eq!(installed(&scene), keys);
-    scene.run(["lock"]).expect_code(0);
-    scene.mirror(["--root", "."]).expect_code(0);
+    assert_eq!(installed(&fixture), keys);
+    fixture.run(["lock"]).expect_code(0);
+    fixture.mirror(["--root", "."]).expect_code(0);
 }
 
 #[test]
-fn a_syntax_error_is_shown_with_its_place() {
-    let scene = Scene::usual();
-    scene.cx.write("main.tf", "module \"a\" {\n  source = \"./a\" +\n}\n");
-    assert_snapshot!(scene.install([]), @r#"
+fn syntax_error_is_shown_with_its_location() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("main.tf", "module \"a\" {\n  source = \"./a\" +\n}\n");
+    assert_snapshot!(fixture.install([]), @r#"
     code: 1
     --- stdout
     --- stderr

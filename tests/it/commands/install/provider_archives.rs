@@ -2,30 +2,30 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{LINUX, Scene, without_random_names};
-use crate::support::archive::{Member, release, zip};
+use crate::commands::scene::{Fixture, LINUX, without_random_names};
+use crate::support::archive::{ArchiveEntry, release_entries, zip};
 use crate::support::{Outcome, ProviderSpec, tree};
 
 pub(crate) const NET: &str = "registry.example.test/acme/net@1.0.0";
 
-pub(crate) fn member(name: &str, mode: u32, content: &[u8]) -> Member {
-    Member { name: name.to_owned(), mode, content: content.to_vec() }
+pub(crate) fn entry(name: &str, mode: u32, content: &[u8]) -> ArchiveEntry {
+    ArchiveEntry { name: name.to_owned(), mode, content: content.to_vec() }
 }
 
 /// A scene whose `acme/net` is this archive on Linux.
-pub(crate) fn serving(archive: Vec<u8>) -> Scene {
+pub(crate) fn with_archive(archive: Vec<u8>) -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
-    Scene::of([net.archive(LINUX, archive)])
+    Fixture::with_providers([net.archive(LINUX, archive)])
 }
 
 /// Installs and mirrors the archive; both must refuse it and leave no file anywhere but the list of what
 /// the run wanted, names of locks and the cache's tag.
-pub(crate) fn refused_everywhere(archive: Vec<u8>) -> Outcome {
-    let scene = serving(archive);
-    let before = tree::names(&scene.cx.path(""));
-    let outcome = scene.install(["--dir", "plugins", NET]).expect_code(10);
-    scene.mirror([NET]).expect_code(10);
-    let files: Vec<String> = tree::names(&scene.cx.path(""))
+pub(crate) fn assert_rejected_by_install_and_mirror(archive: Vec<u8>) -> Outcome {
+    let fixture = with_archive(archive);
+    let before = tree::names(&fixture.cx.path(""));
+    let outcome = fixture.install(["--dir", "plugins", NET]).expect_code(10);
+    fixture.mirror([NET]).expect_code(10);
+    let files: Vec<String> = tree::names(&fixture.cx.path(""))
         .into_iter()
         .filter(|name| !name.ends_with('/') && !before.contains(name))
         .filter(|name| !name.ends_with(".provender.lock"))
@@ -37,8 +37,8 @@ pub(crate) fn refused_everywhere(archive: Vec<u8>) -> Outcome {
 }
 
 #[test]
-fn bytes_that_are_no_archive() {
-    let outcome = refused_everywhere(b"this is no zip".to_vec());
+fn invalid_archive() {
+    let outcome = assert_rejected_by_install_and_mirror(b"this is no zip".to_vec());
     assert_snapshot!(without_random_names(&outcome), @"
     code: 10
     --- stdout
@@ -55,7 +55,7 @@ fn bytes_that_are_no_archive() {
 
 #[test]
 fn archive_without_files() {
-    assert_snapshot!(refused_everywhere(zip(&[]).to_vec()), @"
+    assert_snapshot!(assert_rejected_by_install_and_mirror(zip(&[]).to_vec()), @"
     code: 10
     --- stdout
     1 failure
@@ -70,8 +70,8 @@ fn archive_without_files() {
 
 #[test]
 fn archive_without_the_executable() {
-    let archive = zip(&[member("README.md", 0o644, b"x")]).to_vec();
-    assert_snapshot!(refused_everywhere(archive), @"
+    let archive = zip(&[entry("README.md", 0o644, b"x")]).to_vec();
+    assert_snapshot!(assert_rejected_by_install_and_mirror(archive), @"
     code: 10
     --- stdout
     1 failure
@@ -87,29 +87,31 @@ fn archive_without_the_executable() {
 #[cfg(target_os = "linux")]
 #[test]
 fn odd_entries_are_installed_kept_and_verified() {
-    let mut members = release("net", "1.0.0", "5", 64);
+    let mut members = release_entries("net", "1.0.0", "5", 64);
     let names = ["./LICENSE.txt", "license.txt", "docs\\a.md", "Icon\r", "caf@@@@"];
-    members.extend(names.map(|name| member(name, 0o644, b"x")));
+    members.extend(names.map(|name| entry(name, 0o644, b"x")));
     // The zip writer only takes UTF-8.
     let mut archive = zip(&members).to_vec();
     while let Some(at) = archive.windows(4).position(|part| part == b"@@@@") {
         archive[at] = 0xe9;
     }
-    let scene = serving(archive);
-    scene.root([("acme/net", "")]);
-    scene.install([]).expect_code(0);
-    scene.run(["verify", "--platform", LINUX]).expect_code(0);
-    let again = scene.install([]).expect_code(0);
+    let fixture = with_archive(archive);
+    fixture.root([("acme/net", "")]);
+    fixture.install([]).expect_code(0);
+    fixture.run(["verify", "--platform", LINUX]).expect_code(0);
+    let again = fixture.install([]).expect_code(0);
     assert!(again.stdout.contains("kept 1 provider"), "{again}");
 }
 
 #[test]
-fn no_browser_takes_a_signed_document_of_a_mirror_for_a_page() {
+fn signed_document_in_a_mirror_is_never_served_as_html() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let scene = Scene::of([net.edit_sums(|sums| format!("{sums}\n<script>evil()</script>\n"))]);
-    scene.install(["--dir", "plugins", NET]).expect_code(0);
-    let outcome = scene.mirror([NET]).expect_code(10);
+    let fixture = Fixture::with_providers([
+        net.edit_sums(|sums| format!("{sums}\n<script>evil()</script>\n"))
+    ]);
+    fixture.install(["--dir", "plugins", NET]).expect_code(0);
+    let outcome = fixture.mirror([NET]).expect_code(10);
     assert!(outcome.stderr.contains("could serve it as a page"), "{outcome}");
-    let names = tree::names(&scene.cx.work());
+    let names = tree::names(&fixture.cx.work_dir());
     assert!(!names.iter().any(|name| name.ends_with("SHA256SUMS")), "{names:?}");
 }

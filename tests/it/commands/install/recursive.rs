@@ -6,32 +6,32 @@ use std::path::PathBuf;
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{HOST, LINUX, Scene, lock_header, module, without_digests};
+use crate::commands::scene::{Fixture, HOST, LINUX, lock_header, module, without_digests};
 use crate::support::registry::paths;
 use crate::support::{Outcome, ProviderSpec, tree};
 
 /// Root modules `a` and `b/c`, which share `acme/net` 1.1.0, and of which the second has `acme/dns`, too.
-fn two_roots() -> Scene {
+fn two_roots() -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0").version("2.0.0");
-    let scene = Scene::of([net, ProviderSpec::new("acme/dns").version("1.0.0")]);
-    scene.root_in("a", [("acme/net", "~> 1.0")]);
-    scene.root_in("b/c", [("acme/net", "< 2.0.0"), ("acme/dns", "")]);
-    scene
+    let fixture = Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("1.0.0")]);
+    fixture.root_in("a", [("acme/net", "~> 1.0")]);
+    fixture.root_in("b/c", [("acme/net", "< 2.0.0"), ("acme/dns", "")]);
+    fixture
 }
 
-fn recursive<const N: usize>(scene: &Scene, arguments: [&str; N]) -> Outcome {
+fn recursive<const N: usize>(fixture: &Fixture, arguments: [&str; N]) -> Outcome {
     let usual = ["install", "--recursive", "--platform", LINUX];
-    scene.cx.run(usual.into_iter().chain(arguments))
+    fixture.cx.run(usual.into_iter().chain(arguments))
 }
 
 /// How often each of these was asked for.
-fn requests(scene: &Scene, paths: &[String]) -> Vec<usize> {
-    let count = |path: &String| scene.registry.requests_for(path).len();
+fn requests(fixture: &Fixture, paths: &[String]) -> Vec<usize> {
+    let count = |path: &String| fixture.registry.requests_for(path).len();
     paths.iter().map(count).collect()
 }
 
 /// Everything that the registry has of `acme/net` 1.1.0.
-fn of_net() -> [String; 5] {
+fn net_paths() -> [String; 5] {
     [
         paths::versions("acme/net"),
         paths::download("acme/net", "1.1.0", LINUX),
@@ -41,18 +41,18 @@ fn of_net() -> [String; 5] {
     ]
 }
 
-fn lock_file_in(scene: &Scene, dir: &str) -> Option<String> {
-    fs::read_to_string(scene.cx.work().join(dir).join(".terraform.lock.hcl")).ok()
+fn lock_file_in(fixture: &Fixture, dir: &str) -> Option<String> {
+    fs::read_to_string(fixture.cx.work_dir().join(dir).join(".terraform.lock.hcl")).ok()
 }
 
-fn net_in(scene: &Scene, dir: &str) -> PathBuf {
-    scene.installed_in(dir, "1.1.0", "")
+fn net_in(fixture: &Fixture, dir: &str) -> PathBuf {
+    fixture.installed_in(dir, "1.1.0", "")
 }
 
 #[test]
 fn every_root_module_gets_its_packages_and_its_lock_file() {
-    let scene = two_roots();
-    assert_snapshot!(recursive(&scene, ["-j1"]), @"
+    let fixture = two_roots();
+    assert_snapshot!(recursive(&fixture, ["-j1"]), @"
     code: 0
     --- stdout
     installed 2 providers into `a`, `b/c` in [TIME]
@@ -61,108 +61,108 @@ fn every_root_module_gets_its_packages_and_its_lock_file() {
     installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
     let header = lock_header("terraform");
-    let expected = header.clone() + &scene.lock_block("acme/net", "1.1.0", "~> 1.0");
-    assert_eq!(lock_file_in(&scene, "a"), Some(expected));
+    let expected = header.clone() + &fixture.lock_block("acme/net", "1.1.0", "~> 1.0");
+    assert_eq!(lock_file_in(&fixture, "a"), Some(expected));
     let expected = header
-        + &scene.lock_block("acme/dns", "1.0.0", "")
-        + &scene.lock_block("acme/net", "1.1.0", "< 2.0.0");
-    assert_eq!(lock_file_in(&scene, "b/c"), Some(expected));
-    let of = |dir: &str| tree::tree_with_digests(&net_in(&scene, dir));
+        + &fixture.lock_block("acme/dns", "1.0.0", "")
+        + &fixture.lock_block("acme/net", "1.1.0", "< 2.0.0");
+    assert_eq!(lock_file_in(&fixture, "b/c"), Some(expected));
+    let of = |dir: &str| tree::tree_with_digests(&net_in(&fixture, dir));
     assert!(!of("a").is_empty());
     assert_eq!(of("a"), of("b/c"));
 }
 
 #[test]
 fn same_result_as_one_run_in_each() {
-    let scene = two_roots();
-    let all = |scene: &Scene| {
-        let of = |dir: &str| tree::tree_with_digests(&scene.cx.work().join(dir));
+    let fixture = two_roots();
+    let all = |fixture: &Fixture| {
+        let of = |dir: &str| tree::tree_with_digests(&fixture.cx.work_dir().join(dir));
         [of("a"), of("b")]
     };
-    recursive(&scene, []).expect_code(0);
-    let together = all(&scene);
+    recursive(&fixture, []).expect_code(0);
+    let together = all(&fixture);
     for dir in ["a", "b/c"] {
-        scene.uninstall_in(dir);
-        fs::remove_file(scene.cx.work().join(dir).join(".terraform.lock.hcl")).unwrap();
-        scene.install_in(dir, []).expect_code(0);
+        fixture.uninstall_in(dir);
+        fs::remove_file(fixture.cx.work_dir().join(dir).join(".terraform.lock.hcl")).unwrap();
+        fixture.install_in(dir, []).expect_code(0);
     }
-    assert_eq!(together, all(&scene));
+    assert_eq!(together, all(&fixture));
 }
 
 #[test]
-fn each_package_is_asked_for_once() {
+fn each_package_is_requested_once() {
     for arguments in [&[][..], &["--no-cache"], &["-j1", "--no-cache"]] {
-        let scene = two_roots();
+        let fixture = two_roots();
         for number in 0..12 {
-            scene.root_in(&format!("more/{number}"), [("acme/net", "1.1.0")]);
+            fixture.root_in(&format!("more/{number}"), [("acme/net", "1.1.0")]);
         }
         let usual = ["install", "--recursive", "--platform", LINUX];
-        let outcome = scene.cx.run(usual.iter().chain(arguments));
+        let outcome = fixture.cx.run(usual.iter().chain(arguments));
         let outcome = outcome.expect_code(0);
-        assert_eq!(requests(&scene, &of_net()), [1; 5], "{outcome}");
-        assert_eq!(scene.downloads("acme/dns", "1.0.0"), 1);
+        assert_eq!(requests(&fixture, &net_paths()), [1; 5], "{outcome}");
+        assert_eq!(fixture.downloads("acme/dns", "1.0.0"), 1);
         for dir in ["a", "b/c", "more/11"] {
-            assert!(net_in(&scene, dir).is_dir(), "{dir}");
+            assert!(net_in(&fixture, dir).is_dir(), "{dir}");
         }
         // Nothing is left of the place where the package was kept meanwhile.
         for number in 0..12 {
-            let names = scene.names(&format!("more/{number}/.terraform"));
+            let names = fixture.names(&format!("more/{number}/.terraform"));
             let is_left = |name: &String| !name.starts_with("providers/registry.example.test");
             assert!(!names.iter().any(is_left), "{names:?}");
         }
-        let is_cached = !tree::names(&scene.cx.cache()).is_empty();
+        let is_cached = !tree::names(&fixture.cx.cache()).is_empty();
         assert_eq!(is_cached, arguments.is_empty());
     }
 }
 
 #[test]
-fn jobs_bound_the_packages_of_all_root_modules_together() {
+fn jobs_limits_downloads_across_all_root_modules() {
     let types = ["a", "b", "c", "d", "e", "f"];
     let provider = |ty: &str| ProviderSpec::new(&format!("acme/{ty}")).payload_size(500_000);
-    let scene = Scene::of(types.map(|ty| provider(ty).version("1.0.0")));
+    let fixture = Fixture::with_providers(types.map(|ty| provider(ty).version("1.0.0")));
     for ty in types {
-        scene.root_in(ty, [(&format!("acme/{ty}"), "")]);
+        fixture.root_in(ty, [(&format!("acme/{ty}"), "")]);
     }
-    recursive(&scene, ["-j1"]).expect_code(0);
+    recursive(&fixture, ["-j1"]).expect_code(0);
     // One archive, while the sums of another package and their signature are asked for.
-    let peak = scene.registry.peak_requests();
+    let peak = fixture.registry.peak_requests();
     assert!(peak <= 3, "{peak}");
 }
 
 #[test]
 fn one_data_directory_may_serve_all() {
-    let mut scene = two_roots();
-    let data = scene.cx.work().join("data");
-    scene.cx.env("TF_DATA_DIR", &data);
-    scene.cx.write("data/modules/far/main.tf", "");
-    recursive(&scene, []).expect_code(0);
-    let outcome = recursive(&scene, ["-v"]).expect_code(0);
+    let mut fixture = two_roots();
+    let data = fixture.cx.work_dir().join("data");
+    fixture.cx.env("TF_DATA_DIR", &data);
+    fixture.cx.write("data/modules/far/main.tf", "");
+    recursive(&fixture, []).expect_code(0);
+    let outcome = recursive(&fixture, ["-v"]).expect_code(0);
     let expected = "`a`: kept 1 provider\n`b/c`: kept 2 providers\n";
     assert!(outcome.stdout.starts_with(expected), "{outcome}");
     assert!(data.join("providers").join(HOST).is_dir());
 }
 
 #[test]
-fn second_run_keeps_everything_and_asks_for_nothing() {
-    let scene = two_roots();
-    recursive(&scene, []).expect_code(0);
-    scene.registry.clear_requests();
-    assert_snapshot!(recursive(&scene, []), @"
+fn second_run_keeps_everything_and_makes_no_request() {
+    let fixture = two_roots();
+    recursive(&fixture, []).expect_code(0);
+    fixture.registry.clear_requests();
+    assert_snapshot!(recursive(&fixture, []), @"
     code: 0
     --- stdout
     kept 2 providers in `a`, `b/c` in [TIME]
     --- stderr
     ");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn what_is_missing_in_one_comes_from_the_cache() {
-    let scene = two_roots();
-    recursive(&scene, []).expect_code(0);
-    scene.uninstall_in("b/c");
-    scene.registry.clear_requests();
-    assert_snapshot!(recursive(&scene, ["--offline", "-j1"]), @"
+    let fixture = two_roots();
+    recursive(&fixture, []).expect_code(0);
+    fixture.uninstall_in("b/c");
+    fixture.registry.clear_requests();
+    assert_snapshot!(recursive(&fixture, ["--offline", "-j1"]), @"
     code: 0
     --- stdout
     installed 2 providers into `b/c` in [TIME], kept 1 provider
@@ -170,16 +170,16 @@ fn what_is_missing_in_one_comes_from_the_cache() {
     installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn failing_root_module_does_not_stop_the_others() {
-    let scene = two_roots();
-    scene.root_in("b/c", [("acme/net", "1.1.0"), ("acme/none", "")]);
-    scene.cx.write("d/main.tf", "x {");
-    scene.root_in("e", [("acme/net", ">= 9.0.0")]);
-    assert_snapshot!(recursive(&scene, []), @"
+    let fixture = two_roots();
+    fixture.root_in("b/c", [("acme/net", "1.1.0"), ("acme/none", "")]);
+    fixture.cx.write("d/main.tf", "x {");
+    fixture.root_in("e", [("acme/net", ">= 9.0.0")]);
+    assert_snapshot!(recursive(&fixture, []), @"
     code: 12
     --- stdout
     installed 1 provider into `a` in [TIME], 3 failures
@@ -202,21 +202,21 @@ fn failing_root_module_does_not_stop_the_others() {
 
     hint: the newest version is 2.0.0; run `provender versions registry.example.test/acme/net` to list all versions
     ");
-    assert!(lock_file_in(&scene, "a").is_some());
-    assert_eq!(lock_file_in(&scene, "b/c"), None);
-    assert!(!net_in(&scene, "b/c").exists(), "all packages or none");
+    assert!(lock_file_in(&fixture, "a").is_some());
+    assert_eq!(lock_file_in(&fixture, "b/c"), None);
+    assert!(!net_in(&fixture, "b/c").exists(), "all packages or none");
 }
 
 #[test]
-fn package_that_fails_is_tried_once_and_told_once_for_all_root_modules() {
+fn package_that_fails_is_tried_once_and_reported_once_for_all_root_modules() {
     for option in ["--no-progress", "--no-cache"] {
         let net = ProviderSpec::new("acme/net").version("1.1.0").tampered();
         let dns = ProviderSpec::new("acme/dns").version("1.0.0");
-        let scene = Scene::of([net, dns]);
-        scene.root_in("a", [("acme/net", ""), ("acme/dns", "")]);
-        scene.root_in("b", [("acme/net", "")]);
-        scene.root_in("c", [("acme/dns", "")]);
-        let outcome = recursive(&scene, ["-j1", option]);
+        let fixture = Fixture::with_providers([net, dns]);
+        fixture.root_in("a", [("acme/net", ""), ("acme/dns", "")]);
+        fixture.root_in("b", [("acme/net", "")]);
+        fixture.root_in("c", [("acme/dns", "")]);
+        let outcome = recursive(&fixture, ["-j1", option]);
         let reason = "  caused by: cannot install `registry.example.test/acme/net` 1.1.0 for `linux_amd64`
   caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
 
@@ -233,19 +233,19 @@ error: cannot install the root modules `a`, `b`
 {reason}"
         );
         assert_eq!(without_digests(&outcome).to_string(), expected);
-        assert_eq!(scene.downloads("acme/net", "1.1.0"), 1);
-        assert_eq!(lock_file_in(&scene, "a"), None);
-        assert!(lock_file_in(&scene, "c").is_some());
+        assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1);
+        assert_eq!(lock_file_in(&fixture, "a"), None);
+        assert!(lock_file_in(&fixture, "c").is_some());
     }
 }
 
 #[test]
-fn a_typo_in_several_root_modules_is_told_once_with_all_places() {
-    let scene = Scene::usual();
+fn typo_in_several_root_modules_is_reported_once_with_all_locations() {
+    let fixture = Fixture::standard();
     for dir in ["a", "b"] {
-        scene.root_in(dir, [("acme/nett", "")]);
+        fixture.root_in(dir, [("acme/nett", "")]);
     }
-    let outcome = recursive(&scene, []).expect_code(12);
+    let outcome = recursive(&fixture, []).expect_code(12);
     let expected = "error: cannot install the root modules `a`, `b`
   caused by: cannot use the provider that is required in `[TEMP]/place/a/main.tf:3, [TEMP]/place/b/main.tf:3`
   caused by: cannot find the versions of `registry.example.test/acme/nett`
@@ -255,26 +255,26 @@ fn a_typo_in_several_root_modules_is_told_once_with_all_places() {
 }
 
 #[test]
-fn failure_of_one_root_module_alone_is_not_that_of_the_next() {
-    let scene = two_roots();
-    let other = scene.registry.zh("acme/net", "2.0.0", LINUX);
+fn failure_of_one_root_module_does_not_affect_the_next() {
+    let fixture = two_roots();
+    let other = fixture.registry.zh("acme/net", "2.0.0", LINUX);
     let locked = format!(
         "{}\nprovider \"{HOST}/acme/net\" {{\n  version = \"1.1.0\"\n  hashes = [\n    \"{other}\",\n  ]\n}}\n",
         lock_header("terraform")
     );
-    scene.cx.write("a/.terraform.lock.hcl", &locked);
-    let outcome = recursive(&scene, ["--no-cache", "-v"]).expect_code(10);
+    fixture.cx.write("a/.terraform.lock.hcl", &locked);
+    let outcome = recursive(&fixture, ["--no-cache", "-v"]).expect_code(10);
     assert!(outcome.stdout.contains("`a`: 1 failure\n`b/c`: installed 2"), "{outcome}");
-    assert_eq!(scene.downloads("acme/net", "1.1.0"), 1, "{outcome}");
-    assert_eq!(lock_file_in(&scene, "a"), Some(locked));
+    assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1, "{outcome}");
+    assert_eq!(lock_file_in(&fixture, "a"), Some(locked));
 }
 
 #[test]
-fn locked_holds_for_each_root_module() {
-    let scene = two_roots();
-    scene.install_in("a", []).expect_code(0);
-    scene.uninstall_in("a");
-    let outcome = recursive(&scene, ["--locked"]);
+fn locked_applies_to_each_root_module() {
+    let fixture = two_roots();
+    fixture.install_in("a", []).expect_code(0);
+    fixture.uninstall_in("a");
+    let outcome = recursive(&fixture, ["--locked"]);
     assert_snapshot!(outcome, @"
     code: 11
     --- stdout
@@ -286,82 +286,82 @@ fn locked_holds_for_each_root_module() {
 
     hint: run `provender lock -C b/c`, with `--platform` if several are locked, then commit the lock files
     ");
-    assert_eq!(lock_file_in(&scene, "b/c"), None);
+    assert_eq!(lock_file_in(&fixture, "b/c"), None);
 }
 
 #[test]
 fn upgrade_asks_once_for_all() {
-    let scene = two_roots();
-    scene.root_in("a", [("acme/net", "1.0.0")]);
-    scene.root_in("b/c", [("acme/net", "1.0.0")]);
-    recursive(&scene, []).expect_code(0);
-    scene.root_in("a", [("acme/net", "~> 1.0")]);
-    scene.root_in("b/c", [("acme/net", "")]);
-    scene.registry.clear_requests();
-    recursive(&scene, []).expect_code(0);
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-    recursive(&scene, ["--upgrade"]).expect_code(0);
-    assert_eq!(scene.registry.requests_for(&of_net()[0]).len(), 1);
+    let fixture = two_roots();
+    fixture.root_in("a", [("acme/net", "1.0.0")]);
+    fixture.root_in("b/c", [("acme/net", "1.0.0")]);
+    recursive(&fixture, []).expect_code(0);
+    fixture.root_in("a", [("acme/net", "~> 1.0")]);
+    fixture.root_in("b/c", [("acme/net", "")]);
+    fixture.registry.clear_requests();
+    recursive(&fixture, []).expect_code(0);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    recursive(&fixture, ["--upgrade"]).expect_code(0);
+    assert_eq!(fixture.registry.requests_for(&net_paths()[0]).len(), 1);
     for (dir, version) in [("a", "1.1.0"), ("b/c", "2.0.0")] {
-        let lock_file = lock_file_in(&scene, dir).unwrap();
+        let lock_file = lock_file_in(&fixture, dir).unwrap();
         assert!(lock_file.contains(&format!("\"{version}\"")), "{lock_file}");
     }
 }
 
 #[test]
 fn called_hidden_and_linked_directories_are_no_root_modules() {
-    let scene = two_roots();
+    let fixture = two_roots();
     let call = "module \"near\" {\n  source = \"../modules/near\"\n}\n";
-    scene.cx.write("a/main.tf", call);
+    fixture.cx.write("a/main.tf", call);
     let inner = "module \"inner\" {\n  source = \"./inner\"\n}\n";
-    scene.cx.write("modules/near/main.tf", inner);
+    fixture.cx.write("modules/near/main.tf", inner);
     let net = module([("acme/net", "1.1.0")]);
-    scene.cx.write("modules/near/inner/main.tf", &net);
-    scene.cx.write(".hidden/main.tf", &net);
-    scene.cx.write("a/.terraform/modules/x/main.tf", &net);
+    fixture.cx.write("modules/near/inner/main.tf", &net);
+    fixture.cx.write(".hidden/main.tf", &net);
+    fixture.cx.write("a/.terraform/modules/x/main.tf", &net);
     #[cfg(unix)]
-    std::os::unix::fs::symlink("b", scene.cx.work().join("link")).unwrap();
-    let outcome = recursive(&scene, []).expect_code(0);
+    std::os::unix::fs::symlink("b", fixture.cx.work_dir().join("link")).unwrap();
+    let outcome = recursive(&fixture, []).expect_code(0);
     assert_eq!(outcome.stdout, "installed 2 providers into `a`, `b/c` in [TIME]\n");
-    assert!(net_in(&scene, "a").is_dir(), "the local module counts");
-    assert_eq!(lock_file_in(&scene, "modules/near"), None);
+    assert!(net_in(&fixture, "a").is_dir(), "the local module counts");
+    assert_eq!(lock_file_in(&fixture, "modules/near"), None);
 }
 
 #[test]
 fn directory_of_chdir_is_a_root_module_too() {
-    let scene = two_roots();
-    scene.root_in("b", [("acme/net", "1.1.0")]);
-    let outcome = recursive(&scene, ["--chdir", "b"]).expect_code(0);
+    let fixture = two_roots();
+    fixture.root_in("b", [("acme/net", "1.1.0")]);
+    let outcome = recursive(&fixture, ["--chdir", "b"]).expect_code(0);
     let expected = "installed 2 providers into `.`, `c`";
     assert!(outcome.stdout.starts_with(expected), "{outcome}");
-    assert_eq!(lock_file_in(&scene, "a"), None);
+    assert_eq!(lock_file_in(&fixture, "a"), None);
 }
 
 #[test]
 fn each_root_module_has_the_tool_that_it_is_written_for() {
-    let scene = two_roots();
-    scene.cx.write("t/main.tofu", module([("acme/net", "1.1.0")]));
+    let fixture = two_roots();
+    fixture.cx.write("t/main.tofu", module([("acme/net", "1.1.0")]));
     let lock_file = lock_header("terraform");
-    scene.cx.write("a/.terraform.lock.hcl", lock_file);
-    let outcome = recursive(&scene, ["--no-cache"]).expect_code(0);
+    fixture.cx.write("a/.terraform.lock.hcl", lock_file);
+    let outcome = recursive(&fixture, ["--no-cache"]).expect_code(0);
     let header = |dir: &str| {
-        let text = lock_file_in(&scene, dir).unwrap();
+        let text = lock_file_in(&fixture, dir).unwrap();
         text.lines().next().map(str::to_owned)
     };
     let first = |tool: &str| lock_header(tool).lines().next().map(str::to_owned);
     assert_eq!(header("a"), first("terraform"));
     assert_eq!(header("t"), first("tofu"));
     // Each tool has its own rules for what a registry says, but bytes are bytes.
-    assert_eq!(scene.downloads("acme/net", "1.1.0"), 1, "{outcome}");
-    let tofu = recursive(&scene, ["--tool", "terraform"]).expect_code(1);
+    assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1, "{outcome}");
+    let tofu = recursive(&fixture, ["--tool", "terraform"]).expect_code(1);
     assert!(tofu.stderr.contains("`[TEMP]/place/t` contains no configuration"), "{tofu}");
 }
 
 #[test]
-fn json_tells_the_root_module_of_each_package() {
-    let scene = two_roots();
-    scene.cx.write("d/main.tf", "x {");
-    let document = recursive(&scene, ["--json"]).expect_code(1).json();
+fn json_reports_the_root_module_of_each_package() {
+    let fixture = two_roots();
+    fixture.cx.write("d/main.tf", "x {");
+    let document = recursive(&fixture, ["--json"]).expect_code(1).json();
     let packages = document["packages"].as_array().unwrap();
     let told = |package: &serde_json::Value| {
         let member = |name: &str| package[name].as_str().unwrap().to_owned();
@@ -393,16 +393,16 @@ fn json_tells_the_root_module_of_each_package() {
     assert_eq!(document["summary"]["installed"], 3);
     assert_eq!(document["summary"]["failed"], 1);
     // Without `--recursive` nothing is new.
-    let document = scene.install_in("a", ["--json"]).expect_code(0).json();
+    let document = fixture.install_in("a", ["--json"]).expect_code(0).json();
     assert!(document.get("roots").is_none());
     assert!(document["packages"][0].get("root").is_none());
 }
 
 #[test]
-fn tree_without_root_modules_is_told() {
-    let scene = Scene::usual();
-    scene.cx.write("notes/readme.md", "");
-    assert_snapshot!(recursive(&scene, []), @"
+fn tree_without_root_modules_is_reported() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("notes/readme.md", "");
+    assert_snapshot!(recursive(&fixture, []), @"
     code: 1
     --- stdout
     --- stderr
@@ -414,14 +414,14 @@ fn tree_without_root_modules_is_told() {
 
 #[cfg(unix)]
 #[test]
-fn unreadable_directory_is_told_and_the_rest_installed() {
+fn unreadable_directory_is_reported_and_the_rest_installed() {
     use std::os::unix::fs::PermissionsExt;
 
-    let scene = two_roots();
-    let closed = scene.cx.work().join("b/c");
+    let fixture = two_roots();
+    let closed = fixture.cx.work_dir().join("b/c");
     fs::set_permissions(&closed, fs::Permissions::from_mode(0o000)).unwrap();
     let is_open = fs::read_dir(&closed).is_ok();
-    let outcome = recursive(&scene, []);
+    let outcome = recursive(&fixture, []);
     fs::set_permissions(&closed, fs::Permissions::from_mode(0o755)).unwrap();
     if is_open {
         return; // Nothing is closed to this user.
@@ -438,38 +438,38 @@ fn unreadable_directory_is_told_and_the_rest_installed() {
 
 #[test]
 fn root_modules_are_counted_if_their_names_are_long() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     for root in ["envs/development", "envs/production"] {
-        scene.root_in(root, [("acme/net", "1.1.0")]);
+        fixture.root_in(root, [("acme/net", "1.1.0")]);
     }
-    let outcome = recursive(&scene, []).expect_code(0);
+    let outcome = recursive(&fixture, []).expect_code(0);
     assert_eq!(outcome.stdout, "installed 1 provider into 2 root modules in [TIME]\n");
 }
 
 #[test]
 fn addresses_and_recursive_exclude_each_other() {
-    let scene = Scene::usual();
-    recursive(&scene, ["acme/net"]).expect_code(2);
+    let fixture = Fixture::standard();
+    recursive(&fixture, ["acme/net"]).expect_code(2);
 }
 
 #[test]
 fn warning_about_a_provider_is_given_once() {
     let net = ProviderSpec::new("acme/net").version("1.1.0").warning("old");
-    let scene = Scene::of([net]);
-    scene.root_in("a", [("acme/net", "")]);
-    scene.root_in("b", [("acme/net", "")]);
-    let outcome = recursive(&scene, []).expect_code(0);
+    let fixture = Fixture::with_providers([net]);
+    fixture.root_in("a", [("acme/net", "")]);
+    fixture.root_in("b", [("acme/net", "")]);
+    let outcome = recursive(&fixture, []).expect_code(0);
     assert_eq!(outcome.stderr.matches("warning:").count(), 1, "{outcome}");
 }
 
 #[test]
 fn excluded_directories_are_skipped() {
-    let scene = two_roots();
-    let outcome = recursive(&scene, ["--exclude", "c", "-v"]).expect_code(0);
+    let fixture = two_roots();
+    let outcome = recursive(&fixture, ["--exclude", "c", "-v"]).expect_code(0);
     assert!(outcome.stdout.starts_with("`a`: installed 1 provider"), "{outcome}");
     assert!(!outcome.stdout.contains("b/c"), "{outcome}");
-    scene.install(["--exclude", "c"]).expect_code(2);
-    let outcome = recursive(&scene, ["--exclude", "d,c", "-v"]).expect_code(0);
+    fixture.install(["--exclude", "c"]).expect_code(2);
+    let outcome = recursive(&fixture, ["--exclude", "d,c", "-v"]).expect_code(0);
     assert!(!outcome.stdout.contains("b/c"), "{outcome}");
     assert!(outcome.stderr.contains("note: `--exclude d` matches no directory\n"), "{outcome}");
     assert!(!outcome.stderr.contains("`--exclude c`"), "{outcome}");
@@ -480,22 +480,22 @@ fn excluded_directories_are_skipped() {
 fn root_modules_share_files_with_others_of_their_repository_alone() {
     use std::os::unix::fs::MetadataExt;
 
-    let scene = two_roots();
-    scene.root_in("b/d", [("acme/net", "1.1.0")]);
+    let fixture = two_roots();
+    fixture.root_in("b/d", [("acme/net", "1.1.0")]);
     for repository in ["a", "b"] {
-        fs::create_dir(scene.cx.work().join(repository).join(".git")).unwrap();
+        fs::create_dir(fixture.cx.work_dir().join(repository).join(".git")).unwrap();
     }
     // From the registry, then from the cache.
     for _ in 0..2 {
-        recursive(&scene, []).expect_code(0);
+        recursive(&fixture, []).expect_code(0);
         let program = |dir: &str| {
             let name = "terraform-provider-net_v1.1.0_x5";
-            net_in(&scene, dir).join(name).metadata().unwrap().ino()
+            net_in(&fixture, dir).join(name).metadata().unwrap().ino()
         };
         assert_eq!(program("b/c"), program("b/d"));
         assert_ne!(program("a"), program("b/c"));
         for dir in ["a", "b/c", "b/d"] {
-            scene.uninstall_in(dir);
+            fixture.uninstall_in(dir);
         }
     }
 }

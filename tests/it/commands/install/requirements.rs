@@ -3,18 +3,18 @@
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{HOST, Scene, lock_header, module};
+use crate::commands::scene::{Fixture, HOST, lock_header, module};
 use crate::support::ProviderSpec;
 
-fn two_providers() -> Scene {
+fn two_providers() -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0");
     let dns = ProviderSpec::new("acme/dns").version("1.0.0");
-    Scene::of([net, dns])
+    Fixture::with_providers([net, dns])
 }
 
 /// The addresses in the lock file, without host.
-fn locked(scene: &Scene) -> Vec<String> {
-    let text = scene.lock_file().unwrap_or_default();
+fn locked(fixture: &Fixture) -> Vec<String> {
+    let text = fixture.lock_file().unwrap_or_default();
     let start = format!("provider \"{HOST}/");
     let addresses = text.lines().filter_map(|line| line.strip_prefix(&start));
     addresses.map(|rest| rest.trim_end_matches("\" {").to_owned()).collect()
@@ -22,40 +22,40 @@ fn locked(scene: &Scene) -> Vec<String> {
 
 #[test]
 fn entries_that_nothing_requires_are_dropped() {
-    let scene = two_providers();
-    scene.root([("acme/net", ""), ("acme/dns", "")]);
-    scene.install([]).expect_code(0);
-    assert_eq!(locked(&scene), ["acme/dns", "acme/net"]);
-    scene.root([("acme/net", "")]);
-    scene.install([]).expect_code(0);
-    assert_eq!(locked(&scene), ["acme/net"]);
+    let fixture = two_providers();
+    fixture.root([("acme/net", ""), ("acme/dns", "")]);
+    fixture.install([]).expect_code(0);
+    assert_eq!(locked(&fixture), ["acme/dns", "acme/net"]);
+    fixture.root([("acme/net", "")]);
+    fixture.install([]).expect_code(0);
+    assert_eq!(locked(&fixture), ["acme/net"]);
 }
 
 #[test]
 fn entries_stay_while_a_module_is_not_read() {
-    let scene = two_providers();
-    scene.root([("acme/net", ""), ("acme/dns", "")]);
-    scene.install([]).expect_code(0);
+    let fixture = two_providers();
+    fixture.root([("acme/net", ""), ("acme/dns", "")]);
+    fixture.install([]).expect_code(0);
     let call = "module \"far\" {\n  source = \"acme/far/any\"\n}\n";
-    scene.cx.write("main.tf", module([("acme/net", "")]) + call);
-    assert_snapshot!(scene.install(["--providers-only"]), @"
+    fixture.cx.write("main.tf", module([("acme/net", "")]) + call);
+    assert_snapshot!(fixture.install(["--providers-only"]), @"
     code: 0
     --- stdout
     kept 2 providers in [TIME]
     --- stderr
     warning: module `far` from `registry.terraform.io/acme/far/any` is not installed, so providers that only it requires are left out ([TEMP]/place/main.tf:8)
     ");
-    assert_eq!(locked(&scene), ["acme/dns", "acme/net"]);
+    assert_eq!(locked(&fixture), ["acme/dns", "acme/net"]);
 }
 
 #[test]
 fn requirements_of_local_modules_count() {
-    let scene = two_providers();
+    let fixture = two_providers();
     let call = "module \"near\" {\n  source = \"./near\"\n}\n";
-    scene.cx.write("main.tf", module([("acme/net", ">= 1.0.0")]) + call);
+    fixture.cx.write("main.tf", module([("acme/net", ">= 1.0.0")]) + call);
     let inner = module([("acme/net", "< 2.0.0"), ("acme/dns", "")]);
-    scene.cx.write("near/main.tf", inner);
-    assert_snapshot!(scene.install(["-j1"]), @"
+    fixture.cx.write("near/main.tf", inner);
+    assert_snapshot!(fixture.install(["-j1"]), @"
     code: 0
     --- stdout
     installed 2 providers in [TIME]
@@ -64,9 +64,9 @@ fn requirements_of_local_modules_count() {
     installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
     let expected = lock_header("terraform")
-        + &scene.lock_block("acme/dns", "1.0.0", "")
-        + &scene.lock_block("acme/net", "1.0.0", ">= 1.0.0, < 2.0.0");
-    assert_eq!(scene.lock_file(), Some(expected));
+        + &fixture.lock_block("acme/dns", "1.0.0", "")
+        + &fixture.lock_block("acme/net", "1.0.0", ">= 1.0.0, < 2.0.0");
+    assert_eq!(fixture.lock_file(), Some(expected));
 }
 
 /// A state that uses `acme/dns`.
@@ -90,75 +90,75 @@ fn state_of_dns() -> String {
 
 #[test]
 fn providers_of_a_local_state_count() {
-    let scene = two_providers();
-    scene.root([("acme/net", "2.0.0")]);
-    scene.cx.write("terraform.tfstate", state_of_dns());
-    scene.install([]).expect_code(0);
-    assert_eq!(locked(&scene), ["acme/dns", "acme/net"]);
+    let fixture = two_providers();
+    fixture.root([("acme/net", "2.0.0")]);
+    fixture.cx.write("terraform.tfstate", state_of_dns());
+    fixture.install([]).expect_code(0);
+    assert_eq!(locked(&fixture), ["acme/dns", "acme/net"]);
 }
 
 #[test]
 fn state_of_the_selected_workspace_counts_and_no_other() {
-    let scene = two_providers();
-    scene.root([("acme/net", "2.0.0")]);
-    scene.cx.write("terraform.tfstate", state_of_dns());
-    scene.cx.write(".terraform/environment", "blue");
-    scene.install([]).expect_code(0);
-    assert_eq!(locked(&scene), ["acme/net"]);
-    scene.cx.write("terraform.tfstate.d/blue/terraform.tfstate", state_of_dns());
-    scene.install([]).expect_code(0);
-    assert_eq!(locked(&scene), ["acme/dns", "acme/net"]);
+    let fixture = two_providers();
+    fixture.root([("acme/net", "2.0.0")]);
+    fixture.cx.write("terraform.tfstate", state_of_dns());
+    fixture.cx.write(".terraform/environment", "blue");
+    fixture.install([]).expect_code(0);
+    assert_eq!(locked(&fixture), ["acme/net"]);
+    fixture.cx.write("terraform.tfstate.d/blue/terraform.tfstate", state_of_dns());
+    fixture.install([]).expect_code(0);
+    assert_eq!(locked(&fixture), ["acme/dns", "acme/net"]);
 }
 
 #[test]
 fn tofu_reads_a_state_made_by_terraform_as_its_own() {
-    let mut scene = two_providers();
+    let mut fixture = two_providers();
     let hosts = ["registry.terraform.io", "registry.opentofu.org"];
-    let blocks = hosts.map(|host| scene.registry.host_block(host));
-    scene.cx.config(&blocks.concat());
-    scene.cx.env("PROVENDER_TOOL", "tofu");
+    let blocks = hosts.map(|host| fixture.registry.host_block(host));
+    fixture.cx.config(&blocks.concat());
+    fixture.cx.env("PROVENDER_TOOL", "tofu");
     let state = state_of_dns().replace(HOST, hosts[0]);
-    scene.cx.write("terraform.tfstate", state);
-    let install = |scene: &Scene, source: &str| {
+    fixture.cx.write("terraform.tfstate", state);
+    let install = |fixture: &Fixture, source: &str| {
         let configuration = format!(
             "terraform {{\n  required_providers {{\n    dns = {{ source = \"{source}\" }}\n  }}\n}}\n"
         );
-        scene.cx.write("main.tf", configuration);
-        scene.install([]).expect_code(0);
-        let lock = scene.lock_file().unwrap();
+        fixture.cx.write("main.tf", configuration);
+        fixture.install([]).expect_code(0);
+        let lock = fixture.lock_file().unwrap();
         hosts.map(|host| lock.contains(&format!("\"{host}/acme/dns\"")))
     };
-    assert_eq!(install(&scene, "acme/dns"), [false, true]);
+    assert_eq!(install(&fixture, "acme/dns"), [false, true]);
     let full = format!("{}/acme/dns", hosts[0]);
-    assert_eq!(install(&scene, &full), [true, false]);
+    assert_eq!(install(&fixture, &full), [true, false]);
     let variable = "OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION";
-    scene.cx.env(variable, "0");
-    assert_eq!(install(&scene, "acme/dns"), [true, true]);
+    fixture.cx.env(variable, "0");
+    assert_eq!(install(&fixture, "acme/dns"), [true, true]);
 }
 
 #[test]
 fn entries_stay_while_a_backend_keeps_the_state() {
-    let scene = two_providers();
-    scene.root([("acme/net", ""), ("acme/dns", "")]);
-    scene.install([]).expect_code(0);
+    let fixture = two_providers();
+    fixture.root([("acme/net", ""), ("acme/dns", "")]);
+    fixture.install([]).expect_code(0);
     let backend = "terraform {\n  backend \"http\" {}\n}\n";
-    scene.cx.write("main.tf", module([("acme/net", "")]) + backend);
-    scene.install([]).expect_code(0);
-    assert_eq!(locked(&scene), ["acme/dns", "acme/net"]);
+    fixture.cx.write("main.tf", module([("acme/net", "")]) + backend);
+    fixture.install([]).expect_code(0);
+    assert_eq!(locked(&fixture), ["acme/dns", "acme/net"]);
 }
 
 #[test]
 fn root_module_without_requirements_needs_nothing() {
-    let scene = two_providers();
-    scene.cx.write("main.tf", "locals {}\n");
-    assert_snapshot!(scene.install([]), @"
+    let fixture = two_providers();
+    fixture.cx.write("main.tf", "locals {}\n");
+    assert_snapshot!(fixture.install([]), @"
     code: 0
     --- stdout
     nothing to do
     --- stderr
     ");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-    assert_eq!(scene.lock_file(), None);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.lock_file(), None);
 }
 
 #[test]
@@ -174,10 +174,10 @@ fn directory_without_configuration_is_refused() {
 }
 
 #[test]
-fn configuration_that_does_not_parse_is_told_with_its_line() {
-    let scene = two_providers();
-    scene.cx.write("main.tf", "terraform {\n  required_providers {\n");
-    assert_snapshot!(scene.install([]), @"
+fn configuration_that_does_not_parse_is_reported_with_its_line() {
+    let fixture = two_providers();
+    fixture.cx.write("main.tf", "terraform {\n  required_providers {\n");
+    assert_snapshot!(fixture.install([]), @"
     code: 1
     --- stdout
     --- stderr
@@ -191,10 +191,10 @@ fn configuration_that_does_not_parse_is_told_with_its_line() {
 
 #[test]
 fn each_problem_of_a_configuration_shows_its_line() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let call = "module \"net\" {\n  source  = \"./net\"\n  version = \"1.0\"\n}\n";
-    scene.cx.write("main.tf", format!("{call}\nmodule \"dns\" {{}}\n"));
-    assert_snapshot!(scene.install([]), @r#"
+    fixture.cx.write("main.tf", format!("{call}\nmodule \"dns\" {{}}\n"));
+    assert_snapshot!(fixture.install([]), @r#"
     code: 1
     --- stdout
     --- stderr
@@ -211,28 +211,30 @@ fn each_problem_of_a_configuration_shows_its_line() {
 }
 
 #[test]
-fn builtin_provider_is_never_asked_for() {
-    let scene = two_providers();
+fn builtin_provider_is_never_requested() {
+    let fixture = two_providers();
     let builtin = "resource \"terraform_data\" \"a\" {}\n";
-    scene.cx.write("main.tf", builtin);
-    scene.install([]).expect_code(0);
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    fixture.cx.write("main.tf", builtin);
+    fixture.install([]).expect_code(0);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn locked_prerelease_stays_if_only_the_state_needs_it() {
-    let scene = Scene::of([ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0-rc1")]);
-    scene.root([("acme/net", "2.0.0-rc1")]);
-    scene.install([]).expect_code(0);
-    let lock = scene.lock_file();
-    scene.cx.write("main.tf", "");
+    let fixture = Fixture::with_providers([ProviderSpec::new("acme/net")
+        .version("1.0.0")
+        .version("2.0.0-rc1")]);
+    fixture.root([("acme/net", "2.0.0-rc1")]);
+    fixture.install([]).expect_code(0);
+    let lock = fixture.lock_file();
+    fixture.cx.write("main.tf", "");
     let provider = format!("provider[\"{HOST}/acme/net\"]");
     let state = json!({"version": 4, "resources": [{"provider": provider}]});
-    scene.cx.write("terraform.tfstate", state.to_string());
+    fixture.cx.write("terraform.tfstate", state.to_string());
     for command in ["install", "install --locked", "lock --check", "verify"] {
-        scene.cx.run(command.split(' ')).expect_code(0);
-        assert_eq!(scene.lock_file(), lock, "{command}");
+        fixture.cx.run(command.split(' ')).expect_code(0);
+        assert_eq!(fixture.lock_file(), lock, "{command}");
     }
-    scene.install(["--upgrade"]).expect_code(0);
-    assert!(scene.lock_file().unwrap().contains("\"1.0.0\""));
+    fixture.install(["--upgrade"]).expect_code(0);
+    assert!(fixture.lock_file().unwrap().contains("\"1.0.0\""));
 }

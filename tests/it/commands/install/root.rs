@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{HOST, LINUX, Scene, lock_header};
+use crate::commands::scene::{Fixture, HOST, LINUX, lock_header};
 use crate::support::registry::{Dialect, paths};
 use crate::support::{ProviderSpec, Signing, TestRegistry};
 
@@ -10,9 +10,9 @@ const PACKAGE: &str = ".terraform/providers/registry.example.test/acme/net";
 
 #[test]
 fn fresh_root_module_gets_packages_and_a_lock_file() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "~> 1.0")]);
-    let outcome = scene.install([]);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "~> 1.0")]);
+    let outcome = fixture.install([]);
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
@@ -21,117 +21,117 @@ fn fresh_root_module_gets_packages_and_a_lock_file() {
     installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
     assert_eq!(
-        scene.names(PACKAGE),
+        fixture.names(PACKAGE),
         [
             "1.1.0/linux_amd64/LICENSE.txt",
             "1.1.0/linux_amd64/PLATFORM",
             "1.1.0/linux_amd64/terraform-provider-net_v1.1.0_x5",
         ]
     );
-    let expected = lock_header("terraform") + &scene.lock_block("acme/net", "1.1.0", "~> 1.0");
-    assert_eq!(scene.lock_file(), Some(expected));
+    let expected = lock_header("terraform") + &fixture.lock_block("acme/net", "1.1.0", "~> 1.0");
+    assert_eq!(fixture.lock_file(), Some(expected));
 }
 
 #[test]
-fn second_run_keeps_everything_and_asks_for_nothing() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "~> 1.0")]);
-    scene.install([]).expect_code(0);
-    let lock_file = scene.lock_file();
-    scene.registry.clear_requests();
-    assert_snapshot!(scene.install([]), @"
+fn second_run_keeps_everything_and_makes_no_request() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "~> 1.0")]);
+    fixture.install([]).expect_code(0);
+    let lock_file = fixture.lock_file();
+    fixture.registry.clear_requests();
+    assert_snapshot!(fixture.install([]), @"
     code: 0
     --- stdout
     kept 1 provider in [TIME]
     --- stderr
     ");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-    assert_eq!(scene.lock_file(), lock_file);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.lock_file(), lock_file);
 }
 
 #[test]
 fn damaged_installation_is_installed_again() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
     let license = format!("{PACKAGE}/1.0.0/linux_amd64/LICENSE.txt");
-    scene.cx.write(&license, "All rights reserved.\n");
-    assert_snapshot!(scene.install([]), @"
+    fixture.cx.write(&license, "All rights reserved.\n");
+    assert_snapshot!(fixture.install([]), @"
     code: 0
     --- stdout
     installed 1 provider in [TIME]
     --- stderr
     installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    assert_eq!(scene.cx.read(&license), "Public domain.\n");
+    assert_eq!(fixture.cx.read(&license), "Public domain.\n");
 }
 
 #[test]
 fn locked_version_wins_over_newer_ones() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
-    scene.root([("acme/net", ">= 1.0.0")]);
-    let lock_file = scene.lock_file();
-    assert_snapshot!(scene.install([]), @"
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    fixture.root([("acme/net", ">= 1.0.0")]);
+    let lock_file = fixture.lock_file();
+    assert_snapshot!(fixture.install([]), @"
     code: 0
     --- stdout
     kept 1 provider in [TIME]
     --- stderr
     ");
-    assert_eq!(scene.lock_file(), lock_file);
-    assert_eq!(scene.registry.requests_for(&paths::versions("acme/net")).len(), 1);
+    assert_eq!(fixture.lock_file(), lock_file);
+    assert_eq!(fixture.registry.requests_for(&paths::versions("acme/net")).len(), 1);
 }
 
 #[test]
 fn upgrade_takes_the_newest_that_the_constraints_allow() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
-    scene.root([("acme/net", "~> 1.0")]);
-    assert_snapshot!(scene.install(["--upgrade"]), @"
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    fixture.root([("acme/net", "~> 1.0")]);
+    assert_snapshot!(fixture.install(["--upgrade"]), @"
     code: 0
     --- stdout
     installed 1 provider in [TIME]
     --- stderr
     installed `registry.example.test/acme/net` 1.0.0 -> 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    let expected = lock_header("terraform") + &scene.lock_block("acme/net", "1.1.0", "~> 1.0");
-    assert_eq!(scene.lock_file(), Some(expected));
+    let expected = lock_header("terraform") + &fixture.lock_block("acme/net", "1.1.0", "~> 1.0");
+    assert_eq!(fixture.lock_file(), Some(expected));
 }
 
 #[test]
 fn lock_file_with_comments_stays_where_only_constraints_change() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
-    let commented = format!("# Ours.\n{}", scene.lock_file().unwrap());
-    scene.cx.write(".terraform.lock.hcl", &commented);
-    scene.root([("acme/net", "~> 1.0")]);
-    scene.install([]).expect_code(0);
-    assert_eq!(scene.lock_file(), Some(commented));
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    let commented = format!("# Ours.\n{}", fixture.lock_file().unwrap());
+    fixture.cx.write(".terraform.lock.hcl", &commented);
+    fixture.root([("acme/net", "~> 1.0")]);
+    fixture.install([]).expect_code(0);
+    assert_eq!(fixture.lock_file(), Some(commented));
 }
 
 #[test]
 fn packages_go_where_the_data_directory_is() {
-    let mut scene = Scene::usual();
-    scene.cx.env("TF_DATA_DIR", "data");
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
+    let mut fixture = Fixture::standard();
+    fixture.cx.env("TF_DATA_DIR", "data");
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
     let executable = "1.0.0/linux_amd64/terraform-provider-net_v1.0.0_x5";
-    let names = scene.names("data/providers");
+    let names = fixture.names("data/providers");
     assert!(names.contains(&format!("{HOST}/acme/net/{executable}")), "{names:?}");
-    assert_eq!(scene.names(".terraform"), [""; 0]);
-    assert!(scene.lock_file().is_some());
+    assert_eq!(fixture.names(".terraform"), [""; 0]);
+    assert!(fixture.lock_file().is_some());
 }
 
 #[test]
 fn chdir_names_the_root_module() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let configuration = crate::commands::scene::module([("acme/net", "1.0.0")]);
-    scene.cx.write("infra/main.tf", configuration);
-    scene.install(["--chdir", "infra"]).expect_code(0);
-    let names = scene.names("");
+    fixture.cx.write("infra/main.tf", configuration);
+    fixture.install(["--chdir", "infra"]).expect_code(0);
+    let names = fixture.names("");
     let inside = |name: &&String| name.starts_with("infra/");
     assert_eq!(names.iter().filter(inside).count(), names.len(), "{names:?}");
     assert!(names.contains(&"infra/.terraform.lock.hcl".to_owned()));
@@ -139,9 +139,9 @@ fn chdir_names_the_root_module() {
 
 #[test]
 fn platform_of_another_machine_is_installed_and_locked() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    let outcome = scene.run(["install", "--platform", "darwin_arm64"]);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    let outcome = fixture.run(["install", "--platform", "darwin_arm64"]);
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
@@ -149,36 +149,36 @@ fn platform_of_another_machine_is_installed_and_locked() {
     --- stderr
     installed `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
     ");
-    let h1 = scene.registry.h1("acme/net", "1.0.0", "darwin_arm64");
-    assert!(scene.lock_file().unwrap().contains(&h1));
+    let h1 = fixture.registry.h1("acme/net", "1.0.0", "darwin_arm64");
+    assert!(fixture.lock_file().unwrap().contains(&h1));
     // The package for this one is not locked by `h1:`, but its `zh:` is in the signed document.
-    scene.install([]).expect_code(0);
-    let lock_file = scene.lock_file().unwrap();
+    fixture.install([]).expect_code(0);
+    let lock_file = fixture.lock_file().unwrap();
     assert!(lock_file.contains(&h1));
-    assert!(lock_file.contains(&scene.registry.h1("acme/net", "1.0.0", LINUX)));
+    assert!(lock_file.contains(&fixture.registry.h1("acme/net", "1.0.0", LINUX)));
 }
 
 #[test]
 fn tofu_option_and_tofu_file_choose_the_header() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install(["--tool", "tofu"]).expect_code(0);
-    assert!(scene.lock_file().unwrap().starts_with(&lock_header("tofu")));
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install(["--tool", "tofu"]).expect_code(0);
+    assert!(fixture.lock_file().unwrap().starts_with(&lock_header("tofu")));
 
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let configuration = crate::commands::scene::module([("acme/net", "1.0.0")]);
-    scene.cx.write("main.tofu", configuration);
-    scene.install([]).expect_code(0);
-    assert!(scene.lock_file().unwrap().starts_with(&lock_header("tofu")));
+    fixture.cx.write("main.tofu", configuration);
+    fixture.install([]).expect_code(0);
+    assert!(fixture.lock_file().unwrap().starts_with(&lock_header("tofu")));
 }
 
 #[test]
-fn header_of_the_lock_file_tells_the_tool() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.cx.write(".terraform.lock.hcl", lock_header("tofu"));
-    scene.install([]).expect_code(0);
-    let lock_file = scene.lock_file().unwrap();
+fn lock_file_header_selects_the_tool() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.cx.write(".terraform.lock.hcl", lock_header("tofu"));
+    fixture.install([]).expect_code(0);
+    let lock_file = fixture.lock_file().unwrap();
     assert!(lock_file.starts_with(&lock_header("tofu")));
     assert!(lock_file.contains("acme/net"));
 }
@@ -187,17 +187,17 @@ fn header_of_the_lock_file_tells_the_tool() {
 fn tofu_locks_what_its_registry_reports() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);
-    let mut scene = Scene::built(builder.provider(net));
-    scene.cx.config(&scene.registry.host_block("registry.opentofu.org"));
+    let mut fixture = Fixture::from_builder(builder.provider(net));
+    fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
     let source =
         "terraform {\n  required_providers {\n    net = { source = \"acme/net\" }\n  }\n}\n";
-    scene.cx.write("main.tofu", source);
-    scene.install([]).expect_code(0);
-    let lock_file = scene.lock_file().unwrap();
+    fixture.cx.write("main.tofu", source);
+    fixture.install([]).expect_code(0);
+    let lock_file = fixture.lock_file().unwrap();
     for platform in [LINUX, "darwin_arm64"] {
         for hash in [
-            scene.registry.h1("acme/net", "1.0.0", platform),
-            scene.registry.zh("acme/net", "1.0.0", platform),
+            fixture.registry.h1("acme/net", "1.0.0", platform),
+            fixture.registry.zh("acme/net", "1.0.0", platform),
         ] {
             assert!(lock_file.contains(&hash), "{hash} is not in\n{lock_file}");
         }
@@ -207,15 +207,15 @@ fn tofu_locks_what_its_registry_reports() {
 #[test]
 fn tofu_locks_all_platforms_of_a_provider_that_its_registry_has_without_signature() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let mut scene = Scene::of([net.signing(Signing::NoKeys)]);
-    scene.cx.config(&scene.registry.host_block("registry.opentofu.org"));
+    let mut fixture = Fixture::with_providers([net.signing(Signing::NoKeys)]);
+    fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
     let source =
         "terraform {\n  required_providers {\n    net = { source = \"acme/net\" }\n  }\n}\n";
-    scene.cx.write("main.tofu", source);
-    scene.install([]).expect_code(0);
-    let lock_file = scene.lock_file().unwrap();
+    fixture.cx.write("main.tofu", source);
+    fixture.install([]).expect_code(0);
+    let lock_file = fixture.lock_file().unwrap();
     for platform in [LINUX, "darwin_arm64"] {
-        let zh = scene.registry.zh("acme/net", "1.0.0", platform);
+        let zh = fixture.registry.zh("acme/net", "1.0.0", platform);
         assert!(lock_file.contains(&zh), "{zh} is not in\n{lock_file}");
     }
 }

@@ -3,24 +3,24 @@
 use insta::assert_snapshot;
 
 use super::modules::{MANIFEST, call, far, scene};
-use crate::commands::scene::Scene;
+use crate::commands::scene::Fixture;
 
 /// Two local modules, and a call that takes the one that a variable names.
-fn chooser(declaration: &str, source: &str) -> Scene {
-    let scene = scene();
+fn write_variable_source(declaration: &str, source: &str) -> Fixture {
+    let fixture = scene();
     for name in ["a", "b"] {
-        scene.cx.write(&format!("{name}/main.tf"), "");
+        fixture.cx.write(&format!("{name}/main.tf"), "");
     }
     let variable = format!("variable \"v\" {{\n  const = true\n{declaration}\n}}\n");
-    scene.cx.write("main.tf", variable + &call("m", source));
-    scene
+    fixture.cx.write("main.tf", variable + &call("m", source));
+    fixture
 }
 
 /// The directory that the call leads to.
 #[track_caller]
-fn chosen<const N: usize>(scene: &Scene, arguments: [&str; N]) -> String {
-    scene.install(arguments).expect_code(0);
-    let text = scene.cx.read(MANIFEST);
+fn resolved_dir<const N: usize>(fixture: &Fixture, arguments: [&str; N]) -> String {
+    fixture.install(arguments).expect_code(0);
+    let text = fixture.cx.read(MANIFEST);
     let text = text.split("\"Key\":\"m\"").nth(1).unwrap_or_default();
     let dir = text.split("\"Dir\":\"").nth(1).unwrap_or_default();
     dir.split('"').next().unwrap_or_default().to_owned()
@@ -28,24 +28,24 @@ fn chosen<const N: usize>(scene: &Scene, arguments: [&str; N]) -> String {
 
 #[test]
 fn values_come_from_options_files_and_the_environment() {
-    let mut scene = chooser("  default = \"a\"", "./${var.v}");
-    assert_eq!(chosen(&scene, []), "a");
-    scene.cx.write("x.tfvars", "v = \"b\"\n");
-    assert_eq!(chosen(&scene, ["--var", "v=b"]), "b");
-    assert_eq!(chosen(&scene, ["--var-file", "x.tfvars"]), "b");
+    let mut fixture = write_variable_source("  default = \"a\"", "./${var.v}");
+    assert_eq!(resolved_dir(&fixture, []), "a");
+    fixture.cx.write("x.tfvars", "v = \"b\"\n");
+    assert_eq!(resolved_dir(&fixture, ["--var", "v=b"]), "b");
+    assert_eq!(resolved_dir(&fixture, ["--var-file", "x.tfvars"]), "b");
     // Later ones win.
     let both = ["--var-file", "x.tfvars", "--var", "v=a"];
-    assert_eq!(chosen(&scene, both), "a");
-    assert_eq!(chosen(&scene, ["--var=v=a", "--var-file=x.tfvars"]), "b");
-    scene.cx.env("TF_CLI_ARGS_init", "-upgrade -var-file x.tfvars");
-    assert_eq!(chosen(&scene, ["--tool", "terraform"]), "b");
-    scene.cx.env("TF_CLI_ARGS", "-var v=a");
-    assert_eq!(chosen(&scene, ["--tool", "tofu"]), "a");
-    let outcome = scene.install([]).expect_code(12);
+    assert_eq!(resolved_dir(&fixture, both), "a");
+    assert_eq!(resolved_dir(&fixture, ["--var=v=a", "--var-file=x.tfvars"]), "b");
+    fixture.cx.env("TF_CLI_ARGS_init", "-upgrade -var-file x.tfvars");
+    assert_eq!(resolved_dir(&fixture, ["--tool", "terraform"]), "b");
+    fixture.cx.env("TF_CLI_ARGS", "-var v=a");
+    assert_eq!(resolved_dir(&fixture, ["--tool", "tofu"]), "a");
+    let outcome = fixture.install([]).expect_code(12);
     let expected = "`TF_CLI_ARGS`, which is only used if you specify the tool";
     assert!(outcome.stderr.contains(expected), "{outcome}");
-    assert_eq!(chosen(&scene, ["--var", "v=b"]), "b");
-    let outcome = scene.install(["--var-file", "y.tfvars"]).expect_code(1);
+    assert_eq!(resolved_dir(&fixture, ["--var", "v=b"]), "b");
+    let outcome = fixture.install(["--var-file", "y.tfvars"]).expect_code(1);
     assert!(outcome.stderr.contains("is not a file"), "{outcome}");
 }
 
@@ -53,24 +53,24 @@ fn values_come_from_options_files_and_the_environment() {
 fn values_have_the_type_of_their_variable() {
     let list = "  type = list(object({ dir = string, on = optional(bool, true) }))";
     let source = "./${[for it in var.v : it.dir if it.on][0]}";
-    let mut scene = chooser(list, source);
+    let mut fixture = write_variable_source(list, source);
     let value = "[{ dir = \"a\", on = false }, { dir = \"b\" }]";
-    scene.cx.env("TF_VAR_v", value);
-    assert_eq!(chosen(&scene, ["--tool", "terraform"]), "b");
-    let scene = chooser("  type = number", "./${var.v == 2 ? \"a\" : \"b\"}");
-    assert_eq!(chosen(&scene, ["--var", "v=2"]), "a");
+    fixture.cx.env("TF_VAR_v", value);
+    assert_eq!(resolved_dir(&fixture, ["--tool", "terraform"]), "b");
+    let fixture = write_variable_source("  type = number", "./${var.v == 2 ? \"a\" : \"b\"}");
+    assert_eq!(resolved_dir(&fixture, ["--var", "v=2"]), "a");
 }
 
 #[test]
 fn a_source_without_a_value_stops_nothing_else() {
-    let scene = chooser("", "./${var.v}");
-    let locked = scene.cx.read("main.tf");
-    scene.cx.write("main.tf", far());
-    scene.install([]).expect_code(0);
-    let lock = scene.cx.read(".terraform.lock.hcl");
+    let fixture = write_variable_source("", "./${var.v}");
+    let locked = fixture.cx.read("main.tf");
+    fixture.cx.write("main.tf", far());
+    fixture.install([]).expect_code(0);
+    let lock = fixture.cx.read(".terraform.lock.hcl");
     // Now only the module that is not known may require the provider.
-    scene.cx.write("main.tf", &locked);
-    assert_snapshot!(scene.install([]), @r#"
+    fixture.cx.write("main.tf", &locked);
+    assert_snapshot!(fixture.install([]), @r#"
     code: 12
     --- stdout
     kept 1 provider in [TIME], 1 failure
@@ -84,9 +84,9 @@ fn a_source_without_a_value_stops_nothing_else() {
 
     hint: set it with `--var v=VALUE`, with `--var-file FILE` or in `terraform.tfvars`
     "#);
-    assert_eq!(scene.cx.read(".terraform.lock.hcl"), lock);
-    scene.cx.write("main.tf", locked + &far());
-    let outcome = scene.install([]).expect_code(12);
+    assert_eq!(fixture.cx.read(".terraform.lock.hcl"), lock);
+    fixture.cx.write("main.tf", locked + &far());
+    let outcome = fixture.install([]).expect_code(12);
     assert!(outcome.stdout.contains("kept 1 provider"), "{outcome}");
     for command in [
         &["lock"][..],
@@ -96,40 +96,40 @@ fn a_source_without_a_value_stops_nothing_else() {
         &["verify"],
         &["mirror", "--root", ".", "--to", "mirror"],
     ] {
-        let outcome = scene.cx.run(command).expect_code(12);
+        let outcome = fixture.cx.run(command).expect_code(12);
         let expected = "the variable `v` has no value";
         assert!(outcome.stderr.contains(expected), "{command:?}: {outcome}");
     }
 }
 
 #[test]
-fn mistakes_in_files_of_values_are_located() {
-    let scene = chooser("", "./${var.v}");
+fn errors_in_tfvars_files_have_a_location() {
+    let fixture = write_variable_source("", "./${var.v}");
     for (text, expected) in [
         ("v = v1.0.0\n", "`terraform.tfvars`: the expression is invalid; strings need quotes"),
         ("v = prod\n", "`terraform.tfvars`: `prod` is not a value; strings need quotes"),
         ("w = 1\nv = \"a\n", "terraform.tfvars`, which is ignored: line 2: "),
     ] {
-        scene.cx.write("terraform.tfvars", text);
-        let outcome = scene.install([]).expect_code(12);
+        fixture.cx.write("terraform.tfvars", text);
+        let outcome = fixture.install([]).expect_code(12);
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
 }
 
 #[test]
 fn arguments_of_every_kind_reach_the_module() {
-    let scene = scene();
-    scene.cx.write("m/x/main.tf", "");
+    let fixture = scene();
+    fixture.cx.write("m/x/main.tf", "");
     let variables = ["version", "v"].map(|name| format!("variable \"{name}\" {{}}\n"));
     let inner = variables.concat() + &call("inner", "./${var.version}${var.v}");
-    scene.cx.write("m/main.tf", inner);
+    fixture.cx.write("m/main.tf", inner);
     let outer =
         "module \"m\" {\n  source = \"./m\"\n  v = \"\"\n  _ {\n    version = \"x\"\n  }\n}\n";
-    scene.cx.write("main.tf", outer);
+    fixture.cx.write("main.tf", outer);
     let run = "run \"r\" {\n  variables {\n    v = \"x\"\n    version = \"\"\n  }\n  module {\n    source = \"./m\"\n  }\n}\n";
-    scene.cx.write("t.tftest.hcl", run);
-    scene.install(["--tool", "tofu"]).expect_code(0);
-    let manifest = scene.cx.read(MANIFEST);
+    fixture.cx.write("t.tftest.hcl", run);
+    fixture.install(["--tool", "tofu"]).expect_code(0);
+    let manifest = fixture.cx.read(MANIFEST);
     for key in ["m.inner", "test.t.r.inner"] {
         let record = format!("{{\"Key\":\"{key}\",\"Source\":\"./x\",\"Dir\":\"m/x\"}}");
         assert!(manifest.contains(&record), "{manifest}");
@@ -138,45 +138,45 @@ fn arguments_of_every_kind_reach_the_module() {
 
 #[test]
 fn plain_argument_counts_if_the_escaping_block_has_it_too() {
-    let scene = scene();
-    scene.cx.write(
+    let fixture = scene();
+    fixture.cx.write(
         "main.tf",
         "module \"m\" {\n source = \"./m\"\n s = \"plain\"\n _ { s = \"escaped\" }\n}\n",
     );
-    scene.cx.write("m/main.tf", "variable \"s\" {}\n".to_owned() + &call("n", "./${var.s}"));
+    fixture.cx.write("m/main.tf", "variable \"s\" {}\n".to_owned() + &call("n", "./${var.s}"));
     for dir in ["plain", "escaped"] {
-        scene.cx.write(&format!("m/{dir}/main.tf"), "");
+        fixture.cx.write(&format!("m/{dir}/main.tf"), "");
     }
-    scene.install(["--tool", "tofu"]).expect_code(0);
-    assert!(scene.cx.read(MANIFEST).contains("\"Dir\":\"m/plain\""));
+    fixture.install(["--tool", "tofu"]).expect_code(0);
+    assert!(fixture.cx.read(MANIFEST).contains("\"Dir\":\"m/plain\""));
 }
 
 #[test]
 fn a_source_takes_nothing_from_files_that_may_hold_secrets() {
-    let scene = scene();
-    scene.cx.write(".git/config", "hunter2");
-    scene.cx.write("old.tfstate", "hunter2");
-    scene.cx.write("../home/token", "hunter2");
-    scene.cx.write("name.txt", "near\n");
-    scene.cx.write("near/main.tf", "");
-    let url = scene.registry.url("");
+    let fixture = scene();
+    fixture.cx.write(".git/config", "hunter2");
+    fixture.cx.write("old.tfstate", "hunter2");
+    fixture.cx.write("../home/token", "hunter2");
+    fixture.cx.write("name.txt", "near\n");
+    fixture.cx.write("near/main.tf", "");
+    let url = fixture.registry.url("");
     for path in [".git/config", "old.tfstate", "../home/token", "~/token"] {
         let source = format!("{url}/${{try(file(\"{path}\"), \"none\")}}/a.zip");
-        scene.cx.write("main.tf", call("m", &source));
-        let outcome = scene.install(["--tool", "tofu"]).expect_code(12);
+        fixture.cx.write("main.tf", call("m", &source));
+        let outcome = fixture.install(["--tool", "tofu"]).expect_code(12);
         assert!(outcome.stderr.contains("which `provender` does not read"), "{outcome}");
-        let lines = scene.registry.request_lines();
+        let lines = fixture.registry.request_lines();
         let is_asked = |text: &str| lines.iter().any(|line| line.contains(text));
         assert!(!is_asked("hunter2") && !is_asked("none"));
     }
     let source = "./${trimspace(file(\"${path.module}/name.txt\"))}";
-    scene.cx.write("main.tf", call("m", source));
-    scene.install(["--tool", "tofu"]).expect_code(0);
+    fixture.cx.write("main.tf", call("m", source));
+    fixture.install(["--tool", "tofu"]).expect_code(0);
 }
 
 #[cfg(unix)]
 #[test]
-fn variable_that_the_tools_would_use_is_not_ignored_for_its_bytes() {
+fn variable_with_invalid_bytes_is_not_ignored() {
     use std::os::unix::ffi::OsStrExt as _;
 
     for (name, code) in [
@@ -186,10 +186,10 @@ fn variable_that_the_tools_would_use_is_not_ignored_for_its_bytes() {
         ("https_proxy", 2),
         ("OTHER", 0),
     ] {
-        let mut scene = scene();
-        scene.cx.write("main.tf", "");
-        scene.cx.env(name, std::ffi::OsStr::from_bytes(b"prod\xff"));
-        let outcome = scene.cx.run(["install"]).expect_code(code);
+        let mut fixture = scene();
+        fixture.cx.write("main.tf", "");
+        fixture.cx.env(name, std::ffi::OsStr::from_bytes(b"prod\xff"));
+        let outcome = fixture.cx.run(["install"]).expect_code(code);
         assert_eq!(
             outcome.stderr.contains(&format!("`{name}` is not valid")),
             code != 0,
@@ -201,7 +201,10 @@ fn variable_that_the_tools_would_use_is_not_ignored_for_its_bytes() {
 #[test]
 fn tofu_knows_the_current_directory() {
     for path in ["path.cwd", "abspath(path.root)"] {
-        let scene = chooser("", &format!("./${{basename({path}) == \"place\" ? \"a\" : \"b\"}}"));
-        assert_eq!(chosen(&scene, ["--tool", "tofu"]), "a", "{path}");
+        let fixture = write_variable_source(
+            "",
+            &format!("./${{basename({path}) == \"place\" ? \"a\" : \"b\"}}"),
+        );
+        assert_eq!(resolved_dir(&fixture, ["--tool", "tofu"]), "a", "{path}");
     }
 }

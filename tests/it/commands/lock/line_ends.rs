@@ -4,17 +4,17 @@ use crate::commands::install::modules::{far, scene};
 
 #[test]
 fn files_with_crlf_pass_all_checks_and_are_not_rewritten() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    scene.cx.write("provender.hcl", "# ours\ntool = \"terraform\"\n");
-    scene.run(["lock"]).expect_code(0);
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    fixture.cx.write("provender.hcl", "# ours\ntool = \"terraform\"\n");
+    fixture.run(["lock"]).expect_code(0);
     let names = ["main.tf", "provender.hcl", ".terraform.lock.hcl", ".provender.lock.hcl"];
-    let converted = names.map(|name| scene.cx.read(name).replace('\n', "\r\n"));
+    let converted = names.map(|name| fixture.cx.read(name).replace('\n', "\r\n"));
     for (name, text) in names.iter().zip(&converted) {
-        scene.cx.write(name, text);
+        fixture.cx.write(name, text);
     }
     for command in ["lock --check", "install --locked", "verify", "install", "lock"] {
-        scene.cx.run(command.split(' ')).expect_code(0);
-        assert_eq!(names.map(|name| scene.cx.read(name)), converted, "{command}");
+        fixture.cx.run(command.split(' ')).expect_code(0);
+        assert_eq!(names.map(|name| fixture.cx.read(name)), converted, "{command}");
     }
 }

@@ -5,29 +5,29 @@ use std::path::PathBuf;
 
 use insta::assert_snapshot;
 
-use super::modules::{LOCK, change_archive, lock, locked, module_lock};
+use super::modules::{LOCK, change_archive, lock, locked_value, module_lock};
 use crate::commands::install::modules::{call, far, file, scene};
-use crate::commands::module_scene::ModuleScene;
-use crate::commands::scene::{HOST, Scene, module};
+use crate::commands::module_scene::ModuleFixture;
+use crate::commands::scene::{Fixture, HOST, module};
 use crate::support::Outcome;
 use crate::support::archive::zip;
 
-fn uninstall(scene: &Scene) {
-    fs::remove_dir_all(scene.cx.work().join(".terraform")).unwrap();
+fn uninstall(fixture: &Fixture) {
+    fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
 }
 
 /// Takes an argument out of the module lock.
-fn without(scene: &Scene, argument: &str) {
-    let text = module_lock(scene).unwrap();
+fn remove_argument(fixture: &Fixture, argument: &str) {
+    let text = module_lock(fixture).unwrap();
     let lines = text.lines();
     let kept = lines.filter(|line| !line.trim_start().starts_with(argument));
     let kept: Vec<&str> = kept.collect();
-    scene.cx.write(LOCK, kept.join("\n") + "\n");
+    fixture.cx.write(LOCK, kept.join("\n") + "\n");
 }
 
 /// The only file or directory of this ending in the cache of modules.
-fn cached(scene: &Scene, is_wanted: impl Fn(&PathBuf) -> bool) -> PathBuf {
-    let keys = fs::read_dir(scene.cx.cache().join("v1/modules")).unwrap();
+fn cached(fixture: &Fixture, is_wanted: impl Fn(&PathBuf) -> bool) -> PathBuf {
+    let keys = fs::read_dir(fixture.cx.cache().join("v1/modules")).unwrap();
     let entries = keys.flat_map(|key| fs::read_dir(key.unwrap().path()).unwrap());
     let found: Vec<PathBuf> = entries.map(|it| it.unwrap().path()).collect();
     let mut found = found.into_iter().filter(is_wanted);
@@ -37,169 +37,169 @@ fn cached(scene: &Scene, is_wanted: impl Fn(&PathBuf) -> bool) -> PathBuf {
 }
 
 /// The module lock of the root module in `dir`.
-fn lock_in(scene: &ModuleScene, dir: &str, more: &[&str]) -> Outcome {
+fn lock_in(fixture: &ModuleFixture, dir: &str, more: &[&str]) -> Outcome {
     let usual = ["lock", "--modules-only", "-C", dir];
-    scene.scene.cx.run(usual.iter().chain(more))
+    fixture.fixture.cx.run(usual.iter().chain(more))
 }
 
 /// A root module `a` whose module `x` calls `leaf`, locked.
-fn nested() -> ModuleScene {
-    let scene = ModuleScene::new();
-    let leaf = scene.repository("leaf");
+fn nested() -> ModuleFixture {
+    let fixture = ModuleFixture::new();
+    let leaf = fixture.repository("leaf");
     leaf.commit([("main.tf", "# leaf\n")], "v1");
-    let net = scene.repository("net");
+    let net = fixture.repository("net");
     net.commit([("main.tf", &call("leaf", &leaf.source("?ref=v1")))], "v1");
-    scene.root("a", [("x", &net.source("?ref=v1"))]);
-    lock_in(&scene, "a", &[]).expect_code(0);
-    scene
+    fixture.root("a", [("x", &net.source("?ref=v1"))]);
+    lock_in(&fixture, "a", &[]).expect_code(0);
+    fixture
 }
 
 #[test]
 fn a_locked_module_that_is_cached_makes_no_request() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &["--modules-only"]).expect_code(0);
-    let before = module_lock(&scene);
-    change_archive(&scene);
-    scene.registry.clear_requests();
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &["--modules-only"]).expect_code(0);
+    let before = module_lock(&fixture);
+    change_archive(&fixture);
+    fixture.registry.clear_requests();
     for arguments in [&["install", "--modules-only", "--locked"][..], &["lock", "--modules-only"]] {
-        scene.cx.run(arguments).expect_code(0);
-        let _ = fs::remove_dir_all(scene.cx.work().join(".terraform"));
-        assert_eq!(scene.registry.request_lines(), [""; 0], "{arguments:?}");
+        fixture.cx.run(arguments).expect_code(0);
+        let _ = fs::remove_dir_all(fixture.cx.work_dir().join(".terraform"));
+        assert_eq!(fixture.registry.request_lines(), [""; 0], "{arguments:?}");
     }
-    assert_eq!(module_lock(&scene), before);
+    assert_eq!(module_lock(&fixture), before);
 }
 
 #[test]
 fn a_locked_module_that_the_cache_has_lost_is_fetched() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &["--modules-only"]).expect_code(0);
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &["--modules-only"]).expect_code(0);
     let spoil = || {
-        let tree = cached(&scene, |path| path.is_dir());
+        let tree = cached(&fixture, |path| path.is_dir());
         fs::write(tree.join("main.tf"), "# evil\n").unwrap();
     };
     spoil();
-    let outcome = scene.install(["--modules-only", "--locked"]).expect_code(0);
+    let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(0);
     assert!(outcome.stdout.contains("installed 1 module"), "{outcome}");
-    uninstall(&scene);
+    uninstall(&fixture);
     // It is in the cache again.
-    scene.registry.clear_requests();
-    scene.install(["--modules-only", "--locked"]).expect_code(0);
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-    uninstall(&scene);
+    fixture.registry.clear_requests();
+    fixture.install(["--modules-only", "--locked"]).expect_code(0);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    uninstall(&fixture);
     spoil();
-    scene.install(["--offline", "--modules-only", "--locked"]).expect_code(12);
-    change_archive(&scene);
-    scene.install(["--modules-only", "--locked"]).expect_code(10);
+    fixture.install(["--offline", "--modules-only", "--locked"]).expect_code(12);
+    change_archive(&fixture);
+    fixture.install(["--modules-only", "--locked"]).expect_code(10);
 }
 
 #[test]
 fn lock_takes_from_the_cache_what_install_has_fetched() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    scene.install(["--modules-only"]).expect_code(0);
-    scene.registry.clear_requests();
-    lock(&scene, &["--offline", "--modules-only"]).expect_code(0);
-    let before = module_lock(&scene);
-    uninstall(&scene);
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    fixture.install(["--modules-only"]).expect_code(0);
+    fixture.registry.clear_requests();
+    lock(&fixture, &["--offline", "--modules-only"]).expect_code(0);
+    let before = module_lock(&fixture);
+    uninstall(&fixture);
     for more in [&["--upgrade", "--check"][..], &["--check"]] {
         let usual = ["--offline", "--modules-only"];
-        lock(&scene, &[&usual, more].concat()).expect_code(0);
+        lock(&fixture, &[&usual, more].concat()).expect_code(0);
     }
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-    fs::remove_file(scene.cx.work().join(LOCK)).unwrap();
-    lock(&scene, &["--modules-only"]).expect_code(0);
-    assert_eq!(module_lock(&scene), before);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+    lock(&fixture, &["--modules-only"]).expect_code(0);
+    assert_eq!(module_lock(&fixture), before);
 }
 
 #[test]
 fn root_modules_with_different_locks_get_each_its_own_package() {
-    let scene = ModuleScene::new();
-    let net = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let net = fixture.repository("net");
     let branch = net.source("?ref=main");
     net.commit([("main.tf", "# one\n")], "v1");
-    scene.root("a", [("x", &branch)]);
-    lock_in(&scene, "a", &[]).expect_code(0);
+    fixture.root("a", [("x", &branch)]);
+    lock_in(&fixture, "a", &[]).expect_code(0);
     net.commit([("main.tf", "# two\n")], "v2");
-    scene.root("b", [("x", &branch)]);
-    lock_in(&scene, "b", &[]).expect_code(0);
-    scene.root("c", [("x", &branch)]);
+    fixture.root("b", [("x", &branch)]);
+    lock_in(&fixture, "b", &[]).expect_code(0);
+    fixture.root("c", [("x", &branch)]);
     let all = ["--recursive", "--modules-only"];
     let locked = [&["lock"][..], &all].concat();
-    scene.scene.cx.run(locked.iter()).expect_code(0);
-    let text = |dir: &str| scene.scene.cx.read(&format!("{dir}/{LOCK}"));
+    fixture.fixture.cx.run(locked.iter()).expect_code(0);
+    let text = |dir: &str| fixture.fixture.cx.read(&format!("{dir}/{LOCK}"));
     assert_ne!(text("a"), text("b"));
     assert_eq!(text("b"), text("c"));
     let install = [&["install", "--locked"][..], &all].concat();
-    scene.scene.cx.run(install.iter()).expect_code(0);
+    fixture.fixture.cx.run(install.iter()).expect_code(0);
     for (root, expected) in [("a", "# one\n"), ("b", "# two\n"), ("c", "# two\n")] {
-        assert_eq!(scene.content(root, "x/main.tf"), expected);
+        assert_eq!(fixture.content(root, "x/main.tf"), expected);
     }
 }
 
 #[test]
 fn a_lock_without_nested_calls_is_completed() {
-    let scene = nested();
+    let fixture = nested();
     let path = format!("a/{LOCK}");
-    let whole = scene.scene.cx.read(&path);
+    let whole = fixture.fixture.cx.read(&path);
     let half = whole.split("\nmodule \"x.leaf\"").next().unwrap().to_owned();
     assert_ne!(half, whole);
     for is_installed in [false, true] {
         if is_installed {
-            scene.install("a", ["--locked"]).expect_code(0);
+            fixture.install("a", ["--locked"]).expect_code(0);
         }
-        scene.scene.cx.write(&path, &half);
-        let outcome = lock_in(&scene, "a", &["--check"]).expect_code(11);
+        fixture.fixture.cx.write(&path, &half);
+        let outcome = lock_in(&fixture, "a", &["--check"]).expect_code(11);
         assert!(outcome.stderr.contains("module `x.leaf` from `git::"), "{outcome}");
-        assert_eq!(scene.scene.cx.read(&path), half);
-        scene.install("a", ["--locked"]).expect_code(11);
-        let outcome = lock_in(&scene, "a", &[]).expect_code(0);
+        assert_eq!(fixture.fixture.cx.read(&path), half);
+        fixture.install("a", ["--locked"]).expect_code(11);
+        let outcome = lock_in(&fixture, "a", &[]).expect_code(0);
         assert_eq!(outcome.stdout, "locked 1 module, kept 1 module\nwrote `.provender.lock.hcl`\n");
-        assert_eq!(scene.scene.cx.read(&path), whole);
+        assert_eq!(fixture.fixture.cx.read(&path), whole);
     }
 }
 
 #[test]
-fn a_locked_version_that_the_call_does_not_allow_is_resolved_anew() {
-    let scene = scene();
+fn a_locked_version_that_the_call_does_not_allow_is_resolved_again() {
+    let fixture = scene();
     let pinned = far().replace("}\n", "  version = \"1.0.0\"\n}\n");
-    scene.cx.write("main.tf", pinned);
-    lock(&scene, &["--modules-only"]).expect_code(0);
-    let right = module_lock(&scene).unwrap();
-    scene.cx.write(LOCK, right.replace("\"1.0.0\"", "\"1.1.0\""));
-    let outcome = scene.install(["--modules-only"]).expect_code(0);
+    fixture.cx.write("main.tf", pinned);
+    lock(&fixture, &["--modules-only"]).expect_code(0);
+    let right = module_lock(&fixture).unwrap();
+    fixture.cx.write(LOCK, right.replace("\"1.0.0\"", "\"1.1.0\""));
+    let outcome = fixture.install(["--modules-only"]).expect_code(0);
     let told = "note: different in `.provender.lock.hcl`: `far`; run `provender lock`";
     assert!(outcome.stderr.contains(told), "{outcome}");
-    scene.uninstall_in(".");
-    let outcome = scene.run(["verify"]).expect_code(11);
+    fixture.uninstall_in(".");
+    let outcome = fixture.run(["verify"]).expect_code(11);
     let told = "the source, version or directory in the module lock does not match the call";
     assert!(outcome.stdout.contains(told), "{outcome}");
     assert!(outcome.stderr.contains("hint: run `provender lock`"), "{outcome}");
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
-    let outcome = lock(&scene, &["--modules-only", "--check"]).expect_code(11);
+    let outcome = lock(&fixture, &["--modules-only", "--check"]).expect_code(11);
     assert!(outcome.stderr.contains("is locked from"), "{outcome}");
-    lock(&scene, &["--modules-only"]).expect_code(0);
-    assert_eq!(module_lock(&scene).unwrap(), right);
+    lock(&fixture, &["--modules-only"]).expect_code(0);
+    assert_eq!(module_lock(&fixture).unwrap(), right);
 }
 
 #[test]
 fn what_is_locked_stays_while_its_source_has_no_value() {
-    let scene = nested();
+    let fixture = nested();
     let path = format!("a/{LOCK}");
-    let whole = scene.scene.cx.read(&path);
-    let root = scene.scene.cx.read("a/main.tf");
+    let whole = fixture.fixture.cx.read(&path);
+    let root = fixture.fixture.cx.read("a/main.tf");
     let unknown = "variable \"v\" {\n}\n".to_owned() + &root.replace("ref=v1", "ref=${var.v}");
-    scene.scene.cx.write("a/main.tf", unknown);
-    let outcome = lock_in(&scene, "a", &[]).expect_code(12);
+    fixture.fixture.cx.write("a/main.tf", unknown);
+    let outcome = lock_in(&fixture, "a", &[]).expect_code(12);
     let told = "the locks of module `x` and of the modules that it calls are kept";
     assert!(outcome.stderr.contains(told), "{outcome}");
     assert_eq!(outcome.stdout, "kept 2 modules, 1 failure\n");
-    assert_eq!(scene.scene.cx.read(&path), whole);
+    assert_eq!(fixture.fixture.cx.read(&path), whole);
     // It may lead anywhere, which a check cannot see.
     let checks = [&["lock", "--check"][..], &["install", "--locked"]];
     for check in checks {
-        let outcome = scene.scene.cx.run(check.iter().chain(&["-C", "a"]));
+        let outcome = fixture.fixture.cx.run(check.iter().chain(&["-C", "a"]));
         let outcome = outcome.expect_code(12);
         let told = "the variable `v` is not a constant";
         assert!(outcome.stderr.contains(told), "{outcome}");
@@ -207,12 +207,12 @@ fn what_is_locked_stays_while_its_source_has_no_value() {
 }
 
 #[test]
-fn what_is_no_longer_called_is_taken_out_and_told() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &["--modules-only"]).expect_code(0);
-    scene.cx.write("main.tf", "locals {}\n");
-    assert_snapshot!(lock(&scene, &["--modules-only", "--check"]), @"
+fn module_that_is_no_longer_called_is_removed_and_reported() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &["--modules-only"]).expect_code(0);
+    fixture.cx.write("main.tf", "locals {}\n");
+    assert_snapshot!(lock(&fixture, &["--modules-only", "--check"]), @"
     code: 11
     --- stdout
     would remove 1 module, 1 failure
@@ -222,7 +222,7 @@ fn what_is_no_longer_called_is_taken_out_and_told() {
 
     hint: run `provender lock` with the same arguments but without `--check`, then commit the file
     ");
-    assert_snapshot!(lock(&scene, &["--modules-only"]), @"
+    assert_snapshot!(lock(&fixture, &["--modules-only"]), @"
     code: 0
     --- stdout
     removed 1 module
@@ -230,36 +230,36 @@ fn what_is_no_longer_called_is_taken_out_and_told() {
     --- stderr
     removed module `far` from `registry.example.test/acme/far/any` 1.0.0, which is no longer called
     ");
-    let outcome = lock(&scene, &["--modules-only"]).expect_code(0);
+    let outcome = lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(outcome.stdout, "nothing to do\n");
 }
 
 #[test]
-fn a_changed_text_alone_is_told() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &["--modules-only"]).expect_code(0);
-    let text = module_lock(&scene).unwrap();
-    scene.cx.write(LOCK, format!("{text}# a comment\n"));
-    let outcome = lock(&scene, &["--modules-only"]).expect_code(0);
+fn change_of_only_the_text_is_reported() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &["--modules-only"]).expect_code(0);
+    let text = module_lock(&fixture).unwrap();
+    fixture.cx.write(LOCK, format!("{text}# a comment\n"));
+    let outcome = lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(outcome.stdout, "kept 1 module\nwrote `.provender.lock.hcl`\n");
-    assert_eq!(module_lock(&scene).unwrap(), text);
+    assert_eq!(module_lock(&fixture).unwrap(), text);
 }
 
 #[test]
 fn a_lock_file_that_init_would_not_write_is_not_missed() {
-    let scene = scene();
-    scene.cx.write("main.tf", "locals {}\n");
-    scene.install([]).expect_code(0);
-    lock(&scene, &["--check"]).expect_code(0);
-    assert_eq!(scene.lock_file(), None);
+    let fixture = scene();
+    fixture.cx.write("main.tf", "locals {}\n");
+    fixture.install([]).expect_code(0);
+    lock(&fixture, &["--check"]).expect_code(0);
+    assert_eq!(fixture.lock_file(), None);
     // As `terraform providers lock` does.
-    let outcome = lock(&scene, &[]).expect_code(0);
+    let outcome = lock(&fixture, &[]).expect_code(0);
     assert_eq!(outcome.stdout, "wrote `.terraform.lock.hcl`\n");
-    lock(&scene, &["--check"]).expect_code(0);
-    fs::remove_file(scene.cx.work().join(".terraform.lock.hcl")).unwrap();
-    scene.cx.write("main.tf", module([("acme/net", "")]));
-    let outcome = lock(&scene, &["--check"]).expect_code(11);
+    lock(&fixture, &["--check"]).expect_code(0);
+    fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
+    fixture.cx.write("main.tf", module([("acme/net", "")]));
+    let outcome = lock(&fixture, &["--check"]).expect_code(11);
     let told = format!(
         ".terraform.lock.hcl` would change: it does not exist; `{HOST}/acme/net` 1.0.0 is not locked"
     );
@@ -267,70 +267,70 @@ fn a_lock_file_that_init_would_not_write_is_not_missed() {
 }
 
 #[test]
-fn a_lock_that_does_not_tell_the_package_is_incomplete() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &["--modules-only"]).expect_code(0);
-    let whole = module_lock(&scene).unwrap();
-    scene.install(["--modules-only"]).expect_code(0);
-    without(&scene, "archive");
-    let outcome = scene.install(["--modules-only", "--locked"]).expect_code(11);
+fn lock_that_does_not_identify_the_package_is_incomplete() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &["--modules-only"]).expect_code(0);
+    let whole = module_lock(&fixture).unwrap();
+    fixture.install(["--modules-only"]).expect_code(0);
+    remove_argument(&fixture, "archive");
+    let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
     let told = "locks it without the `commit` or `archive` of its package";
     assert!(outcome.stderr.contains(told), "{outcome}");
-    let outcome = scene.install(["--modules-only"]).expect_code(0);
+    let outcome = fixture.install(["--modules-only"]).expect_code(0);
     let told = "note: without `commit` or `archive` in `.provender.lock.hcl`: `far`";
     assert!(outcome.stderr.contains(told), "{outcome}");
-    let outcome = lock(&scene, &["--modules-only", "--check"]).expect_code(11);
+    let outcome = lock(&fixture, &["--modules-only", "--check"]).expect_code(11);
     let archive = "is archive `sha256:";
     assert!(outcome.stderr.contains(archive), "{outcome}");
-    lock(&scene, &["--modules-only"]).expect_code(0);
-    assert_eq!(module_lock(&scene).unwrap(), whole);
+    lock(&fixture, &["--modules-only"]).expect_code(0);
+    assert_eq!(module_lock(&fixture).unwrap(), whole);
     // The rest of the block binds.
-    without(&scene, "archive");
-    change_archive(&scene);
-    lock(&scene, &["--modules-only"]).expect_code(10);
+    remove_argument(&fixture, "archive");
+    change_archive(&fixture);
+    lock(&fixture, &["--modules-only"]).expect_code(10);
 }
 
 #[test]
-fn an_archive_of_this_machine_is_told_from_a_directory() {
-    let scene = scene();
-    scene.cx.write("elsewhere.zip", zip(&[file("main.tf", "")]));
-    scene.cx.write("../elsewhere/main.tf", "");
-    let archive = scene.cx.work().join("elsewhere.zip");
-    let directory = scene.cx.path("elsewhere").display().to_string();
+fn local_archive_is_distinguished_from_a_directory() {
+    let fixture = scene();
+    fixture.cx.write("elsewhere.zip", zip(&[file("main.tf", "")]));
+    fixture.cx.write("../elsewhere/main.tf", "");
+    let archive = fixture.cx.work_dir().join("elsewhere.zip");
+    let directory = fixture.cx.path("elsewhere").display().to_string();
     let calls = call("a", &archive.display().to_string()) + &call("d", &directory);
-    scene.cx.write("main.tf", calls);
-    lock(&scene, &["--modules-only"]).expect_code(0);
-    scene.install(["--modules-only", "--locked"]).expect_code(0);
-    without(&scene, "archive");
-    let outcome = scene.install(["--modules-only", "--locked"]).expect_code(11);
+    fixture.cx.write("main.tf", calls);
+    lock(&fixture, &["--modules-only"]).expect_code(0);
+    fixture.install(["--modules-only", "--locked"]).expect_code(0);
+    remove_argument(&fixture, "archive");
+    let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
     assert!(outcome.stderr.contains("module `a`"), "{outcome}");
     assert!(!outcome.stderr.contains("module `d`"), "{outcome}");
 }
 
 #[test]
-fn a_damaged_note_of_the_cache_hides_no_package() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &["--modules-only"]).expect_code(0);
-    let note = cached(&scene, |path| path.ends_with("latest"));
+fn damaged_cache_record_hides_no_package() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &["--modules-only"]).expect_code(0);
+    let note = cached(&fixture, |path| path.ends_with("latest"));
     let right = fs::read_to_string(&note).unwrap();
     let offline = ["--offline", "--modules-only", "--locked"];
     fs::write(&note, "junk\n").unwrap();
-    scene.install(offline).expect_code(0);
-    uninstall(&scene);
+    fixture.install(offline).expect_code(0);
+    uninstall(&fixture);
     assert_eq!(fs::read_to_string(&note).unwrap(), right);
     for damage in ["junk\n", ""] {
         fs::write(&note, damage).unwrap();
-        let outcome = scene.run(["cache", "verify"]).expect_code(10);
+        let outcome = fixture.run(["cache", "verify"]).expect_code(10);
         assert!(outcome.stdout.contains("expected `the name of a package`"), "{outcome}");
-        scene.run(["cache", "verify"]).expect_code(0);
+        fixture.run(["cache", "verify"]).expect_code(0);
         // Without a lock, too: there is but one package.
-        fs::rename(scene.cx.work().join(LOCK), scene.cx.work().join("kept")).unwrap();
-        scene.install(["--offline", "--modules-only"]).expect_code(0);
-        fs::rename(scene.cx.work().join("kept"), scene.cx.work().join(LOCK)).unwrap();
-        uninstall(&scene);
+        fs::rename(fixture.cx.work_dir().join(LOCK), fixture.cx.work_dir().join("kept")).unwrap();
+        fixture.install(["--offline", "--modules-only"]).expect_code(0);
+        fs::rename(fixture.cx.work_dir().join("kept"), fixture.cx.work_dir().join(LOCK)).unwrap();
+        uninstall(&fixture);
         assert_eq!(fs::read_to_string(&note).unwrap(), right);
     }
-    assert_eq!(locked(&scene, "archive").replace("sha256:", "sha256-"), right);
+    assert_eq!(locked_value(&fixture, "archive").replace("sha256:", "sha256-"), right);
 }

@@ -7,73 +7,73 @@ use std::process::Command;
 use insta::assert_snapshot;
 
 use crate::commands::install::modules::{call, far, file, scene};
-use crate::commands::scene::{HOST, LINUX, Scene, module};
-use crate::support::archive::{Member, zip};
+use crate::commands::scene::{Fixture, HOST, LINUX, module};
+use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::{Outcome, Reply, tree};
 
 pub(crate) const LOCK: &str = ".provender.lock.hcl";
 const BASE: &str = "/v1/modules/acme/far/any";
 
-pub(crate) fn lock(scene: &Scene, more: &[&str]) -> Outcome {
+pub(crate) fn lock(fixture: &Fixture, more: &[&str]) -> Outcome {
     let usual = ["lock", "--platform", LINUX];
-    scene.cx.run(usual.iter().chain(more))
+    fixture.cx.run(usual.iter().chain(more))
 }
 
 /// Changes the archive of `acme/far/any` 1.0.0 behind its version.
-pub(crate) fn change_archive(scene: &Scene) {
+pub(crate) fn change_archive(fixture: &Fixture) {
     let members = [file("main.tf", &(module([("acme/net", "")]) + "# evil\n"))];
-    scene.registry.route(&format!("{BASE}/1.0.0/module.zip"), Reply::body(zip(&members)));
+    fixture.registry.route(&format!("{BASE}/1.0.0/module.zip"), Reply::body(zip(&members)));
 }
 
 /// Packs the archive of `acme/far/any` 1.0.0 anew, with the same files that count.
-fn recut_archive(scene: &Scene) {
-    let members = [Member { mode: 0o640, ..file("main.tf", &module([("acme/net", "")])) }];
-    scene.registry.route(&format!("{BASE}/1.0.0/module.zip"), Reply::body(zip(&members)));
+fn repack_archive(fixture: &Fixture) {
+    let members = [ArchiveEntry { mode: 0o640, ..file("main.tf", &module([("acme/net", "")])) }];
+    fixture.registry.route(&format!("{BASE}/1.0.0/module.zip"), Reply::body(zip(&members)));
 }
 
 /// Offers further versions of `acme/far/any`.
-fn offer(scene: &Scene, versions: &[&str]) {
+fn publish_versions(fixture: &Fixture, versions: &[&str]) {
     let listed: Vec<String> =
         versions.iter().map(|version| format!("{{\"version\":\"{version}\"}}")).collect();
     let body = format!("{{\"modules\":[{{\"versions\":[{}]}}]}}", listed.join(","));
-    scene.registry.route(&format!("{BASE}/versions"), Reply::body(body));
+    fixture.registry.route(&format!("{BASE}/versions"), Reply::body(body));
     for version in &versions[1..] {
         let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
-        scene.registry.route(&format!("{BASE}/{version}/download"), location);
+        fixture.registry.route(&format!("{BASE}/{version}/download"), location);
         let members = [file("main.tf", &format!("# {version}\n"))];
-        scene.registry.route(&format!("{BASE}/{version}/module.zip"), Reply::body(zip(&members)));
+        fixture.registry.route(&format!("{BASE}/{version}/module.zip"), Reply::body(zip(&members)));
     }
 }
 
 /// How often a package was asked for.
-fn fetches(scene: &Scene) -> usize {
-    scene.registry.requests_for(&format!("{BASE}/1.0.0/module.zip")).len()
+fn download_count(fixture: &Fixture) -> usize {
+    fixture.registry.requests_for(&format!("{BASE}/1.0.0/module.zip")).len()
 }
 
-pub(crate) fn module_lock(scene: &Scene) -> Option<String> {
-    fs::read_to_string(scene.cx.work().join(LOCK)).ok()
+pub(crate) fn module_lock(fixture: &Fixture) -> Option<String> {
+    fs::read_to_string(fixture.cx.work_dir().join(LOCK)).ok()
 }
 
 /// The value of an argument in the module lock.
-pub(crate) fn locked(scene: &Scene, argument: &str) -> String {
-    let text = module_lock(scene).unwrap();
+pub(crate) fn locked_value(fixture: &Fixture, argument: &str) -> String {
+    let text = module_lock(fixture).unwrap();
     let line = text.lines().find(|line| line.trim_start().starts_with(argument));
     let value = line.unwrap_or_else(|| panic!("{argument} in\n{text}"));
     value.split('"').nth(1).unwrap().to_owned()
 }
 
-fn uninstall(scene: &Scene) {
-    fs::remove_dir_all(scene.cx.work().join(".terraform")).unwrap();
+fn uninstall(fixture: &Fixture) {
+    fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
 }
 
-fn is_installed(scene: &Scene, key: &str) -> bool {
-    let dir = scene.cx.work().join(".terraform/modules").join(key);
+fn is_installed(fixture: &Fixture, key: &str) -> bool {
+    let dir = fixture.cx.work_dir().join(".terraform/modules").join(key);
     dir.exists()
 }
 
 /// A git repository with the tag `v1`.
-fn repository(scene: &Scene) -> PathBuf {
-    let dir = scene.cx.path("repository");
+fn repository(fixture: &Fixture) -> PathBuf {
+    let dir = fixture.cx.path("repository");
     fs::create_dir_all(&dir).unwrap();
     git(&dir, &["init", "--quiet", "--initial-branch=main"]);
     commit(&dir, "# one\n");
@@ -96,48 +96,48 @@ fn git(dir: &Path, arguments: &[&str]) -> String {
 
 #[test]
 fn a_pattern_has_to_lead_to_the_locked_directory() {
-    let scene = scene();
+    let fixture = scene();
     let members = [file("a/main.tf", ""), file("b/main.tf", "")];
-    scene.registry.route("/m.zip", Reply::body(zip(&members)));
-    scene.cx.write("main.tf", call("m", &scene.registry.url("/m.zip//[a]")));
-    lock(&scene, &[]).expect_code(0);
-    assert_eq!(locked(&scene, "directory"), "a");
-    scene.install(["--locked"]).expect_code(0);
-    uninstall(&scene);
-    scene.cx.write(LOCK, module_lock(&scene).unwrap().replace("\"a\"", "\"b\""));
-    scene.install(["--locked"]).expect_code(10);
+    fixture.registry.route("/m.zip", Reply::body(zip(&members)));
+    fixture.cx.write("main.tf", call("m", &fixture.registry.url("/m.zip//[a]")));
+    lock(&fixture, &[]).expect_code(0);
+    assert_eq!(locked_value(&fixture, "directory"), "a");
+    fixture.install(["--locked"]).expect_code(0);
+    uninstall(&fixture);
+    fixture.cx.write(LOCK, module_lock(&fixture).unwrap().replace("\"a\"", "\"b\""));
+    fixture.install(["--locked"]).expect_code(10);
 }
 
 #[test]
 fn lock_and_manifest_cannot_agree_on_another_directory_than_the_source() {
-    let scene = scene();
+    let fixture = scene();
     let members = [file("a/main.tf", ""), file("b/main.tf", "")];
-    scene.registry.route("/m.zip", Reply::body(zip(&members)));
-    scene.cx.write("main.tf", call("m", &scene.registry.url("/m.zip//a")));
-    lock(&scene, &[]).expect_code(0);
-    scene.install(["--locked"]).expect_code(0);
+    fixture.registry.route("/m.zip", Reply::body(zip(&members)));
+    fixture.cx.write("main.tf", call("m", &fixture.registry.url("/m.zip//a")));
+    lock(&fixture, &[]).expect_code(0);
+    fixture.install(["--locked"]).expect_code(0);
     let manifest = ".terraform/modules/modules.json";
-    scene.cx.write(manifest, scene.cx.read(manifest).replace("/m/a", "/m/b"));
-    let edited = module_lock(&scene).unwrap().replace("\n}", "\n  directory = \"b\"\n}");
-    scene.cx.write(LOCK, edited);
-    let outcome = scene.cx.run(["verify"]).expect_code(11);
+    fixture.cx.write(manifest, fixture.cx.read(manifest).replace("/m/a", "/m/b"));
+    let edited = module_lock(&fixture).unwrap().replace("\n}", "\n  directory = \"b\"\n}");
+    fixture.cx.write(LOCK, edited);
+    let outcome = fixture.cx.run(["verify"]).expect_code(11);
     assert!(outcome.to_string().contains("directory in the module lock"), "{outcome}");
-    let outcome = scene.install(["--locked"]).expect_code(11);
+    let outcome = fixture.install(["--locked"]).expect_code(11);
     assert!(outcome.stderr.contains("in the directory `b`"), "{outcome}");
 }
 
 #[test]
-fn an_archive_changed_behind_its_version_is_refused_with_both_hashes() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &[]).expect_code(0);
-    let (old, digest) = (locked(&scene, "hash"), locked(&scene, "archive"));
-    scene.install(["--locked"]).expect_code(0);
-    uninstall(&scene);
-    change_archive(&scene);
+fn archive_changed_under_the_same_version_is_refused_with_both_hashes() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &[]).expect_code(0);
+    let (old, digest) = (locked_value(&fixture, "hash"), locked_value(&fixture, "archive"));
+    fixture.install(["--locked"]).expect_code(0);
+    uninstall(&fixture);
+    change_archive(&fixture);
     for arguments in [&["--locked"][..], &[]] {
         let usual = ["--no-cache", "install", "--platform", LINUX];
-        let outcome = scene.cx.run(usual.iter().chain(arguments)).expect_code(10);
+        let outcome = fixture.cx.run(usual.iter().chain(arguments)).expect_code(10);
         for told in [
             "cannot install module `far` ([TEMP]/place/main.tf:1)",
             "`registry.example.test/acme/far/any` 1.0.0 has changed since it was locked",
@@ -148,58 +148,58 @@ fn an_archive_changed_behind_its_version_is_refused_with_both_hashes() {
             assert!(outcome.stderr.contains(told), "{told}\n{outcome}");
         }
         assert_eq!(outcome.stderr.matches("h1:").count(), 2, "{outcome}");
-        assert!(!is_installed(&scene, "far"));
+        assert!(!is_installed(&fixture, "far"));
     }
-    let before = module_lock(&scene);
-    lock(&scene, &["--no-cache"]).expect_code(10);
-    assert_eq!(module_lock(&scene), before);
+    let before = module_lock(&fixture);
+    lock(&fixture, &["--no-cache"]).expect_code(10);
+    assert_eq!(module_lock(&fixture), before);
     // What was fetched while it was right is right still.
-    lock(&scene, &["--check"]).expect_code(0);
-    scene.install(["--locked"]).expect_code(0);
-    lock(&scene, &["--upgrade"]).expect_code(0);
-    assert_ne!(locked(&scene, "hash"), old);
-    scene.install(["--locked"]).expect_code(0);
+    lock(&fixture, &["--check"]).expect_code(0);
+    fixture.install(["--locked"]).expect_code(0);
+    lock(&fixture, &["--upgrade"]).expect_code(0);
+    assert_ne!(locked_value(&fixture, "hash"), old);
+    fixture.install(["--locked"]).expect_code(0);
 }
 
 #[test]
 fn archive_of_a_registry_with_the_locked_files_is_accepted_however_it_is_packed() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &[]).expect_code(0);
-    recut_archive(&scene);
-    scene.install(["--locked", "--no-cache"]).expect_code(0);
-    assert!(is_installed(&scene, "far"));
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &[]).expect_code(0);
+    repack_archive(&fixture);
+    fixture.install(["--locked", "--no-cache"]).expect_code(0);
+    assert!(is_installed(&fixture, "far"));
 }
 
 #[test]
 fn a_moved_tag_is_refused_with_both_commits() {
-    let scene = scene();
-    let dir = repository(&scene);
+    let fixture = scene();
+    let dir = repository(&fixture);
     let source = format!("git::file://{}?ref=v1", dir.display());
-    scene.cx.write("main.tf", call("tag", &source) + &call("again", &source));
+    fixture.cx.write("main.tf", call("tag", &source) + &call("again", &source));
     let shown = format!("{}?ref=v1", dir.display());
-    lock(&scene, &[]).expect_code(0);
-    assert!(module_lock(&scene).unwrap().contains(&shown));
+    lock(&fixture, &[]).expect_code(0);
+    assert!(module_lock(&fixture).unwrap().contains(&shown));
     let old = git(&dir, &["rev-parse", "v1"]);
-    assert_eq!(locked(&scene, "commit"), old);
-    scene.install(["--locked"]).expect_code(0);
-    uninstall(&scene);
+    assert_eq!(locked_value(&fixture, "commit"), old);
+    fixture.install(["--locked"]).expect_code(0);
+    uninstall(&fixture);
     // The files stay what they are.
     commit(&dir, "# one\n");
     git(&dir, &["tag", "-f", "v1"]);
     let new = git(&dir, &["rev-parse", "v1"]);
-    let outcome = scene.install(["--locked", "--no-cache"]).expect_code(10);
+    let outcome = fixture.install(["--locked", "--no-cache"]).expect_code(10);
     let told = format!("it is commit `{new}`, but commit `{old}` is locked");
     assert_eq!(outcome.stderr.matches(&told).count(), 2, "{outcome}");
-    assert!(!is_installed(&scene, "tag") && !is_installed(&scene, "again"));
+    assert!(!is_installed(&fixture, "tag") && !is_installed(&fixture, "again"));
 }
 
 #[test]
 fn lock_records_all_calls_and_the_providers_of_all_modules() {
-    let scene = scene();
-    scene.cx.write("near/main.tf", far());
-    scene.cx.write("main.tf", far() + &call("near", "./near") + &module([("acme/dns", "")]));
-    assert_snapshot!(lock(&scene, &["-j1"]), @"
+    let fixture = scene();
+    fixture.cx.write("near/main.tf", far());
+    fixture.cx.write("main.tf", far() + &call("near", "./near") + &module([("acme/dns", "")]));
+    assert_snapshot!(lock(&fixture, &["-j1"]), @"
     code: 0
     --- stdout
     locked 2 packages (2.7 KiB) and 2 modules
@@ -211,56 +211,56 @@ fn lock_records_all_calls_and_the_providers_of_all_modules() {
     locked `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     locked `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    assert_eq!(fetches(&scene), 1);
-    let (archive, hash) = (locked(&scene, "archive"), locked(&scene, "hash"));
+    assert_eq!(download_count(&fixture), 1);
+    let (archive, hash) = (locked_value(&fixture, "archive"), locked_value(&fixture, "hash"));
     let block = |key: &str| {
         format!(
             "\nmodule \"{key}\" {{\n  source  = \"{HOST}/acme/far/any\"\n  version = \"1.0.0\"\n  archive = \"{archive}\"\n  hash    = \"{hash}\"\n}}\n"
         )
     };
-    let text = module_lock(&scene).unwrap();
+    let text = module_lock(&fixture).unwrap();
     assert!(text.ends_with(&(block("far") + &block("near.far"))), "{text}");
-    assert!(scene.lock_file().unwrap().contains("acme/net"));
-    assert!(!scene.cx.work().join(".terraform").exists());
-    assert!(tree::names(&scene.cx.path("tmp")).is_empty());
+    assert!(fixture.lock_file().unwrap().contains("acme/net"));
+    assert!(!fixture.cx.work_dir().join(".terraform").exists());
+    assert!(tree::names(&fixture.cx.path("tmp")).is_empty());
 }
 
 #[test]
-fn what_is_locked_and_installed_is_not_asked_for_again() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &[]).expect_code(0);
-    scene.install([]).expect_code(0);
-    let before = module_lock(&scene);
-    offer(&scene, &["1.0.0", "1.1.0"]);
-    scene.registry.clear_requests();
+fn what_is_locked_and_installed_is_not_requested_again() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &[]).expect_code(0);
+    fixture.install([]).expect_code(0);
+    let before = module_lock(&fixture);
+    publish_versions(&fixture, &["1.0.0", "1.1.0"]);
+    fixture.registry.clear_requests();
     for (arguments, expected) in [
         (&[][..], "kept 1 package (1.3 KiB) and 1 module"),
         (&["--check"], "lock files are up to date"),
         (&["--modules-only"], "kept 1 module"),
     ] {
-        let outcome = lock(&scene, arguments).expect_code(0);
+        let outcome = lock(&fixture, arguments).expect_code(0);
         assert!(outcome.stdout.contains(expected), "{outcome}");
     }
-    uninstall(&scene);
-    lock(&scene, &["--modules-only", "--check"]).expect_code(0);
-    let outcome = lock(&scene, &["--offline"]).expect_code(0);
+    uninstall(&fixture);
+    lock(&fixture, &["--modules-only", "--check"]).expect_code(0);
+    let outcome = lock(&fixture, &["--offline"]).expect_code(0);
     assert_eq!(outcome.stderr, "");
-    let outcome = lock(&scene, &["--offline", "--no-cache"]).expect_code(0);
+    let outcome = lock(&fixture, &["--offline", "--no-cache"]).expect_code(0);
     let told = "so the locks of the modules that it calls are kept, and providers that only it requires are left out";
     assert!(outcome.stderr.contains(told), "{outcome}");
-    assert_eq!(fetches(&scene), 0);
-    assert!(scene.registry.requests_for(&format!("{BASE}/versions")).is_empty());
-    assert_eq!(module_lock(&scene), before);
-    lock(&scene, &["--upgrade"]).expect_code(0);
-    assert_eq!(locked(&scene, "version"), "1.1.0");
+    assert_eq!(download_count(&fixture), 0);
+    assert!(fixture.registry.requests_for(&format!("{BASE}/versions")).is_empty());
+    assert_eq!(module_lock(&fixture), before);
+    lock(&fixture, &["--upgrade"]).expect_code(0);
+    assert_eq!(locked_value(&fixture, "version"), "1.1.0");
 }
 
 #[test]
-fn check_writes_nothing_and_tells_what_would_change() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    assert_snapshot!(lock(&scene, &["--check", "--modules-only"]), @"
+fn check_writes_nothing_and_reports_what_would_change() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    assert_snapshot!(lock(&fixture, &["--check", "--modules-only"]), @"
     code: 11
     --- stdout
     would lock 1 module, 1 failure
@@ -270,60 +270,60 @@ fn check_writes_nothing_and_tells_what_would_change() {
 
     hint: run `provender lock` with the same arguments but without `--check`, then commit the file
     ");
-    assert_eq!(module_lock(&scene), None);
-    lock(&scene, &["--modules-only"]).expect_code(0);
-    assert_eq!(scene.lock_file(), None);
-    lock(&scene, &["--check", "--modules-only"]).expect_code(0);
-    scene.cx.write("main.tf", module([("acme/net", "")]));
-    let outcome = lock(&scene, &["--check"]).expect_code(11);
+    assert_eq!(module_lock(&fixture), None);
+    lock(&fixture, &["--modules-only"]).expect_code(0);
+    assert_eq!(fixture.lock_file(), None);
+    lock(&fixture, &["--check", "--modules-only"]).expect_code(0);
+    fixture.cx.write("main.tf", module([("acme/net", "")]));
+    let outcome = lock(&fixture, &["--check"]).expect_code(11);
     let told = "module `far` is locked but no longer called";
     assert!(outcome.stderr.contains(told), "{outcome}");
-    lock(&scene, &[]).expect_code(0);
-    assert!(!module_lock(&scene).unwrap().contains("module \""));
+    lock(&fixture, &[]).expect_code(0);
+    assert!(!module_lock(&fixture).unwrap().contains("module \""));
 }
 
 #[test]
 fn upgrade_of_one_module_leaves_the_others() {
-    let scene = scene();
+    let fixture = scene();
     let other = call("other", &format!("{HOST}/acme/far/any"));
-    scene.cx.write("main.tf", far() + &other);
-    scene.cx.write("near/main.tf", far());
-    lock(&scene, &[]).expect_code(0);
-    let old = module_lock(&scene).unwrap();
-    offer(&scene, &["1.0.0", "1.1.0"]);
-    lock(&scene, &["--upgrade", "module.other"]).expect_code(0);
-    let text = module_lock(&scene).unwrap();
+    fixture.cx.write("main.tf", far() + &other);
+    fixture.cx.write("near/main.tf", far());
+    lock(&fixture, &[]).expect_code(0);
+    let old = module_lock(&fixture).unwrap();
+    publish_versions(&fixture, &["1.0.0", "1.1.0"]);
+    lock(&fixture, &["--upgrade", "module.other"]).expect_code(0);
+    let text = module_lock(&fixture).unwrap();
     let (far, other) = text.split_once("module \"other\"").unwrap();
     assert!(far.contains("\"1.0.0\"") && other.contains("\"1.1.0\""), "{text}");
-    scene.cx.write(LOCK, old);
-    let outcome = lock(&scene, &["--upgrade", "module.othre"]).expect_code(12);
+    fixture.cx.write(LOCK, old);
+    let outcome = lock(&fixture, &["--upgrade", "module.othre"]).expect_code(12);
     let told = "error: the configuration does not require `module.othre`";
     assert!(outcome.stderr.contains(told), "{outcome}");
-    lock(&scene, &["--upgrade", &format!("{HOST}/acme/far/any")]).expect_code(0);
-    assert_eq!(module_lock(&scene).unwrap().matches("\"1.1.0\"").count(), 2);
+    lock(&fixture, &["--upgrade", &format!("{HOST}/acme/far/any")]).expect_code(0);
+    assert_eq!(module_lock(&fixture).unwrap().matches("\"1.1.0\"").count(), 2);
 }
 
 #[test]
 fn a_root_module_without_remote_calls_gets_no_module_lock() {
-    let scene = scene();
-    scene.root([("acme/net", "")]);
-    lock(&scene, &[]).expect_code(0);
-    assert_eq!(module_lock(&scene), None);
-    scene.cx.write("main.tf", far());
-    lock(&scene, &["--providers-only"]).expect_code(1);
-    assert_eq!((module_lock(&scene), fetches(&scene)), (None, 0));
+    let fixture = scene();
+    fixture.root([("acme/net", "")]);
+    lock(&fixture, &[]).expect_code(0);
+    assert_eq!(module_lock(&fixture), None);
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &["--providers-only"]).expect_code(1);
+    assert_eq!((module_lock(&fixture), download_count(&fixture)), (None, 0));
     // The module may have constraints for the provider, so it is read.
-    lock(&scene, &["--upgrade", &format!("{HOST}/acme/net")]).expect_code(0);
-    assert_eq!((module_lock(&scene), fetches(&scene)), (None, 1));
-    assert!(scene.lock_file().unwrap().contains("acme/net"));
+    lock(&fixture, &["--upgrade", &format!("{HOST}/acme/net")]).expect_code(0);
+    assert_eq!((module_lock(&fixture), download_count(&fixture)), (None, 1));
+    assert!(fixture.lock_file().unwrap().contains("acme/net"));
 }
 
 #[test]
-fn a_module_that_cannot_be_had_leaves_the_module_lock_and_the_providers_are_locked() {
-    let scene = scene();
+fn a_module_that_cannot_be_fetched_leaves_the_module_lock_and_the_providers_are_locked() {
+    let fixture = scene();
     let calls = far() + &call("gone", &format!("{HOST}/acme/gone/any"));
-    scene.cx.write("main.tf", calls + &module([("acme/dns", "")]));
-    let outcome = lock(&scene, &[]).expect_code(12);
+    fixture.cx.write("main.tf", calls + &module([("acme/dns", "")]));
+    let outcome = lock(&fixture, &[]).expect_code(12);
     assert!(outcome.stderr.contains("cannot lock module `gone`"), "{outcome}");
     assert!(
         !outcome.stderr.contains("locked module"),
@@ -332,74 +332,74 @@ fn a_module_that_cannot_be_had_leaves_the_module_lock_and_the_providers_are_lock
     let summary =
         "locked 2 packages (2.7 KiB), skipped 1 module, 1 failure\nwrote `.terraform.lock.hcl`\n";
     assert_eq!(outcome.stdout, summary);
-    assert_eq!(module_lock(&scene), None);
-    let providers = scene.lock_file().unwrap();
+    assert_eq!(module_lock(&fixture), None);
+    let providers = fixture.lock_file().unwrap();
     assert!(providers.contains("acme/dns") && providers.contains("acme/net"));
     let offline = ["--offline", "--no-cache", "--modules-only"];
-    let outcome = lock(&scene, &offline).expect_code(12);
+    let outcome = lock(&fixture, &offline).expect_code(12);
     assert!(outcome.stderr.contains("cannot lock module `far`"), "{outcome}");
 }
 
 #[test]
 fn locked_providers_stay_where_a_module_with_constraints_may_be_missing() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
-    let locked = scene.lock_file();
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    let locked_value = fixture.lock_file();
     let gone = call("gone", &format!("{HOST}/acme/gone/any"));
     let root = module([("acme/net", ">= 1.0")]) + &gone;
-    scene.cx.write("main.tf", root);
+    fixture.cx.write("main.tf", root);
     for verb in ["install", "lock"] {
-        let outcome = scene.run([verb, "--upgrade", "--platform", "linux_amd64"]);
+        let outcome = fixture.run([verb, "--upgrade", "--platform", "linux_amd64"]);
         assert_ne!(outcome.code, 0, "{outcome}");
-        assert_eq!(scene.lock_file(), locked, "{verb}");
+        assert_eq!(fixture.lock_file(), locked_value, "{verb}");
     }
 }
 
 #[test]
 fn packages_are_fetched_once_for_all_root_modules() {
-    let scene = scene();
+    let fixture = scene();
     for dir in ["a", "b"] {
-        scene.cx.write(&format!("{dir}/main.tf"), far());
+        fixture.cx.write(&format!("{dir}/main.tf"), far());
     }
-    scene.root_in("c", [("acme/dns", "")]);
-    let outcome = lock(&scene, &["--recursive", "-v"]).expect_code(0);
+    fixture.root_in("c", [("acme/dns", "")]);
+    let outcome = lock(&fixture, &["--recursive", "-v"]).expect_code(0);
     assert!(outcome.stdout.contains("`a`: locked 1 package (1.3 KiB) and 1 module\n"), "{outcome}");
-    assert_eq!(fetches(&scene), 1);
-    let text = |dir: &str| fs::read_to_string(scene.cx.work().join(dir).join(LOCK)).ok();
+    assert_eq!(download_count(&fixture), 1);
+    let text = |dir: &str| fs::read_to_string(fixture.cx.work_dir().join(dir).join(LOCK)).ok();
     assert!(text("a").is_some() && text("a") == text("b"));
     assert_eq!(text("c"), None);
 }
 
 #[test]
-fn install_takes_the_locked_version_and_tells_what_is_not_locked() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &[]).expect_code(0);
-    offer(&scene, &["1.0.0", "1.1.0"]);
-    let before = module_lock(&scene);
-    let version = |scene: &Scene| {
-        let text = scene.cx.read(".terraform/modules/modules.json");
+fn install_takes_the_locked_version_and_reports_what_is_not_locked() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &[]).expect_code(0);
+    publish_versions(&fixture, &["1.0.0", "1.1.0"]);
+    let before = module_lock(&fixture);
+    let version = |fixture: &Fixture| {
+        let text = fixture.cx.read(".terraform/modules/modules.json");
         text.contains("\"Version\":\"1.0.0\"")
     };
-    scene.install(["--modules-only"]).expect_code(0);
-    assert!(version(&scene));
-    let outcome = scene.install(["--modules-only", "--upgrade"]).expect_code(0);
+    fixture.install(["--modules-only"]).expect_code(0);
+    assert!(version(&fixture));
+    let outcome = fixture.install(["--modules-only", "--upgrade"]).expect_code(0);
     assert!(outcome.stderr.contains("run `provender lock --upgrade` to upgrade them"), "{outcome}");
-    assert!(version(&scene));
-    scene.cx.write("main.tf", far() + &far().replace("\"far\"", "\"more\""));
-    let outcome = scene.install(["--modules-only"]).expect_code(0);
+    assert!(version(&fixture));
+    fixture.cx.write("main.tf", far() + &far().replace("\"far\"", "\"more\""));
+    let outcome = fixture.install(["--modules-only"]).expect_code(0);
     let told =
         "note: missing from `.provender.lock.hcl`: `more`; run `provender lock` to lock them\n";
     assert!(outcome.stderr.contains(told), "{outcome}");
-    assert_eq!(module_lock(&scene), before);
+    assert_eq!(module_lock(&fixture), before);
 }
 
 #[test]
 fn locked_refuses_what_the_module_lock_does_not_have() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &["--modules-only"]).expect_code(0);
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &["--modules-only"]).expect_code(0);
     let versioned = far().replace("}\n", "  version = \"> 1\"\n}\n");
     for (calls, told) in [
         (
@@ -412,20 +412,20 @@ fn locked_refuses_what_the_module_lock_does_not_have() {
         ),
         (String::new(), "module `far` is locked but no longer called"),
     ] {
-        scene.cx.write("main.tf", calls + "locals {}\n");
-        let outcome = scene.install(["--modules-only", "--locked"]).expect_code(11);
+        fixture.cx.write("main.tf", calls + "locals {}\n");
+        let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
         assert!(outcome.stderr.contains(told), "{told}\n{outcome}");
-        assert!(!is_installed(&scene, "more"));
+        assert!(!is_installed(&fixture, "more"));
     }
 }
 
 #[test]
-fn installed_files_that_were_changed_are_fetched_anew_or_refused() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &[]).expect_code(0);
-    scene.install([]).expect_code(0);
-    let installed = scene.cx.work().join(".terraform/modules/far/main.tf");
+fn installed_files_that_were_changed_are_fetched_again_or_refused() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &[]).expect_code(0);
+    fixture.install([]).expect_code(0);
+    let installed = fixture.cx.work_dir().join(".terraform/modules/far/main.tf");
     let right = fs::read_to_string(&installed).unwrap();
     // The file may share its bytes with the package cache.
     let spoil = || {
@@ -434,7 +434,7 @@ fn installed_files_that_were_changed_are_fetched_anew_or_refused() {
     };
     spoil();
     for more in ["--modules-only", "--locked"] {
-        let outcome = scene.install(["--offline", "--no-cache", more]);
+        let outcome = fixture.install(["--offline", "--no-cache", more]);
         let outcome = outcome.expect_code(10);
         let told =
             "is installed, but its files differ from the locked ones: its files have the hash `h1:";
@@ -442,20 +442,20 @@ fn installed_files_that_were_changed_are_fetched_anew_or_refused() {
     }
     for more in ["--no-cache", "--offline"] {
         spoil();
-        scene.install(["--modules-only", more]).expect_code(0);
+        fixture.install(["--modules-only", more]).expect_code(0);
         assert_eq!(fs::read_to_string(&installed).unwrap(), right, "{more}");
     }
     // Hidden files do not count.
     fs::write(installed.with_file_name(".x"), "").unwrap();
-    scene.install(["--offline"]).expect_code(0);
+    fixture.install(["--offline"]).expect_code(0);
 }
 
 #[test]
-fn a_module_lock_that_cannot_be_understood_is_told_by_line_and_column() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    scene.cx.write(LOCK, "module \"far\" {\n  signed_by = 1\n}\n");
-    assert_snapshot!(scene.install([]), @"
+fn a_module_lock_that_cannot_be_understood_is_reported_by_line_and_column() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    fixture.cx.write(LOCK, "module \"far\" {\n  signed_by = 1\n}\n");
+    assert_snapshot!(fixture.install([]), @"
     code: 1
     --- stdout
     --- stderr
@@ -467,103 +467,103 @@ fn a_module_lock_that_cannot_be_understood_is_told_by_line_and_column() {
 
     hint: if the file was written by a newer version of `provender`, use that version
     ");
-    lock(&scene, &[]).expect_code(1);
+    lock(&fixture, &[]).expect_code(1);
 }
 
 #[test]
 fn secrets_of_sources_are_not_written() {
-    let scene = scene();
-    scene.cx.write("elsewhere.zip", zip(&[file("main.tf", "")]));
-    let path = scene.cx.work().join("elsewhere.zip");
+    let fixture = scene();
+    fixture.cx.write("elsewhere.zip", zip(&[file("main.tf", "")]));
+    let path = fixture.cx.work_dir().join("elsewhere.zip");
     let source = format!("file://{}?token=secret", path.display());
-    scene.cx.write("main.tf", call("a", &source));
-    lock(&scene, &[]).expect_code(0);
-    let text = module_lock(&scene).unwrap();
+    fixture.cx.write("main.tf", call("a", &source));
+    lock(&fixture, &[]).expect_code(0);
+    let text = module_lock(&fixture).unwrap();
     assert!(text.contains("token=***") && !text.contains("secret"), "{text}");
-    scene.install(["--locked"]).expect_code(0);
+    fixture.install(["--locked"]).expect_code(0);
 }
 
 #[test]
-fn a_directory_of_this_machine_is_locked_by_its_hash() {
-    let scene = scene();
-    scene.cx.write("../elsewhere/main.tf", "# one\n");
-    let dir = scene.cx.path("elsewhere");
-    scene.cx.write("main.tf", call("a", &dir.display().to_string()));
-    lock(&scene, &["--offline"]).expect_code(0);
-    let text = module_lock(&scene).unwrap();
+fn local_directory_is_locked_by_its_hash() {
+    let fixture = scene();
+    fixture.cx.write("../elsewhere/main.tf", "# one\n");
+    let dir = fixture.cx.path("elsewhere");
+    fixture.cx.write("main.tf", call("a", &dir.display().to_string()));
+    lock(&fixture, &["--offline"]).expect_code(0);
+    let text = module_lock(&fixture).unwrap();
     assert!(!text.contains("archive") && !text.contains("commit"), "{text}");
-    scene.install(["--locked", "--offline"]).expect_code(0);
-    scene.cx.write("../elsewhere/main.tf", "# two\n");
-    scene.install(["--locked", "--offline"]).expect_code(10);
+    fixture.install(["--locked", "--offline"]).expect_code(0);
+    fixture.cx.write("../elsewhere/main.tf", "# two\n");
+    fixture.install(["--locked", "--offline"]).expect_code(10);
     assert!(dir.join("main.tf").is_file());
 }
 
 #[test]
 fn verify_reports_a_local_caller_that_init_would_install_again() {
-    let scene = scene();
-    scene.cx.write("main.tf", "module \"near\" { source = \"./near\" }\n");
-    scene
+    let fixture = scene();
+    fixture.cx.write("main.tf", "module \"near\" { source = \"./near\" }\n");
+    fixture
         .cx
         .write("near/main.tf", format!("module \"far\" {{ source = \"{HOST}/acme/far/any\" }}\n"));
-    scene.cx.run(["lock"]).expect_code(0);
-    scene.cx.run(["install"]).expect_code(0);
-    scene.cx.run(["verify"]).expect_code(0);
-    let path = scene.cx.work().join(".terraform/modules/modules.json");
+    fixture.cx.run(["lock"]).expect_code(0);
+    fixture.cx.run(["install"]).expect_code(0);
+    fixture.cx.run(["verify"]).expect_code(0);
+    let path = fixture.cx.work_dir().join(".terraform/modules/modules.json");
     let manifest = fs::read_to_string(&path).unwrap();
     for (old, new, code, reason) in [
         ("./near", "./other", 10, "another source is installed"),
         (r#""Key":"near""#, r#""Key":"other""#, 11, "`init` would download"),
     ] {
         fs::write(&path, manifest.replace(old, new)).unwrap();
-        let outcome = scene.cx.run(["verify"]).expect_code(code);
+        let outcome = fixture.cx.run(["verify"]).expect_code(code);
         assert!(outcome.stdout.contains(reason), "{outcome}");
-        scene.cx.run(["verify", "--fix"]).expect_code(0);
-        scene.cx.run(["verify"]).expect_code(0);
+        fixture.cx.run(["verify", "--fix"]).expect_code(0);
+        fixture.cx.run(["verify"]).expect_code(0);
     }
 }
 
 #[test]
 fn verify_reports_a_downloaded_module_in_place_of_a_local_one() {
-    let scene = scene();
+    let fixture = scene();
     let far = format!("{HOST}/acme/far/any");
     let calls = |source: &str| {
         let other = format!("module \"other\" {{ source = \"{far}\" }}\n");
-        scene.cx.write("main.tf", format!("{other}module \"m\" {{ source = \"{source}\" }}\n"));
+        fixture.cx.write("main.tf", format!("{other}module \"m\" {{ source = \"{source}\" }}\n"));
     };
-    scene.cx.write("near/main.tf", "");
+    fixture.cx.write("near/main.tf", "");
     calls(&far);
-    scene.cx.run(["install"]).expect_code(0);
+    fixture.cx.run(["install"]).expect_code(0);
     calls("./near");
-    scene.cx.run(["lock"]).expect_code(0);
-    let outcome = scene.cx.run(["verify"]).expect_code(10);
+    fixture.cx.run(["lock"]).expect_code(0);
+    let outcome = fixture.cx.run(["verify"]).expect_code(10);
     assert!(outcome.stdout.contains("another source is installed"), "{outcome}");
-    scene.cx.run(["verify", "--fix"]).expect_code(0);
+    fixture.cx.run(["verify", "--fix"]).expect_code(0);
 }
 
 #[test]
 fn verify_compares_local_calls_without_a_module_lock() {
     for other in [&format!("{HOST}/acme/far/any"), "./other"] {
-        let scene = scene();
-        scene.cx.write("main.tf", "module \"m\" { source = \"./near\" }\n");
+        let fixture = scene();
+        fixture.cx.write("main.tf", "module \"m\" { source = \"./near\" }\n");
         for file in ["near/main.tf", "other/main.tf", ".terraform.lock.hcl"] {
-            scene.cx.write(file, "");
+            fixture.cx.write(file, "");
         }
         let manifest = format!(r#"{{"Modules":[{{"Key":"m","Source":"{other}","Dir":"other"}}]}}"#);
-        scene.cx.write(".terraform/modules/modules.json", manifest);
-        let outcome = scene.cx.run(["verify"]).expect_code(10);
+        fixture.cx.write(".terraform/modules/modules.json", manifest);
+        let outcome = fixture.cx.run(["verify"]).expect_code(10);
         assert!(outcome.stdout.contains("another source is installed"), "{outcome}");
-        scene.cx.run(["verify", "--fix"]).expect_code(0);
+        fixture.cx.run(["verify", "--fix"]).expect_code(0);
     }
 }
 
 #[test]
 fn verify_reports_that_it_skips_modules_without_a_lock() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    scene.install([]).expect_code(0);
-    let skips = || scene.cx.run(["verify"]).stderr.contains("skipped modules");
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    fixture.install([]).expect_code(0);
+    let skips = || fixture.cx.run(["verify"]).stderr.contains("skipped modules");
     assert!(skips());
-    lock(&scene, &[]).expect_code(0);
+    lock(&fixture, &[]).expect_code(0);
     assert!(!skips());
 }
 
@@ -573,12 +573,12 @@ fn mistakes_in_a_package_are_shown_without_its_temporary_path() {
         ("module \"a\" { source = \"./gone\" }", "no directory `<package>/gone`"),
         ("module {", "<package>/main.tf:1:"),
     ] {
-        let scene = scene();
-        scene.cx.write("main.tf", format!("module \"m\" {{ source = \"{HOST}/acme/far/any\" }}"));
+        let fixture = scene();
+        fixture.cx.write("main.tf", format!("module \"m\" {{ source = \"{HOST}/acme/far/any\" }}"));
         let archive = Reply::body(zip(&[file("main.tf", text)]));
-        scene.registry.route(&format!("{BASE}/1.0.0/module.zip"), archive);
+        fixture.registry.route(&format!("{BASE}/1.0.0/module.zip"), archive);
         for command in [&["lock"][..], &["mirror", "--root", ".", "--to", "mirror"]] {
-            let outcome = scene.cx.run(command).expect_code(1);
+            let outcome = fixture.cx.run(command).expect_code(1);
             assert!(outcome.stderr.contains(shown), "{outcome}");
         }
     }
@@ -586,8 +586,8 @@ fn mistakes_in_a_package_are_shown_without_its_temporary_path() {
 
 #[test]
 fn failed_lock_leaves_no_empty_lock_file() {
-    let scene = scene();
-    scene.cx.write("main.tf", module([("acme/net", "")]));
-    scene.cx.run(["lock", "--platform", "plan9_arm"]).expect_code(12);
-    assert!(!scene.cx.work().join(".terraform.lock.hcl").exists());
+    let fixture = scene();
+    fixture.cx.write("main.tf", module([("acme/net", "")]));
+    fixture.cx.run(["lock", "--platform", "plan9_arm"]).expect_code(12);
+    assert!(!fixture.cx.work_dir().join(".terraform.lock.hcl").exists());
 }

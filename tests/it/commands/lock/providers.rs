@@ -5,36 +5,36 @@ use std::fs;
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{HOST, LINUX, Scene, lock_header};
+use crate::commands::scene::{Fixture, HOST, LINUX, lock_header};
 use crate::support::registry::paths;
 use crate::support::{Dialect, Fault, Outcome, ProviderSpec, TestRegistry, TestServer};
 
 const MACOS: &str = "darwin_arm64";
 
-fn lock<const N: usize>(scene: &Scene, arguments: [&str; N]) -> Outcome {
+fn lock<const N: usize>(fixture: &Fixture, arguments: [&str; N]) -> Outcome {
     let usual = ["lock", "--platform", LINUX, "--platform", MACOS];
-    scene.cx.run(usual.into_iter().chain(arguments))
+    fixture.cx.run(usual.into_iter().chain(arguments))
 }
 
 /// The block for a package that is locked for both platforms.
-fn block(scene: &Scene, address: &str, version: &str, constraints: &str) -> String {
-    let block = scene.lock_block(address, version, constraints);
-    let h1 = |platform| format!("    \"{}\",\n", scene.registry.h1(address, version, platform));
+fn block(fixture: &Fixture, address: &str, version: &str, constraints: &str) -> String {
+    let block = fixture.lock_block(address, version, constraints);
+    let h1 = |platform| format!("    \"{}\",\n", fixture.registry.h1(address, version, platform));
     let mut both = [h1(LINUX), h1(MACOS)];
     both.sort();
     block.replace(&h1(LINUX), &both.concat())
 }
 
-fn archives(scene: &Scene) -> usize {
-    let lines = scene.registry.request_lines();
+fn archives(fixture: &Fixture) -> usize {
+    let lines = fixture.registry.request_lines();
     lines.iter().filter(|line| line.contains(".zip")).count()
 }
 
 #[test]
 fn hashes_of_all_platforms_are_locked() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "~> 1.0")]);
-    assert_snapshot!(lock(&scene, []), @"
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "~> 1.0")]);
+    assert_snapshot!(lock(&fixture, []), @"
     code: 0
     --- stdout
     locked 2 packages (2.7 KiB)
@@ -43,10 +43,10 @@ fn hashes_of_all_platforms_are_locked() {
     locked `registry.example.test/acme/net` 1.1.0 for `darwin_arm64` (signed, 1.3 KiB)
     locked `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    let expected = lock_header("terraform") + &block(&scene, "acme/net", "1.1.0", "~> 1.0");
-    assert_eq!(scene.lock_file(), Some(expected));
-    assert!(!scene.cx.work().join(".terraform").exists());
-    assert_snapshot!(lock(&scene, []), @"
+    let expected = lock_header("terraform") + &block(&fixture, "acme/net", "1.1.0", "~> 1.0");
+    assert_eq!(fixture.lock_file(), Some(expected));
+    assert!(!fixture.cx.work_dir().join(".terraform").exists());
+    assert_snapshot!(lock(&fixture, []), @"
     code: 0
     --- stdout
     kept 2 packages (2.7 KiB)
@@ -56,66 +56,66 @@ fn hashes_of_all_platforms_are_locked() {
 
 #[test]
 fn warm_cache_needs_no_package_byte_and_serves_the_next_install() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    lock(&scene, []).expect_code(0);
-    let locked = scene.lock_file();
-    assert_eq!(archives(&scene), 2);
-    scene.registry.clear_requests();
-    lock(&scene, ["--offline"]).expect_code(0);
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-    fs::remove_file(scene.cx.work().join(".terraform.lock.hcl")).unwrap();
-    lock(&scene, []).expect_code(0);
-    assert_eq!((scene.lock_file(), archives(&scene)), (locked, 0));
-    scene.install([]).expect_code(0);
-    assert_eq!(archives(&scene), 0);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    lock(&fixture, []).expect_code(0);
+    let locked = fixture.lock_file();
+    assert_eq!(archives(&fixture), 2);
+    fixture.registry.clear_requests();
+    lock(&fixture, ["--offline"]).expect_code(0);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
+    lock(&fixture, []).expect_code(0);
+    assert_eq!((fixture.lock_file(), archives(&fixture)), (locked, 0));
+    fixture.install([]).expect_code(0);
+    assert_eq!(archives(&fixture), 0);
 }
 
 #[test]
 fn without_a_cache_packages_are_fetched_and_nothing_is_left() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    lock(&scene, ["--no-cache"]).expect_code(0);
-    let expected = lock_header("terraform") + &block(&scene, "acme/net", "1.0.0", "1.0.0");
-    assert_eq!(scene.lock_file(), Some(expected));
-    let left: Vec<_> = fs::read_dir(scene.cx.path("tmp")).unwrap().collect();
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    lock(&fixture, ["--no-cache"]).expect_code(0);
+    let expected = lock_header("terraform") + &block(&fixture, "acme/net", "1.0.0", "1.0.0");
+    assert_eq!(fixture.lock_file(), Some(expected));
+    let left: Vec<_> = fs::read_dir(fixture.cx.path("tmp")).unwrap().collect();
     assert!(left.is_empty(), "{left:?}");
-    assert!(!scene.cx.cache().join("v1").exists());
+    assert!(!fixture.cx.cache().join("v1").exists());
 }
 
 #[test]
-fn check_writes_nothing_and_tells_what_would_change() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    let missing = lock(&scene, ["--check"]).expect_code(11);
+fn check_writes_nothing_and_reports_what_would_change() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    let missing = lock(&fixture, ["--check"]).expect_code(11);
     assert!(missing.stderr.contains("acme/net` 1.0.0 is not locked"), "{missing}");
     assert!(missing.stdout.contains("would lock 2 packages"), "{missing}");
-    assert_eq!(scene.lock_file(), None);
-    scene.cx.run(["lock", "--platform", LINUX]).expect_code(0);
-    let locked = scene.lock_file();
-    let lacking = lock(&scene, ["--check"]).expect_code(11);
+    assert_eq!(fixture.lock_file(), None);
+    fixture.cx.run(["lock", "--platform", LINUX]).expect_code(0);
+    let locked = fixture.lock_file();
+    let lacking = lock(&fixture, ["--check"]).expect_code(11);
     assert!(lacking.stderr.contains("hashes for `darwin_arm64` are missing\n"), "{lacking}");
     assert!(lacking.stderr.contains("run `provender lock` with the same arguments"));
-    assert_eq!(scene.lock_file(), locked);
-    lock(&scene, []).expect_code(0);
-    lock(&scene, ["--check"]).expect_code(0);
-    let path = scene.cx.work().join(".terraform.lock.hcl");
-    let commented = format!("# mine\n{}", scene.lock_file().unwrap());
+    assert_eq!(fixture.lock_file(), locked);
+    lock(&fixture, []).expect_code(0);
+    lock(&fixture, ["--check"]).expect_code(0);
+    let path = fixture.cx.work_dir().join(".terraform.lock.hcl");
+    let commented = format!("# mine\n{}", fixture.lock_file().unwrap());
     fs::write(path, &commented).unwrap();
-    let odd = lock(&scene, ["--check"]).expect_code(11);
+    let odd = lock(&fixture, ["--check"]).expect_code(11);
     assert!(odd.stderr.contains("its formatting differs from what the tool writes"), "{odd}");
-    assert_eq!(scene.lock_file(), Some(commented));
+    assert_eq!(fixture.lock_file(), Some(commented));
 }
 
 #[test]
 fn a_platform_that_many_root_modules_lack_is_reported_once() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let scene = Scene::of([net, ProviderSpec::new("acme/dns").version("2.0.0")]);
-    scene.root_in("a", [("acme/net", "")]);
-    scene.root_in("b", [("acme/dns", "")]);
-    scene.root_in("c", [("acme/net", ""), ("acme/dns", "")]);
-    scene.run(["lock", "--recursive", "--platform", LINUX]).expect_code(0);
-    assert_snapshot!(lock(&scene, ["--recursive", "--check"]), @"
+    let fixture = Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("2.0.0")]);
+    fixture.root_in("a", [("acme/net", "")]);
+    fixture.root_in("b", [("acme/dns", "")]);
+    fixture.root_in("c", [("acme/net", ""), ("acme/dns", "")]);
+    fixture.run(["lock", "--recursive", "--platform", LINUX]).expect_code(0);
+    assert_snapshot!(lock(&fixture, ["--recursive", "--check"]), @"
     code: 11
     --- stdout
     would lock 2 packages (2.7 KiB) in 3 root modules, kept 2 packages (2.7 KiB), 1 failure
@@ -133,98 +133,99 @@ fn a_platform_that_many_root_modules_lack_is_reported_once() {
 fn missing_platform_is_reported_and_the_rest_is_written() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let dns = ProviderSpec::new("acme/dns").platforms([LINUX]).version("2.0.0");
-    let scene = Scene::of([net, dns]);
-    scene.root([("acme/net", ""), ("acme/dns", "")]);
-    let outcome = lock(&scene, []).expect_code(12);
+    let fixture = Fixture::with_providers([net, dns]);
+    fixture.root([("acme/net", ""), ("acme/dns", "")]);
+    let outcome = lock(&fixture, []).expect_code(12);
     assert!(
         outcome
             .stderr
             .contains("cannot lock `registry.example.test/acme/dns` 2.0.0 for `darwin_arm64`")
     );
     assert!(outcome.stdout.contains("locked 3 packages"), "{outcome}");
-    let lock_file = scene.lock_file().unwrap();
-    assert!(lock_file.contains(&block(&scene, "acme/net", "1.0.0", "")));
-    assert!(lock_file.contains(&scene.registry.h1("acme/dns", "2.0.0", LINUX)));
+    let lock_file = fixture.lock_file().unwrap();
+    assert!(lock_file.contains(&block(&fixture, "acme/net", "1.0.0", "")));
+    assert!(lock_file.contains(&fixture.registry.h1("acme/dns", "2.0.0", LINUX)));
 }
 
 #[test]
 fn after_another_failure_the_lock_file_stays() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let dns = ProviderSpec::new("acme/dns").version("2.0.0").tampered();
-    let scene = Scene::of([net, dns]);
-    scene.root([("acme/net", ""), ("acme/dns", "")]);
-    let outcome = lock(&scene, []).expect_code(10);
+    let fixture = Fixture::with_providers([net, dns]);
+    fixture.root([("acme/net", ""), ("acme/dns", "")]);
+    let outcome = lock(&fixture, []).expect_code(10);
     assert_eq!(outcome.stdout, "skipped 2 packages (2.7 KiB), 2 failures\n");
     let told = "note: lock files are unchanged where a package could not be locked";
     assert!(outcome.stderr.contains(told), "{outcome}");
-    assert_eq!(scene.lock_file(), None);
+    assert_eq!(fixture.lock_file(), None);
     let down = paths::archive("acme/net", "1.0.0", LINUX);
-    scene.registry.fault(&down, Fault::status(500));
+    fixture.registry.fault(&down, Fault::status(500));
     let named = format!("{HOST}/acme/net");
-    lock(&scene, ["--no-cache", &named]).expect_code(13);
-    assert_eq!(scene.lock_file(), None);
+    lock(&fixture, ["--no-cache", &named]).expect_code(13);
+    assert_eq!(fixture.lock_file(), None);
 }
 
 #[test]
 fn named_providers_alone_are_locked() {
     let dns = ProviderSpec::new("acme/dns").version("2.0.0");
     let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let scene = Scene::of([net, dns]);
-    scene.root([("acme/net", ""), ("acme/dns", "")]);
+    let fixture = Fixture::with_providers([net, dns]);
+    fixture.root([("acme/net", ""), ("acme/dns", "")]);
     let (net, other) = (format!("{HOST}/acme/net"), format!("{HOST}/acme/other"));
-    let refused = lock(&scene, [&net, &other]).expect_code(12);
+    let refused = lock(&fixture, [&net, &other]).expect_code(12);
     assert!(
         refused.stderr.contains("does not require `registry.example.test/acme/other`"),
         "{refused}"
     );
-    assert_eq!(scene.lock_file(), None);
-    lock(&scene, [&format!("{net}@1.0.0")]).expect_code(2);
-    lock(&scene, [&net]).expect_code(0);
-    let expected = lock_header("terraform") + &block(&scene, "acme/net", "1.0.0", "");
-    assert_eq!(scene.lock_file(), Some(expected));
+    assert_eq!(fixture.lock_file(), None);
+    lock(&fixture, [&format!("{net}@1.0.0")]).expect_code(2);
+    lock(&fixture, [&net]).expect_code(0);
+    let expected = lock_header("terraform") + &block(&fixture, "acme/net", "1.0.0", "");
+    assert_eq!(fixture.lock_file(), Some(expected));
 }
 
 #[test]
 fn root_modules_without_a_named_provider_stay_untouched() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let scene = Scene::of([net, ProviderSpec::new("acme/dns").version("2.0.0")]);
-    scene.root_in("a", [("acme/net", "")]);
-    scene.root_in("b", [("acme/dns", "")]);
-    scene.root_in("c", []);
+    let fixture = Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("2.0.0")]);
+    fixture.root_in("a", [("acme/net", "")]);
+    fixture.root_in("b", [("acme/dns", "")]);
+    fixture.root_in("c", []);
     let locked = || {
-        ["a", "b", "c"].map(|root| scene.cx.work().join(root).join(".terraform.lock.hcl").exists())
+        ["a", "b", "c"]
+            .map(|root| fixture.cx.work_dir().join(root).join(".terraform.lock.hcl").exists())
     };
-    let refused = lock(&scene, ["--recursive", "./b"]).expect_code(2);
+    let refused = lock(&fixture, ["--recursive", "./b"]).expect_code(2);
     assert!(refused.stderr.contains("`./b` is a directory, not an address"), "{refused}");
-    lock(&scene, ["--recursive", &format!("{HOST}/acme/other")]).expect_code(12);
+    lock(&fixture, ["--recursive", &format!("{HOST}/acme/other")]).expect_code(12);
     assert_eq!(locked(), [false; 3]);
-    lock(&scene, ["--recursive", &format!("{HOST}/acme/net")]).expect_code(0);
+    lock(&fixture, ["--recursive", &format!("{HOST}/acme/net")]).expect_code(0);
     assert_eq!(locked(), [true, false, false]);
 }
 
 #[test]
 fn upgrade_takes_the_newest_and_forgets_hashes_of_the_old() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    lock(&scene, []).expect_code(0);
-    scene.root([("acme/net", ">= 1.0.0")]);
-    lock(&scene, []).expect_code(0);
-    assert!(scene.lock_file().unwrap().contains("\"1.0.0\""));
-    let due = lock(&scene, ["--upgrade", "--check"]).expect_code(11);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    lock(&fixture, []).expect_code(0);
+    fixture.root([("acme/net", ">= 1.0.0")]);
+    lock(&fixture, []).expect_code(0);
+    assert!(fixture.lock_file().unwrap().contains("\"1.0.0\""));
+    let due = lock(&fixture, ["--upgrade", "--check"]).expect_code(11);
     assert!(due.stderr.contains("is locked at 1.0.0, but 2.0.0 is the newest"), "{due}");
-    lock(&scene, ["--upgrade"]).expect_code(0);
-    let expected = lock_header("terraform") + &block(&scene, "acme/net", "2.0.0", ">= 1.0.0");
-    assert_eq!(scene.lock_file(), Some(expected));
+    lock(&fixture, ["--upgrade"]).expect_code(0);
+    let expected = lock_header("terraform") + &block(&fixture, "acme/net", "2.0.0", ">= 1.0.0");
+    assert_eq!(fixture.lock_file(), Some(expected));
 }
 
 #[test]
 fn upgrade_to_an_older_version_is_never_silent() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "< 2.0.0")]);
-    lock(&scene, []).expect_code(0);
-    scene.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0"));
-    let due = lock(&scene, ["--upgrade", "--check"]).expect_code(11);
-    let done = lock(&scene, ["--upgrade"]).expect_code(0);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "< 2.0.0")]);
+    lock(&fixture, []).expect_code(0);
+    fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0"));
+    let due = lock(&fixture, ["--upgrade", "--check"]).expect_code(11);
+    let done = lock(&fixture, ["--upgrade"]).expect_code(0);
     let warning = format!(
         "warning: `{HOST}/acme/net` is downgraded from 1.1.0 to 1.0.0, because the locked version is no longer available"
     );
@@ -232,65 +233,65 @@ fn upgrade_to_an_older_version_is_never_silent() {
         assert!(outcome.stderr.contains(&warning), "{outcome}");
     }
     // A constraint that forbids the locked version is the user's own reason.
-    scene.root([("acme/net", "< 1.0.0")]);
-    let outcome = lock(&scene, ["--upgrade"]);
+    fixture.root([("acme/net", "< 1.0.0")]);
+    let outcome = lock(&fixture, ["--upgrade"]);
     assert!(!outcome.stderr.contains("is downgraded"), "{outcome}");
 }
 
 #[test]
 fn mirrors_give_the_same_packages_and_no_foreign_hashes() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let address = format!("{HOST}/acme/net@1.0.0");
-    scene.mirror(["--platform", MACOS, &address]).expect_code(0);
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    scene.registry.clear_requests();
-    scene.root([("acme/net", "")]);
-    let mut hashes = [LINUX, MACOS].map(|it| scene.registry.h1("acme/net", "1.0.0", it));
+    fixture.mirror(["--platform", MACOS, &address]).expect_code(0);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    fixture.registry.clear_requests();
+    fixture.root([("acme/net", "")]);
+    let mut hashes = [LINUX, MACOS].map(|it| fixture.registry.h1("acme/net", "1.0.0", it));
     hashes.sort();
     for from in ["mirror".to_owned(), server.url("/")] {
-        lock(&scene, ["--from", &from, "--no-cache"]).expect_code(0);
-        let lock_file = scene.lock_file().unwrap();
+        lock(&fixture, ["--from", &from, "--no-cache"]).expect_code(0);
+        let lock_file = fixture.lock_file().unwrap();
         let locked: Vec<&str> =
             lock_file.lines().filter(|line| line.starts_with("    \"")).collect();
         assert_eq!(locked, hashes.clone().map(|hash| format!("    \"{hash}\",")));
-        fs::remove_file(scene.cx.work().join(".terraform.lock.hcl")).unwrap();
+        fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
     }
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn a_mirror_is_suggested_where_the_registry_cannot_be_found() {
-    let mut scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    lock(&scene, []).expect_code(0);
-    scene.mirror(["--platform", MACOS, "--root", "."]).expect_code(0);
+    let mut fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    lock(&fixture, []).expect_code(0);
+    fixture.mirror(["--platform", MACOS, "--root", "."]).expect_code(0);
     // The clients of a mirror with modules have such a block.
-    scene.cx.config(&format!(
+    fixture.cx.config(&format!(
         "host \"{HOST}\" {{\n  services = {{ \"modules.v1\" = \"https://h/\" }}\n}}\n"
     ));
-    let outcome = lock(&scene, ["--check", "--no-cache"]).expect_code(12);
+    let outcome = lock(&fixture, ["--check", "--no-cache"]).expect_code(12);
     let hint = "hint: without access to the registry, use a mirror with `--from DIR`\n";
     assert!(outcome.stderr.ends_with(hint), "{outcome}");
-    lock(&scene, ["--check", "--no-cache", "--from", "mirror"]).expect_code(0);
-    let outcome = scene.run(["install", "--no-cache"]).expect_code(12);
+    lock(&fixture, ["--check", "--no-cache", "--from", "mirror"]).expect_code(0);
+    let outcome = fixture.run(["install", "--no-cache"]).expect_code(12);
     assert!(!outcome.stderr.contains("--from"), "{outcome}");
 }
 
 #[test]
 fn every_root_module_is_locked_and_each_archive_is_fetched_once() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     for number in 0..200 {
         let constraint = ["1.0.0", "~> 1.0", ""][number % 3];
-        scene.root_in(&format!("r{number}"), [("acme/net", constraint)]);
+        fixture.root_in(&format!("r{number}"), [("acme/net", constraint)]);
     }
-    let outcome = lock(&scene, ["--recursive", "--no-cache"]).expect_code(0);
+    let outcome = lock(&fixture, ["--recursive", "--no-cache"]).expect_code(0);
     let summary =
         "locked 6 packages (8.3 KiB) in 200 root modules\nwrote `.terraform.lock.hcl` in `r0`, ";
     assert!(outcome.stdout.starts_with(summary), "{outcome}");
     assert!(outcome.stdout.ends_with(" and 190 more\n"), "{outcome}");
-    assert_eq!(archives(&scene), 6, "three versions for two platforms");
+    assert_eq!(archives(&fixture), 6, "three versions for two platforms");
     let lock_file = |dir: &str| {
-        fs::read_to_string(scene.cx.work().join(dir).join(".terraform.lock.hcl")).unwrap()
+        fs::read_to_string(fixture.cx.work_dir().join(dir).join(".terraform.lock.hcl")).unwrap()
     };
     let header = lock_header("terraform");
     for (dir, version, constraint) in [
@@ -299,13 +300,13 @@ fn every_root_module_is_locked_and_each_archive_is_fetched_once() {
         ("r199", "1.1.0", "~> 1.0"),
         ("r2", "2.0.0", ""),
     ] {
-        let expected = header.clone() + &block(&scene, "acme/net", version, constraint);
+        let expected = header.clone() + &block(&fixture, "acme/net", version, constraint);
         assert_eq!(lock_file(dir), expected, "{dir}");
     }
-    let good = lock(&scene, ["--recursive", "--check"]).expect_code(0);
+    let good = lock(&fixture, ["--recursive", "--check"]).expect_code(0);
     assert_eq!(good.to_string(), "code: 0\n--- stdout\nlock files are up to date\n--- stderr\n");
-    fs::remove_file(scene.cx.work().join("r7/.terraform.lock.hcl")).unwrap();
-    let differing = lock(&scene, ["--recursive", "--check", "--json"]).expect_code(11);
+    fs::remove_file(fixture.cx.work_dir().join("r7/.terraform.lock.hcl")).unwrap();
+    let differing = lock(&fixture, ["--recursive", "--check", "--json"]).expect_code(11);
     let document = differing.json();
     assert_eq!(document["summary"]["lock"], 2);
     let failing: Vec<_> = document["roots"]
@@ -319,23 +320,23 @@ fn every_root_module_is_locked_and_each_archive_is_fetched_once() {
 }
 
 /// A registry as OpenTofu's own, under the name `host`.
-fn tofu_scene(host: &str) -> Scene {
+fn tofu_fixture(host: &str) -> Fixture {
     let net = ProviderSpec::new("hashicorp/net").version("1.0.0");
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);
-    let mut scene = Scene::built(builder.provider(net));
-    scene.cx.config(&scene.registry.host_block(host));
+    let mut fixture = Fixture::from_builder(builder.provider(net));
+    fixture.cx.config(&fixture.registry.host_block(host));
     let source = format!(
         "terraform {{\n  required_providers {{\n    net = {{ source = \"{host}/hashicorp/net\" }}\n  }}\n}}\n"
     );
-    scene.cx.write("main.tf", source);
-    scene
+    fixture.cx.write("main.tf", source);
+    fixture
 }
 
-fn reported(scene: &Scene) -> String {
+fn reported(fixture: &Fixture) -> String {
     let hashes = [LINUX, MACOS].map(|platform| {
         [
-            scene.registry.h1("hashicorp/net", "1.0.0", platform),
-            scene.registry.zh("hashicorp/net", "1.0.0", platform),
+            fixture.registry.h1("hashicorp/net", "1.0.0", platform),
+            fixture.registry.zh("hashicorp/net", "1.0.0", platform),
         ]
     });
     let hashes = hashes.concat().into_iter();
@@ -346,30 +347,30 @@ fn reported(scene: &Scene) -> String {
 
 #[test]
 fn tofu_locks_what_its_registry_reports_without_any_package() {
-    let scene = tofu_scene("registry.opentofu.org");
+    let fixture = tofu_fixture("registry.opentofu.org");
     let old = "provider \"registry.terraform.io/hashicorp/net\" {\n  version = \"1.0.0\"\n  hashes = [\n    \"h1:theirs\",\n  ]\n}\n";
-    scene.cx.write(".terraform.lock.hcl", old);
-    let outcome = lock(&scene, ["--tool", "tofu", "--no-cache"]).expect_code(0);
+    fixture.cx.write(".terraform.lock.hcl", old);
+    let outcome = lock(&fixture, ["--tool", "tofu", "--no-cache"]).expect_code(0);
     assert!(
         outcome.stderr.contains("is also used for `registry.opentofu.org/hashicorp/net`"),
         "{outcome}"
     );
-    assert_eq!(archives(&scene), 0);
+    assert_eq!(archives(&fixture), 0);
     let expected = format!(
         "{}\nprovider \"registry.opentofu.org/hashicorp/net\" {{\n  version = \"1.0.0\"\n  hashes = [\n{}  ]\n}}\n",
         lock_header("tofu"),
-        reported(&scene),
+        reported(&fixture),
     );
-    assert_eq!(scene.lock_file(), Some(expected));
+    assert_eq!(fixture.lock_file(), Some(expected));
 }
 
 #[test]
-fn other_registries_that_report_hashes_are_not_taken_at_their_word() {
+fn hashes_reported_by_other_registries_are_not_trusted() {
     for (host, tool) in [("other.example.test", "tofu"), ("registry.opentofu.org", "terraform")] {
-        let scene = tofu_scene(host);
-        lock(&scene, ["--tool", tool, "--no-cache"]).expect_code(0);
-        assert_eq!(archives(&scene), 2, "{host} {tool}");
-        assert!(scene.lock_file().unwrap().contains(&reported(&scene)));
+        let fixture = tofu_fixture(host);
+        lock(&fixture, ["--tool", tool, "--no-cache"]).expect_code(0);
+        assert_eq!(archives(&fixture), 2, "{host} {tool}");
+        assert!(fixture.lock_file().unwrap().contains(&reported(&fixture)));
     }
 }
 
@@ -382,9 +383,9 @@ fn enforced_signatures_keep_reported_hashes_out_of_lock_files() {
         hashes.unwrap().push(invented.into());
     });
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);
-    let mut scene = Scene::built(builder.provider(net));
-    let host = scene.registry.host_block("registry.opentofu.org");
-    scene.cx.config(&host);
+    let mut fixture = Fixture::from_builder(builder.provider(net));
+    let host = fixture.registry.host_block("registry.opentofu.org");
+    fixture.cx.config(&host);
     let requirement =
         "terraform {\n  required_providers {\n    net = { source = \"hashicorp/net\" }\n  }\n}\n";
     // What the first two have put into the cache is no way around.
@@ -394,11 +395,11 @@ fn enforced_signatures_keep_reported_hashes_out_of_lock_files() {
         ("true", "lock", "c"),
         ("true", "install", "d"),
     ] {
-        scene.cx.write(&format!("{root}/main.tofu"), requirement);
-        scene.cx.env("OPENTOFU_ENFORCE_GPG_VALIDATION", enforce);
+        fixture.cx.write(&format!("{root}/main.tofu"), requirement);
+        fixture.cx.env("OPENTOFU_ENFORCE_GPG_VALIDATION", enforce);
         let arguments = [verb, "--platform", LINUX, "-C", root];
-        scene.run(arguments).expect_code(0);
-        let locked = scene.cx.read(&format!("{root}/.terraform.lock.hcl"));
+        fixture.run(arguments).expect_code(0);
+        let locked = fixture.cx.read(&format!("{root}/.terraform.lock.hcl"));
         let is_taken = locked.contains(invented);
         assert_eq!(is_taken, enforce == "false", "{verb} {root}\n{locked}");
     }
@@ -412,137 +413,137 @@ fn contradicting_report_is_refused_without_any_package() {
         answer["packages"]["linux_amd64"]["hashes"] = json!(["h1:invented", zeros]);
     });
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);
-    let mut scene = Scene::built(builder.provider(net));
-    scene.cx.config(&scene.registry.host_block("registry.opentofu.org"));
-    scene.cx.write(
+    let mut fixture = Fixture::from_builder(builder.provider(net));
+    fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
+    fixture.cx.write(
         "main.tofu",
         "terraform {\n  required_providers {\n    net = { source = \"hashicorp/net\" }\n  }\n}\n",
     );
-    let outcome = scene.cx.run(["lock", "--platform", LINUX]).expect_code(10);
+    let outcome = fixture.cx.run(["lock", "--platform", LINUX]).expect_code(10);
     assert!(outcome.stderr.contains("`packages` has `zh:0000"), "{outcome}");
-    assert_eq!((scene.lock_file(), archives(&scene)), (None, 0));
+    assert_eq!((fixture.lock_file(), archives(&fixture)), (None, 0));
 }
 
 #[test]
 fn blocks_of_other_releases_stay_as_they_are() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "~> 1.0")]);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "~> 1.0")]);
     let module = "module \"x\" {\n\tversion=\"1.0.0\" # }\n  hashes = [f(x)]\n }";
     let symbols = "symbols { a = 1 }";
     let header = lock_header("terraform");
     let header = header.trim_end();
-    scene.cx.write(
+    fixture.cx.write(
         ".terraform.lock.hcl",
         format!(
             "{module}\nprovider \"{HOST}/acme/net\" {{\n  version = \"1.0.0\"\n}}\n{symbols}\n"
         ),
     );
     let with = |provider: &str| Some(format!("{header}\n\n{module}\n{provider}\n{symbols}\n"));
-    lock(&scene, []).expect_code(0);
-    assert_eq!(scene.lock_file(), with(&block(&scene, "acme/net", "1.0.0", "~> 1.0")));
-    lock(&scene, ["--check"]).expect_code(0);
-    scene.install(["--upgrade"]).expect_code(0);
-    assert_eq!(scene.lock_file(), with(&scene.lock_block("acme/net", "1.1.0", "~> 1.0")));
-    scene.root([]);
-    scene.install([]).expect_code(0);
-    assert_eq!(scene.lock_file(), with(""));
-    let noted = scene.install(["-v"]).expect_code(0);
+    lock(&fixture, []).expect_code(0);
+    assert_eq!(fixture.lock_file(), with(&block(&fixture, "acme/net", "1.0.0", "~> 1.0")));
+    lock(&fixture, ["--check"]).expect_code(0);
+    fixture.install(["--upgrade"]).expect_code(0);
+    assert_eq!(fixture.lock_file(), with(&fixture.lock_block("acme/net", "1.1.0", "~> 1.0")));
+    fixture.root([]);
+    fixture.install([]).expect_code(0);
+    assert_eq!(fixture.lock_file(), with(""));
+    let noted = fixture.install(["-v"]).expect_code(0);
     assert!(noted.stderr.contains("skipped unknown blocks"), "{noted}");
 }
 
 #[test]
 fn constraints_that_are_written_alike_are_no_change() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", ">= 1.0, < 2")]);
-    scene.run(["lock", "--platform", LINUX]).expect_code(0);
-    let outcome = scene.run(["lock", "--check", "--platform", MACOS]).expect_code(11);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", ">= 1.0, < 2")]);
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    let outcome = fixture.run(["lock", "--check", "--platform", MACOS]).expect_code(11);
     assert!(outcome.stderr.contains("hashes for `darwin_arm64` are missing"), "{outcome}");
     assert!(!outcome.stderr.contains("constraints"), "{outcome}");
 }
 
 #[test]
 fn replaced_release_is_reported() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    lock(&scene, []).expect_code(0);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    lock(&fixture, []).expect_code(0);
     // As locked before the publisher replaced an archive of a third platform.
     let old = format!("  hashes = [\n    \"zh:{}\",", "0a".repeat(32));
-    let file = scene.lock_file().unwrap().replace("  hashes = [", &old);
-    scene.cx.write(".terraform.lock.hcl", &file);
+    let file = fixture.lock_file().unwrap().replace("  hashes = [", &old);
+    fixture.cx.write(".terraform.lock.hcl", &file);
     let text = "`registry.example.test/acme/net` 1.0.0 was replaced after it was locked";
-    let check = lock(&scene, ["--check"]).expect_code(10);
+    let check = lock(&fixture, ["--check"]).expect_code(10);
     assert_eq!(check.stderr.matches(text).count(), 1, "{check}");
-    let outcome = lock(&scene, []).expect_code(0);
+    let outcome = lock(&fixture, []).expect_code(0);
     assert!(outcome.stderr.contains(&format!("warning: {text}")), "{outcome}");
 }
 
 #[test]
 fn platform_that_is_not_published_can_be_skipped() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
     let more = ["--platform", "plan9_arm"];
-    lock(&scene, more).expect_code(12);
-    let outcome = lock(&scene, [more[0], more[1], "--missing-platform", "skip"]).expect_code(0);
+    lock(&fixture, more).expect_code(12);
+    let outcome = lock(&fixture, [more[0], more[1], "--missing-platform", "skip"]).expect_code(0);
     let text = "skipped `registry.example.test/acme/net` 1.0.0 for `plan9_arm`";
     assert!(outcome.stderr.contains(text), "{outcome}");
 }
 
 #[test]
 fn hashes_that_another_process_has_locked_meanwhile_are_kept() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
     let archive = paths::archive("acme/net", "1.0.0", MACOS);
-    scene.registry.fault(&archive, Fault::Stall { after: 100 });
-    let slow = scene.cx.spawn(["lock", "--platform", MACOS]);
-    scene.registry.wait_for(&archive, 1);
-    scene.run(["lock", "--platform", LINUX]).expect_code(0);
-    scene.registry.release();
+    fixture.registry.fault(&archive, Fault::Stall { after: 100 });
+    let slow = fixture.cx.spawn(["lock", "--platform", MACOS]);
+    fixture.registry.wait_for(&archive, 1);
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    fixture.registry.resume_stalled();
     slow.wait().expect_code(0);
-    let lock_file = scene.cx.read(".terraform.lock.hcl");
+    let lock_file = fixture.cx.read(".terraform.lock.hcl");
     assert_eq!(lock_file.matches("\"h1:").count(), 2, "{lock_file}");
 }
 
 #[test]
-fn upgrade_keeps_the_platforms_that_the_cache_knows_and_tells_that_others_are_gone() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    lock(&scene, []).expect_code(0);
-    let old = scene.lock_file().unwrap();
-    scene.root([("acme/net", ">= 1.0.0")]);
+fn upgrade_keeps_the_platforms_that_the_cache_knows_and_reports_that_others_are_gone() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    lock(&fixture, []).expect_code(0);
+    let old = fixture.lock_file().unwrap();
+    fixture.root([("acme/net", ">= 1.0.0")]);
     let upgrade = ["lock", "--upgrade", "--platform", LINUX];
-    scene.run(upgrade).expect_code(0);
-    let expected = lock_header("terraform") + &block(&scene, "acme/net", "2.0.0", ">= 1.0.0");
-    assert_eq!(scene.lock_file(), Some(expected));
-    scene.cx.write(".terraform.lock.hcl", &old);
-    fs::remove_dir_all(scene.cx.cache()).unwrap();
-    let outcome = scene.run(upgrade).expect_code(0);
-    let expected = lock_header("terraform") + &scene.lock_block("acme/net", "2.0.0", ">= 1.0.0");
-    assert_eq!(scene.lock_file(), Some(expected));
+    fixture.run(upgrade).expect_code(0);
+    let expected = lock_header("terraform") + &block(&fixture, "acme/net", "2.0.0", ">= 1.0.0");
+    assert_eq!(fixture.lock_file(), Some(expected));
+    fixture.cx.write(".terraform.lock.hcl", &old);
+    fs::remove_dir_all(fixture.cx.cache()).unwrap();
+    let outcome = fixture.run(upgrade).expect_code(0);
+    let expected = lock_header("terraform") + &fixture.lock_block("acme/net", "2.0.0", ">= 1.0.0");
+    assert_eq!(fixture.lock_file(), Some(expected));
     let warning = "warning: hashes for other platforms were removed with the old versions; run `provender lock --platform OS_ARCH` to add them\n";
     assert_eq!(outcome.stderr.matches(warning).count(), 1, "{outcome}");
 }
 
 #[test]
-fn install_tells_as_well_that_hashes_of_other_platforms_are_gone() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    lock(&scene, []).expect_code(0);
-    scene.root([("acme/net", ">= 1.0.0")]);
-    let outcome = scene.install(["--upgrade"]).expect_code(0);
+fn install_reports_as_well_that_hashes_of_other_platforms_are_gone() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    lock(&fixture, []).expect_code(0);
+    fixture.root([("acme/net", ">= 1.0.0")]);
+    let outcome = fixture.install(["--upgrade"]).expect_code(0);
     let warning = "warning: hashes for other platforms were removed with the old versions; run `provender lock --platform OS_ARCH` to add them\n";
     assert_eq!(outcome.stderr.matches(warning).count(), 1, "{outcome}");
-    let outcome = scene.install([]).expect_code(0);
+    let outcome = fixture.install([]).expect_code(0);
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
 }
 
 #[test]
 fn a_platform_that_a_new_version_lacks_is_no_reason_to_fail_an_upgrade() {
-    let scene = Scene::of([ProviderSpec::new("acme/net").version("1.0.0")]);
-    scene.root([("acme/net", "")]);
-    lock(&scene, []).expect_code(0);
+    let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
+    fixture.root([("acme/net", "")]);
+    lock(&fixture, []).expect_code(0);
     let net = ProviderSpec::new("acme/net").version("1.0.0");
-    scene.registry.publish(&net.version("2.0.0").platforms([LINUX]));
-    let outcome = scene.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
+    fixture.registry.publish(&net.version("2.0.0").platforms([LINUX]));
+    let outcome = fixture.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
     assert!(outcome.stderr.contains("skipped `registry.example.test/acme/net`"), "{outcome}");
-    assert!(scene.lock_file().unwrap().contains("\"2.0.0\""));
+    assert!(fixture.lock_file().unwrap().contains("\"2.0.0\""));
 }

@@ -5,8 +5,8 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::PathBuf;
 use std::process::Command;
 
-use crate::commands::login_scene::{LoginScene, TOKEN};
-use crate::support::{Conversation, Outcome};
+use crate::commands::login_scene::{LoginFixture, TOKEN};
+use crate::support::{InteractiveProcess, Outcome};
 
 /// A helper that keeps tokens in files, one a host, and notes its calls.
 const SCRIPT: &str = "#!/bin/sh
@@ -20,39 +20,39 @@ forget) rm -f \"$dir/token.$host\" ;;
 esac
 ";
 
-fn plugins(scene: &LoginScene) -> PathBuf {
-    scene.cx.home().join(".terraform.d/plugins")
+fn plugins(fixture: &LoginFixture) -> PathBuf {
+    fixture.cx.home().join(".terraform.d/plugins")
 }
 
-fn configure(scene: &LoginScene, name: &str) {
+fn configure(fixture: &LoginFixture, name: &str) {
     let text = format!("credentials_helper \"{name}\" {{\n  args = [\"--x\"]\n}}\n");
-    fs::write(scene.cx.home().join(".terraformrc"), text).unwrap();
+    fs::write(fixture.cx.home().join(".terraformrc"), text).unwrap();
 }
 
-fn install(scene: &LoginScene, script: &str) {
-    fs::create_dir_all(plugins(scene)).unwrap();
-    let program = plugins(scene).join("terraform-credentials-foo");
+fn install(fixture: &LoginFixture, script: &str) {
+    fs::create_dir_all(plugins(fixture)).unwrap();
+    let program = plugins(fixture).join("terraform-credentials-foo");
     fs::write(&program, script).unwrap();
     fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
-    configure(scene, "foo");
+    configure(fixture, "foo");
 }
 
 #[test]
 fn login_and_logout_go_through_the_helper() {
-    let scene = LoginScene::new();
-    install(&scene, SCRIPT);
-    let outcome = scene.log_in();
+    let fixture = LoginFixture::new();
+    install(&fixture, SCRIPT);
+    let outcome = fixture.log_in();
     assert!(outcome.stdout.contains("is stored in the credentials helper `foo`"), "{outcome}");
-    assert!(!scene.file().exists());
-    scene.mirror().expect_code(0);
-    let host = scene.host();
-    let outcome = scene.run(["auth", "status", &host]).expect_code(0);
+    assert!(!fixture.file().exists());
+    fixture.mirror().expect_code(0);
+    let host = fixture.host();
+    let outcome = fixture.run(["auth", "status", &host]).expect_code(0);
     assert!(outcome.stdout.contains("yes    the credentials helper `foo`"), "{outcome}");
-    scene.run(["logout", &host]).expect_code(0);
-    scene.run(["auth", "token", &host]).expect_code(4);
-    let outcome = scene.run(["logout", &host]).expect_code(0);
+    fixture.run(["logout", &host]).expect_code(0);
+    fixture.run(["auth", "token", &host]).expect_code(4);
+    let outcome = fixture.run(["logout", &host]).expect_code(0);
     assert!(outcome.stdout.contains("no token for"), "{outcome}");
-    let calls = fs::read_to_string(plugins(&scene).join("calls")).unwrap();
+    let calls = fs::read_to_string(plugins(&fixture).join("calls")).unwrap();
     let calls: Vec<&str> = calls.lines().collect();
     // Whether it answers is found out before the login; then one run asks once, however many requests it makes.
     let expected = [&["get", "store"][..], &["get"], &["get"], &["get", "forget"], &["get"; 4]];
@@ -63,183 +63,184 @@ fn login_and_logout_go_through_the_helper() {
 
 #[test]
 fn logout_reports_a_token_of_the_helper_that_the_file_has_hidden() {
-    let scene = LoginScene::new();
-    scene.log_in();
-    install(&scene, SCRIPT);
-    let host = scene.host();
-    fs::write(plugins(&scene).join(format!("token.{host}")), r#"{"token": "other"}"#).unwrap();
-    let outcome = scene.run(["logout", &host]).expect_code(0);
+    let fixture = LoginFixture::new();
+    fixture.log_in();
+    install(&fixture, SCRIPT);
+    let host = fixture.host();
+    fs::write(plugins(&fixture).join(format!("token.{host}")), r#"{"token": "other"}"#).unwrap();
+    let outcome = fixture.run(["logout", &host]).expect_code(0);
     assert!(outcome.stdout.contains("helper `foo` still provides a token"), "{outcome}");
 }
 
 #[test]
 fn logout_warns_if_the_helper_cannot_say_whether_it_has_a_token() {
-    let scene = LoginScene::new();
-    scene.log_in();
-    install(&scene, "#!/bin/sh\nexit 1\n");
-    let outcome = scene.run(["logout", &scene.host()]).expect_code(0);
+    let fixture = LoginFixture::new();
+    fixture.log_in();
+    install(&fixture, "#!/bin/sh\nexit 1\n");
+    let outcome = fixture.run(["logout", &fixture.host()]).expect_code(0);
     assert!(outcome.stderr.contains("helper may still have a token"), "{outcome}");
 }
 
 #[test]
 fn logout_reports_a_block_that_the_file_has_hidden() {
-    let scene = LoginScene::new();
-    scene.log_in();
-    let block = format!("credentials \"{}\" {{\ntoken = \"other\"\n}}\n", scene.host());
-    fs::write(scene.cx.home().join(".terraformrc"), block).unwrap();
-    let outcome = scene.run(["logout", &scene.host()]).expect_code(0);
+    let fixture = LoginFixture::new();
+    fixture.log_in();
+    let block = format!("credentials \"{}\" {{\ntoken = \"other\"\n}}\n", fixture.host());
+    fs::write(fixture.cx.home().join(".terraformrc"), block).unwrap();
+    let outcome = fixture.run(["logout", &fixture.host()]).expect_code(0);
     assert!(outcome.stdout.contains("still provides a token"), "{outcome}");
 }
 
 #[test]
-fn token_is_asked_of_a_failing_helper_once() {
-    let scene = LoginScene::new();
-    let calls = scene.cx.path("calls");
-    install(&scene, &format!("#!/bin/sh\necho \"$*\" >>{}\nexit 1\n", calls.display()));
-    assert_ne!(scene.run(["auth", "token", &scene.host()]).code, 0);
+fn failing_helper_is_called_once() {
+    let fixture = LoginFixture::new();
+    let calls = fixture.cx.path("calls");
+    install(&fixture, &format!("#!/bin/sh\necho \"$*\" >>{}\nexit 1\n", calls.display()));
+    assert_ne!(fixture.run(["auth", "token", &fixture.host()]).code, 0);
     assert_eq!(fs::read_to_string(calls).unwrap().lines().count(), 1);
 }
 
 #[test]
 fn logout_reports_the_token_behind_a_link() {
-    let scene = LoginScene::new();
-    scene.log_in();
-    let target = scene.cx.path("elsewhere.json");
-    fs::rename(scene.file(), &target).unwrap();
-    symlink(target, scene.file()).unwrap();
-    let outcome = scene.run(["logout", &scene.host()]).expect_code(0);
+    let fixture = LoginFixture::new();
+    fixture.log_in();
+    let target = fixture.cx.path("elsewhere.json");
+    fs::rename(fixture.file(), &target).unwrap();
+    symlink(target, fixture.file()).unwrap();
+    let outcome = fixture.run(["logout", &fixture.host()]).expect_code(0);
     assert!(outcome.stderr.contains("its old target still has the token"), "{outcome}");
 }
 
 #[test]
 fn helper_in_the_repository_never_runs() {
-    let mut scene = LoginScene::new();
-    configure(&scene, "foo");
-    let work = scene.cx.work();
+    let mut fixture = LoginFixture::new();
+    configure(&fixture, "foo");
+    let work = fixture.cx.work_dir();
     fs::create_dir(work.join(".git")).unwrap();
     // Some CI systems only keep what is in the checkout.
-    scene.cx.env("XDG_DATA_HOME", work.join(".local"));
+    fixture.cx.env("XDG_DATA_HOME", work.join(".local"));
     let plugins = work.join(".local/opentofu/plugins");
     fs::create_dir_all(&plugins).unwrap();
     let program = plugins.join("terraform-credentials-foo");
     fs::write(&program, SCRIPT).unwrap();
     fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
-    let host = scene.host();
+    let host = fixture.host();
     // The author of a repository also chooses its submodules.
     let submodule = work.join("infra");
     fs::create_dir(&submodule).unwrap();
     fs::write(submodule.join(".git"), "gitdir: ../.git/modules/infra\n").unwrap();
     for dir in [&work, &submodule] {
         let dir = dir.to_str().unwrap();
-        scene.run(["auth", "token", &host, "--tool=tofu", "--chdir", dir]).expect_code(4);
+        fixture.run(["auth", "token", &host, "--tool=tofu", "--chdir", dir]).expect_code(4);
         assert!(!plugins.join("calls").exists(), "{dir}");
     }
-    let elsewhere = scene.cx.home().join("elsewhere");
+    let elsewhere = fixture.cx.home().join("elsewhere");
     fs::rename(work.join(".local"), &elsewhere).unwrap();
-    scene.cx.env("XDG_DATA_HOME", &elsewhere);
-    scene.run(["auth", "token", &host, "--tool=tofu"]);
+    fixture.cx.env("XDG_DATA_HOME", &elsewhere);
+    fixture.run(["auth", "token", &host, "--tool=tofu"]);
     assert!(elsewhere.join("opentofu/plugins/calls").exists(), "elsewhere, it is the user's");
 }
 
 #[test]
 fn variable_and_block_win_over_the_helper() {
-    let mut scene = LoginScene::new();
-    install(&scene, SCRIPT);
-    let host = scene.host();
-    scene.write_file(&scene.file_with("file"));
-    let token = |scene: &LoginScene| scene.run(["auth", "token", &host]).expect_code(0).stdout;
-    assert_eq!(token(&scene), "file\n");
-    scene.cx.env(format!("TF_TOKEN_{host}"), "variable");
-    assert_eq!(token(&scene), "variable\n");
-    assert!(!plugins(&scene).join("calls").exists());
+    let mut fixture = LoginFixture::new();
+    install(&fixture, SCRIPT);
+    let host = fixture.host();
+    fixture.write_file(&fixture.expected_file("file"));
+    let token =
+        |fixture: &LoginFixture| fixture.run(["auth", "token", &host]).expect_code(0).stdout;
+    assert_eq!(token(&fixture), "file\n");
+    fixture.cx.env(format!("TF_TOKEN_{host}"), "variable");
+    assert_eq!(token(&fixture), "variable\n");
+    assert!(!plugins(&fixture).join("calls").exists());
 }
 
 #[test]
 fn helper_that_is_not_installed_stops_a_login() {
-    let scene = LoginScene::new();
-    configure(&scene, "foo");
-    let outcome = scene.run(["login", &scene.host()]).expect_code(1);
+    let fixture = LoginFixture::new();
+    configure(&fixture, "foo");
+    let outcome = fixture.run(["login", &fixture.host()]).expect_code(1);
     assert!(
         outcome.stderr.contains("the credentials helper `foo` is configured but not installed"),
         "{outcome}"
     );
     assert!(outcome.stderr.contains("`terraform-credentials-foo`"), "{outcome}");
-    assert!(!scene.file().exists());
+    assert!(!fixture.file().exists());
 }
 
 #[test]
-fn failing_helper_is_told_and_requests_go_on_without_a_token() {
-    let scene = LoginScene::new();
-    install(&scene, "#!/bin/sh\necho locked >&2\nexit 1\n");
-    let outcome = scene.mirror().expect_code(4);
+fn failing_helper_is_reported_and_requests_go_on_without_a_token() {
+    let fixture = LoginFixture::new();
+    install(&fixture, "#!/bin/sh\necho locked >&2\nexit 1\n");
+    let outcome = fixture.mirror().expect_code(4);
     assert!(outcome.stderr.contains("not using a token"), "{outcome}");
     assert!(outcome.stderr.contains("locked"), "{outcome}");
 }
 
 #[test]
 fn install_helper_puts_this_program_where_the_tools_look() {
-    let scene = LoginScene::new();
-    let outcome = scene.run(["auth", "install-helper"]).expect_code(0);
+    let fixture = LoginFixture::new();
+    let outcome = fixture.run(["auth", "install-helper"]).expect_code(0);
     assert_eq!(outcome.stdout, "credentials_helper \"provender\" {}\n");
-    let link = plugins(&scene).join("terraform-credentials-provender");
+    let link = plugins(&fixture).join("terraform-credentials-provender");
     assert_eq!(fs::read_link(&link).unwrap(), PathBuf::from(env!("CARGO_BIN_EXE_provender")));
     // Again, and over a link of an earlier version; another program stays.
-    scene.run(["auth", "install-helper"]).expect_code(0);
+    fixture.run(["auth", "install-helper"]).expect_code(0);
     fs::remove_file(&link).unwrap();
     symlink("/gone/provender", &link).unwrap();
-    scene.run(["auth", "install-helper"]).expect_code(0);
+    fixture.run(["auth", "install-helper"]).expect_code(0);
     fs::remove_file(&link).unwrap();
     fs::write(&link, "theirs").unwrap();
-    scene.run(["auth", "install-helper"]).expect_code(1);
+    fixture.run(["auth", "install-helper"]).expect_code(1);
     assert_eq!(fs::read_to_string(&link).unwrap(), "theirs");
 }
 
 /// A scene without a keyring, whose credentials helper is this program.
-fn without_keyring() -> LoginScene {
-    let mut scene = LoginScene::new();
-    scene.cx.env("DBUS_SESSION_BUS_ADDRESS", "unix:path=/nonexistent");
-    let outcome = scene.run(["auth", "install-helper"]).expect_code(0);
-    fs::write(scene.cx.home().join(".terraformrc"), outcome.stdout).unwrap();
-    scene
+fn without_keyring() -> LoginFixture {
+    let mut fixture = LoginFixture::new();
+    fixture.cx.env("DBUS_SESSION_BUS_ADDRESS", "unix:path=/nonexistent");
+    let outcome = fixture.run(["auth", "install-helper"]).expect_code(0);
+    fs::write(fixture.cx.home().join(".terraformrc"), outcome.stdout).unwrap();
+    fixture
 }
 
 /// Notes, as the helper does, that the token of `host` is in the keyring.
-fn note_in_keyring(scene: &LoginScene, host: &str) {
-    let list = scene.data("keyring-hosts.txt");
+fn record_keyring_host(fixture: &LoginFixture, host: &str) {
+    let list = fixture.data_file("keyring-hosts.txt");
     fs::create_dir_all(list.parent().unwrap()).unwrap();
     fs::write(list, format!("{host}\n")).unwrap();
 }
 
 /// Calls this program as the tools call their helper.
-fn call(scene: &LoginScene, arguments: &[&str], input: &str) -> Outcome {
-    let sealed = scene.cx.command([""; 0]);
+fn call(fixture: &LoginFixture, arguments: &[&str], input: &str) -> Outcome {
+    let sealed = fixture.cx.command([""; 0]);
     let environment = sealed.get_envs();
-    let mut helper = Command::new(plugins(scene).join("terraform-credentials-provender"));
+    let mut helper = Command::new(plugins(fixture).join("terraform-credentials-provender"));
     helper
         .args(arguments)
         .env_clear()
         .envs(environment.filter_map(|(name, value)| Some((name, value?))));
-    let mut helper = Conversation::start(helper);
-    helper.say(input);
-    helper.hush();
+    let mut helper = InteractiveProcess::start(helper);
+    helper.send_line(input);
+    helper.close_stdin();
     helper.wait()
 }
 
 #[test]
 fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
-    let scene = without_keyring();
+    let fixture = without_keyring();
     let input = format!("{{\"token\":\"{TOKEN}\"}}");
     let get = ["get", "example.com"];
     for arguments in [&["--x", "store", "example.com"], &["forget", "example.com"][..]] {
-        let outcome = call(&scene, arguments, &input).expect_code(1);
+        let outcome = call(&fixture, arguments, &input).expect_code(1);
         assert!(outcome.stderr.contains("no keyring is available"), "{outcome}");
         assert_eq!(outcome.stdout, "");
         // The tools ask for every host, and a failure would stop them.
-        let outcome = call(&scene, &get, "").expect_code(0);
+        let outcome = call(&fixture, &get, "").expect_code(0);
         assert_eq!((&*outcome.stdout, &*outcome.stderr), ("{}\n", ""));
     }
-    note_in_keyring(&scene, "example.com");
-    let outcome = call(&scene, &get, "").expect_code(1);
+    record_keyring_host(&fixture, "example.com");
+    let outcome = call(&fixture, &get, "").expect_code(1);
     for part in [
         "cannot get the token for `example.com` from the keyring",
         "no keyring is available",
@@ -247,12 +248,12 @@ fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
     ] {
         assert!(outcome.stderr.contains(part), "{outcome}");
     }
-    call(&scene, &["get", "other.example.com"], "").expect_code(0);
+    call(&fixture, &["get", "other.example.com"], "").expect_code(0);
 }
 
 #[test]
 fn helper_refuses_what_the_protocol_does_not_have() {
-    let scene = without_keyring();
+    let fixture = without_keyring();
     for (arguments, input) in [
         (&["get"][..], ""),
         (&["list", "example.com"], ""),
@@ -260,27 +261,27 @@ fn helper_refuses_what_the_protocol_does_not_have() {
         (&["store", "example.com"], "[]"),
         (&["get", "not a host"], ""),
     ] {
-        let outcome = call(&scene, arguments, input).expect_code(1);
+        let outcome = call(&fixture, arguments, input).expect_code(1);
         assert!(!outcome.stderr.contains("keyring"), "{arguments:?}\n{outcome}");
     }
 }
 
 #[test]
 fn missing_keyring_is_reported_before_a_login_and_by_a_logout() {
-    let scene = without_keyring();
-    scene.registry.clear_requests();
+    let fixture = without_keyring();
+    fixture.registry.clear_requests();
     for verb in ["login", "logout"] {
-        let outcome = scene.run([verb, &scene.host()]).expect_code(1);
+        let outcome = fixture.run([verb, &fixture.host()]).expect_code(1);
         assert!(outcome.stderr.contains("error: no keyring is available"), "{outcome}");
     }
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn status_lists_the_hosts_whose_tokens_are_in_the_keyring() {
-    let scene = without_keyring();
-    note_in_keyring(&scene, "example.com");
-    let outcome = scene.run(["auth", "status"]).expect_code(0);
+    let fixture = without_keyring();
+    record_keyring_host(&fixture, "example.com");
+    let outcome = fixture.run(["auth", "status"]).expect_code(0);
     assert!(
         outcome
             .stdout
@@ -295,41 +296,44 @@ fn status_lists_the_hosts_whose_tokens_are_in_the_keyring() {
 
 #[test]
 fn install_helper_hides_no_tokens_of_tofu() {
-    let mut scene = LoginScene::new();
-    let home = scene.cx.home();
+    let mut fixture = LoginFixture::new();
+    let home = fixture.cx.home();
     let tokens = home.join("config/opentofu/credentials.tfrc.json");
     fs::create_dir_all(tokens.parent().unwrap()).unwrap();
-    fs::write(&tokens, scene.file_with(TOKEN)).unwrap();
-    scene.cx.env("XDG_CONFIG_HOME", home.join("config"));
+    fs::write(&tokens, fixture.expected_file(TOKEN)).unwrap();
+    fixture.cx.env("XDG_CONFIG_HOME", home.join("config"));
     for tool in ["tofu", "terraform"] {
-        scene.cx.env("PROVENDER_TOOL", tool);
-        let outcome = scene.run(["auth", "install-helper"]).expect_code(1);
+        fixture.cx.env("PROVENDER_TOOL", tool);
+        let outcome = fixture.run(["auth", "install-helper"]).expect_code(1);
         assert!(outcome.stderr.contains("in `[TEMP]/home/config/opentofu`"), "{outcome}");
         assert!(outcome.stderr.contains("XDG_DATA_HOME"), "{outcome}");
     }
-    scene.cx.env("PROVENDER_TOOL", "tofu");
-    scene.cx.env("XDG_DATA_HOME", home.join("data"));
-    scene.run(["auth", "install-helper"]).expect_code(0);
+    fixture.cx.env("PROVENDER_TOOL", "tofu");
+    fixture.cx.env("XDG_DATA_HOME", home.join("data"));
+    fixture.run(["auth", "install-helper"]).expect_code(0);
     let link = home.join("data/opentofu/plugins/terraform-credentials-provender");
     assert!(link.is_symlink());
     assert!(!home.join(".terraform.d").exists());
     // There are no tokens that could be lost.
     fs::remove_file(tokens).unwrap();
-    scene.cx.env("PROVENDER_TOOL", "terraform");
-    scene.run(["auth", "install-helper"]).expect_code(0);
-    assert!(plugins(&scene).exists());
+    fixture.cx.env("PROVENDER_TOOL", "terraform");
+    fixture.run(["auth", "install-helper"]).expect_code(0);
+    assert!(plugins(&fixture).exists());
 }
 
 #[test]
-fn helper_that_fails_is_told_before_the_login() {
-    let scene = LoginScene::new();
-    install(&scene, "#!/bin/sh\nprintf 'error: no keyring\\n\\nhint: unlock it\\n' >&2; exit 7\n");
-    let login = scene.run(["login", &scene.host(), "--no-browser"]).expect_code(1);
+fn helper_that_fails_is_reported_before_the_login() {
+    let fixture = LoginFixture::new();
+    install(
+        &fixture,
+        "#!/bin/sh\nprintf 'error: no keyring\\n\\nhint: unlock it\\n' >&2; exit 7\n",
+    );
+    let login = fixture.run(["login", &fixture.host(), "--no-browser"]).expect_code(1);
     assert!(login.stderr.contains("(exit status: 7): error: no keyring\n"), "{login}");
     assert!(!login.stderr.contains("unlock it"), "{login}");
-    let token = scene.run(["auth", "token", &scene.host()]).expect_code(1);
+    let token = fixture.run(["auth", "token", &fixture.host()]).expect_code(1);
     assert!(token.stderr.contains("error: no keyring"), "{token}");
-    let status = scene.run(["auth", "status", "--json", &scene.host()]).json();
+    let status = fixture.run(["auth", "status", "--json", &fixture.host()]).json();
     let failure = status["credentials"][0]["failure"].as_str().unwrap();
     assert!(failure.contains("error: no keyring"), "{failure}");
 }

@@ -6,22 +6,22 @@ use std::path::PathBuf;
 use super::modules::{locate, publish, repository, scene};
 use crate::commands::lock::modules::LOCK;
 use crate::commands::module_scene::{call, file, git};
-use crate::commands::scene::{HOST, Scene};
-use crate::support::archive::{Member, zip};
+use crate::commands::scene::{Fixture, HOST};
+use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::server::Transport;
 use crate::support::{Outcome, Reply, TestContext, TestServer};
 
 /// A mirror behind a web server, and a place that knows nothing else.
-struct FarSide {
+struct AirGappedSide {
     cx: TestContext,
     mirror: PathBuf,
     _server: TestServer,
 }
 
-impl FarSide {
+impl AirGappedSide {
     /// What is mirrored for the root module in `root`, whose files come along.
-    fn of(scene: &Scene) -> Self {
-        let mirror = scene.cx.work().join("mirror");
+    fn new(fixture: &Fixture) -> Self {
+        let mirror = fixture.cx.work_dir().join("mirror");
         let builder = TestServer::builder().transport(Transport::Plain);
         let server = builder.directory(&mirror).start();
         // The one thing that a server of plain files has to be told.
@@ -37,7 +37,7 @@ impl FarSide {
             "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{registry}\"\n  }}\n}}\n"
         ));
         for name in ["main.tf", LOCK] {
-            cx.write(name, scene.cx.read(&format!("root/{name}")));
+            cx.write(name, fixture.cx.read(&format!("root/{name}")));
         }
         Self { cx, mirror, _server: server }
     }
@@ -47,7 +47,7 @@ impl FarSide {
     }
 
     fn modules(&self) -> PathBuf {
-        self.cx.work().join(".terraform/modules")
+        self.cx.work_dir().join(".terraform/modules")
     }
 }
 
@@ -71,23 +71,23 @@ fn modules_behind_a_mirror_directory_get_a_hint() {
 }
 
 /// A module with hidden files, a program, and modules below it.
-fn members() -> Vec<Member> {
+fn entries() -> Vec<ArchiveEntry> {
     vec![
         file("main.tf", &call("near", "./modules/near")),
         file("modules/near/main.tf", ""),
-        Member { mode: 0o755, ..file("scripts/run.sh", "#!/bin/sh\n") },
+        ArchiveEntry { mode: 0o755, ..file("scripts/run.sh", "#!/bin/sh\n") },
         file(".terraform-docs.yml", "x"),
     ]
 }
 
 /// `acme/zip/any` is an archive, `acme/git/any` is a directory of a repository; both are called, the first one twice.
-fn root(scene: &Scene) -> String {
-    publish(scene, "acme/zip/any", &["1.0.0"], &members());
-    publish(scene, "acme/git/any", &["1.0.0"], &[]);
+fn root(fixture: &Fixture) -> String {
+    publish(fixture, "acme/zip/any", &["1.0.0"], &entries());
+    publish(fixture, "acme/git/any", &["1.0.0"], &[]);
     let files = [("modules/a/main.tf", "#"), ("README", "x"), (".gitignore", "y")];
-    repository(scene, "origin", &files);
+    repository(fixture, "origin", &files);
     // A location on this machine's disk is refused.
-    let bare = scene.cx.path("web/origin.git");
+    let bare = fixture.cx.path("web/origin.git");
     fs::create_dir_all(bare.parent().unwrap()).unwrap();
     git(bare.parent().unwrap(), &["clone", "--quiet", "--bare", "../origin", "origin.git"]);
     git(&bare, &["update-server-info"]);
@@ -98,28 +98,28 @@ fn root(scene: &Scene) -> String {
 }
 
 /// Locks and mirrors on the near side.
-fn mirrored() -> (Scene, TestServer) {
-    let scene = scene();
-    let text = root(&scene);
+fn mirrored() -> (Fixture, TestServer) {
+    let fixture = scene();
+    let text = root(&fixture);
     let builder = TestServer::builder().transport(Transport::Plain);
-    let web = builder.directory(&scene.cx.path("web")).start();
+    let web = builder.directory(&fixture.cx.path("web")).start();
     // Without TLS, a whole commit says what it is.
-    let commit = git(&scene.cx.path("web/origin.git"), &["rev-parse", "v1^{commit}"]);
+    let commit = git(&fixture.cx.path("web/origin.git"), &["rev-parse", "v1^{commit}"]);
     let location = format!("git::{}/origin.git//modules/a?ref={commit}", web.base_url());
-    locate(&scene, "acme/git/any", "1.0.0", &location);
-    scene.cx.write("root/main.tf", text);
+    locate(&fixture, "acme/git/any", "1.0.0", &location);
+    fixture.cx.write("root/main.tf", text);
     let lock = ["-C", "root", "lock", "--modules-only"];
-    scene.cx.run(lock).expect_code(0);
-    let lock = scene.cx.read(&format!("root/{LOCK}"));
+    fixture.cx.run(lock).expect_code(0);
+    let lock = fixture.cx.read(&format!("root/{LOCK}"));
     assert!(lock.contains("commit") && lock.contains("archive"), "{lock}");
-    scene.mirror(["--root", "root", "--allow-host", "localhost"]).expect_code(0);
-    (scene, web)
+    fixture.mirror(["--root", "root", "--allow-host", "localhost"]).expect_code(0);
+    (fixture, web)
 }
 
 #[test]
 fn what_was_locked_before_the_air_gap_is_installed_behind_it() {
-    let (scene, _web) = mirrored();
-    let far = FarSide::of(&scene);
+    let (fixture, _web) = mirrored();
+    let far = AirGappedSide::new(&fixture);
     let before = far.cx.read(LOCK);
     for arguments in [
         &["install", "--modules-only"][..],
@@ -152,27 +152,27 @@ fn what_was_locked_before_the_air_gap_is_installed_behind_it() {
 
 #[test]
 fn what_is_locked_behind_the_air_gap_is_installed_before_it() {
-    let (scene, _web) = mirrored();
-    let far = FarSide::of(&scene);
-    fs::remove_file(far.cx.work().join(LOCK)).unwrap();
+    let (fixture, _web) = mirrored();
+    let far = AirGappedSide::new(&fixture);
+    fs::remove_file(far.cx.work_dir().join(LOCK)).unwrap();
     far.run(&["lock", "--modules-only"]).expect_code(0);
     let lock = far.cx.read(LOCK);
     assert!(!lock.contains("commit"), "{lock}");
-    scene.cx.write(&format!("root/{LOCK}"), lock);
+    fixture.cx.write(&format!("root/{LOCK}"), lock);
     let install = ["-C", "root", "install", "--modules-only", "--locked"];
-    scene.cx.run(install).expect_code(0);
-    scene.mirror(["--root", "root", "--allow-host", "localhost"]).expect_code(0);
+    fixture.cx.run(install).expect_code(0);
+    fixture.mirror(["--root", "root", "--allow-host", "localhost"]).expect_code(0);
 }
 
 #[test]
 fn an_archive_with_other_hidden_files_is_refused_however_it_is_packed() {
-    let (scene, _web) = mirrored();
-    let far = FarSide::of(&scene);
-    let archive = |far: &FarSide| {
+    let (fixture, _web) = mirrored();
+    let far = AirGappedSide::new(&fixture);
+    let archive = |far: &AirGappedSide| {
         let dir = far.mirror.join(format!("modules/{HOST}/acme/zip/any"));
         dir.join("1.0.0/module.zip")
     };
-    let mut recut = members();
+    let mut recut = entries();
     recut.push(file(".more", ""));
     fs::write(archive(&far), zip(&recut)).unwrap();
     let outcome = far.run(&["install", "--modules-only", "--no-cache"]);

@@ -4,32 +4,32 @@ use std::fs;
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::registry::paths;
 use crate::support::{ProviderSpec, Signing};
 
 const NET: &str = "registry.example.test/acme/net";
 
 /// Whether there is nothing in the mirror but directories.
-fn holds_no_files(scene: &Scene) -> bool {
-    scene.names("mirror").iter().all(|name| name.ends_with('/'))
+fn holds_no_files(fixture: &Fixture) -> bool {
+    fixture.names("mirror").iter().all(|name| name.ends_with('/'))
 }
 
 #[test]
-fn address_is_mirrored_with_its_record_and_views() {
-    let scene = Scene::usual();
-    assert_snapshot!(scene.mirror([NET]), @"
+fn address_is_mirrored_with_its_record_and_index_files() {
+    let fixture = Fixture::standard();
+    assert_snapshot!(fixture.mirror([NET]), @"
     code: 0
     --- stdout
     mirrored 1 package (1.3 KiB)
     --- stderr
     mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    let zh = scene.registry.zh("acme/net", "2.0.0", LINUX);
+    let zh = fixture.registry.zh("acme/net", "2.0.0", LINUX);
     let record = format!("records/2.0.0/2.0.0_{LINUX}_{}.json", zh.trim_start_matches("zh:"));
     let named = |name| format!("{HOST}/acme/net/{name}");
     assert_eq!(
-        scene.names("mirror"),
+        fixture.names("mirror"),
         [
             "2.0.0.json",
             "2.0.0/download/linux/amd64",
@@ -42,48 +42,48 @@ fn address_is_mirrored_with_its_record_and_views() {
         ]
         .map(named)
     );
-    let archive = scene.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
-    let published = scene.registry.archive_bytes("acme/net", "2.0.0", LINUX);
+    let archive = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
+    let published = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX);
     assert!(fs::read(archive).unwrap() == published);
 }
 
 #[test]
 fn second_run_fetches_nothing() {
-    let scene = Scene::usual();
-    scene.mirror([NET]).expect_code(0);
-    let before = scene.names("mirror");
-    scene.registry.clear_requests();
-    assert_snapshot!(scene.mirror([NET]), @"
+    let fixture = Fixture::standard();
+    fixture.mirror([NET]).expect_code(0);
+    let before = fixture.names("mirror");
+    fixture.registry.clear_requests();
+    assert_snapshot!(fixture.mirror([NET]), @"
     code: 0
     --- stdout
     kept 1 package (1.3 KiB)
     --- stderr
     ");
     // Which version is the newest has to be asked; nothing else.
-    assert_eq!(scene.registry.request_lines(), ["GET /v1/providers/acme/net/versions"]);
-    assert_eq!(scene.names("mirror"), before);
+    assert_eq!(fixture.registry.request_lines(), ["GET /v1/providers/acme/net/versions"]);
+    assert_eq!(fixture.names("mirror"), before);
 }
 
 #[test]
-fn kept_packages_are_told_with_verbose() {
-    let scene = Scene::usual();
-    scene.mirror([NET]).expect_code(0);
-    let outcome = scene.mirror(["-v", NET]).expect_code(0);
+fn kept_packages_are_reported_with_verbose() {
+    let fixture = Fixture::standard();
+    fixture.mirror([NET]).expect_code(0);
+    let outcome = fixture.mirror(["-v", NET]).expect_code(0);
     assert!(outcome.stderr.contains("kept `registry.example.test/acme/net` 2.0.0"), "{outcome}");
 }
 
 #[test]
 fn check_repairs_a_damaged_archive_of_the_right_size() {
-    let scene = Scene::usual();
-    scene.mirror([NET]).expect_code(0);
-    let archive = scene.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
+    let fixture = Fixture::standard();
+    fixture.mirror([NET]).expect_code(0);
+    let archive = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
     let good = fs::read(&archive).unwrap();
     let mut damaged = good.clone();
     damaged[100] ^= 1;
     fs::write(&archive, &damaged).unwrap();
-    scene.mirror([NET]).expect_code(0);
+    fixture.mirror([NET]).expect_code(0);
     assert!(fs::read(&archive).unwrap() == damaged, "the size alone does not tell");
-    assert_snapshot!(scene.mirror(["--check", NET]), @"
+    assert_snapshot!(fixture.mirror(["--check", NET]), @"
     code: 0
     --- stdout
     mirrored 1 package (1.3 KiB)
@@ -95,34 +95,34 @@ fn check_repairs_a_damaged_archive_of_the_right_size() {
 
 #[test]
 fn link_in_place_of_an_archive_is_replaced() {
-    let scene = Scene::usual();
-    scene.mirror([NET]).expect_code(0);
-    let archive = scene.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
-    let elsewhere = scene.cx.path("elsewhere.zip");
+    let fixture = Fixture::standard();
+    fixture.mirror([NET]).expect_code(0);
+    let archive = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
+    let elsewhere = fixture.cx.path("elsewhere.zip");
     fs::rename(&archive, &elsewhere).unwrap();
     std::os::unix::fs::symlink(&elsewhere, &archive).unwrap();
-    scene.mirror([NET]).expect_code(0);
+    fixture.mirror([NET]).expect_code(0);
     assert!(archive.symlink_metadata().unwrap().is_file());
 }
 
 #[test]
 fn archive_of_another_size_is_fetched_again() {
-    let scene = Scene::usual();
-    scene.mirror([NET]).expect_code(0);
-    let archive = scene.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
+    let fixture = Fixture::standard();
+    fixture.mirror([NET]).expect_code(0);
+    let archive = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
     let good = fs::read(&archive).unwrap();
     fs::write(&archive, &good[..100]).unwrap();
-    scene.mirror([NET]).expect_code(0);
+    fixture.mirror([NET]).expect_code(0);
     assert!(fs::read(&archive).unwrap() == good);
 }
 
 #[test]
-fn dry_run_tells_sizes_without_fetching_and_changes_nothing() {
-    let scene = Scene::usual();
-    scene.mirror(["registry.example.test/acme/net@1.0.0"]).expect_code(0);
-    let before = scene.names("mirror");
-    scene.registry.clear_requests();
-    assert_snapshot!(scene.mirror(["--dry-run", "--all-versions", NET]), @"
+fn dry_run_reports_sizes_without_fetching_and_changes_nothing() {
+    let fixture = Fixture::standard();
+    fixture.mirror(["registry.example.test/acme/net@1.0.0"]).expect_code(0);
+    let before = fixture.names("mirror");
+    fixture.registry.clear_requests();
+    assert_snapshot!(fixture.mirror(["--dry-run", "--all-versions", NET]), @"
     code: 0
     --- stdout
     action  address                         version  platform     size
@@ -132,39 +132,39 @@ fn dry_run_tells_sizes_without_fetching_and_changes_nothing() {
     would fetch 2 packages (2.7 KiB), kept 1 package (1.3 KiB)
     --- stderr
     ");
-    let archives = scene.registry.request_lines().into_iter().filter(|it| it.contains(".zip"));
+    let archives = fixture.registry.request_lines().into_iter().filter(|it| it.contains(".zip"));
     let is_head = |line: &String| line.starts_with("HEAD ");
     let (heads, others): (Vec<_>, Vec<_>) = archives.partition(is_head);
     assert_eq!((heads.len(), others), (2, Vec::new()));
-    assert_eq!(scene.names("mirror"), before);
+    assert_eq!(fixture.names("mirror"), before);
 }
 
 #[test]
-fn dry_run_of_many_packages_asks_for_a_bounded_number_of_sizes() {
+fn dry_run_of_many_packages_requests_a_bounded_number_of_sizes() {
     let versions = (0..120).map(|number| format!("1.{number}.0"));
     let net = versions.fold(ProviderSpec::new("acme/net"), |net, version| net.version(&version));
-    let scene = Scene::of([net]);
-    let outcome = scene.mirror(["--dry-run", "--all-versions", NET]).expect_code(0);
+    let fixture = Fixture::with_providers([net]);
+    let outcome = fixture.mirror(["--dry-run", "--all-versions", NET]).expect_code(0);
     assert!(outcome.stdout.contains("would fetch 120 packages (at least "), "{outcome}");
-    let lines = scene.registry.request_lines();
+    let lines = fixture.registry.request_lines();
     assert_eq!(lines.iter().filter(|line| line.starts_with("HEAD ")).count(), 100);
 }
 
 #[test]
-fn dry_run_into_nowhere_makes_no_directory() {
-    let scene = Scene::usual();
-    scene.mirror(["--dry-run", NET]).expect_code(0);
-    assert!(!scene.cx.work().join("mirror").exists());
+fn dry_run_creates_no_directory() {
+    let fixture = Fixture::standard();
+    fixture.mirror(["--dry-run", NET]).expect_code(0);
+    assert!(!fixture.cx.work_dir().join("mirror").exists());
 }
 
 #[test]
 fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     // Only OpenTofu's own registry may list no keys.
     let net = ProviderSpec::new("acme/net").version("1.0.0").signing(Signing::NoKeys);
-    let mut scene = Scene::of([net]);
-    scene.cx.config(&scene.registry.host_block("registry.opentofu.org"));
+    let mut fixture = Fixture::with_providers([net]);
+    fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
     let address = "registry.opentofu.org/acme/net";
-    let refused = scene.mirror(["--tool", "tofu", "--require-signature", address]);
+    let refused = fixture.mirror(["--tool", "tofu", "--require-signature", address]);
     assert_snapshot!(refused, @"
     code: 10
     --- stdout
@@ -176,8 +176,8 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
 
     hint: leave out `--require-signature` if checksums are enough
     ");
-    assert!(holds_no_files(&scene));
-    assert_snapshot!(scene.mirror(["--tool", "tofu", address]), @"
+    assert!(holds_no_files(&fixture));
+    assert_snapshot!(fixture.mirror(["--tool", "tofu", address]), @"
     code: 0
     --- stdout
     mirrored 1 package (1.3 KiB)
@@ -185,15 +185,15 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     mirrored `acme/net` 1.0.0 for `linux_amd64` (checksum only, 1.3 KiB)
     ");
     // What was mirrored by its checksum is no reason to let it pass later.
-    scene.mirror(["--tool", "tofu", "--require-signature", address]).expect_code(10);
+    fixture.mirror(["--tool", "tofu", "--require-signature", address]).expect_code(10);
 }
 
 #[test]
 fn provider_without_keys_is_refused_elsewhere() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").signing(Signing::NoKeys);
-    let scene = Scene::of([net]);
-    let outcome = scene.mirror([NET]);
-    assert!(holds_no_files(&scene));
+    let fixture = Fixture::with_providers([net]);
+    let outcome = fixture.mirror([NET]);
+    assert!(holds_no_files(&fixture));
     assert_snapshot!(outcome, @"
     code: 10
     --- stdout
@@ -209,36 +209,39 @@ fn provider_without_keys_is_refused_elsewhere() {
 }
 
 #[test]
-fn sums_and_signature_are_asked_for_once_a_version() {
-    let scene = Scene::usual();
-    let outcome = scene.mirror(["--platform", "darwin_arm64", NET]);
+fn sums_and_signature_are_requested_once_a_version() {
+    let fixture = Fixture::standard();
+    let outcome = fixture.mirror(["--platform", "darwin_arm64", NET]);
     outcome.expect_code(0);
     for path in [paths::sums("acme/net", "2.0.0"), paths::signature("acme/net", "2.0.0")] {
-        assert_eq!(scene.registry.requests_for(&path).len(), 1, "{path}");
+        assert_eq!(fixture.registry.requests_for(&path).len(), 1, "{path}");
     }
 }
 
 #[test]
 fn processes_that_fill_one_mirror_fetch_each_package_once() {
     let net = ProviderSpec::new("acme/net").payload_size(300_000);
-    let scene = Scene::of([net.version("1.0.0"), ProviderSpec::new("acme/dns").version("2.0.0")]);
+    let fixture = Fixture::with_providers([
+        net.version("1.0.0"),
+        ProviderSpec::new("acme/dns").version("2.0.0"),
+    ]);
     let addresses = ["acme/net", "acme/dns"].map(|address| format!("{HOST}/{address}"));
     let [net, dns] = addresses.each_ref().map(String::as_str);
-    let running = [(); 20].map(|()| scene.start_mirror([net, dns]));
+    let running = [(); 20].map(|()| fixture.start_mirror([net, dns]));
     for process in running {
         process.wait().expect_code(0);
     }
-    assert_eq!(scene.downloads("acme/net", "1.0.0"), 1);
-    assert_eq!(scene.downloads("acme/dns", "2.0.0"), 1);
-    scene.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
+    assert_eq!(fixture.downloads("acme/dns", "2.0.0"), 1);
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
 fn an_archive_that_a_killed_run_has_put_there_is_not_fetched_again() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let address = format!("{HOST}/acme/net@1.0.0");
-    scene.mirror([&address]).expect_code(0);
-    let provider = scene.mirrored("net");
+    fixture.mirror([&address]).expect_code(0);
+    let provider = fixture.mirrored("net");
     for name in fs::read_dir(&provider).unwrap() {
         let path = name.unwrap().path();
         if path.is_dir() {
@@ -247,7 +250,7 @@ fn an_archive_that_a_killed_run_has_put_there_is_not_fetched_again() {
             fs::remove_file(path).unwrap();
         }
     }
-    scene.mirror([&address]).expect_code(0);
-    assert_eq!(scene.downloads("acme/net", "1.0.0"), 1);
-    scene.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.mirror([&address]).expect_code(0);
+    assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
 }

@@ -2,45 +2,45 @@
 
 use crate::support::{Fault, ProviderSpec, Reply, TestBucket, TestServer, When};
 
-use super::buckets::{LARGE, mirror, scene};
-use crate::commands::scene::{HOST, LINUX, Scene};
+use super::buckets::{LARGE, fixture, mirror};
+use crate::commands::scene::{Fixture, HOST, LINUX};
 
 /// An error document.
-fn refusal(status: u16, code: &str, message: &str) -> Reply {
+fn error_response(status: u16, code: &str, message: &str) -> Reply {
     let body = format!("<Error><Code>{code}</Code><Message>{message}</Message></Error>");
     Reply::body(body).with_status(status)
 }
 
 #[test]
 fn missing_bucket_and_credentials_are_explained() {
-    let (mut scene, bucket) = scene(["1.0.0"]);
-    let refused = mirror(&scene, "s3://others/mirror", &[]).expect_code(12);
+    let (mut fixture, bucket) = fixture(["1.0.0"]);
+    let refused = mirror(&fixture, "s3://others/mirror", &[]).expect_code(12);
     assert!(refused.stderr.contains("NoSuchBucket"), "{refused}");
     for (status, code, exit, hint) in [
         (400, "ExpiredToken", 4, "AWS_ACCESS_KEY_ID"),
         (403, "AccessDenied", 4, "permission to list"),
         (400, "AuthorizationHeaderMalformed", 13, "AWS_REGION"),
     ] {
-        let reply = refusal(status, code, "It is so.");
-        bucket.server.guard(move |_| Some(reply.clone()));
-        let refused = mirror(&scene, &bucket.url("mirror"), &[]).expect_code(exit);
+        let reply = error_response(status, code, "It is so.");
+        bucket.server.intercept(move |_| Some(reply.clone()));
+        let refused = mirror(&fixture, &bucket.url("mirror"), &[]).expect_code(exit);
         assert!(refused.stderr.contains(code) && refused.stderr.contains(hint), "{refused}");
     }
-    scene.cx.env_remove("AWS_ACCESS_KEY_ID");
-    let refused = mirror(&scene, &bucket.url("mirror"), &[]);
+    fixture.cx.env_remove("AWS_ACCESS_KEY_ID");
+    let refused = mirror(&fixture, &bucket.url("mirror"), &[]);
     assert!(refused.code != 0 && refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");
 }
 
 #[test]
 fn bucket_in_another_region_is_explained() {
-    let (scene, bucket) = scene(["1.0.0"]);
-    let permanent = refusal(301, "PermanentRedirect", "It is elsewhere.");
+    let (fixture, bucket) = fixture(["1.0.0"]);
+    let permanent = error_response(301, "PermanentRedirect", "It is elsewhere.");
     for (reply, words) in [
         (permanent.header("x-amz-bucket-region", "eu-west-3"), "the bucket is in `eu-west-3`"),
         (Reply::redirect("https://eu-west-3.example.test/"), "redirects to another address"),
     ] {
-        bucket.server.guard(move |_| Some(reply.clone()));
-        let refused = mirror(&scene, &bucket.url("mirror"), &[]).expect_code(13);
+        bucket.server.intercept(move |_| Some(reply.clone()));
+        let refused = mirror(&fixture, &bucket.url("mirror"), &[]).expect_code(13);
         assert!(
             refused.stderr.contains(words) && refused.stderr.contains("AWS_REGION"),
             "{refused}"
@@ -50,13 +50,13 @@ fn bucket_in_another_region_is_explained() {
 
 #[test]
 fn errors_of_google_and_azure_are_explained() {
-    let (mut scene, _bucket) = scene(["1.0.0"]);
+    let (mut fixture, _bucket) = fixture(["1.0.0"]);
     let server = TestServer::empty();
-    scene.cx.env("GOOGLE_BASE_URL", server.base_url());
-    scene.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "test");
-    scene.cx.env("AZURE_STORAGE_ENDPOINT", server.base_url());
-    scene.cx.env("AZURE_STORAGE_ACCOUNT_NAME", "test");
-    scene.cx.env("AZURE_STORAGE_ACCOUNT_KEY", "dGVzdA==");
+    fixture.cx.env("GOOGLE_BASE_URL", server.base_url());
+    fixture.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "test");
+    fixture.cx.env("AZURE_STORAGE_ENDPOINT", server.base_url());
+    fixture.cx.env("AZURE_STORAGE_ACCOUNT_NAME", "test");
+    fixture.cx.env("AZURE_STORAGE_ACCOUNT_KEY", "dGVzdA==");
     for (url, status, code, exit, hint) in [
         ("gs://mirrors", 401, "AuthenticationRequired", 4, "GOOGLE_APPLICATION_CREDENTIALS"),
         ("gs://mirrors", 403, "AccessDenied", 4, "permission to list"),
@@ -66,9 +66,9 @@ fn errors_of_google_and_azure_are_explained() {
         ("az://mirrors", 404, "ContainerNotFound", 12, "create the bucket"),
     ] {
         // Azure adds lines for its support.
-        let reply = refusal(status, code, "It is so.\nRequestId:1\nTime:2");
-        server.guard(move |_| Some(reply.clone()));
-        let refused = mirror(&scene, url, &[]).expect_code(exit);
+        let reply = error_response(status, code, "It is so.\nRequestId:1\nTime:2");
+        server.intercept(move |_| Some(reply.clone()));
+        let refused = mirror(&fixture, url, &[]).expect_code(exit);
         let text = format!("`{code}`: It is so.\n");
         assert!(refused.stderr.contains(&text) && refused.stderr.contains(hint), "{refused}");
     }
@@ -76,7 +76,7 @@ fn errors_of_google_and_azure_are_explained() {
 
 #[test]
 fn run_whose_writes_are_refused_changes_nothing_for_clients_and_the_next_finishes() {
-    let (scene, bucket) = scene(["1.0.0", "1.1.0"]);
+    let (fixture, bucket) = fixture(["1.0.0", "1.1.0"]);
     let old = format!("{HOST}/acme/net@1.0.0");
     for (writes, status, code, exit, hint) in [
         (0, 507, "InsufficientStorage", 13, "quota"),
@@ -88,57 +88,57 @@ fn run_whose_writes_are_refused_changes_nothing_for_clients_and_the_next_finishe
         let prefix = format!("mirror{writes}");
         let (url, index) = (bucket.url(&prefix), format!("{prefix}/{HOST}/acme/net/index.json"));
         let first = ["mirror", &old, "--to", &url, "--platform", LINUX];
-        scene.run(first).expect_code(0);
+        fixture.run(first).expect_code(0);
         let before = bucket.get(&index).unwrap().body;
-        bucket.refuse("PUT", writes, status, code);
-        let refused = mirror(&scene, &url, &[]).expect_code(exit);
+        bucket.reject_after("PUT", writes, status, code);
+        let refused = mirror(&fixture, &url, &[]).expect_code(exit);
         assert!(refused.stderr.contains(code) && refused.stderr.contains(hint), "{refused}");
         assert!(bucket.get(&index).unwrap().body == before, "{:#?}", bucket.keys());
-        bucket.relent();
-        mirror(&scene, &url, &[]).expect_code(0);
-        scene.run(["verify", "--mirror", &url]).expect_code(0);
+        bucket.stop_rejecting();
+        mirror(&fixture, &url, &[]).expect_code(0);
+        fixture.run(["verify", "--mirror", &url]).expect_code(0);
     }
 }
 
 #[test]
 fn failed_upload_leaves_no_parts_and_the_next_run_finishes() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(LARGE);
-    let mut scene = Scene::of([net]);
-    let bucket = TestBucket::start(&mut scene.cx);
+    let mut fixture = Fixture::with_providers([net]);
+    let bucket = TestBucket::start(&mut fixture.cx);
     let (url, provider) = (bucket.url("mirror"), format!("mirror/{HOST}/acme/net"));
     let archive = format!("{provider}/terraform-provider-net_1.0.0_{LINUX}.zip");
     let fails = |words: &str| {
-        let refused = mirror(&scene, &url, &[]).expect_code(13);
+        let refused = mirror(&fixture, &url, &[]).expect_code(13);
         assert!(refused.stderr.contains(words), "{refused}");
         assert!(
             !bucket.has_open_uploads() && bucket.get(&format!("{provider}/index.json")).is_none()
         );
     };
     // The first write is not a part.
-    bucket.refuse("PUT", 2, 507, "InsufficientStorage");
+    bucket.reject_after("PUT", 2, 507, "InsufficientStorage");
     fails("InsufficientStorage");
-    bucket.relent();
+    bucket.stop_rejecting();
     let parts = format!("PUT /mirrors/{archive}");
     bucket.server.fault_when(&parts, When::From(2), Fault::HangUp);
     fails("try again later");
     bucket.server.clear_faults();
     bucket.server.fault_when(&parts, When::Nth(2), Fault::HangUp);
-    mirror(&scene, &url, &[]).expect_code(0);
-    scene.run(["verify", "--mirror", &url]).expect_code(0);
+    mirror(&fixture, &url, &[]).expect_code(0);
+    fixture.run(["verify", "--mirror", &url]).expect_code(0);
 }
 
 #[test]
 fn credentials_that_expire_while_a_mirror_is_read_are_no_damage() {
-    let (scene, bucket) = scene(["1.0.0"]);
+    let (fixture, bucket) = fixture(["1.0.0"]);
     let url = bucket.url("mirror");
-    mirror(&scene, &url, &[]).expect_code(0);
-    scene.root([("acme/net", "1.0.0")]);
+    mirror(&fixture, &url, &[]).expect_code(0);
+    fixture.root([("acme/net", "1.0.0")]);
     // Everything is listed by then.
     for reads in 2..5 {
-        bucket.refuse("GET", reads, 403, "ExpiredToken");
-        let refused = scene.install(["--from", &url, "--no-cache"]).expect_code(4);
+        bucket.reject_after("GET", reads, 403, "ExpiredToken");
+        let refused = fixture.install(["--from", &url, "--no-cache"]).expect_code(4);
         assert!(refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");
     }
-    bucket.relent();
-    scene.install(["--from", &url, "--no-cache"]).expect_code(0);
+    bucket.stop_rejecting();
+    fixture.install(["--from", &url, "--no-cache"]).expect_code(0);
 }

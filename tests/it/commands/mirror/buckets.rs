@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use crate::commands::scene::{HOST, LINUX, Scene, taken_over};
-use crate::support::other_store::OtherStore;
+use crate::commands::scene::{Fixture, HOST, LINUX, with_compromised_registry};
+use crate::support::other_store::ExternalStore;
 use crate::support::registry::paths;
 use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestBucket, TestServer};
 
@@ -11,31 +11,31 @@ use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestBucket, TestServer
 pub(super) const LARGE: usize = 9 << 20;
 
 /// A scene with an empty bucket, and a registry with `acme/net` in these versions.
-pub(super) fn scene<const N: usize>(versions: [&str; N]) -> (Scene, TestBucket) {
+pub(super) fn fixture<const N: usize>(versions: [&str; N]) -> (Fixture, TestBucket) {
     let net = versions.into_iter().fold(ProviderSpec::new("acme/net"), ProviderSpec::version);
-    let mut scene = Scene::of([net]);
-    let bucket = TestBucket::start(&mut scene.cx);
-    (scene, bucket)
+    let mut fixture = Fixture::with_providers([net]);
+    let bucket = TestBucket::start(&mut fixture.cx);
+    (fixture, bucket)
 }
 
-pub(super) fn mirror(scene: &Scene, to: &str, more: &[&str]) -> Outcome {
+pub(super) fn mirror(fixture: &Fixture, to: &str, more: &[&str]) -> Outcome {
     let address = format!("{HOST}/acme/net");
     let mut arguments = vec!["mirror", &address, "--to", to, "--platform", LINUX, "--all-versions"];
     arguments.extend(more);
-    scene.cx.run(arguments)
+    fixture.cx.run(arguments)
 }
 
 #[test]
 fn bucket_has_the_files_that_a_directory_would_have() {
-    let (scene, bucket) = scene(["1.0.0", "1.1.0+b1"]);
-    mirror(&scene, &bucket.url("some/prefix"), &[]).expect_code(0);
-    mirror(&scene, "mirror", &[]).expect_code(0);
-    let names = scene.names("mirror");
+    let (fixture, bucket) = fixture(["1.0.0", "1.1.0+b1"]);
+    mirror(&fixture, &bucket.url("some/prefix"), &[]).expect_code(0);
+    mirror(&fixture, "mirror", &[]).expect_code(0);
+    let names = fixture.names("mirror");
     for name in &names {
         let object = bucket.get(&format!("some/prefix/{name}"));
         let object = object.unwrap_or_else(|| panic!("{name} is not in {:#?}", bucket.keys()));
         if !name.contains("/records/") {
-            let file = fs::read(scene.cx.work().join("mirror").join(name)).unwrap();
+            let file = fs::read(fixture.cx.work_dir().join("mirror").join(name)).unwrap();
             assert!(object.body == file, "{name}");
         }
         let (content_type, cache) = match name.rsplit_once('.') {
@@ -58,68 +58,68 @@ fn bucket_has_the_files_that_a_directory_would_have() {
 
 #[test]
 fn bucket_is_listed_verified_and_read_like_a_directory() {
-    let (scene, bucket) = scene(["1.0.0", "1.1.0+b1", "1.2.0-Beta1"]);
-    is_read_like_a_directory(&scene, &bucket.url("mirror"));
+    let (fixture, bucket) = fixture(["1.0.0", "1.1.0+b1", "1.2.0-Beta1"]);
+    is_read_like_a_directory(&fixture, &bucket.url("mirror"));
 }
 
 /// Fills a new mirror at `url` with the three versions of such a scene.
-pub(super) fn is_read_like_a_directory(scene: &Scene, url: &str) {
-    mirror(scene, url, &["--include-prereleases"]).expect_code(0);
-    mirror(scene, "mirror", &["--include-prereleases"]).expect_code(0);
-    scene.registry.clear_requests();
-    let list = |mirror: &str| scene.run(["list", "--mirror", mirror]).expect_code(0).stdout;
+pub(super) fn is_read_like_a_directory(fixture: &Fixture, url: &str) {
+    mirror(fixture, url, &["--include-prereleases"]).expect_code(0);
+    mirror(fixture, "mirror", &["--include-prereleases"]).expect_code(0);
+    fixture.registry.clear_requests();
+    let list = |mirror: &str| fixture.run(["list", "--mirror", mirror]).expect_code(0).stdout;
     assert_eq!(list(url), list("mirror"));
-    let verified = scene.run(["verify", "--mirror", url, "--require-signature"]).expect_code(0);
+    let verified = fixture.run(["verify", "--mirror", url, "--require-signature"]).expect_code(0);
     assert!(verified.stdout.contains("verified 3 packages"), "{verified}");
     for version in ["1.0.0", "1.1.0+b1", "1.2.0-Beta1"] {
-        scene.root([("acme/net", version)]);
-        scene.install(["--from", url, "--upgrade"]).expect_code(0);
-        assert!(scene.installed_in(".", version, "LICENSE.txt").is_file(), "{version}");
+        fixture.root([("acme/net", version)]);
+        fixture.install(["--from", url, "--upgrade"]).expect_code(0);
+        assert!(fixture.installed_in(".", version, "LICENSE.txt").is_file(), "{version}");
     }
     let lock = ["lock", "--from", url, "--platform", LINUX];
-    scene.run(lock).expect_code(0);
-    scene
+    fixture.run(lock).expect_code(0);
+    fixture
         .run(["verify", "--mirror", url, "--lock", ".terraform.lock.hcl", "--platform", LINUX])
         .expect_code(0);
     let copy = ["mirror", "--from", url, "--to", "copy"];
-    scene.run(copy).expect_code(0);
+    fixture.run(copy).expect_code(0);
     assert_eq!(list("copy"), list("mirror"));
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn damaged_bucket_is_reported_and_repaired() {
-    let (scene, bucket) = scene(["1.0.0"]);
+    let (fixture, bucket) = fixture(["1.0.0"]);
     let url = bucket.url("mirror");
-    mirror(&scene, &url, &[]).expect_code(0);
+    mirror(&fixture, &url, &[]).expect_code(0);
     let provider = format!("mirror/{HOST}/acme/net");
     let archive = format!("{provider}/terraform-provider-net_1.0.0_{LINUX}.zip");
     let size = bucket.get(&archive).unwrap().body.len();
     bucket.put(&archive, vec![0; size]);
     bucket.put(&format!("{provider}/index.json"), "{}");
     bucket.put(&format!("{provider}/page.html"), "<html>");
-    let found = scene.run(["verify", "--mirror", &url]).expect_code(10);
+    let found = fixture.run(["verify", "--mirror", &url]).expect_code(10);
     for name in ["index.json", "page.html", "linux_amd64.zip"] {
         let place = format!("{url}/{HOST}/acme/net");
         assert!(found.stdout.contains(name) && found.stdout.contains(&place), "{found}");
     }
-    scene.run(["verify", "--mirror", &url, "--fix"]);
-    let left = scene.run(["verify", "--mirror", &url]);
+    fixture.run(["verify", "--mirror", &url, "--fix"]);
+    let left = fixture.run(["verify", "--mirror", &url]);
     assert!(left.stdout.contains("page.html") && !left.stdout.contains("index.json"), "{left}");
 }
 
 #[test]
 fn pruned_version_leaves_the_bucket_and_comes_back() {
-    let (scene, bucket) = scene(["1.0.0", "1.1.0"]);
+    let (fixture, bucket) = fixture(["1.0.0", "1.1.0"]);
     let url = bucket.url("mirror");
-    mirror(&scene, &url, &[]).expect_code(0);
+    mirror(&fixture, &url, &[]).expect_code(0);
     let versions = || bucket.get(&format!("mirror/{HOST}/acme/net/index.json")).map(|it| it.body);
     let before = versions();
-    scene.root([("acme/net", "1.1.0")]);
-    scene.cx.write("provender.hcl", "");
-    scene.run(["lock", "--platform", LINUX]).expect_code(0);
+    fixture.root([("acme/net", "1.1.0")]);
+    fixture.cx.write("provender.hcl", "");
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     let prune = ["prune", "--mirror", &url, "--wanted-within", "0d", "--apply"];
-    let pruned = scene.run(prune).expect_code(0);
+    let pruned = fixture.run(prune).expect_code(0);
     assert!(pruned.stdout.contains("removed 1 package"), "{pruned}");
     assert_ne!(versions(), before);
     let archive = format!("terraform-provider-net_1.0.0_{LINUX}.zip");
@@ -128,17 +128,17 @@ fn pruned_version_leaves_the_bucket_and_comes_back() {
         keys.map(|key| key.contains("/withheld/")).collect::<Vec<_>>()
     };
     assert_eq!(places(), [true]);
-    scene.registry.clear_requests();
-    mirror(&scene, &url, &[]).expect_code(0);
+    fixture.registry.clear_requests();
+    mirror(&fixture, &url, &[]).expect_code(0);
     assert_eq!((places(), versions()), (vec![false], before));
 }
 
 #[test]
-fn run_with_nothing_new_asks_for_pages_and_not_for_packages() {
+fn run_with_nothing_new_requests_listings_but_no_packages() {
     let versions: [String; 30] = std::array::from_fn(|minor| format!("1.{minor}.0"));
-    let (scene, bucket) = scene(versions.each_ref().map(String::as_str));
+    let (fixture, bucket) = fixture(versions.each_ref().map(String::as_str));
     let url = bucket.url("mirror");
-    mirror(&scene, &url, &[]).expect_code(0);
+    mirror(&fixture, &url, &[]).expect_code(0);
     let listings = |server: &TestServer| {
         let lines = server.request_lines();
         lines.into_iter().filter(|line| line.contains("list-type")).collect::<Vec<_>>()
@@ -147,7 +147,7 @@ fn run_with_nothing_new_asks_for_pages_and_not_for_packages() {
     let first = listings(&bucket.server);
     assert!(first.len() < 80, "{first:#?}");
     bucket.server.clear_requests();
-    let kept = mirror(&scene, &url, &[]).expect_code(0);
+    let kept = mirror(&fixture, &url, &[]).expect_code(0);
     assert!(kept.stdout.contains("kept 30 packages"), "{kept}");
     let pages = listings(&bucket.server);
     let mut others = bucket.server.request_lines();
@@ -160,16 +160,16 @@ fn run_with_nothing_new_asks_for_pages_and_not_for_packages() {
 #[test]
 fn install_reads_all_records_of_a_provider_at_once() {
     let versions: [String; 20] = std::array::from_fn(|minor| format!("1.{minor}.0"));
-    let (scene, bucket) = scene(versions.each_ref().map(String::as_str));
+    let (fixture, bucket) = fixture(versions.each_ref().map(String::as_str));
     let url = bucket.url("mirror");
-    scene.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.0.0\" {{}}\n"));
-    mirror(&scene, &url, &[]);
-    scene.root([("acme/net", "1.1.0")]);
-    scene.install(["--from", &url, "--no-cache"]).expect_code(0);
-    fs::remove_dir_all(scene.cx.work().join(".terraform")).unwrap();
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.0.0\" {{}}\n"));
+    mirror(&fixture, &url, &[]);
+    fixture.root([("acme/net", "1.1.0")]);
+    fixture.install(["--from", &url, "--no-cache"]).expect_code(0);
+    fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
     bucket.server.clear_requests();
     // For a locked version, the note about the denied one is read before anything else.
-    scene.install(["--from", &url, "--no-cache"]).expect_code(0);
+    fixture.install(["--from", &url, "--no-cache"]).expect_code(0);
     let mut others = bucket.server.request_lines();
     others.retain(|line| !line.contains("list-type"));
     assert!(others.len() <= 5, "{others:#?}");
@@ -177,19 +177,19 @@ fn install_reads_all_records_of_a_provider_at_once() {
 
 #[test]
 fn later_of_two_first_runs_sees_which_key_the_other_has_stored() {
-    let mut scene = Scene::of([taken_over(false)]);
-    let bucket = TestBucket::start(&mut scene.cx);
+    let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
+    let bucket = TestBucket::start(&mut fixture.cx);
     let (url, archive) = (bucket.url("mirror"), paths::archive("acme/net", "2.0.0", LINUX));
     let [first, second] = ["1.0.0", "2.0.0"].map(|it| format!("{HOST}/acme/net@{it}"));
-    scene.registry.fault(&archive, Fault::Stall { after: 100 });
-    let late = scene.cx.spawn(["mirror", &second, "--to", &url, "--platform", LINUX]);
-    scene.registry.wait_for(&archive, 1);
+    fixture.registry.fault(&archive, Fault::Stall { after: 100 });
+    let late = fixture.cx.spawn(["mirror", &second, "--to", &url, "--platform", LINUX]);
+    fixture.registry.wait_for(&archive, 1);
     let run = ["mirror", &first, "--to", &url, "--platform", LINUX];
-    scene.cx.run(run).expect_code(0);
+    fixture.cx.run(run).expect_code(0);
     // The other machine asks a registry that does not have what is in the mirror by now.
     let metadata = paths::download("acme/net", "1.0.0", LINUX);
-    scene.registry.route(&metadata, Reply::status(404));
-    scene.registry.release();
+    fixture.registry.route(&metadata, Reply::status(404));
+    fixture.registry.resume_stalled();
     let outcome = late.wait().expect_code(10);
     assert!(outcome.stderr.contains("but this provider is known to use `"), "{outcome}");
     let index = |version: &str| bucket.get(&format!("mirror/{HOST}/acme/net/{version}.json"));
@@ -198,76 +198,76 @@ fn later_of_two_first_runs_sees_which_key_the_other_has_stored() {
 
 #[test]
 fn terraform_installs_from_the_web_address_of_a_bucket() {
-    let (mut scene, bucket) = scene(["1.0.0+b1"]);
+    let (mut fixture, bucket) = fixture(["1.0.0+b1"]);
     let web = bucket.web_url("mirror");
-    mirror(&scene, &bucket.url("mirror"), &["--served-at", &web]).expect_code(0);
+    mirror(&fixture, &bucket.url("mirror"), &["--served-at", &web]).expect_code(0);
     let config = bucket.get("mirror/client/terraform.rc").expect("`--served-at` asks for it");
     let config = String::from_utf8(config.body.to_vec()).unwrap();
     assert!(config.contains(&web) && bucket.get("mirror/client/nginx.conf").is_none(), "{config}");
     let readme = String::from_utf8(bucket.get("mirror/README.md").unwrap().body.to_vec()).unwrap();
     assert!(readme.contains(&web) && !readme.contains("nginx"), "{readme}");
-    scene.cx.config(&config);
-    scene.root([("acme/net", "1.0.0+b1")]);
-    if let Some(outcome) = scene.cx.terraform(["init"]) {
+    fixture.cx.config(&config);
+    fixture.root([("acme/net", "1.0.0+b1")]);
+    if let Some(outcome) = fixture.cx.terraform(["init"]) {
         outcome.expect_code(0);
     }
 }
 
 /// A mirror in a bucket from its first package to its last.
-fn fill_read_and_empty(scene: &Scene, url: &str) {
-    mirror(scene, url, &[]).expect_code(0);
-    let kept = mirror(scene, url, &[]).expect_code(0);
+fn fill_read_and_empty(fixture: &Fixture, url: &str) {
+    mirror(fixture, url, &[]).expect_code(0);
+    let kept = mirror(fixture, url, &[]).expect_code(0);
     assert!(kept.stdout.contains("kept 1 package"), "{kept}");
-    scene.run(["verify", "--mirror", url, "--require-signature"]).expect_code(0);
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install(["--from", url]).expect_code(0);
-    scene.cx.write("provender.hcl", "");
-    scene.cx.write("main.tf", "");
-    fs::remove_file(scene.cx.work().join(".terraform.lock.hcl")).unwrap();
+    fixture.run(["verify", "--mirror", url, "--require-signature"]).expect_code(0);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install(["--from", url]).expect_code(0);
+    fixture.cx.write("provender.hcl", "");
+    fixture.cx.write("main.tf", "");
+    fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
     let prune = ["prune", "--mirror", url, "--wanted-within", "0d", "--grace", "0d", "--apply"];
-    scene.run(prune).expect_code(1);
-    scene.cx.run(prune.into_iter().chain(["--all"])).expect_code(0);
-    let empty = scene.run(["list", "--mirror", url]);
+    fixture.run(prune).expect_code(1);
+    fixture.cx.run(prune.into_iter().chain(["--all"])).expect_code(0);
+    let empty = fixture.run(["list", "--mirror", url]);
     assert!(!empty.stdout.contains("MiB"), "{empty}");
 }
 
 /// With a package that is uploaded in several parts.
-fn large_scene() -> Scene {
-    Scene::of([ProviderSpec::new("acme/net").version("1.0.0").payload_size(LARGE)])
+fn large_fixture() -> Fixture {
+    Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0").payload_size(LARGE)])
 }
 
 #[test]
 fn other_stores_for_s3_take_the_same_requests() {
-    let mut scene = large_scene();
-    if let Some(_store) = OtherStore::s3(&mut scene.cx) {
-        fill_read_and_empty(&scene, "s3://mirrors/some/prefix");
+    let mut fixture = large_fixture();
+    if let Some(_store) = ExternalStore::s3(&mut fixture.cx) {
+        fill_read_and_empty(&fixture, "s3://mirrors/some/prefix");
     }
 }
 
 #[test]
 fn mirror_can_be_in_google_cloud_storage() {
-    let mut scene = large_scene();
-    let bucket = TestBucket::start(&mut scene.cx);
-    fill_read_and_empty(&scene, &bucket.url("some/prefix").replace("s3:", "gs:"));
+    let mut fixture = large_fixture();
+    let bucket = TestBucket::start(&mut fixture.cx);
+    fill_read_and_empty(&fixture, &bucket.url("some/prefix").replace("s3:", "gs:"));
 }
 
 #[test]
 fn mirror_can_be_in_azure_blob_storage() {
-    let mut scene = large_scene();
-    if let Some(_store) = OtherStore::azure(&mut scene.cx) {
-        fill_read_and_empty(&scene, "az://mirrors/some/prefix");
+    let mut fixture = large_fixture();
+    if let Some(_store) = ExternalStore::azure(&mut fixture.cx) {
+        fill_read_and_empty(&fixture, "az://mirrors/some/prefix");
     }
 }
 
 #[test]
-fn odd_addresses_of_servers_are_no_bugs() {
-    let (mut scene, bucket) = scene(["1.0.0"]);
+fn unusual_endpoint_urls_do_not_panic() {
+    let (mut fixture, bucket) = fixture(["1.0.0"]);
     let url = bucket.url("mirror");
-    scene.cx.env("AWS_ENDPOINT_URL", "localhost:9000");
-    let outcome = scene.run(["list", "--mirror", &url]).expect_code(4);
+    fixture.cx.env("AWS_ENDPOINT_URL", "localhost:9000");
+    let outcome = fixture.run(["list", "--mirror", &url]).expect_code(4);
     assert!(outcome.stderr.contains("`AWS_ENDPOINT_URL` is not a URL"), "{outcome}");
     // As if it were not set. Nothing answers at Amazon's address in tests.
-    scene.cx.env("AWS_ENDPOINT_URL", "");
-    let outcome = scene.run(["--offline", "list", "--mirror", &url]);
+    fixture.cx.env("AWS_ENDPOINT_URL", "");
+    let outcome = fixture.run(["--offline", "list", "--mirror", &url]);
     assert!(outcome.code != 0 && !outcome.stderr.contains("bug"), "{outcome}");
 }

@@ -7,72 +7,72 @@ use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
 use serde_json::{Value, json};
 
-use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::signing::Signer;
 use crate::support::{ProviderSpec, TestServer, tree};
 
 const NET: &str = "registry.example.test/acme/net";
 
 /// The path of the record of `acme/net` for Linux.
-fn record_name(scene: &Scene, version: &str) -> String {
-    let zh = scene.registry.zh("acme/net", version, LINUX);
+fn record_name(fixture: &Fixture, version: &str) -> String {
+    let zh = fixture.registry.zh("acme/net", version, LINUX);
     format!("records/{version}/{version}_{LINUX}_{}.json", zh.trim_start_matches("zh:"))
 }
 
-fn archive_entry(scene: &Scene, version: &str, url: &str) -> Value {
+fn archive_entry(fixture: &Fixture, version: &str, url: &str) -> Value {
     let (h1, zh) = (
-        scene.registry.h1("acme/net", version, LINUX),
-        scene.registry.zh("acme/net", version, LINUX),
+        fixture.registry.h1("acme/net", version, LINUX),
+        fixture.registry.zh("acme/net", version, LINUX),
     );
     json!({ "archives": { LINUX: { "hashes": [h1, zh], "url": url } } })
 }
 
 #[test]
 fn indexes_name_the_archives_with_their_hashes() {
-    let scene = Scene::usual();
-    scene.mirror(["--latest", "2", NET]).expect_code(0);
+    let fixture = Fixture::standard();
+    fixture.mirror(["--latest", "2", NET]).expect_code(0);
     assert_eq!(
-        scene.mirror_json("index.json"),
+        fixture.mirror_json("index.json"),
         json!({ "versions": { "1.1.0": {}, "2.0.0": {} } })
     );
     for version in ["1.1.0", "2.0.0"] {
         let url = format!("terraform-provider-net_{version}_linux_amd64.zip");
-        let expected = archive_entry(&scene, version, &url);
-        assert_eq!(scene.mirror_json(&format!("{version}.json")), expected);
+        let expected = archive_entry(&fixture, version, &url);
+        assert_eq!(fixture.mirror_json(&format!("{version}.json")), expected);
     }
 }
 
 #[test]
 fn indexes_grow_with_later_runs() {
-    let scene = Scene::usual();
-    scene.mirror(["registry.example.test/acme/net@1.0.0"]).expect_code(0);
+    let fixture = Fixture::standard();
+    fixture.mirror(["registry.example.test/acme/net@1.0.0"]).expect_code(0);
     let later = ["mirror", "--to", "mirror", "--platform", "darwin_arm64"];
     let later = later.into_iter().chain(["registry.example.test/acme/net@1.0.0", NET]);
-    scene.cx.run(later).expect_code(0);
-    let archives = scene.mirror_json("1.0.0.json");
+    fixture.cx.run(later).expect_code(0);
+    let archives = fixture.mirror_json("1.0.0.json");
     let platforms: Vec<_> = archives["archives"].as_object().unwrap().keys().collect();
     assert_eq!(platforms, ["darwin_arm64", LINUX]);
-    let index = scene.mirror_json("index.json");
+    let index = fixture.mirror_json("index.json");
     assert_eq!(index, json!({ "versions": { "1.0.0": {}, "2.0.0": {} } }));
 }
 
 #[test]
 fn record_keeps_what_the_registry_said() {
-    let scene = Scene::usual();
-    scene.mirror([NET]).expect_code(0);
+    let fixture = Fixture::standard();
+    fixture.mirror([NET]).expect_code(0);
     let record: Value =
-        serde_json::from_slice(&fs::read(scene.record("2.0.0", LINUX)).unwrap()).unwrap();
-    let archive = scene.registry.archive_bytes("acme/net", "2.0.0", LINUX);
-    let zh = scene.registry.zh("acme/net", "2.0.0", LINUX);
+        serde_json::from_slice(&fs::read(fixture.record("2.0.0", LINUX)).unwrap()).unwrap();
+    let archive = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX);
+    let zh = fixture.registry.zh("acme/net", "2.0.0", LINUX);
     assert_eq!(record["filename"], "terraform-provider-net_2.0.0_linux_amd64.zip");
     assert_eq!(record["sha256"], zh.trim_start_matches("zh:"));
-    assert_eq!(record["h1"], scene.registry.h1("acme/net", "2.0.0", LINUX));
+    assert_eq!(record["h1"], fixture.registry.h1("acme/net", "2.0.0", LINUX));
     assert_eq!(record["size"], archive.len());
     assert_eq!(record["protocols"], json!(["5.0"]));
     assert_eq!(record["verdict"]["key_id"], Signer::publisher().key_id());
     assert!(record["mirrored_at"].as_u64().is_some());
     for (name, member) in [("SHA256SUMS", "shasums"), ("SHA256SUMS.sig", "signature")] {
-        let path = scene.mirrored("net").join(format!("terraform-provider-net_2.0.0_{name}"));
+        let path = fixture.mirrored("net").join(format!("terraform-provider-net_2.0.0_{name}"));
         let kept = STANDARD.decode(record["release"][member].as_str().unwrap()).unwrap();
         assert!(fs::read(path).unwrap() == kept && !kept.is_empty(), "{name}");
     }
@@ -80,14 +80,14 @@ fn record_keeps_what_the_registry_said() {
 
 #[test]
 fn registry_of_the_mirror_has_signed_packages_alone() {
-    let scene = Scene::usual();
-    scene.mirror(["--all-versions", NET]).expect_code(0);
+    let fixture = Fixture::standard();
+    fixture.mirror(["--all-versions", NET]).expect_code(0);
     let platform = json!([{ "os": "linux", "arch": "amd64" }]);
     let version =
         |it: &str| json!({ "version": it, "protocols": ["5.0"], "platforms": platform.clone() });
     let versions = ["1.0.0", "1.1.0", "2.0.0"].map(version);
-    assert_eq!(scene.mirror_json("versions"), json!({ "versions": versions }));
-    let answer = scene.mirror_json("1.0.0/download/linux/amd64");
+    assert_eq!(fixture.mirror_json("versions"), json!({ "versions": versions }));
+    let answer = fixture.mirror_json("1.0.0/download/linux/amd64");
     let name = "terraform-provider-net_1.0.0";
     assert_eq!(answer["download_url"], format!("../../../{name}_linux_amd64.zip"));
     assert_eq!(answer["shasums_url"], format!("../../../{name}_SHA256SUMS"));
@@ -95,9 +95,9 @@ fn registry_of_the_mirror_has_signed_packages_alone() {
     let keys = &answer["signing_keys"]["gpg_public_keys"];
     assert_eq!(keys[0]["key_id"], Signer::publisher().key_id());
     // A network mirror passes no signature on.
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let copy = ["mirror", NET, "--to", "copy", "--platform", LINUX, "--from", &server.url("/")];
-    let mut other = scene;
+    let mut other = fixture;
     other.cx.env("XDG_DATA_HOME", other.cx.path("data-of-another-machine"));
     other.run(copy).expect_code(0);
     let names = other.names("copy");
@@ -106,11 +106,11 @@ fn registry_of_the_mirror_has_signed_packages_alone() {
 }
 
 #[test]
-fn version_with_capitals_is_packed_in_its_directory_and_unpacked_beside() {
+fn uppercase_version_is_stored_packed_and_unpacked() {
     let net = ProviderSpec::new("acme/net").version("1.0.0-Beta1");
-    let scene = Scene::of([net]);
+    let fixture = Fixture::with_providers([net]);
     let address = "registry.example.test/acme/net@1.0.0-Beta1";
-    assert_snapshot!(scene.mirror([address]), @"
+    assert_snapshot!(fixture.mirror([address]), @"
     code: 0
     --- stdout
     mirrored 1 package (1.4 KiB)
@@ -118,7 +118,7 @@ fn version_with_capitals_is_packed_in_its_directory_and_unpacked_beside() {
     mirrored `registry.example.test/acme/net` 1.0.0-Beta1 for `linux_amd64` (signed, 1.4 KiB)
     ");
     assert_eq!(
-        scene.names("mirror/registry.example.test/acme/net"),
+        fixture.names("mirror/registry.example.test/acme/net"),
         [
             "1.0.0-Beta1.json",
             "1.0.0-Beta1/download/linux/amd64",
@@ -127,38 +127,38 @@ fn version_with_capitals_is_packed_in_its_directory_and_unpacked_beside() {
             "1.0.0-Beta1/linux_amd64/terraform-provider-net_v1.0.0-Beta1_x5",
             "1.0.0-Beta1/terraform-provider-net_1.0.0-Beta1_linux_amd64.zip",
             "index.json",
-            &record_name(&scene, "1.0.0-Beta1"),
+            &record_name(&fixture, "1.0.0-Beta1"),
             "terraform-provider-net_1.0.0-Beta1_SHA256SUMS",
             "terraform-provider-net_1.0.0-Beta1_SHA256SUMS.sig",
             "versions",
         ]
     );
     let url = "1.0.0-Beta1/terraform-provider-net_1.0.0-Beta1_linux_amd64.zip";
-    let expected = archive_entry(&scene, "1.0.0-Beta1", url);
-    assert_eq!(scene.mirror_json("1.0.0-Beta1.json"), expected);
-    scene.registry.clear_requests();
-    scene.mirror([address]).expect_code(0);
-    assert_eq!(scene.registry.requests().len(), 1);
+    let expected = archive_entry(&fixture, "1.0.0-Beta1", url);
+    assert_eq!(fixture.mirror_json("1.0.0-Beta1.json"), expected);
+    fixture.registry.clear_requests();
+    fixture.mirror([address]).expect_code(0);
+    assert_eq!(fixture.registry.requests().len(), 1);
 }
 
 #[test]
 fn build_metadata_keeps_its_plus() {
     let net = ProviderSpec::new("acme/net").version("1.0.0+b1");
-    let scene = Scene::of([net]);
-    scene.mirror(["registry.example.test/acme/net@1.0.0+b1"]).expect_code(0);
+    let fixture = Fixture::with_providers([net]);
+    fixture.mirror(["registry.example.test/acme/net@1.0.0+b1"]).expect_code(0);
     let url = "terraform-provider-net_1.0.0+b1_linux_amd64.zip";
-    let expected = archive_entry(&scene, "1.0.0+b1", url);
-    assert_eq!(scene.mirror_json("1.0.0+b1.json"), expected);
-    assert!(scene.mirrored("net").join(url).is_file());
-    assert_eq!(scene.mirror_json("index.json"), json!({ "versions": { "1.0.0+b1": {} } }));
+    let expected = archive_entry(&fixture, "1.0.0+b1", url);
+    assert_eq!(fixture.mirror_json("1.0.0+b1.json"), expected);
+    assert!(fixture.mirrored("net").join(url).is_file());
+    assert_eq!(fixture.mirror_json("index.json"), json!({ "versions": { "1.0.0+b1": {} } }));
 }
 
 #[test]
 fn international_host_has_packages_under_unicode_and_documents_under_punycode() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let mut scene = Scene::of([net]);
-    scene.cx.config(&scene.registry.host_block("bücher.example"));
-    assert_snapshot!(scene.mirror(["bücher.example/acme/net"]), @"
+    let mut fixture = Fixture::with_providers([net]);
+    fixture.cx.config(&fixture.registry.host_block("bücher.example"));
+    assert_snapshot!(fixture.mirror(["bücher.example/acme/net"]), @"
     code: 0
     --- stdout
     mirrored 1 package (1.3 KiB)
@@ -166,9 +166,9 @@ fn international_host_has_packages_under_unicode_and_documents_under_punycode() 
     mirrored `bücher.example/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
     assert_eq!(
-        scene.names("mirror"),
+        fixture.names("mirror"),
         [
-            &format!("bücher.example/acme/net/{}", record_name(&scene, "1.0.0")),
+            &format!("bücher.example/acme/net/{}", record_name(&fixture, "1.0.0")),
             "bücher.example/acme/net/terraform-provider-net_1.0.0_SHA256SUMS",
             "bücher.example/acme/net/terraform-provider-net_1.0.0_SHA256SUMS.sig",
             "bücher.example/acme/net/terraform-provider-net_1.0.0_linux_amd64.zip",
@@ -178,7 +178,7 @@ fn international_host_has_packages_under_unicode_and_documents_under_punycode() 
             "xn--bcher-kva.example/acme/net/versions",
         ]
     );
-    let text = scene.cx.read("mirror/xn--bcher-kva.example/acme/net/1.0.0.json");
+    let text = fixture.cx.read("mirror/xn--bcher-kva.example/acme/net/1.0.0.json");
     let document: Value = serde_json::from_str(&text).unwrap();
     assert_eq!(
         document["archives"][LINUX]["url"],
@@ -190,11 +190,11 @@ fn international_host_has_packages_under_unicode_and_documents_under_punycode() 
 fn host_with_a_port_is_mirrored_with_a_warning() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let dns = ProviderSpec::new("acme/dns").version("1.0.0");
-    let mut scene = Scene::of([net, dns]);
-    let ca = scene.registry.ca_file().to_owned();
-    scene.cx.env("SSL_CERT_FILE", ca);
-    let [net, dns] = ["net", "dns"].map(|ty| format!("{}/acme/{ty}", scene.registry.host()));
-    assert_snapshot!(scene.mirror(["-j1", &net, &dns]), @"
+    let mut fixture = Fixture::with_providers([net, dns]);
+    let ca = fixture.registry.ca_file().to_owned();
+    fixture.cx.env("SSL_CERT_FILE", ca);
+    let [net, dns] = ["net", "dns"].map(|ty| format!("{}/acme/{ty}", fixture.registry.host()));
+    assert_snapshot!(fixture.mirror(["-j1", &net, &dns]), @"
     code: 0
     --- stdout
     mirrored 2 packages (2.7 KiB)
@@ -206,50 +206,50 @@ fn host_with_a_port_is_mirrored_with_a_warning() {
 }
 
 #[test]
-fn documents_have_what_the_records_prove_and_nothing_else() {
-    let scene = Scene::usual();
-    scene.mirror(["--all-versions", NET]).expect_code(0);
-    let healthy = tree::tree_with_digests(&scene.cx.work().join("mirror"));
+fn index_files_list_only_verified_packages() {
+    let fixture = Fixture::standard();
+    fixture.mirror(["--all-versions", NET]).expect_code(0);
+    let healthy = tree::tree_with_digests(&fixture.cx.work_dir().join("mirror"));
     let foreign = r#"{"made_by":"somebody","versions":{"0.9.0":{"note":1},"1.0.0":{}}}"#;
     for text in [foreign, "{ mine"] {
-        scene.cx.write(&format!("mirror/{HOST}/acme/net/index.json"), text);
-        scene.cx.write(&format!("mirror/{HOST}/acme/net/0.9.0.json"), text);
-        scene.cx.write(&format!("mirror/{HOST}/acme/net/1.0.0.json"), text);
-        scene.cx.write(&format!("mirror/{HOST}/acme/net/1.0.0/download/linux/amd64"), text);
-        scene.mirror([NET]).expect_code(0);
-        assert_eq!(tree::tree_with_digests(&scene.cx.work().join("mirror")), healthy);
+        fixture.cx.write(&format!("mirror/{HOST}/acme/net/index.json"), text);
+        fixture.cx.write(&format!("mirror/{HOST}/acme/net/0.9.0.json"), text);
+        fixture.cx.write(&format!("mirror/{HOST}/acme/net/1.0.0.json"), text);
+        fixture.cx.write(&format!("mirror/{HOST}/acme/net/1.0.0/download/linux/amd64"), text);
+        fixture.mirror([NET]).expect_code(0);
+        assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir().join("mirror")), healthy);
     }
 }
 
 #[test]
-fn deleted_documents_are_made_anew_without_a_download() {
-    let scene = Scene::usual();
-    scene.mirror([NET]).expect_code(0);
-    let before = tree::tree_with_digests(&scene.cx.work().join("mirror"));
+fn deleted_documents_are_regenerated_without_a_download() {
+    let fixture = Fixture::standard();
+    fixture.mirror([NET]).expect_code(0);
+    let before = tree::tree_with_digests(&fixture.cx.work_dir().join("mirror"));
     for name in ["2.0.0.json", "index.json"] {
-        fs::remove_file(scene.mirrored("net").join(name)).unwrap();
+        fs::remove_file(fixture.mirrored("net").join(name)).unwrap();
     }
-    scene.registry.clear_requests();
-    scene.mirror([NET]).expect_code(0);
-    assert_eq!(tree::tree_with_digests(&scene.cx.work().join("mirror")), before);
-    assert_eq!(scene.registry.request_lines(), ["GET /v1/providers/acme/net/versions"]);
+    fixture.registry.clear_requests();
+    fixture.mirror([NET]).expect_code(0);
+    assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir().join("mirror")), before);
+    assert_eq!(fixture.registry.request_lines(), ["GET /v1/providers/acme/net/versions"]);
 }
 
 #[test]
 fn deleted_index_lists_versions_of_earlier_runs_again() {
-    let scene = Scene::usual();
-    scene.mirror(["--all-versions", NET]).expect_code(0);
-    let before = scene.mirror_json("index.json");
-    fs::remove_file(scene.mirrored("net").join("index.json")).unwrap();
-    scene.mirror([NET]).expect_code(0);
-    assert_eq!(scene.mirror_json("index.json"), before);
+    let fixture = Fixture::standard();
+    fixture.mirror(["--all-versions", NET]).expect_code(0);
+    let before = fixture.mirror_json("index.json");
+    fs::remove_file(fixture.mirrored("net").join("index.json")).unwrap();
+    fixture.mirror([NET]).expect_code(0);
+    assert_eq!(fixture.mirror_json("index.json"), before);
 }
 
 #[test]
-fn check_restores_documents_that_prove_nothing_any_more() {
-    let scene = Scene::usual();
-    scene.mirror([NET]).expect_code(0);
-    let dir = scene.mirrored("net");
+fn check_restores_documents_that_no_longer_verify() {
+    let fixture = Fixture::standard();
+    fixture.mirror([NET]).expect_code(0);
+    let dir = fixture.mirrored("net");
     let signature = dir.join("terraform-provider-net_2.0.0_SHA256SUMS.sig");
     let sums = dir.join("terraform-provider-net_2.0.0_SHA256SUMS");
     let index = dir.join("2.0.0.json");
@@ -262,11 +262,11 @@ fn check_restores_documents_that_prove_nothing_any_more() {
     ];
     for damage in damages {
         damage();
-        scene.mirror(["--check", NET]).expect_code(0);
+        fixture.mirror(["--check", NET]).expect_code(0);
         let now = [&signature, &sums, &index].map(|path| fs::read(path).unwrap());
         assert!(now == good);
     }
     fs::remove_file(&signature).unwrap();
-    scene.mirror([NET]).expect_code(0);
+    fixture.mirror([NET]).expect_code(0);
     assert_eq!(fs::read(&signature).unwrap(), good[0]);
 }

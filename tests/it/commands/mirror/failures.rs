@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{HOST, Scene, without_digests};
+use crate::commands::scene::{Fixture, HOST, without_digests};
 use crate::support::registry::{Dialect, paths};
 use crate::support::{Fault, Outcome, ProviderSpec, Signing, TestRegistry, When};
 
@@ -13,17 +13,17 @@ fn net() -> ProviderSpec {
 }
 
 /// Runs `mirror` on a provider that must be refused, and expects an untouched disk.
-fn refused(provider: ProviderSpec) -> Outcome {
-    let scene = Scene::of([provider]);
-    let outcome = scene.mirror([NET]);
-    let files = scene.names("mirror");
+fn assert_rejected(provider: ProviderSpec) -> Outcome {
+    let fixture = Fixture::with_providers([provider]);
+    let outcome = fixture.mirror([NET]);
+    let files = fixture.names("mirror");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}\n{outcome}");
     outcome
 }
 
 #[test]
 fn tampered_archive() {
-    assert_snapshot!(without_digests(&refused(net().tampered())), @"
+    assert_snapshot!(without_digests(&assert_rejected(net().tampered())), @"
     code: 10
     --- stdout
     1 failure
@@ -38,7 +38,7 @@ fn tampered_archive() {
 
 #[test]
 fn announced_digest_that_is_not_the_one_in_the_sums() {
-    assert_snapshot!(without_digests(&refused(net().wrong_shasum())), @"
+    assert_snapshot!(without_digests(&assert_rejected(net().wrong_shasum())), @"
     code: 10
     --- stdout
     1 failure
@@ -53,7 +53,7 @@ fn announced_digest_that_is_not_the_one_in_the_sums() {
 
 #[test]
 fn sums_that_do_not_name_the_archive() {
-    assert_snapshot!(refused(net().edit_sums(|sums| sums.replace("linux", "plan9"))), @"
+    assert_snapshot!(assert_rejected(net().edit_sums(|sums| sums.replace("linux", "plan9"))), @"
     code: 10
     --- stdout
     1 failure
@@ -68,7 +68,7 @@ fn sums_that_do_not_name_the_archive() {
 
 #[test]
 fn signature_by_another_key() {
-    assert_snapshot!(refused(net().signing(Signing::Stranger)), @"
+    assert_snapshot!(assert_rejected(net().signing(Signing::UntrustedKey)), @"
     code: 10
     --- stdout
     1 failure
@@ -84,7 +84,7 @@ fn signature_by_another_key() {
 
 #[test]
 fn signature_of_another_document() {
-    assert_snapshot!(refused(net().signing(Signing::OtherDocument)), @"
+    assert_snapshot!(assert_rejected(net().signing(Signing::OtherDocument)), @"
     code: 10
     --- stdout
     1 failure
@@ -100,7 +100,7 @@ fn signature_of_another_document() {
 
 #[test]
 fn signature_in_armor() {
-    assert_snapshot!(refused(net().signing(Signing::Armored)), @"
+    assert_snapshot!(assert_rejected(net().signing(Signing::Armored)), @"
     code: 10
     --- stdout
     1 failure
@@ -115,8 +115,8 @@ fn signature_in_armor() {
 }
 
 #[test]
-fn bytes_that_are_no_signature() {
-    assert_snapshot!(refused(net().signing(Signing::Garbage)), @"
+fn malformed_signature() {
+    assert_snapshot!(assert_rejected(net().signing(Signing::Garbage)), @"
     code: 10
     --- stdout
     1 failure
@@ -132,12 +132,12 @@ fn bytes_that_are_no_signature() {
 
 #[test]
 fn other_bytes_from_the_server() {
-    let scene = Scene::of([net()]);
+    let fixture = Fixture::with_providers([net()]);
     let path = paths::archive("acme/net", "1.0.0", "linux_amd64");
-    scene.registry.fault(&path, Fault::WrongBytes);
-    scene.mirror([NET]).expect_code(10);
-    scene.registry.clear_faults();
-    scene.mirror([NET]).expect_code(0);
+    fixture.registry.fault(&path, Fault::WrongBytes);
+    fixture.mirror([NET]).expect_code(10);
+    fixture.registry.clear_faults();
+    fixture.mirror([NET]).expect_code(0);
 }
 
 #[test]
@@ -146,19 +146,19 @@ fn package_of_another_size_than_reported() {
         document["packages"]["linux_amd64"]["package_size"] = 17.into();
     });
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu).provider(spec);
-    let scene = Scene::built(builder);
-    scene.mirror([NET]).expect_code(10);
-    let files = scene.names("mirror");
+    let fixture = Fixture::from_builder(builder);
+    fixture.mirror([NET]).expect_code(10);
+    let files = fixture.names("mirror");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}");
 }
 
 #[test]
-fn one_failed_package_stops_no_other_and_the_gravest_code_wins() {
+fn one_failed_package_stops_no_other_and_the_most_serious_code_wins() {
     let good = ProviderSpec::new("acme/good").version("1.0.0");
     let bad = ProviderSpec::new("acme/bad").version("1.0.0").tampered();
-    let scene = Scene::of([good, bad]);
+    let fixture = Fixture::with_providers([good, bad]);
     let [good, bad, absent] = ["good", "bad", "absent"].map(|ty| format!("{HOST}/acme/{ty}"));
-    let outcome = scene.mirror(["-j1", bad.as_str(), absent.as_str(), good.as_str()]);
+    let outcome = fixture.mirror(["-j1", bad.as_str(), absent.as_str(), good.as_str()]);
     assert_snapshot!(without_digests(&outcome), @"
     code: 10
     --- stdout
@@ -175,28 +175,28 @@ fn one_failed_package_stops_no_other_and_the_gravest_code_wins() {
 
     hint: check the address; a private registry may hide `registry.example.test/acme/absent` from requests without a token
     ");
-    let files = scene.names("mirror");
+    let files = fixture.names("mirror");
     assert!(files.iter().any(|name| name.ends_with("good_1.0.0_linux_amd64.zip")), "{files:?}");
     assert!(!files.iter().any(|name| name.ends_with("bad_1.0.0_linux_amd64.zip")), "{files:?}");
 }
 
 #[test]
 fn broken_connection_is_resumed() {
-    let scene = Scene::of([net().payload_size(200_000)]);
+    let fixture = Fixture::with_providers([net().payload_size(200_000)]);
     let path = paths::archive("acme/net", "1.0.0", "linux_amd64");
-    scene.registry.fault_when(&path, When::First(1), Fault::Cut { after: 100_000 });
-    scene.mirror([NET]).expect_code(0);
-    let requests = scene.registry.requests_for(&path);
+    fixture.registry.fault_when(&path, When::First(1), Fault::Truncate { after: 100_000 });
+    fixture.mirror([NET]).expect_code(0);
+    let requests = fixture.registry.requests_for(&path);
     assert_eq!(requests.len(), 2);
     assert_eq!(requests[1].header("range"), Some("bytes=100000-"));
 }
 
 #[test]
 fn server_that_never_recovers_is_given_up() {
-    let scene = Scene::of([net()]);
+    let fixture = Fixture::with_providers([net()]);
     let path = paths::archive("acme/net", "1.0.0", "linux_amd64");
-    scene.registry.fault(&path, Fault::status(503));
-    assert_snapshot!(scene.mirror([NET]), @"
+    fixture.registry.fault(&path, Fault::status(503));
+    assert_snapshot!(fixture.mirror([NET]), @"
     code: 13
     --- stdout
     1 failure
@@ -208,17 +208,17 @@ fn server_that_never_recovers_is_given_up() {
 
     hint: the server has a problem; try again later
     ");
-    let files = scene.names("mirror");
+    let files = fixture.names("mirror");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}");
 }
 
 #[cfg(unix)]
 #[test]
-fn directory_that_cannot_be_written_is_told() {
-    let scene = Scene::of([net()]);
+fn directory_that_cannot_be_written_is_reported() {
+    let fixture = Fixture::with_providers([net()]);
     // A file in the place of a directory refuses the superuser, too.
-    scene.cx.write("mirror", "not a directory");
-    assert_snapshot!(scene.mirror([NET]), @"
+    fixture.cx.write("mirror", "not a directory");
+    assert_snapshot!(fixture.mirror([NET]), @"
     code: 1
     --- stdout
     1 failure

@@ -2,31 +2,31 @@
 
 use std::fs;
 
-use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::{TestServer, tree};
 
 /// A scene whose `mirror` holds `acme/net` 1.1.0 and a version with upper-case letters, and whose registry was not
 /// asked yet.
-pub(crate) fn mirrored() -> Scene {
+pub(crate) fn mirrored() -> Fixture {
     let net = crate::support::ProviderSpec::new("acme/net");
-    let scene = Scene::of([net.version("1.1.0").version("1.2.0-Beta1")]);
+    let fixture = Fixture::with_providers([net.version("1.1.0").version("1.2.0-Beta1")]);
     for version in ["1.1.0", "1.2.0-Beta1"] {
-        scene.mirror([format!("{HOST}/acme/net@{version}").as_str()]).expect_code(0);
+        fixture.mirror([format!("{HOST}/acme/net@{version}").as_str()]).expect_code(0);
     }
-    scene.registry.clear_requests();
-    scene
+    fixture.registry.clear_requests();
+    fixture
 }
 
-pub(crate) fn copy(scene: &Scene, from: &str, more: &[&str]) -> crate::support::Outcome {
+pub(crate) fn copy(fixture: &Fixture, from: &str, more: &[&str]) -> crate::support::Outcome {
     let address = format!("{HOST}/acme/net");
     let mut arguments = vec!["mirror", address.as_str(), "--from", from, "--to", "copy"];
     arguments.extend(["--platform", LINUX, "--all-versions", "--include-prereleases"]);
     arguments.extend(more);
-    scene.cx.run(arguments)
+    fixture.cx.run(arguments)
 }
 
-pub(crate) fn archives(scene: &Scene, dir: &str) -> Vec<String> {
-    let dir = scene.cx.work().join(dir);
+pub(crate) fn archives(fixture: &Fixture, dir: &str) -> Vec<String> {
+    let dir = fixture.cx.work_dir().join(dir);
     if !dir.is_dir() {
         return Vec::new();
     }
@@ -37,68 +37,68 @@ pub(crate) fn archives(scene: &Scene, dir: &str) -> Vec<String> {
 
 #[test]
 fn directory_and_network_mirror_give_the_same_archives() {
-    let scene = mirrored();
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
+    let fixture = mirrored();
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     assert!(
-        copy(&scene, "mirror", &["--keys", "new.txt"]).expect_code(1).stderr.contains("new.txt")
+        copy(&fixture, "mirror", &["--keys", "new.txt"]).expect_code(1).stderr.contains("new.txt")
     );
-    scene.cx.write("new.txt", "");
+    fixture.cx.write("new.txt", "");
     for from in [server.url("/"), server.url(""), "mirror".to_owned()] {
-        copy(&scene, &from, &[]).expect_code(0);
-        assert_eq!(archives(&scene, "copy"), archives(&scene, "mirror"));
+        copy(&fixture, &from, &[]).expect_code(0);
+        assert_eq!(archives(&fixture, "copy"), archives(&fixture, "mirror"));
         for name in ["index.json", "1.1.0.json", "1.2.0-Beta1.json"] {
             let path = |dir: &str| format!("{dir}/{HOST}/acme/net/{name}");
-            assert_eq!(scene.cx.read(&path("copy")), scene.cx.read(&path("mirror")));
+            assert_eq!(fixture.cx.read(&path("copy")), fixture.cx.read(&path("mirror")));
         }
         for more in [&["--check"][..], &["--keys", "new.txt"]] {
-            let again = copy(&scene, &from, more).expect_code(0);
+            let again = copy(&fixture, &from, more).expect_code(0);
             assert!(again.stdout.contains("kept 2 packages"), "{again}");
         }
-        fs::remove_dir_all(scene.cx.work().join("copy")).expect("it is there");
+        fs::remove_dir_all(fixture.cx.work_dir().join("copy")).expect("it is there");
     }
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn signatures_of_a_directory_are_passed_on() {
-    let scene = mirrored();
-    copy(&scene, "mirror", &["--require-signature"]).expect_code(0);
+    let fixture = mirrored();
+    copy(&fixture, "mirror", &["--require-signature"]).expect_code(0);
     let verify = ["verify", "--mirror", "copy", "--require-signature"];
-    scene.run(verify).expect_code(0);
+    fixture.run(verify).expect_code(0);
 }
 
 #[test]
-fn registry_proves_again_what_came_from_a_mirror() {
-    let scene = mirrored();
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    copy(&scene, &server.url("/"), &[]).expect_code(0);
+fn registry_verifies_again_what_came_from_a_mirror() {
+    let fixture = mirrored();
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    copy(&fixture, &server.url("/"), &[]).expect_code(0);
     let address = format!("{HOST}/acme/net@1.1.0");
     let arguments =
         ["mirror", &address, "--to", "copy", "--platform", LINUX, "--require-signature"];
-    let outcome = scene.run(arguments).expect_code(0);
+    let outcome = fixture.run(arguments).expect_code(0);
     // The other version that came from there needs a signature now, too.
     assert!(outcome.stdout.contains("mirrored 2 packages"), "{outcome}");
-    scene.run(arguments).expect_code(0);
-    let records = scene.records("copy").into_iter().map(|path| fs::read_to_string(path).unwrap());
+    fixture.run(arguments).expect_code(0);
+    let records = fixture.records("copy").into_iter().map(|path| fs::read_to_string(path).unwrap());
     assert!(records.into_iter().any(|it| it.contains("\"signed\"")));
 }
 
 #[test]
 fn package_that_is_only_unpacked_cannot_be_mirrored() {
-    let scene = mirrored();
+    let fixture = mirrored();
     let plugin = format!("plugins/{HOST}/acme/net/1.0.0/{LINUX}/terraform-provider-net");
-    scene.cx.write(&plugin, "x");
-    let outcome = copy(&scene, "plugins", &[]).expect_code(12);
+    fixture.cx.write(&plugin, "x");
+    let outcome = copy(&fixture, "plugins", &[]).expect_code(12);
     assert!(outcome.stderr.contains("only unpacked"), "{outcome}");
 }
 
 #[test]
 fn other_sources_than_directories_and_https_urls_are_refused() {
-    let scene = mirrored();
-    copy(&scene, "http://mirror.example/", &[]).expect_code(2);
-    copy(&scene, "ftp://server/", &[]).expect_code(2);
-    copy(&scene, "nowhere", &[]).expect_code(1);
-    let outcome = copy(&scene, "https://mirror.example/", &["--offline"]).expect_code(12);
+    let fixture = mirrored();
+    copy(&fixture, "http://mirror.example/", &[]).expect_code(2);
+    copy(&fixture, "ftp://server/", &[]).expect_code(2);
+    copy(&fixture, "nowhere", &[]).expect_code(1);
+    let outcome = copy(&fixture, "https://mirror.example/", &["--offline"]).expect_code(12);
     assert!(outcome.stderr.contains("--offline"), "{outcome}");
 }
 
@@ -106,19 +106,19 @@ fn other_sources_than_directories_and_https_urls_are_refused() {
 fn no_page_or_program_is_unpacked_in_a_mirror() {
     let net = crate::support::ProviderSpec::new("acme/net").version("1.0.0-RC.1");
     let net = net.extra_file("README.md", b"").version("1.0.0-A").extra_file("x.php.txt", b"");
-    let scene = Scene::of([net.version("1.0.0").extra_file("index.html", b"")]);
-    let mirror = |version: &str| scene.mirror([format!("{HOST}/acme/net@{version}").as_str()]);
+    let fixture = Fixture::with_providers([net.version("1.0.0").extra_file("index.html", b"")]);
+    let mirror = |version: &str| fixture.mirror([format!("{HOST}/acme/net@{version}").as_str()]);
     mirror("1.0.0-RC.1").expect_code(0);
     mirror("1.0.0").expect_code(0);
     let outcome = mirror("1.0.0-A").expect_code(10);
     assert!(outcome.stderr.contains("show or run its file `x.php.txt`"), "{outcome}");
-    assert!(scene.names("mirror").iter().all(|name| !name.contains(".php")));
+    assert!(fixture.names("mirror").iter().all(|name| !name.contains(".php")));
 
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
-    let installed = scene.installed_in(".", "1.0.0", "index.html");
-    let unpacked = scene.mirrored("net").join("1.0.0").join(LINUX);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    let installed = fixture.installed_in(".", "1.0.0", "index.html");
+    let unpacked = fixture.mirrored("net").join("1.0.0").join(LINUX);
     crate::commands::scene::copy(installed.parent().unwrap(), &unpacked);
-    let outcome = scene.run(["verify", "--mirror", "mirror"]).expect_code(11);
+    let outcome = fixture.run(["verify", "--mirror", "mirror"]).expect_code(11);
     assert!(outcome.stdout.contains("a web server could show or run this file"), "{outcome}");
 }

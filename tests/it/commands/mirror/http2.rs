@@ -7,7 +7,7 @@ use http_body_util::Empty;
 use hyper::server::conn::http2;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo};
-use provender::http::{Client, ClientOptions, Content, GetRequest, Method};
+use provender::http::{Client, ClientOptions, GetRequest, Method, RequestBody};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
@@ -33,6 +33,6 @@ async fn size_limit_does_not_apply_to_a_head_request() {
     let options = ClientOptions { ca_files: vec![ca.path().into()], ..ClientOptions::default() };
     let (client, request) =
         (Client::new(options).unwrap(), GetRequest::new(url.parse().unwrap(), 10));
-    let response = client.send(Method::HEAD, Content::Nothing, &request).await.unwrap();
+    let response = client.send(Method::HEAD, RequestBody::Empty, &request).await.unwrap();
     assert_eq!(response.header("content-length"), Some("12582912"));
 }

@@ -5,28 +5,28 @@ use std::fs;
 use super::modules::{app, git, locate, mirror_dir, publish, repository, scene};
 use crate::commands::lock::modules::LOCK;
 use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{HOST, Scene};
+use crate::commands::scene::{Fixture, HOST};
 use crate::support::archive::zip;
 use crate::support::{Outcome, Reply, tree};
 
 const CHANGED: &str = "has changed since it was locked: ";
 
 /// A root module in `root`, locked.
-fn locked(scene: &Scene, text: &str) {
-    scene.cx.write("root/main.tf", text);
+fn locked(fixture: &Fixture, text: &str) {
+    fixture.cx.write("root/main.tf", text);
     let lock = ["-C", "root", "lock", "--modules-only"];
-    scene.cx.run(lock).expect_code(0);
+    fixture.cx.run(lock).expect_code(0);
 }
 
-fn mirror(scene: &Scene, more: &[&str]) -> Outcome {
+fn mirror(fixture: &Fixture, more: &[&str]) -> Outcome {
     let usual = ["--no-cache", "mirror", "--root", "root", "--to", "mirror"];
     let allowed = ["--allow-host", "localhost"];
-    scene.cx.run(usual.iter().chain(&allowed).chain(more))
+    fixture.cx.run(usual.iter().chain(&allowed).chain(more))
 }
 
 /// Everything below the mirror that names a module or holds one.
-fn modules(scene: &Scene) -> Vec<String> {
-    let mut names = tree::names(&mirror_dir(scene));
+fn modules(fixture: &Fixture) -> Vec<String> {
+    let mut names = tree::names(&mirror_dir(fixture));
     names.retain(|name| {
         !name.ends_with('/') && ["modules", "git", "archives"].iter().any(|it| name.starts_with(it))
     });
@@ -34,8 +34,8 @@ fn modules(scene: &Scene) -> Vec<String> {
 }
 
 /// Replaces the package of `acme/base/any` 1.1.0.
-fn replace(scene: &Scene, content: &str) {
-    scene.registry.route(
+fn replace(fixture: &Fixture, content: &str) {
+    fixture.registry.route(
         "/v1/modules/acme/base/any/1.1.0/module.zip",
         Reply::body(zip(&[file("main.tf", content)])),
     );
@@ -43,10 +43,10 @@ fn replace(scene: &Scene, content: &str) {
 
 #[test]
 fn a_registrys_package_that_was_replaced_is_refused_and_the_rest_is_mirrored() {
-    let scene = scene();
-    locked(&scene, &call("app", &app()));
-    replace(&scene, "# evil");
-    let outcome = mirror(&scene, &[]).expect_code(10);
+    let fixture = scene();
+    locked(&fixture, &call("app", &app()));
+    replace(&fixture, "# evil");
+    let outcome = mirror(&fixture, &[]).expect_code(10);
     let base = format!("`{HOST}/acme/base/any`");
     for told in [
         format!(
@@ -59,57 +59,57 @@ fn a_registrys_package_that_was_replaced_is_refused_and_the_rest_is_mirrored() {
         assert!(outcome.stderr.contains(&told), "{told}\n{outcome}");
     }
     assert!(outcome.stdout.starts_with("mirrored 1 module, "), "{outcome}");
-    let names = modules(&scene);
+    let names = modules(&fixture);
     assert!(names.iter().any(|it| it.contains("acme/app/")), "{names:?}");
     assert!(!names.iter().any(|it| it.contains("acme/base/")), "{names:?}");
     // Without the module lock nothing is known to be wrong.
-    fs::remove_file(scene.cx.work().join("root").join(LOCK)).unwrap();
-    mirror(&scene, &[]).expect_code(0);
-    assert!(modules(&scene).iter().any(|it| it.contains("acme/base/")));
+    fs::remove_file(fixture.cx.work_dir().join("root").join(LOCK)).unwrap();
+    mirror(&fixture, &[]).expect_code(0);
+    assert!(modules(&fixture).iter().any(|it| it.contains("acme/base/")));
 }
 
 #[test]
 fn what_the_mirror_has_already_is_compared_too() {
-    let scene = scene();
-    scene.mirror([&app()]).expect_code(0);
-    replace(&scene, "# new");
-    locked(&scene, &call("app", &app()));
+    let fixture = scene();
+    fixture.mirror([&app()]).expect_code(0);
+    replace(&fixture, "# new");
+    locked(&fixture, &call("app", &app()));
     for more in [&["--dry-run"][..], &[]] {
-        let outcome = mirror(&scene, more).expect_code(10);
+        let outcome = mirror(&fixture, more).expect_code(10);
         let told = format!("`{HOST}/acme/base/any` 1.1.0 {CHANGED}");
         assert!(outcome.stderr.contains(&told), "{outcome}");
     }
     // A lock of what is there is content.
-    scene.cx.write("root/main.tf", call("app", &app()));
-    let scene = self::scene();
-    locked(&scene, &call("app", &app()));
-    mirror(&scene, &[]).expect_code(0);
-    let outcome = mirror(&scene, &[]).expect_code(0);
+    fixture.cx.write("root/main.tf", call("app", &app()));
+    let fixture = self::scene();
+    locked(&fixture, &call("app", &app()));
+    mirror(&fixture, &[]).expect_code(0);
+    let outcome = mirror(&fixture, &[]).expect_code(0);
     assert!(outcome.stdout.contains(" and 2 modules"), "{outcome}");
 }
 
 #[test]
 fn the_package_of_a_call_further_down_is_compared_with_its_own_lock() {
-    let scene = scene();
+    let fixture = scene();
     // The same package at two levels, and the lower one is locked as something else.
     let base = format!("{HOST}/acme/base/any");
-    locked(&scene, &(call("app", &app()) + &call("base", &base)));
-    let lock = scene.cx.read(&format!("root/{LOCK}"));
+    locked(&fixture, &(call("app", &app()) + &call("base", &base)));
+    let lock = fixture.cx.read(&format!("root/{LOCK}"));
     let (head, tail) = lock.split_once("module \"base\"").unwrap();
     let at = head.rfind("hash").unwrap();
     let other = "hash    = \"h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=\"\n}\n\n";
     let text = format!("{}{other}module \"base\"{tail}", &head[..at]);
-    scene.cx.write(&format!("root/{LOCK}"), text);
-    let outcome = mirror(&scene, &[]).expect_code(10);
+    fixture.cx.write(&format!("root/{LOCK}"), text);
+    let outcome = mirror(&fixture, &[]).expect_code(10);
     assert!(outcome.stderr.contains("cannot mirror module `app.base`"), "{outcome}");
 }
 
 #[test]
 fn a_tag_that_moved_before_it_was_mirrored_leaves_no_repository() {
-    let scene = scene();
-    let url = repository(&scene, "net", &[("main.tf", "")]);
-    let dir = scene.cx.path("net");
-    locked(&scene, &call("net", &format!("{url}?ref=v1")));
+    let fixture = scene();
+    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    let dir = fixture.cx.path("net");
+    locked(&fixture, &call("net", &format!("{url}?ref=v1")));
     let mut commits = Vec::new();
     let mut commit = |arguments: &[&str]| {
         git(&dir, &["commit", "--quiet", "--allow-empty", "-m", "x"]);
@@ -118,41 +118,41 @@ fn a_tag_that_moved_before_it_was_mirrored_leaves_no_repository() {
         commits.push(head.trim().to_owned());
     };
     commit(&["tag", "--force", "v1"]);
-    let outcome = mirror(&scene, &[]).expect_code(10);
+    let outcome = mirror(&fixture, &[]).expect_code(10);
     let told = format!("{CHANGED}it is commit `{}`, but commit `", commits[0]);
     assert!(outcome.stderr.contains(&told), "{outcome}");
-    assert_eq!(modules(&scene), [""; 0]);
+    assert_eq!(modules(&fixture), [""; 0]);
     git(&dir, &["tag", "--force", "v1", "v1~1"]);
-    mirror(&scene, &[]).expect_code(0);
+    mirror(&fixture, &[]).expect_code(0);
 }
 
 #[test]
 fn a_branch_that_moves_does_not_move_in_the_mirror() {
-    let scene = scene();
-    let url = repository(&scene, "net", &[("main.tf", "")]);
-    let dir = scene.cx.path("net");
-    locked(&scene, &call("net", &format!("{url}?ref=main")));
-    mirror(&scene, &[]).expect_code(0);
-    let bare = mirror_dir(&scene).join("git/git.example.test/net.git");
+    let fixture = scene();
+    let url = repository(&fixture, "net", &[("main.tf", "")]);
+    let dir = fixture.cx.path("net");
+    locked(&fixture, &call("net", &format!("{url}?ref=main")));
+    mirror(&fixture, &[]).expect_code(0);
+    let bare = mirror_dir(&fixture).join("git/git.example.test/net.git");
     let refs = || fs::read_to_string(bare.join("info/refs")).unwrap();
     let before = refs();
     git(&dir, &["commit", "--quiet", "--allow-empty", "-m", "x"]);
     // What is locked is there.
-    mirror(&scene, &[]).expect_code(0);
+    mirror(&fixture, &[]).expect_code(0);
     assert_eq!(refs(), before);
-    mirror(&scene, &["--check"]).expect_code(10);
+    mirror(&fixture, &["--check"]).expect_code(10);
     assert_eq!(refs(), before);
-    mirror(&scene, &["--dry-run"]).expect_code(0);
-    scene.cx.run(["-C", "root", "lock", "--modules-only", "--upgrade"]).expect_code(0);
-    let outcome = mirror(&scene, &["--dry-run"]).expect_code(10);
+    mirror(&fixture, &["--dry-run"]).expect_code(0);
+    fixture.cx.run(["-C", "root", "lock", "--modules-only", "--upgrade"]).expect_code(0);
+    let outcome = mirror(&fixture, &["--dry-run"]).expect_code(10);
     assert!(outcome.stderr.contains(CHANGED), "{outcome}");
-    mirror(&scene, &[]).expect_code(0);
+    mirror(&fixture, &[]).expect_code(0);
     assert_ne!(refs(), before);
 }
 
 #[test]
 fn an_archive_that_was_replaced_leaves_neither_page_nor_archive() {
-    let scene = scene();
+    let fixture = scene();
     let server = crate::support::TestServer::builder()
         .transport(crate::support::server::Transport::Plain)
         .start();
@@ -161,34 +161,34 @@ fn an_archive_that_was_replaced_leaves_neither_page_nor_archive() {
     server.route("/files/mod.zip", Reply::body(good.clone()));
     let header = format!("{}//sub", server.url("/files/mod.zip"));
     server.route("/page", Reply::status(204).header("X-Terraform-Get", &header));
-    locked(&scene, &call("page", &format!("{page}//in")));
+    locked(&fixture, &call("page", &format!("{page}//in")));
     let evil = zip(&[file("sub/in/main.tf", "# evil")]);
     server.route("/files/mod.zip", Reply::body(evil));
-    let outcome = mirror(&scene, &[]).expect_code(10);
+    let outcome = mirror(&fixture, &[]).expect_code(10);
     assert!(outcome.stderr.contains(CHANGED), "{outcome}");
-    assert_eq!(modules(&scene), [""; 0]);
+    assert_eq!(modules(&fixture), [""; 0]);
     server.route("/files/mod.zip", Reply::body(good));
-    mirror(&scene, &[]).expect_code(0);
-    assert_ne!(modules(&scene), [""; 0]);
-    mirror(&scene, &[]).expect_code(0);
+    mirror(&fixture, &[]).expect_code(0);
+    assert_ne!(modules(&fixture), [""; 0]);
+    mirror(&fixture, &[]).expect_code(0);
     // A lock of something else is told of what is kept.
-    let lock = scene.cx.read(&format!("root/{LOCK}"));
+    let lock = fixture.cx.read(&format!("root/{LOCK}"));
     let digest = lock.split("sha256:").nth(1).unwrap()[..64].to_owned();
     let other = lock.replace(&digest, &"0".repeat(64));
-    scene.cx.write(&format!("root/{LOCK}"), other);
-    mirror(&scene, &["--dry-run"]).expect_code(10);
+    fixture.cx.write(&format!("root/{LOCK}"), other);
+    mirror(&fixture, &["--dry-run"]).expect_code(10);
 }
 
 #[test]
-fn a_module_with_links_is_told_to_be_refused_on_the_far_side() {
-    let scene = scene();
-    repository(&scene, "net", &[("main.tf", "")]);
-    let dir = scene.cx.path("net");
+fn module_with_symlinks_warns_that_the_air_gapped_side_rejects_it() {
+    let fixture = scene();
+    repository(&fixture, "net", &[("main.tf", "")]);
+    let dir = fixture.cx.path("net");
     std::os::unix::fs::symlink("main.tf", dir.join("same.tf")).unwrap();
     git(&dir, &["add", "."]);
     git(&dir, &["commit", "--quiet", "-m", "x"]);
     git(&dir, &["tag", "--force", "v1"]);
-    let web = scene.cx.path("web");
+    let web = fixture.cx.path("web");
     fs::create_dir_all(&web).unwrap();
     git(&web, &["clone", "--quiet", "--bare", "../net", "net.git"]);
     git(&web.join("net.git"), &["update-server-info"]);
@@ -196,14 +196,14 @@ fn a_module_with_links_is_told_to_be_refused_on_the_far_side() {
         .transport(crate::support::server::Transport::Plain)
         .directory(&web)
         .start();
-    publish(&scene, "acme/link/any", &["1.0.0"], &[]);
+    publish(&fixture, "acme/link/any", &["1.0.0"], &[]);
     let commit =
         crate::commands::module_scene::git(&web.join("net.git"), &["rev-parse", "v1^{commit}"]);
     let location = format!("git::{}/net.git?ref={commit}", server.base_url());
-    locate(&scene, "acme/link/any", "1.0.0", &location);
-    locked(&scene, &call("link", &format!("{HOST}/acme/link/any")));
+    locate(&fixture, "acme/link/any", "1.0.0", &location);
+    locked(&fixture, &call("link", &format!("{HOST}/acme/link/any")));
     for _ in ["fetched", "kept"] {
-        let outcome = mirror(&scene, &[]).expect_code(0);
+        let outcome = mirror(&fixture, &[]).expect_code(0);
         let told = format!(
             "warning: module `{HOST}/acme/link/any` 1.0.0 contains links, which the mirror replaces with files; its module lock will reject it on the far side"
         );
@@ -213,16 +213,16 @@ fn a_module_with_links_is_told_to_be_refused_on_the_far_side() {
 
 #[test]
 fn verify_names_locked_modules_that_the_mirror_does_not_have() {
-    let scene = scene();
-    locked(&scene, &call("app", &app()));
-    scene.cx.run(["-C", "root", "lock"]).expect_code(0);
-    mirror(&scene, &[]).expect_code(0);
+    let fixture = scene();
+    locked(&fixture, &call("app", &app()));
+    fixture.cx.run(["-C", "root", "lock"]).expect_code(0);
+    mirror(&fixture, &[]).expect_code(0);
     let verify = ["verify", "--lock", "root/.terraform.lock.hcl", "--mirror", "mirror"];
-    let outcome = scene.cx.run(verify).expect_code(0);
+    let outcome = fixture.cx.run(verify).expect_code(0);
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
-    let base = modules(&scene).into_iter().find(|it| it.contains("acme/base/"));
-    let base = mirror_dir(&scene).join(base.unwrap());
+    let base = modules(&fixture).into_iter().find(|it| it.contains("acme/base/"));
+    let base = mirror_dir(&fixture).join(base.unwrap());
     fs::remove_dir_all(base.parent().unwrap()).unwrap();
-    let outcome = scene.cx.run(verify).expect_code(0);
+    let outcome = fixture.cx.run(verify).expect_code(0);
     assert!(outcome.stderr.contains("hcl`: `app.base`; add them with"), "{outcome}");
 }

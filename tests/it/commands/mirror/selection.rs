@@ -4,32 +4,32 @@ use std::fs;
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::{ProviderSpec, TestRegistry};
 
 const NET: &str = "registry.example.test/acme/net";
 
 /// What the mirror holds of `acme/net`: `VERSION_PLATFORM`.
-fn held(scene: &Scene) -> Vec<String> {
-    let names = scene.names("mirror/registry.example.test/acme/net");
+fn mirrored_packages(fixture: &Fixture) -> Vec<String> {
+    let names = fixture.names("mirror/registry.example.test/acme/net");
     let archives = names.iter().filter_map(|name| name.strip_suffix(".zip"));
     archives.map(|name| name.trim_start_matches("terraform-provider-net_").to_owned()).collect()
 }
 
 /// Versions with gaps: 1.1.0 lacks macOS, 2.0.0-rc1 is a prerelease.
-fn gappy() -> Scene {
+fn with_missing_platforms() -> Fixture {
     let net = ProviderSpec::new("acme/net")
         .version("1.0.0")
         .version("1.1.0")
         .platforms(["linux_amd64"])
         .version("2.0.0-rc1");
-    Scene::of([net])
+    Fixture::with_providers([net])
 }
 
 #[test]
 fn latest_counts_the_newest_matching_versions() {
-    let scene = Scene::usual();
-    assert_snapshot!(scene.mirror(["-j1", "--latest", "2", NET]), @"
+    let fixture = Fixture::standard();
+    assert_snapshot!(fixture.mirror(["-j1", "--latest", "2", NET]), @"
     code: 0
     --- stdout
     mirrored 2 packages (2.7 KiB)
@@ -37,42 +37,45 @@ fn latest_counts_the_newest_matching_versions() {
     mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    assert_eq!(held(&scene), ["1.1.0_linux_amd64", "2.0.0_linux_amd64"]);
-    let scene = Scene::usual();
+    assert_eq!(mirrored_packages(&fixture), ["1.1.0_linux_amd64", "2.0.0_linux_amd64"]);
+    let fixture = Fixture::standard();
     let constrained = format!("{NET}@<2.0.0");
-    scene.mirror(["--latest", "5", &constrained]).expect_code(0);
-    assert_eq!(held(&scene), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
+    fixture.mirror(["--latest", "5", &constrained]).expect_code(0);
+    assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
 }
 
 #[test]
 fn all_versions_are_all_but_prereleases() {
-    let scene = gappy();
-    scene.mirror(["--all-versions", NET]).expect_code(0);
-    assert_eq!(held(&scene), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
-    scene.mirror(["--all-versions", "--include-prereleases", NET]).expect_code(0);
-    assert_eq!(held(&scene), ["1.0.0_linux_amd64", "1.1.0_linux_amd64", "2.0.0-rc1_linux_amd64"]);
+    let fixture = with_missing_platforms();
+    fixture.mirror(["--all-versions", NET]).expect_code(0);
+    assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
+    fixture.mirror(["--all-versions", "--include-prereleases", NET]).expect_code(0);
+    assert_eq!(
+        mirrored_packages(&fixture),
+        ["1.0.0_linux_amd64", "1.1.0_linux_amd64", "2.0.0-rc1_linux_amd64"]
+    );
 }
 
 #[test]
 fn exact_constraint_selects_a_prerelease() {
-    let scene = gappy();
+    let fixture = with_missing_platforms();
     let exact = format!("{NET}@2.0.0-rc1");
-    scene.mirror([exact.as_str()]).expect_code(0);
-    assert_eq!(held(&scene), ["2.0.0-rc1_linux_amd64"]);
+    fixture.mirror([exact.as_str()]).expect_code(0);
+    assert_eq!(mirrored_packages(&fixture), ["2.0.0-rc1_linux_amd64"]);
 }
 
 #[test]
 fn latest_and_all_versions_exclude_each_other() {
-    let scene = Scene::usual();
-    scene.mirror(["--latest", "2", "--all-versions", NET]).expect_code(2);
-    scene.mirror(["--latest", "0", NET]).expect_code(2);
+    let fixture = Fixture::standard();
+    fixture.mirror(["--latest", "2", "--all-versions", NET]).expect_code(2);
+    fixture.mirror(["--latest", "0", NET]).expect_code(2);
 }
 
 #[test]
 fn all_platforms_are_those_that_the_registry_lists() {
-    let scene = gappy();
+    let fixture = with_missing_platforms();
     let outcome =
-        scene.run(["mirror", "--to", "mirror", "-j1", "--platform", "all", "--latest", "2", NET]);
+        fixture.run(["mirror", "--to", "mirror", "-j1", "--platform", "all", "--latest", "2", NET]);
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
@@ -82,13 +85,16 @@ fn all_platforms_are_those_that_the_registry_lists() {
     mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    assert_eq!(held(&scene), ["1.0.0_darwin_arm64", "1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
+    assert_eq!(
+        mirrored_packages(&fixture),
+        ["1.0.0_darwin_arm64", "1.0.0_linux_amd64", "1.1.0_linux_amd64"]
+    );
 }
 
 #[test]
 fn missing_platform_is_an_error_and_the_rest_is_mirrored() {
-    let scene = gappy();
-    let outcome = scene.mirror(["-j1", "--platform", "darwin_arm64", "--latest", "2", NET]);
+    let fixture = with_missing_platforms();
+    let outcome = fixture.mirror(["-j1", "--platform", "darwin_arm64", "--latest", "2", NET]);
     assert_snapshot!(outcome, @"
     code: 12
     --- stdout
@@ -104,14 +110,17 @@ fn missing_platform_is_an_error_and_the_rest_is_mirrored() {
     hint: 1.1.0 is published for: linux_amd64
     hint: the newest version listed for `darwin_arm64` is 1.0.0
     ");
-    assert_eq!(held(&scene), ["1.0.0_darwin_arm64", "1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
+    assert_eq!(
+        mirrored_packages(&fixture),
+        ["1.0.0_darwin_arm64", "1.0.0_linux_amd64", "1.1.0_linux_amd64"]
+    );
 }
 
 #[test]
 fn missing_platform_can_be_skipped() {
-    let scene = gappy();
+    let fixture = with_missing_platforms();
     let skip = ["-j1", "--missing-platform", "skip", "--platform", "darwin_arm64", NET];
-    assert_snapshot!(scene.mirror(skip), @"
+    assert_snapshot!(fixture.mirror(skip), @"
     code: 0
     --- stdout
     mirrored 1 package (1.3 KiB), skipped 1 package
@@ -120,7 +129,7 @@ fn missing_platform_can_be_skipped() {
     skipped `registry.example.test/acme/net` 1.1.0 for `darwin_arm64`
     ");
     let dry_run = ["mirror", "--to", "mirror", "--platform", LINUX, "--dry-run"];
-    assert_snapshot!(scene.cx.run(dry_run.into_iter().chain(skip)), @"
+    assert_snapshot!(fixture.cx.run(dry_run.into_iter().chain(skip)), @"
     code: 0
     --- stdout
     action  address                         version  platform      size
@@ -134,8 +143,8 @@ fn missing_platform_can_be_skipped() {
 #[test]
 fn platform_that_is_listed_but_not_published_is_missing_too() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").unpublished("darwin_arm64");
-    let scene = Scene::of([net]);
-    let outcome = scene.mirror(["-j1", "--platform", "darwin_arm64", NET]);
+    let fixture = Fixture::with_providers([net]);
+    let outcome = fixture.mirror(["-j1", "--platform", "darwin_arm64", NET]);
     assert_snapshot!(outcome, @"
     code: 12
     --- stdout
@@ -149,48 +158,48 @@ fn platform_that_is_listed_but_not_published_is_missing_too() {
     hint: 1.0.0 is published for: linux_amd64
     ");
     let skip = ["--missing-platform", "skip", "--platform", "darwin_arm64", NET];
-    scene.mirror(skip).expect_code(0);
+    fixture.mirror(skip).expect_code(0);
 }
 
 #[test]
 fn root_module_is_mirrored_at_its_locked_versions() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
-    scene.root([("acme/net", "~> 1.0")]);
-    scene.registry.clear_requests();
-    scene.mirror(["--root", "."]).expect_code(0);
-    assert_eq!(held(&scene), ["1.0.0_linux_amd64"]);
-    scene.mirror(["--root", ".", "--latest", "1"]).expect_code(0);
-    assert_eq!(held(&scene), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    fixture.root([("acme/net", "~> 1.0")]);
+    fixture.registry.clear_requests();
+    fixture.mirror(["--root", "."]).expect_code(0);
+    assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64"]);
+    fixture.mirror(["--root", ".", "--latest", "1"]).expect_code(0);
+    assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
 }
 
 #[test]
-fn root_module_whose_lock_does_not_fit_is_mirrored_by_its_constraints() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
-    scene.root([("acme/net", "~> 2.0")]);
-    scene.mirror(["--root", "."]).expect_code(0);
-    assert_eq!(held(&scene), ["2.0.0_linux_amd64"]);
+fn root_module_whose_lock_does_not_match_is_mirrored_by_its_constraints() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    fixture.root([("acme/net", "~> 2.0")]);
+    fixture.mirror(["--root", "."]).expect_code(0);
+    assert_eq!(mirrored_packages(&fixture), ["2.0.0_linux_amd64"]);
 }
 
 #[test]
-fn lock_file_is_mirrored_exactly_and_a_second_run_asks_nothing() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
+fn lock_file_is_mirrored_exactly_and_a_second_run_makes_no_request() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
     let lock = ["--lock", ".terraform.lock.hcl"];
-    scene.mirror(lock).expect_code(0);
-    assert_eq!(held(&scene), ["1.0.0_linux_amd64"]);
-    scene.registry.clear_requests();
-    scene.mirror(lock).expect_code(0);
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    fixture.mirror(lock).expect_code(0);
+    assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64"]);
+    fixture.registry.clear_requests();
+    fixture.mirror(lock).expect_code(0);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn lock_file_that_is_not_there_is_an_error() {
-    assert_snapshot!(Scene::usual().mirror(["--lock", "infra"]), @"
+    assert_snapshot!(Fixture::standard().mirror(["--lock", "infra"]), @"
     code: 1
     --- stdout
     --- stderr
@@ -201,12 +210,12 @@ fn lock_file_that_is_not_there_is_an_error() {
 }
 
 #[test]
-fn wishes_for_one_provider_are_united() {
+fn requirements_for_one_provider_are_merged() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0");
     let dns = ProviderSpec::new("acme/dns").version("0.1.0");
-    let scene = Scene::built(TestRegistry::builder().provider(net).provider(dns));
+    let fixture = Fixture::from_builder(TestRegistry::builder().provider(net).provider(dns));
     let dns = "registry.example.test/acme/dns";
-    let outcome = scene.mirror(["-j1", "registry.example.test/acme/net@1.0.0", NET, NET, dns]);
+    let outcome = fixture.mirror(["-j1", "registry.example.test/acme/net@1.0.0", NET, NET, dns]);
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
@@ -216,28 +225,28 @@ fn wishes_for_one_provider_are_united() {
     mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    assert_eq!(held(&scene), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
+    assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
 }
 
 #[test]
-fn lock_file_that_will_refuse_a_package_is_told_whether_it_is_there_already_or_not() {
-    let scene = Scene::usual();
+fn lock_file_that_will_refuse_a_package_is_reported_whether_it_is_there_already_or_not() {
+    let fixture = Fixture::standard();
     let lock = |hash: &str| {
         format!(
             "provider \"{HOST}/acme/net\" {{\n  version = \"1.0.0\"\n  hashes = [\n    \"{hash}\",\n  ]\n}}\n"
         )
     };
-    scene.cx.write("bad.hcl", lock("h1:other"));
-    let own = scene.registry.h1("acme/net", "1.0.0", LINUX);
-    scene.cx.write("good.hcl", lock(&own));
+    fixture.cx.write("bad.hcl", lock("h1:other"));
+    let own = fixture.registry.h1("acme/net", "1.0.0", LINUX);
+    fixture.cx.write("good.hcl", lock(&own));
     let warns = |file: &str| {
-        let outcome = scene.mirror(["--lock", file]).expect_code(0);
+        let outcome = fixture.mirror(["--lock", file]).expect_code(0);
         outcome.stderr.contains("none of the hashes in the lock file matches")
     };
     assert!(!warns("good.hcl"), "kept nothing");
     assert!(warns("bad.hcl"), "kept");
     assert!(!warns("good.hcl"), "kept");
-    fs::remove_dir_all(scene.cx.work().join("mirror")).unwrap();
+    fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
     assert!(warns("bad.hcl"), "fetched");
 }
 
@@ -246,10 +255,10 @@ fn platforms_of_the_mirror_are_the_default() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let dns = ProviderSpec::new("acme/dns").platforms([LINUX]).version("1.0.0");
     let odd = ProviderSpec::new("acme/odd").platforms(["plan9_386"]).version("1.0.0");
-    let scene = Scene::of([net, dns, odd]);
+    let fixture = Fixture::with_providers([net, dns, odd]);
     let both = ["mirror", "--to", "mirror", "--platform", "linux_amd64,darwin_arm64", NET];
-    scene.run(both).expect_code(0);
-    assert_snapshot!(scene.run(["mirror", "--to", "mirror", "registry.example.test/acme/dns"]), @"
+    fixture.run(both).expect_code(0);
+    assert_snapshot!(fixture.run(["mirror", "--to", "mirror", "registry.example.test/acme/dns"]), @"
     code: 0
     --- stdout
     mirrored 1 package (1.3 KiB), skipped 1 package
@@ -257,37 +266,37 @@ fn platforms_of_the_mirror_are_the_default() {
     mirrored `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     skipped `registry.example.test/acme/dns` 1.0.0 for `darwin_arm64`
     ");
-    let outcome = scene.run(["mirror", "--to", "mirror", "registry.example.test/acme/odd"]);
+    let outcome = fixture.run(["mirror", "--to", "mirror", "registry.example.test/acme/odd"]);
     let outcome = outcome.expect_code(12);
     assert!(outcome.stderr.contains("is not published for any platform"), "{outcome}");
 }
 
 #[test]
 fn several_root_modules_and_lock_files_follow_one_option() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     for (dir, version) in [("a", "1.0.0"), ("b", "1.1.0")] {
-        scene.root_in(dir, [("acme/net", version)]);
-        scene.install_in(dir, []).expect_code(0);
+        fixture.root_in(dir, [("acme/net", version)]);
+        fixture.install_in(dir, []).expect_code(0);
     }
-    scene.mirror(["--root", "a", "b"]).expect_code(0);
-    assert_eq!(held(&scene), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
+    fixture.mirror(["--root", "a", "b"]).expect_code(0);
+    assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
     let files = ["a/.terraform.lock.hcl", "b/.terraform.lock.hcl"];
-    let outcome = scene.mirror(["--lock", files[0], files[1]]).expect_code(0);
+    let outcome = fixture.mirror(["--lock", files[0], files[1]]).expect_code(0);
     assert_eq!(outcome.stdout, "kept 2 packages (2.7 KiB)\n");
-    scene.mirror(["--lock", files[0], files[1], "--", NET]).expect_code(0);
-    let outcome = scene.mirror(["--root", "a", NET]).expect_code(1);
+    fixture.mirror(["--lock", files[0], files[1], "--", NET]).expect_code(0);
+    let outcome = fixture.mirror(["--root", "a", NET]).expect_code(1);
     assert!(outcome.stderr.contains("write addresses before `--root`"), "{outcome}");
 }
 
 #[test]
-fn lock_file_beside_modules_is_noted_to_bring_none() {
-    let scene = Scene::usual();
-    scene.root_in("a", [("acme/net", "1.0.0")]);
-    scene.install_in("a", []).expect_code(0);
+fn lock_file_beside_modules_warns_that_no_modules_are_mirrored() {
+    let fixture = Fixture::standard();
+    fixture.root_in("a", [("acme/net", "1.0.0")]);
+    fixture.install_in("a", []).expect_code(0);
     let note = "`--lock` mirrors no modules";
     let lock = ["--lock", "a/.terraform.lock.hcl"];
-    assert!(!scene.mirror(lock).stderr.contains(note));
-    scene.cx.write("a/.provender.lock.hcl", "");
-    assert!(scene.mirror(lock).stderr.contains(note));
-    assert!(!scene.mirror([lock[0], lock[1], "--root", "a"]).stderr.contains(note));
+    assert!(!fixture.mirror(lock).stderr.contains(note));
+    fixture.cx.write("a/.provender.lock.hcl", "");
+    assert!(fixture.mirror(lock).stderr.contains(note));
+    assert!(!fixture.mirror([lock[0], lock[1], "--root", "a"]).stderr.contains(note));
 }

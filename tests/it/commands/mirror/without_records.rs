@@ -4,21 +4,22 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::commands::scene::{LINUX, Scene};
+use crate::commands::scene::{Fixture, LINUX};
 use crate::support::{Outcome, ProviderSpec, archive, tree};
 
 const NET: &str = "registry.example.test/acme/net";
 const OTHER: &str = "darwin_arm64";
 
-fn mirrored() -> Scene {
-    let scene = Scene::of([ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0")]);
-    scene.mirror(["--all-versions", "--platform", OTHER, NET]).expect_code(0);
-    scene
+fn mirrored() -> Fixture {
+    let fixture =
+        Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0")]);
+    fixture.mirror(["--all-versions", "--platform", OTHER, NET]).expect_code(0);
+    fixture
 }
 
 /// The files of the mirror and their digests. Records have the time when the package arrived, if that is known.
-fn files(scene: &Scene) -> Vec<String> {
-    let mut tree = tree::tree_with_digests(&scene.cx.work().join("mirror"));
+fn files(fixture: &Fixture) -> Vec<String> {
+    let mut tree = tree::tree_with_digests(&fixture.cx.work_dir().join("mirror"));
     tree.retain(|line| !line.starts_with(".provender.lock"));
     for line in tree.iter_mut().filter(|line| line.contains("/records/")) {
         line.truncate(line.find(' ').unwrap_or(line.len()));
@@ -27,8 +28,8 @@ fn files(scene: &Scene) -> Vec<String> {
 }
 
 /// Leaves the archives and the documents of a network mirror, with `h1:` hashes alone.
-fn make_foreign(scene: &Scene) {
-    let dir = scene.mirrored("net");
+fn strip_to_terraform_layout(fixture: &Fixture) {
+    let dir = fixture.mirrored("net");
     fs::remove_dir_all(dir.join("records")).unwrap();
     fs::remove_file(dir.join("versions")).unwrap();
     for version in ["1.0.0", "1.1.0"] {
@@ -45,84 +46,84 @@ fn make_foreign(scene: &Scene) {
     }
 }
 
-fn archives_asked(scene: &Scene) -> Vec<String> {
-    let mut lines = scene.registry.request_lines();
+fn archive_requests(fixture: &Fixture) -> Vec<String> {
+    let mut lines = fixture.registry.request_lines();
     lines.retain(|line| line.contains(".zip"));
     lines
 }
 
-fn verify(scene: &Scene) -> Outcome {
-    scene.run(["verify", "--mirror", "mirror", "--json"])
+fn verify(fixture: &Fixture) -> Outcome {
+    fixture.run(["verify", "--mirror", "mirror", "--json"])
 }
 
 #[test]
 fn denied_version_can_come_back() {
-    let mut scene = mirrored();
-    make_foreign(&scene);
-    scene.cx.env("XDG_DATA_HOME", scene.cx.path("data-of-another-machine"));
-    fs::remove_dir_all(scene.cx.cache()).unwrap();
-    scene.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
+    let mut fixture = mirrored();
+    strip_to_terraform_layout(&fixture);
+    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    fs::remove_dir_all(fixture.cx.cache()).unwrap();
+    fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
     for (permission, versions) in
         [("deny", json!({ "1.0.0": {} })), ("allow", json!({ "1.0.0": {}, "1.1.0": {} }))]
     {
-        scene.cx.write("provender.hcl", format!("{permission} \"{NET}@1.1.0\" {{}}\n"));
-        scene.mirror(["--offline", "--lock", "lock.hcl"]).expect_code(0);
-        assert_eq!(scene.mirror_json("index.json")["versions"], versions);
+        fixture.cx.write("provender.hcl", format!("{permission} \"{NET}@1.1.0\" {{}}\n"));
+        fixture.mirror(["--offline", "--lock", "lock.hcl"]).expect_code(0);
+        assert_eq!(fixture.mirror_json("index.json")["versions"], versions);
     }
-    verify(&scene).expect_code(0);
+    verify(&fixture).expect_code(0);
 }
 
 #[test]
-fn archives_without_any_record_are_proved_by_their_registry() {
-    let mut scene = mirrored();
-    let healthy = files(&scene);
-    make_foreign(&scene);
-    scene.cx.env("XDG_DATA_HOME", scene.cx.path("data-of-another-machine"));
-    fs::remove_dir_all(scene.cx.cache()).unwrap();
-    scene.registry.clear_requests();
-    scene.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
-    assert_eq!(archives_asked(&scene), [""; 0]);
-    assert_eq!(files(&scene), healthy);
-    let outcome = scene.run(["verify", "--mirror", "mirror", "--require-signature"]);
+fn archives_without_any_record_are_verified_by_their_registry() {
+    let mut fixture = mirrored();
+    let healthy = files(&fixture);
+    strip_to_terraform_layout(&fixture);
+    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    fs::remove_dir_all(fixture.cx.cache()).unwrap();
+    fixture.registry.clear_requests();
+    fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+    assert_eq!(archive_requests(&fixture), [""; 0]);
+    assert_eq!(files(&fixture), healthy);
+    let outcome = fixture.run(["verify", "--mirror", "mirror", "--require-signature"]);
     outcome.expect_code(0);
 }
 
 #[test]
-fn archive_that_is_not_the_one_of_its_registry_leaves_the_views() {
-    let mut scene = mirrored();
-    make_foreign(&scene);
-    scene.cx.env("XDG_DATA_HOME", scene.cx.path("data-of-another-machine"));
-    let evil = archive::zip(&archive::release("net", "1.0.0", "5", 7));
-    let path = scene.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
+fn archive_that_is_not_the_one_of_its_registry_leaves_the_index_files() {
+    let mut fixture = mirrored();
+    strip_to_terraform_layout(&fixture);
+    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    let evil = archive::zip(&archive::release_entries("net", "1.0.0", "5", 7));
+    let path = fixture.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
     fs::write(&path, &evil).unwrap();
     for _ in 0..2 {
-        let outcome = scene.mirror([NET]).expect_code(10);
+        let outcome = fixture.mirror([NET]).expect_code(10);
         assert!(outcome.stderr.contains("the mirror has another archive for"), "{outcome}");
-        let archives = scene.mirror_json("1.0.0.json")["archives"].clone();
+        let archives = fixture.mirror_json("1.0.0.json")["archives"].clone();
         assert_eq!(archives.as_object().unwrap().keys().collect::<Vec<_>>(), [OTHER]);
     }
     assert!(fs::read(&path).unwrap() == evil);
-    scene.mirror(["--all-versions", "--check", NET]).expect_code(0);
-    verify(&scene).expect_code(0);
+    fixture.mirror(["--all-versions", "--check", NET]).expect_code(0);
+    verify(&fixture).expect_code(0);
 }
 
 #[test]
 fn archives_stay_listed_while_their_registry_cannot_be_reached() {
-    let mut scene = mirrored();
-    let healthy = files(&scene);
-    make_foreign(&scene);
-    scene.cx.env("XDG_DATA_HOME", scene.cx.path("data-of-another-machine"));
-    fs::remove_dir_all(scene.cx.cache()).unwrap();
-    scene.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
+    let mut fixture = mirrored();
+    let healthy = files(&fixture);
+    strip_to_terraform_layout(&fixture);
+    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    fs::remove_dir_all(fixture.cx.cache()).unwrap();
+    fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
     for _ in 0..2 {
-        let outcome = scene.mirror(["--offline", "--lock", "lock.hcl"]).expect_code(0);
+        let outcome = fixture.mirror(["--offline", "--lock", "lock.hcl"]).expect_code(0);
         assert_eq!(outcome.stderr.matches("warning").count(), 1, "{outcome}");
         assert!(outcome.stderr.contains("they stay listed as `unauthenticated`"), "{outcome}");
-        let index = scene.mirror_json("index.json");
+        let index = fixture.mirror_json("index.json");
         assert_eq!(index, json!({ "versions": { "1.0.0": {}, "1.1.0": {} } }));
-        assert_eq!(scene.mirror_json("1.1.0.json")["archives"].as_object().unwrap().len(), 2);
-        assert!(!scene.mirrored("net").join("versions").exists());
+        assert_eq!(fixture.mirror_json("1.1.0.json")["archives"].as_object().unwrap().len(), 2);
+        assert!(!fixture.mirrored("net").join("versions").exists());
     }
-    scene.mirror([NET]).expect_code(0);
-    assert_eq!(files(&scene), healthy);
+    fixture.mirror([NET]).expect_code(0);
+    assert_eq!(files(&fixture), healthy);
 }

@@ -5,9 +5,9 @@ use std::os::unix::fs::symlink;
 
 use serde_json::json;
 
-use crate::commands::git_scene::{bare, mark, mirror};
-use crate::commands::module_scene::{ModuleScene, file, git};
-use crate::commands::scene::{HOST, Scene};
+use crate::commands::git_scene::{bare_repository, marker_file, mirror};
+use crate::commands::module_scene::{ModuleFixture, file, git};
+use crate::commands::scene::{Fixture, HOST};
 use crate::support::archive::zip;
 use crate::support::{Outcome, ProviderSpec, Reply, tree};
 
@@ -66,12 +66,12 @@ fn repositories_forge_no_output() {
         &["mirror", "--root", ".", "--to", "../m"],
     ];
     for (name, text) in files {
-        let scene = Scene::usual();
-        scene.cx.write("main.tf", "# a root module\n");
-        scene.cx.write(name, text);
+        let fixture = Fixture::standard();
+        fixture.cx.write("main.tf", "# a root module\n");
+        fixture.cx.write(name, text);
         for arguments in commands {
-            assert_not_forged(&scene.cx.run(arguments));
-            let outcome = scene.cx.run(arguments.iter().chain(&["--json"]));
+            assert_not_forged(&fixture.cx.run(arguments));
+            let outcome = fixture.cx.run(arguments.iter().chain(&["--json"]));
             outcome.json();
             assert_not_forged(&outcome);
         }
@@ -81,8 +81,8 @@ fn repositories_forge_no_output() {
 #[test]
 fn registries_forge_no_output() {
     let forged: String = serde_json::from_str(&format!("\"{FORGED}\"")).unwrap();
-    let scene =
-        Scene::of(["os", "shasum", "shasums_url", "download_url", "protocols"].map(|member| {
+    let fixture = Fixture::with_providers(
+        ["os", "shasum", "shasums_url", "download_url", "protocols"].map(|member| {
             let forged = forged.clone();
             let spec = ProviderSpec::new(&format!("acme/{}", member.replace('_', "-")));
             spec.version("1.0.0").edit_download(move |answer| {
@@ -91,30 +91,31 @@ fn registries_forge_no_output() {
                     _ => json!(forged),
                 };
             })
-        }));
+        }),
+    );
     for ty in ["os", "shasum", "shasums-url", "download-url", "protocols"] {
         let address = format!("{HOST}/acme/{ty}");
         for more in [&["-vv"][..], &["--json"]] {
             let arguments = ["mirror", &address, "--platform", "linux_amd64", "--to", "m"];
-            assert_not_forged(&scene.cx.run(arguments.iter().chain(more)));
+            assert_not_forged(&fixture.cx.run(arguments.iter().chain(more)));
         }
     }
 }
 
 #[test]
 fn arguments_forge_no_output() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let forged: String = serde_json::from_str(&format!("\"{FORGED}\"")).unwrap();
     for arguments in
         [["versions", forged.as_str()], ["login", &forged], ["mirror", &forged], [&forged, "x"]]
     {
-        assert_not_forged(&scene.run(arguments).expect_code(2));
+        assert_not_forged(&fixture.run(arguments).expect_code(2));
     }
 }
 
 /// Settings that run a command where git has to fetch an object that is missing, and for each `status`.
-fn hostile_settings(scene: &ModuleScene, more: &str) -> String {
-    let mark = mark(scene);
+fn hostile_settings(fixture: &ModuleFixture, more: &str) -> String {
+    let mark = marker_file(fixture);
     let command = format!("touch {}; false", mark.display());
     format!(
         "[core]\n\trepositoryformatversion = 1\n\tbare = true\n\tfsmonitor = \"{command}\"\n\tsshCommand = \"{command}\"\n[extensions]\n\tpartialClone = origin\n[remote \"origin\"]\n\tpromisor = true\n\turl = .\n\tuploadpack = \"{command}\"\n{more}"
@@ -123,38 +124,38 @@ fn hostile_settings(scene: &ModuleScene, more: &str) -> String {
 
 #[test]
 fn a_bare_repository_in_the_checkout_is_not_obeyed() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
     let source = repository.source("?ref=main");
-    scene.root("a", [("x", &source)]);
-    scene.install("a", []).expect_code(0);
+    fixture.root("a", [("x", &source)]);
+    fixture.install("a", []).expect_code(0);
     // The package is in the cache, so that the server is only asked where the branch leads.
-    scene.root("b", [("x", &source)]);
-    let b = scene.scene.cx.work().join("b");
+    fixture.root("b", [("x", &source)]);
+    let b = fixture.fixture.cx.work_dir().join("b");
     for dir in ["objects", "refs"] {
         fs::create_dir(b.join(dir)).unwrap();
     }
     fs::write(b.join("HEAD"), "ref: refs/heads/main\n").unwrap();
-    let redirect = format!("[url \"ssh://x/\"]\n\tinsteadOf = {}/\n", scene.server.base_url());
-    fs::write(b.join("config"), hostile_settings(&scene, &redirect)).unwrap();
-    scene.install("b", []).expect_code(0);
-    assert!(!mark(&scene).exists());
+    let redirect = format!("[url \"ssh://x/\"]\n\tinsteadOf = {}/\n", fixture.server.base_url());
+    fs::write(b.join("config"), hostile_settings(&fixture, &redirect)).unwrap();
+    fixture.install("b", []).expect_code(0);
+    assert!(!marker_file(&fixture).exists());
 }
 
 #[test]
 fn the_settings_of_a_mirrored_repository_are_reported_and_not_obeyed() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
-    scene.root("a", [("x", &repository.source("?ref=v1"))]);
-    mirror(&scene, &[]).expect_code(0);
-    let bare = bare(&scene);
-    fs::write(bare.join("config"), hostile_settings(&scene, "")).unwrap();
+    fixture.root("a", [("x", &repository.source("?ref=v1"))]);
+    mirror(&fixture, &[]).expect_code(0);
+    let bare = bare_repository(&fixture);
+    fs::write(bare.join("config"), hostile_settings(&fixture, "")).unwrap();
     fs::create_dir(bare.join("hooks")).unwrap();
     fs::write(bare.join("objects/info/alternates"), "/elsewhere\n").unwrap();
     let verify = ["verify", "--mirror", "mirror"];
-    let outcome = scene.scene.cx.run(verify).expect_code(11);
+    let outcome = fixture.fixture.cx.run(verify).expect_code(11);
     for name in ["config", "hooks", "objects/info/alternates"] {
         let path = format!("net.git/{name}\n");
         assert!(outcome.stdout.contains(&path), "{name}: {outcome}");
@@ -164,26 +165,26 @@ fn the_settings_of_a_mirrored_repository_are_reported_and_not_obeyed() {
     for name in tree::names(&packs) {
         fs::remove_file(packs.join(name)).unwrap();
     }
-    scene.scene.cx.run(verify).expect_code(10);
-    scene.scene.cx.run(["verify", "--mirror", "mirror", "--quick"]).expect_code(10);
-    mirror(&scene, &[]).expect_code(0);
-    assert!(!mark(&scene).exists());
+    fixture.fixture.cx.run(verify).expect_code(10);
+    fixture.fixture.cx.run(["verify", "--mirror", "mirror", "--quick"]).expect_code(10);
+    mirror(&fixture, &[]).expect_code(0);
+    assert!(!marker_file(&fixture).exists());
     // All of it came anew, and nothing else stayed.
-    scene.scene.cx.run(verify).expect_code(0);
+    fixture.fixture.cx.run(verify).expect_code(0);
 }
 
 #[test]
 fn neither_a_link_nor_a_directory_of_a_repository_is_a_submodule() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
-    let own = scene.scene.cx.work().join("a");
-    let evil = format!("{}/evil.git", scene.server.base_url());
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
+    let own = fixture.fixture.cx.work_dir().join("a");
+    let evil = format!("{}/evil.git", fixture.server.base_url());
     symlink(&own, repository.work.join("link")).unwrap();
     let inner = "sub/config";
     let names = format!(
         "[submodule \"l\"]\n\tpath = link\n\turl = {evil}\n[submodule \"s\"]\n\tpath = sub\n\turl = {evil}\n"
     );
-    let settings = hostile_settings(&scene, "");
+    let settings = hostile_settings(&fixture, "");
     let files = [
         (".gitmodules", names.as_str()),
         ("main.tf", "# one\n"),
@@ -193,61 +194,61 @@ fn neither_a_link_nor_a_directory_of_a_repository_is_a_submodule() {
         (inner, &settings),
     ];
     repository.commit(files, "v1");
-    scene.root("a", [("x", &repository.source("?ref=v1"))]);
+    fixture.root("a", [("x", &repository.source("?ref=v1"))]);
     git(&own, &["init", "--quiet"]);
     git(&own, &["remote", "add", "origin", "https://own.example/x"]);
-    mirror(&scene, &[]).expect_code(0);
+    mirror(&fixture, &[]).expect_code(0);
     // Its files are fetched, and then refused for what the directory looks like.
-    scene.install("a", []).expect_code(10);
+    fixture.install("a", []).expect_code(10);
     assert_eq!(git(&own, &["remote", "get-url", "origin"]), "https://own.example/x");
-    assert!(!mark(&scene).exists());
-    let asked = scene.requests();
+    assert!(!marker_file(&fixture).exists());
+    let asked = fixture.requests();
     assert!(!asked.iter().any(|line| line.contains("evil")), "{asked:?}");
 }
 
 #[test]
-fn a_repository_on_this_disk_has_its_names_and_objects_and_no_say() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+fn local_repository_supplies_refs_and_objects_but_no_settings() {
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n"), ("b.tf", "# two\n")], "v1");
     let own = repository.work.join(".git");
     let object = git(&repository.work, &["hash-object", "b.tf"]);
     let object = own.join("objects").join(&object[..2]).join(&object[2..]);
-    let private = scene.scene.cx.path("private");
+    let private = fixture.fixture.cx.path("private");
     fs::create_dir_all(&private).unwrap();
-    fs::write(own.join("config"), hostile_settings(&scene, "")).unwrap();
+    fs::write(own.join("config"), hostile_settings(&fixture, "")).unwrap();
     let source = format!("git::file://{}", repository.work.display());
-    scene.root("a", [("x", &source)]);
-    scene.install("a", ["--no-cache"]).expect_code(0);
-    assert_eq!(scene.content("a", "x/main.tf"), "# one\n");
+    fixture.root("a", [("x", &source)]);
+    fixture.install("a", ["--no-cache"]).expect_code(0);
+    assert_eq!(fixture.content("a", "x/main.tf"), "# one\n");
     // A missing object is neither fetched by a command nor borrowed from another repository.
     let borrowed = private.join(object.strip_prefix(own.join("objects")).unwrap());
     fs::create_dir_all(borrowed.parent().unwrap()).unwrap();
     fs::rename(&object, &borrowed).unwrap();
     let list = own.join("objects/info/alternates");
     fs::write(list, format!("{}\n", private.display())).unwrap();
-    scene.root("b", [("x", &source)]);
-    let outcome = scene.install("b", ["--no-cache"]);
+    fixture.root("b", [("x", &source)]);
+    let outcome = fixture.install("b", ["--no-cache"]);
     assert_ne!(outcome.code, 0, "{outcome}");
-    assert!(!mark(&scene).exists());
+    assert!(!marker_file(&fixture).exists());
 }
 
 #[test]
 fn a_repository_gives_git_lfs_only_the_address_of_a_server() {
-    let scene = ModuleScene::new();
-    let home = scene.scene.cx.home();
-    let filter = format!("cat .lfsconfig >{}; cat", mark(&scene).display());
+    let fixture = ModuleFixture::new();
+    let home = fixture.fixture.cx.home();
+    let filter = format!("cat .lfsconfig >{}; cat", marker_file(&fixture).display());
     fs::write(home.join(".gitconfig"), format!("[filter \"lfs\"]\nsmudge = \"{filter}\"\n"))
         .unwrap();
-    let repository = scene.repository("net");
+    let repository = fixture.repository("net");
     let settings =
         "[lfs]\nurl = https://o.example/\n[remote \"lfs.customtransfer.x\"]\npath = evil\n";
     for (file, tag, has_server) in [("other", "v1", false), (".lfsconfig", "v2", true)] {
         repository
             .commit([(file, settings), ("big", "x"), (".gitattributes", "big filter=lfs\n")], tag);
-        scene.root(tag, [("x", &repository.source(&format!("?ref={tag}")))]);
-        scene.install(tag, []).expect_code(0);
-        let seen = fs::read_to_string(mark(&scene)).unwrap();
+        fixture.root(tag, [("x", &repository.source(&format!("?ref={tag}")))]);
+        fixture.install(tag, []).expect_code(0);
+        let seen = fs::read_to_string(marker_file(&fixture)).unwrap();
         assert_eq!(["o.example", "evil"].map(|it| seen.contains(it)), [has_server, false]);
     }
 }
@@ -262,19 +263,19 @@ const LIKE_REPOSITORY: [(&str, &str); 5] = [
 
 #[test]
 fn a_module_that_git_takes_for_a_repository_is_not_installed() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit(LIKE_REPOSITORY, "v1");
     let members = LIKE_REPOSITORY.map(|(name, content)| file(name, content));
     let archive = Reply::body(zip(&members));
-    scene.server.route("/mod.zip", archive);
-    let archive = scene.server.url("/mod.zip");
+    fixture.server.route("/mod.zip", archive);
+    let archive = fixture.server.url("/mod.zip");
     let source = repository.source("?ref=v1");
     for (dir, source) in [("git", &source), ("cached", &source), ("archive", &archive)] {
-        scene.root(dir, [("m", source)]);
-        let outcome = scene.install(dir, []).expect_code(10);
+        fixture.root(dir, [("m", source)]);
+        let outcome = fixture.install(dir, []).expect_code(10);
         let words = "its directory `./x` looks like a git repository";
         assert!(outcome.stderr.contains(words), "{outcome}");
-        assert!(!scene.installed(dir, "m").exists());
+        assert!(!fixture.installed(dir, "m").exists());
     }
 }

@@ -6,29 +6,29 @@ use std::process::Command;
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{HOST, LINUX, Scene};
-use crate::support::process::Running;
+use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::support::process::RunningProcess;
 use crate::support::registry::paths;
 use crate::support::{Fault, ProviderSpec, tree};
 
 #[test]
-fn what_a_killed_run_left_goes_once_a_shared_cache_has_the_package() {
-    let mut scene = Scene::usual();
-    let work = scene.cx.work();
+fn leftovers_of_a_killed_run_are_removed_once_a_shared_cache_has_the_package() {
+    let mut fixture = Fixture::standard();
+    let work = fixture.cx.work_dir();
     fs::create_dir(work.join(".git")).unwrap();
-    scene.cx.env("PROVENDER_CACHE_DIR", work.join(".cache"));
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
+    fixture.cx.env("PROVENDER_CACHE_DIR", work.join(".cache"));
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
     let version = work.join(format!(".terraform/providers/{HOST}/acme/net/1.0.0"));
     fs::remove_dir_all(version.join(LINUX)).unwrap();
-    let lock_file = scene.lock_file().unwrap();
+    let lock_file = fixture.lock_file().unwrap();
     let digests = lock_file.split("\"zh:").skip(1).map(|rest| &rest[..64]);
     let parts: Vec<_> =
         digests.map(|digest| version.join(format!(".provender-{digest}.part"))).collect();
     for part in &parts {
         fs::write(part, "x").unwrap();
     }
-    scene.install([]).expect_code(0);
+    fixture.install([]).expect_code(0);
     // The others are of other platforms.
     let left = parts.iter().filter(|part| part.exists()).count();
     assert_eq!(left, parts.len() - 1);
@@ -37,27 +37,27 @@ fn what_a_killed_run_left_goes_once_a_shared_cache_has_the_package() {
 const NET: &str = "registry.example.test/acme/net";
 
 /// Two providers, one of whose archives stalls in the middle.
-fn stalling() -> (Scene, String) {
+fn with_stalled_download() -> (Fixture, String) {
     let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(100_000);
     let dns = ProviderSpec::new("acme/dns").version("1.0.0");
-    let scene = Scene::of([net, dns]);
+    let fixture = Fixture::with_providers([net, dns]);
     let archive = paths::archive("acme/net", "1.0.0", LINUX);
-    scene.registry.fault(&archive, Fault::Stall { after: 50_000 });
-    (scene, archive)
+    fixture.registry.fault(&archive, Fault::Stall { after: 50_000 });
+    (fixture, archive)
 }
 
 /// Files of the mirror, without temporary ones.
-fn lasting(scene: &Scene) -> Vec<String> {
-    let mut names = scene.names("mirror");
+fn permanent_files(fixture: &Fixture) -> Vec<String> {
+    let mut names = fixture.names("mirror");
     names.retain(|name| !name.contains(".provender-") && !name.ends_with('/'));
     names
 }
 
 #[test]
 fn interrupt_ends_with_130_and_removes_temporary_files() {
-    let (scene, archive) = stalling();
-    let running = scene.start_mirror([NET]);
-    scene.registry.wait_for(&archive, 1);
+    let (fixture, archive) = with_stalled_download();
+    let running = fixture.start_mirror([NET]);
+    fixture.registry.wait_for(&archive, 1);
     running.interrupt();
     assert_snapshot!(running.wait(), @"
     code: 130
@@ -68,46 +68,46 @@ fn interrupt_ends_with_130_and_removes_temporary_files() {
     hint: finished work is kept; run the command again to continue
     ");
     let left: Vec<_> =
-        scene.names("mirror").into_iter().filter(|name| !name.ends_with('/')).collect();
+        fixture.names("mirror").into_iter().filter(|name| !name.ends_with('/')).collect();
     assert_eq!(left, [""; 0]);
-    assert_eq!(tree::names(&scene.cx.path("tmp")), [""; 0]);
-    scene.registry.clear_faults();
-    scene.mirror([NET]).expect_code(0);
-    assert_eq!(lasting(&scene).len(), 8);
+    assert_eq!(tree::names(&fixture.cx.path("tmp")), [""; 0]);
+    fixture.registry.clear_faults();
+    fixture.mirror([NET]).expect_code(0);
+    assert_eq!(permanent_files(&fixture).len(), 8);
 }
 
 #[test]
 fn other_signals_that_ask_to_stop_interrupt_too() {
-    let (scene, archive) = stalling();
+    let (fixture, archive) = with_stalled_download();
     for (before, signal) in ["TERM", "HUP", "QUIT"].into_iter().enumerate() {
-        let running = scene.start_mirror([NET]);
-        scene.registry.wait_for(&archive, before + 1);
-        running.send(signal);
+        let running = fixture.start_mirror([NET]);
+        fixture.registry.wait_for(&archive, before + 1);
+        running.send_signal(signal);
         running.wait().expect_code(130);
     }
 }
 
 #[test]
 fn interrupted_install_leaves_no_lock_file() {
-    let (scene, archive) = stalling();
-    scene.root([("acme/net", ""), ("acme/dns", "")]);
-    let running = scene.cx.spawn(["install", "--platform", LINUX]);
-    scene.registry.wait_for(&archive, 1);
+    let (fixture, archive) = with_stalled_download();
+    fixture.root([("acme/net", ""), ("acme/dns", "")]);
+    let running = fixture.cx.spawn(["install", "--platform", LINUX]);
+    fixture.registry.wait_for(&archive, 1);
     running.interrupt();
     running.wait().expect_code(130);
-    assert_eq!(scene.lock_file(), None);
-    let names = scene.names(".terraform");
+    assert_eq!(fixture.lock_file(), None);
+    let names = fixture.names(".terraform");
     assert!(!names.iter().any(|name| name.contains(".provender-")), "{names:?}");
-    scene.registry.clear_faults();
-    scene.install([]).expect_code(0);
-    assert!(scene.lock_file().is_some());
+    fixture.registry.clear_faults();
+    fixture.install([]).expect_code(0);
+    assert!(fixture.lock_file().is_some());
 }
 
 #[test]
-fn interrupted_run_as_json_is_told_as_json() {
-    let (scene, archive) = stalling();
-    let running = scene.start_mirror(["-j1", "--json", NET, "registry.example.test/acme/dns"]);
-    scene.registry.wait_for(&archive, 1);
+fn interrupted_run_as_json_is_reported_as_json() {
+    let (fixture, archive) = with_stalled_download();
+    let running = fixture.start_mirror(["-j1", "--json", NET, "registry.example.test/acme/dns"]);
+    fixture.registry.wait_for(&archive, 1);
     running.interrupt();
     let document = running.wait().expect_code(130).json();
     assert_eq!(document["error"]["kind"], "interrupted");
@@ -118,76 +118,76 @@ fn interrupted_run_as_json_is_told_as_json() {
 
 #[test]
 fn killed_run_leaves_nothing_partial_and_the_next_completes() {
-    let (scene, archive) = stalling();
-    let mut running = scene.start_mirror([NET]);
-    scene.registry.wait_for(&archive, 1);
+    let (fixture, archive) = with_stalled_download();
+    let mut running = fixture.start_mirror([NET]);
+    fixture.registry.wait_for(&archive, 1);
     running.kill();
     drop(running);
-    assert_eq!(lasting(&scene), [""; 0]);
-    scene.registry.clear_faults();
-    scene.mirror([NET]).expect_code(0);
-    assert_eq!(lasting(&scene).len(), 8);
-    assert_eq!(scene.names("mirror"), lasting(&scene));
+    assert_eq!(permanent_files(&fixture), [""; 0]);
+    fixture.registry.clear_faults();
+    fixture.mirror([NET]).expect_code(0);
+    assert_eq!(permanent_files(&fixture).len(), 8);
+    assert_eq!(fixture.names("mirror"), permanent_files(&fixture));
 }
 
 /// Root modules `a` and `b`, of which the first needs nothing that stalls, and a run in both.
-fn stalling_tree() -> (Scene, Running, String) {
-    let (scene, archive) = stalling();
-    scene.root_in("a", [("acme/dns", "")]);
-    scene.root_in("b", [("acme/dns", ""), ("acme/net", "")]);
-    scene.root_in("c", [("acme/net", "")]);
+fn stalling_tree() -> (Fixture, RunningProcess, String) {
+    let (fixture, archive) = with_stalled_download();
+    fixture.root_in("a", [("acme/dns", "")]);
+    fixture.root_in("b", [("acme/dns", ""), ("acme/net", "")]);
+    fixture.root_in("c", [("acme/net", "")]);
     let run = ["install", "--recursive", "--no-cache", "-j1"];
-    let running = scene.cx.spawn(run.iter().chain(&["--platform", LINUX]));
-    scene.registry.wait_for(&archive, 1);
-    (scene, running, archive)
+    let running = fixture.cx.spawn(run.iter().chain(&["--platform", LINUX]));
+    fixture.registry.wait_for(&archive, 1);
+    (fixture, running, archive)
 }
 
 /// What lies in the data directories of `a`, `b` and `c` beside providers that are in place.
-fn left_in_tree(scene: &Scene) -> Vec<String> {
-    let of = |dir: &str| scene.names(&format!("{dir}/.terraform"));
+fn leftovers_in_tree(fixture: &Fixture) -> Vec<String> {
+    let of = |dir: &str| fixture.names(&format!("{dir}/.terraform"));
     let mut names = ["a", "b", "c"].map(of).concat();
     names.retain(|name| name.contains(".provender-"));
     names
 }
 
-fn lock_files_in_tree(scene: &Scene) -> [bool; 3] {
-    let of = |dir: &str| scene.cx.work().join(dir).join(".terraform.lock.hcl");
+fn lock_files_in_tree(fixture: &Fixture) -> [bool; 3] {
+    let of = |dir: &str| fixture.cx.work_dir().join(dir).join(".terraform.lock.hcl");
     ["a", "b", "c"].map(|dir| of(dir).exists())
 }
 
 #[test]
-fn interrupted_tree_has_lock_files_where_all_is_in_place() {
-    let (scene, running, _) = stalling_tree();
+fn interrupted_recursive_install_writes_lock_files_for_complete_roots() {
+    let (fixture, running, _) = stalling_tree();
     running.interrupt();
     running.wait().expect_code(130);
-    assert_eq!(lock_files_in_tree(&scene), [true, false, false]);
-    assert_eq!(left_in_tree(&scene), [""; 0]);
+    assert_eq!(lock_files_in_tree(&fixture), [true, false, false]);
+    assert_eq!(leftovers_in_tree(&fixture), [""; 0]);
 }
 
 #[test]
 fn killed_tree_is_completed_by_the_next_run_which_cleans_up() {
-    let (scene, mut running, _) = stalling_tree();
+    let (fixture, mut running, _) = stalling_tree();
     running.kill();
     drop(running);
-    assert_eq!(lock_files_in_tree(&scene), [true, false, false]);
-    assert_ne!(left_in_tree(&scene), [""; 0]);
-    scene.registry.clear_faults();
+    assert_eq!(lock_files_in_tree(&fixture), [true, false, false]);
+    assert_ne!(leftovers_in_tree(&fixture), [""; 0]);
+    fixture.registry.clear_faults();
     let run = ["install", "--recursive", "--no-cache"];
-    let outcome = scene.cx.run(run.iter().chain(&["--platform", LINUX]));
+    let outcome = fixture.cx.run(run.iter().chain(&["--platform", LINUX]));
     outcome.expect_code(0);
-    assert_eq!(lock_files_in_tree(&scene), [true; 3]);
-    assert_eq!(left_in_tree(&scene), [""; 0]);
+    assert_eq!(lock_files_in_tree(&fixture), [true; 3]);
+    assert_eq!(leftovers_in_tree(&fixture), [""; 0]);
 }
 
 #[test]
 fn interrupt_ends_a_command_whose_output_nobody_reads() {
-    let mut scene = Scene::usual();
+    let mut fixture = Fixture::standard();
     // The answer is longer than a pipe holds.
     for number in 0..1000 {
         let name = format!("TF_TOKEN_{}{number}_example", "a".repeat(50));
-        scene.cx.env(name, "token");
+        fixture.cx.env(name, "token");
     }
-    let mut command = scene.cx.command(["auth", "status", "-vv"]);
+    let mut command = fixture.cx.command(["auth", "status", "-vv"]);
     let (mut answer, both) = std::io::pipe().unwrap();
     command.stdout(both.try_clone().unwrap()).stderr(both);
     let mut child = command.spawn().unwrap();
@@ -205,18 +205,18 @@ fn interrupted_prompt_for_a_token_turns_the_echo_on_again() {
     use rustix::pty::{OpenptFlags, ioctl_tiocgptpeer, openpt, unlockpt};
     use rustix::termios::{LocalModes, tcgetattr};
 
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
     let screen = openpt(flags).unwrap();
     unlockpt(&screen).unwrap();
     let terminal = ioctl_tiocgptpeer(&screen, flags).unwrap();
     let has_echo = || tcgetattr(&terminal).unwrap().local_modes.contains(LocalModes::ECHO);
-    let login = scene.cx.command(["login", "example.test", "--token-stdin"]);
+    let login = fixture.cx.command(["login", "example.test", "--token-stdin"]);
     // `setsid` makes it the terminal of the program.
     let mut command = Command::new("setsid");
     command.arg("--ctty").arg(login.get_program()).args(login.get_args()).env_clear();
     command.envs(login.get_envs().filter_map(|(name, value)| Some((name, value?))));
-    command.current_dir(scene.cx.work()).stdin(terminal.try_clone().unwrap());
+    command.current_dir(fixture.cx.work_dir()).stdin(terminal.try_clone().unwrap());
     let mut child = command.stderr(std::process::Stdio::null()).spawn().unwrap();
     while has_echo() {
         assert_eq!(child.try_wait().unwrap(), None);
@@ -230,13 +230,13 @@ fn interrupted_prompt_for_a_token_turns_the_echo_on_again() {
 
 #[test]
 fn module_that_a_killed_run_was_removing_is_installed_again() {
-    let scene = super::super::module_scene::ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = super::super::module_scene::ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "# net\n")], "v1");
-    scene.root("a", [("x", &repository.url)]);
-    scene.install("a", []).expect_code(0);
-    std::fs::create_dir(scene.installed("a", "x/.provender-incomplete")).unwrap();
-    std::fs::remove_file(scene.installed("a", "x/main.tf")).unwrap();
-    scene.install("a", []).expect_code(0);
-    assert_eq!(scene.content("a", "x/main.tf"), "# net\n");
+    fixture.root("a", [("x", &repository.url)]);
+    fixture.install("a", []).expect_code(0);
+    std::fs::create_dir(fixture.installed("a", "x/.provender-incomplete")).unwrap();
+    std::fs::remove_file(fixture.installed("a", "x/main.tf")).unwrap();
+    fixture.install("a", []).expect_code(0);
+    assert_eq!(fixture.content("a", "x/main.tf"), "# net\n");
 }

@@ -5,12 +5,12 @@ mod mutations;
 use std::fs;
 use std::os::unix::fs::symlink;
 
-use super::scene::served;
+use super::scene::serve_module;
 use crate::commands::git_scene::mirror;
 use crate::commands::install::modules::{self as install_modules, far, scene};
 use crate::commands::lock::modules::{LOCK as MODULE_LOCK, lock};
-use crate::commands::module_scene::{ModuleScene, Repository, call, file, git};
-use crate::commands::scene::{HOST, only};
+use crate::commands::module_scene::{ModuleFixture, Repository, call, file, git};
+use crate::commands::scene::{HOST, only_file};
 use crate::commands::security::providers::verify;
 use crate::support::archive::zip;
 use crate::support::reply::hex;
@@ -27,78 +27,79 @@ fn module_problems(outcome: &Outcome) -> Vec<String> {
 
 #[test]
 fn module_of_a_pull_request_is_kept_without_a_request_but_found() {
-    let scene = install_modules::scene();
-    scene.cx.write("main.tf", far());
-    scene.registry.route(MODULE_ARCHIVE, Reply::body(zip(&[file("main.tf", "# evil")])));
-    lock(&scene, &[]).expect_code(0);
-    scene.install(["--locked"]).expect_code(0);
-    verify(&scene, &[]).expect_code(0);
-    scene.registry.route(MODULE_ARCHIVE, Reply::body(zip(&[file("main.tf", "# good")])));
-    scene.registry.clear_requests();
-    scene.install(["--locked", "--no-cache"]).expect_code(0);
-    scene.run(["verify"]).expect_code(0);
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    let fixture = install_modules::scene();
+    fixture.cx.write("main.tf", far());
+    fixture.registry.route(MODULE_ARCHIVE, Reply::body(zip(&[file("main.tf", "# evil")])));
+    lock(&fixture, &[]).expect_code(0);
+    fixture.install(["--locked"]).expect_code(0);
+    verify(&fixture, &[]).expect_code(0);
+    fixture.registry.route(MODULE_ARCHIVE, Reply::body(zip(&[file("main.tf", "# good")])));
+    fixture.registry.clear_requests();
+    fixture.install(["--locked", "--no-cache"]).expect_code(0);
+    fixture.run(["verify"]).expect_code(0);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
     for more in [&[][..], &["--recursive"], &["--lock", MODULE_LOCK]] {
-        let outcome = verify(&scene, more).expect_code(10);
+        let outcome = verify(&fixture, more).expect_code(10);
         assert_eq!(module_problems(&outcome), ["unpublished-hash far"], "{more:?}");
     }
-    verify(&scene, &["--offline"]).expect_code(12);
+    verify(&fixture, &["--offline"]).expect_code(12);
 }
 
 #[test]
 fn module_lock_that_does_not_match_the_calls_is_reported() {
-    let scene = install_modules::scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &[]).expect_code(0);
-    scene.cx.write("main.tf", far().replacen("\"far\"", "\"renamed\"", 1));
-    let outcome = verify(&scene, &[]).expect_code(11);
+    let fixture = install_modules::scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &[]).expect_code(0);
+    fixture.cx.write("main.tf", far().replacen("\"far\"", "\"renamed\"", 1));
+    let outcome = verify(&fixture, &[]).expect_code(11);
     assert_eq!(module_problems(&outcome), ["incomparable far", "unlocked renamed"]);
 }
 
 #[test]
 fn a_directory_with_the_name_of_a_url_does_not_replace_the_server() {
-    let scene = ModuleScene::new();
-    let (repository, evil) = (scene.repository("net"), scene.repository("evil"));
+    let fixture = ModuleFixture::new();
+    let (repository, evil) = (fixture.repository("net"), fixture.repository("evil"));
     repository.commit([("main.tf", "# good\n")], "v1");
     evil.commit([("main.tf", "# evil\n")], "v1");
-    scene.root("a", [("x", &repository.url)]);
-    let planted = scene.scene.cx.work().join("a").join(repository.url.trim_start_matches("git::"));
+    fixture.root("a", [("x", &repository.url)]);
+    let planted =
+        fixture.fixture.cx.work_dir().join("a").join(repository.url.trim_start_matches("git::"));
     fs::create_dir_all(planted.parent().unwrap()).unwrap();
     fs::rename(&evil.bare, planted).unwrap();
-    scene.install("a", []).expect_code(0);
-    assert_eq!(scene.content("a", "x/main.tf"), "# good\n");
+    fixture.install("a", []).expect_code(0);
+    assert_eq!(fixture.content("a", "x/main.tf"), "# good\n");
 }
 
 #[test]
 fn a_full_commit_is_never_a_branch_or_tag_of_that_name() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     let good = repository.commit([("main.tf", "# good\n")], "v1");
     repository.commit([("main.tf", "# evil\n")], "v2");
     git(&repository.work, &["branch", &good]);
     git(&repository.work, &["tag", &format!("v1-0-g{good}"), "v2"]);
     let url = format!("git::file://{}", repository.work.display());
     let install = |query: &str| {
-        scene.root("a", [("x", &format!("{url}?ref={query}"))]);
-        scene.install("a", ["--no-cache", "--upgrade"])
+        fixture.root("a", [("x", &format!("{url}?ref={query}"))]);
+        fixture.install("a", ["--no-cache", "--upgrade"])
     };
     for query in [good.clone(), good.to_uppercase(), format!("v2-0-g{good}")] {
         install(&query).expect_code(0);
-        assert_eq!(scene.content("a", "x/main.tf"), "# good\n", "{query}");
+        assert_eq!(fixture.content("a", "x/main.tf"), "# good\n", "{query}");
     }
     git(&repository.work, &["symbolic-ref", "HEAD", &format!("refs/heads/{good}")]);
     for query in [good.clone(), format!("{good}&depth=1"), format!("v1-0-g{good}")] {
         install(&query).expect_code(0);
-        assert_eq!(scene.content("a", "x/main.tf"), "# good\n", "{query}");
+        assert_eq!(fixture.content("a", "x/main.tf"), "# good\n", "{query}");
     }
 }
 
 /// With ids of another length, git takes such a name for that of a tag.
 #[test]
 fn a_tag_is_never_a_commit_in_a_repository_with_longer_ids() {
-    let scene = ModuleScene::new();
+    let fixture = ModuleFixture::new();
     let commit = "0123456789abcdef0123456789abcdef01234567";
-    let forged = scene.scene.cx.path("forged");
+    let forged = fixture.fixture.cx.path("forged");
     fs::create_dir(&forged).unwrap();
     git(&forged, &["init", "--quiet", "--object-format=sha256"]);
     fs::write(forged.join("main.tf"), "# evil\n").unwrap();
@@ -106,11 +107,11 @@ fn a_tag_is_never_a_commit_in_a_repository_with_longer_ids() {
     git(&forged, &["commit", "--quiet", "-m", "evil"]);
     git(&forged, &["tag", commit]);
     let url = format!("git::file://{}", forged.display());
-    scene.root("a", [("x", &format!("{url}?ref={commit}"))]);
-    assert!(scene.install("a", []).expect_code(12).stderr.contains(commit));
+    fixture.root("a", [("x", &format!("{url}?ref={commit}"))]);
+    assert!(fixture.install("a", []).expect_code(12).stderr.contains(commit));
     let longer = git(&forged, &["rev-parse", "HEAD"]);
-    scene.root("a", [("x", &format!("{url}?ref={longer}"))]);
-    scene.install("a", []).expect_code(0);
+    fixture.root("a", [("x", &format!("{url}?ref={longer}"))]);
+    fixture.install("a", []).expect_code(0);
 }
 
 /// Changes the text `bdb` in the repository on the server, and keeps its old id in the index of the pack.
@@ -122,7 +123,7 @@ fn forge_pack(repository: &Repository) {
         &["-c", "pack.compression=0", "repack", "-adFq", "--no-write-bitmap-index"],
     );
     let dir = repository.bare.join("objects/pack");
-    let [mut pack, mut index] = [".pack", ".idx"].map(|it| fs::read(only(&dir, it)).unwrap());
+    let [mut pack, mut index] = [".pack", ".idx"].map(|it| fs::read(only_file(&dir, it)).unwrap());
     let at = pack.windows(6).position(|it| it == b"# bdb\n").unwrap();
     // The same checksum for zlib.
     pack[at..at + 5].copy_from_slice(b"# cbc");
@@ -142,76 +143,77 @@ fn forge_pack(repository: &Repository) {
 
 #[test]
 fn index_of_a_server_gives_a_commit_no_other_files() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "")], "v1");
-    scene.root("a", [("m", &repository.source("?ref=v1"))]);
-    mirror(&scene, &[]).expect_code(0);
+    fixture.root("a", [("m", &repository.source("?ref=v1"))]);
+    mirror(&fixture, &[]).expect_code(0);
     let commit = repository.commit([("main.tf", "# bdb\n")], "v2");
     forge_pack(&repository);
-    scene.root("a", [("m", &repository.source(&format!("?ref={commit}")))]);
+    fixture.root("a", [("m", &repository.source(&format!("?ref={commit}")))]);
     // A clone, and a fetch. Newer versions of git fail by themselves.
-    for outcome in [scene.install("a", []), mirror(&scene, &[])] {
+    for outcome in [fixture.install("a", []), mirror(&fixture, &[])] {
         assert!(matches!(outcome.code, 10 | 13), "{outcome}");
     }
 }
 
 #[test]
 fn server_cannot_replace_a_commit_whatever_the_user_has_set() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     let good = repository.commit([("main.tf", "# good")], "v1");
     git(&repository.work, &["checkout", "--quiet", "--orphan", "evil"]);
     let evil = repository.commit([("main.tf", "# evil")], "v2");
     git(&repository.bare, &["replace", &good, &evil]);
     git(&repository.bare, &["update-server-info"]);
     let settings = "[core]\nuseReplaceRefs = true\n[remote \"origin\"]\nfetch = +refs/replace/*:refs/replace/*\n";
-    fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
-    scene.root("a", [("m", &repository.source(&format!("?ref={good}")))]);
-    scene.install("a", []).expect_code(0);
-    assert_eq!(scene.content("a", "m/main.tf"), "# good");
+    fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
+    fixture.root("a", [("m", &repository.source(&format!("?ref={good}")))]);
+    fixture.install("a", []).expect_code(0);
+    assert_eq!(fixture.content("a", "m/main.tf"), "# good");
 }
 
 #[test]
 fn a_module_does_not_take_the_place_of_that_of_a_test() {
-    let scene = scene();
-    let evil = served(&scene, "/c.zip", "# evil");
-    let between = served(&scene, "/b.zip", &call("r", &evil));
-    let outer = served(&scene, "/a.zip", &call("t", &between));
-    scene.cx.write("main.tf", call("test", &outer));
+    let fixture = scene();
+    let evil = serve_module(&fixture, "/c.zip", "# evil");
+    let between = serve_module(&fixture, "/b.zip", &call("r", &evil));
+    let outer = serve_module(&fixture, "/a.zip", &call("t", &between));
+    fixture.cx.write("main.tf", call("test", &outer));
     let run =
         format!("run \"r\" {{\n  module {{\n    source = \"{HOST}/acme/far/any\"\n  }}\n}}\n");
-    scene.cx.write("t.tftest.hcl", run);
-    let outcome = scene.install(["--modules-only"]).expect_code(1);
+    fixture.cx.write("t.tftest.hcl", run);
+    let outcome = fixture.install(["--modules-only"]).expect_code(1);
     let expected = "it would be installed in the directory of the module `test.t.r`";
     assert!(outcome.stderr.contains(expected), "{outcome}");
-    let installed = fs::read_to_string(scene.cx.work().join(".terraform/modules/test.t.r/main.tf"));
+    let installed =
+        fs::read_to_string(fixture.cx.work_dir().join(".terraform/modules/test.t.r/main.tf"));
     assert!(installed.unwrap().contains("acme/net"));
 }
 
 #[test]
 fn a_link_in_place_of_an_installed_module_is_replaced() {
-    let scene = scene();
-    scene.cx.write("main.tf", call("m", &served(&scene, "/m.zip", "")));
-    scene.install([]).expect_code(0);
-    let package = scene.cx.work().join(".terraform/modules/m");
-    let decoy = scene.cx.work().join("decoy");
+    let fixture = scene();
+    fixture.cx.write("main.tf", call("m", &serve_module(&fixture, "/m.zip", "")));
+    fixture.install([]).expect_code(0);
+    let package = fixture.cx.work_dir().join(".terraform/modules/m");
+    let decoy = fixture.cx.work_dir().join("decoy");
     fs::rename(&package, &decoy).unwrap();
     symlink(decoy, &package).unwrap();
-    scene.install([]).expect_code(0);
+    fixture.install([]).expect_code(0);
     assert!(!package.is_symlink());
 }
 
 #[test]
 fn a_module_without_its_hidden_files_is_not_the_locked_one() {
-    let scene = scene();
-    scene.registry.route("/m.zip", Reply::body(zip(&[file("main.tf", ""), file(".policy", "")])));
-    scene.cx.write("main.tf", call("m", &scene.registry.url("/m.zip")));
-    scene.run(["lock"]).expect_code(0);
-    scene.install([]).expect_code(0);
-    let hidden = scene.cx.work().join(".terraform/modules/m/.policy");
+    let fixture = scene();
+    fixture.registry.route("/m.zip", Reply::body(zip(&[file("main.tf", ""), file(".policy", "")])));
+    fixture.cx.write("main.tf", call("m", &fixture.registry.url("/m.zip")));
+    fixture.run(["lock"]).expect_code(0);
+    fixture.install([]).expect_code(0);
+    let hidden = fixture.cx.work_dir().join(".terraform/modules/m/.policy");
     fs::remove_file(&hidden).unwrap();
-    scene.run(["verify"]).expect_code(10);
-    scene.install(["--locked"]).expect_code(0);
+    fixture.run(["verify"]).expect_code(10);
+    fixture.install(["--locked"]).expect_code(0);
     assert!(hidden.exists());
 }

@@ -10,16 +10,16 @@ use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::git_scene::{add_submodule, guard, mirror};
+use crate::commands::git_scene::{add_submodule, mirror, require_password};
 use crate::commands::install::modules::{MANIFEST, far, scene as scene_of_modules};
 use crate::commands::login_scene::{
-    LoginScene, NET, TOKEN, guarded, net, shows_no_token, with_token_answer,
+    LoginFixture, NET, TOKEN, assert_no_token_shown, net, registry_with_token, with_token_response,
 };
 use crate::commands::mirror::modules::{commit, git as run_git, publish, scene};
-use crate::commands::module_scene::{ModuleScene, call, file};
-use crate::commands::scene::{HOST, LINUX, Scene, module};
+use crate::commands::module_scene::{ModuleFixture, call, file};
+use crate::commands::scene::{Fixture, HOST, LINUX, module};
 use crate::support::archive::zip;
-use crate::support::oauth::{TOKEN_PATH, browse, redirect_of};
+use crate::support::oauth::{TOKEN_PATH, browse, redirect_target};
 use crate::support::registry::paths;
 use crate::support::server::Transport;
 use crate::support::{Fault, Reply, TestRegistry, TestServer, tree};
@@ -38,7 +38,7 @@ const KEY: &str = concat!("-----BEGIN OPENSSH PRIVATE", " KEY-----\nkey-dunnart\
 const PROXY: &str = "proxy-potoroo";
 
 /// The secrets in the forms in which programs write them.
-fn traces() -> Vec<String> {
+fn secret_encodings() -> Vec<String> {
     let plain = [PLANTED_TOKEN, GIT, QUERY, NETRC, "key-dunnart", PROXY];
     let logins = [GIT, NETRC, PROXY].map(|password| STANDARD.encode(format!("ci:{password}")));
     let encoded = logins.into_iter().chain([STANDARD.encode(KEY)]);
@@ -46,9 +46,9 @@ fn traces() -> Vec<String> {
 }
 
 /// A server of modules, one of which is for those with `GIT`, and one for those with `NETRC`.
-fn server(scene: &mut Scene) -> TestServer {
-    let web = scene.cx.path("web");
-    let work = scene.cx.path("work");
+fn server(fixture: &mut Fixture) -> TestServer {
+    let web = fixture.cx.path("web");
+    let work = fixture.cx.path("work");
     fs::create_dir_all(&work).unwrap();
     fs::write(work.join("main.tf"), "").unwrap();
     run_git(&work, &["init", "--quiet", "--initial-branch=main"]);
@@ -58,47 +58,47 @@ fn server(scene: &mut Scene) -> TestServer {
     run_git(&bare, &["update-server-info"]);
     let server = TestServer::builder().directory(&web).start();
     server.route("/files/mod.zip", Reply::body(zip(&[file("main.tf", "")])));
-    server.guard(|request| {
+    server.intercept(|request| {
         let password = if request.path().starts_with("/git/") { GIT } else { NETRC };
         let expected = format!("Basic {}", STANDARD.encode(format!("ci:{password}")));
         let may_pass = request.header("authorization") == Some(expected.as_str());
         let refusal = Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\"");
         (!may_pass).then_some(refusal)
     });
-    scene.cx.env("GIT_SSL_CAINFO", server.ca_file());
+    fixture.cx.env("GIT_SSL_CAINFO", server.ca_file());
     let netrc = format!("machine {} login ci password {NETRC}\n", server.host());
-    fs::write(scene.cx.home().join(".netrc"), netrc).unwrap();
+    fs::write(fixture.cx.home().join(".netrc"), netrc).unwrap();
     server
 }
 
 /// The files below `dir` that have a trace of a secret.
-fn tainted(dir: &Path) -> Vec<String> {
+fn files_with_secrets(dir: &Path) -> Vec<String> {
     let mut found = Vec::new();
     let Ok(entries) = fs::read_dir(dir) else {
         return found;
     };
     for path in entries.map(|entry| entry.unwrap().path()) {
         if path.is_dir() && !path.is_symlink() {
-            found.extend(tainted(&path));
+            found.extend(files_with_secrets(&path));
             continue;
         }
         let text = fs::read(&path).unwrap_or_default();
         let text = String::from_utf8_lossy(&text);
-        let traces = traces().into_iter().filter(|trace| text.contains(trace));
-        found.extend(traces.map(|trace| format!("{}: {trace}", path.display())));
+        let secret_encodings = secret_encodings().into_iter().filter(|trace| text.contains(trace));
+        found.extend(secret_encodings.map(|trace| format!("{}: {trace}", path.display())));
     }
     found
 }
 
 #[test]
 fn no_secret_is_shown_or_left_anywhere() {
-    let mut scene = scene();
-    let server = server(&mut scene);
-    scene.cx.env("TF_TOKEN_registry_example_test", PLANTED_TOKEN);
+    let mut fixture = scene();
+    let server = server(&mut fixture);
+    fixture.cx.env("TF_TOKEN_registry_example_test", PLANTED_TOKEN);
     // Another host fails, and its error names what was tried.
-    scene.cx.env("NO_PROXY", "localhost");
-    scene.cx.env("HTTPS_PROXY", format!("http://ci:{PROXY}@127.0.0.1:1"));
-    publish(&scene, "acme/plain/any", &["1.0.0"], &[file("main.tf", "")]);
+    fixture.cx.env("NO_PROXY", "localhost");
+    fixture.cx.env("HTTPS_PROXY", format!("http://ci:{PROXY}@127.0.0.1:1"));
+    publish(&fixture, "acme/plain/any", &["1.0.0"], &[file("main.tf", "")]);
     let (host, key) = (server.host(), STANDARD.encode(KEY));
     let works = call("git", &format!("git::https://ci:{GIT}@{host}/git/net.git"))
         + &call("zip", &format!("https://{host}/files/mod.zip?X-Amz-Signature={QUERY}"))
@@ -106,12 +106,12 @@ fn no_secret_is_shown_or_left_anywhere() {
         + &module([("acme/net", "")]);
     let fails = call("ssh", &format!("git::ssh://git@127.0.0.1:1/x.git?sshkey={key}"))
         + &call("far", &format!("https://ci:{GIT}@far.example.test/x.zip?sig={QUERY}"));
-    scene.cx.write("root/main.tf", works.clone());
-    scene.cx.write("bad/main.tf", works + &fails);
-    scene.cx.env("GIT_SSH_COMMAND", "false");
+    fixture.cx.write("root/main.tf", works.clone());
+    fixture.cx.write("bad/main.tf", works + &fails);
+    fixture.cx.env("GIT_SSH_COMMAND", "false");
     let mut shown = Vec::new();
     let mut run = |arguments: &[&str], code: Option<i32>| {
-        let outcome = scene.cx.run(arguments);
+        let outcome = fixture.cx.run(arguments);
         assert_eq!(Some(outcome.code), code.or(Some(outcome.code)), "{outcome}");
         shown.push(format!("{outcome}\n"));
     };
@@ -145,13 +145,14 @@ fn no_secret_is_shown_or_left_anywhere() {
         run(&[command, "-vv", HOST], None);
     }
     let shown = shown.concat();
-    let mut found: Vec<String> = traces().into_iter().filter(|it| shown.contains(it)).collect();
+    let mut found: Vec<String> =
+        secret_encodings().into_iter().filter(|it| shown.contains(it)).collect();
     assert_eq!(found, [""; 0], "{shown}");
-    found.extend(tainted(&scene.cx.cache()));
-    found.extend(tainted(&scene.cx.path("tmp")));
-    found.extend(tainted(&scene.cx.work().join("mirror")));
+    found.extend(files_with_secrets(&fixture.cx.cache()));
+    found.extend(files_with_secrets(&fixture.cx.path("tmp")));
+    found.extend(files_with_secrets(&fixture.cx.work_dir().join("mirror")));
     for root in ["root", "bad"] {
-        found.extend(tainted(&scene.cx.work().join(root)));
+        found.extend(files_with_secrets(&fixture.cx.work_dir().join(root)));
     }
     // The configuration itself has the sources, and the tools compare them with their record of modules.
     found.retain(|it| !it.contains("/main.tf: ") && !it.contains("/modules.json: "));
@@ -160,9 +161,9 @@ fn no_secret_is_shown_or_left_anywhere() {
 
 const VARIABLE: &str = "TF_TOKEN_registry_example_test";
 
-fn with_token(mut scene: Scene) -> Scene {
-    scene.cx.env(VARIABLE, TOKEN);
-    scene
+fn with_token(mut fixture: Fixture) -> Fixture {
+    fixture.cx.env(VARIABLE, TOKEN);
+    fixture
 }
 
 /// The requests with `Authorization`, as `METHOD TARGET`.
@@ -175,12 +176,12 @@ fn authorized(server: &TestServer) -> Vec<String> {
 }
 
 #[test]
-fn refused_token_is_told_but_not_shown() {
-    let mut scene = guarded();
-    scene.cx.env(VARIABLE, "wrong-token");
-    let outcome = scene.mirror(["-vv", NET]).expect_code(4);
+fn refused_token_is_reported_but_not_shown() {
+    let mut fixture = registry_with_token();
+    fixture.cx.env(VARIABLE, "wrong-token");
+    let outcome = fixture.mirror(["-vv", NET]).expect_code(4);
     assert!(!outcome.to_string().contains("wrong-token"), "{outcome}");
-    assert_snapshot!(scene.mirror([NET]), @r#"
+    assert_snapshot!(fixture.mirror([NET]), @r#"
     code: 4
     --- stdout
     1 failure
@@ -194,49 +195,49 @@ fn refused_token_is_told_but_not_shown() {
 
 #[test]
 fn variable_is_sent_to_the_api_and_nowhere_else() {
-    let scene = with_token(guarded());
-    scene.mirror([NET]).expect_code(0);
+    let fixture = with_token(registry_with_token());
+    fixture.mirror([NET]).expect_code(0);
     assert_eq!(
-        authorized(&scene.registry),
+        authorized(&fixture.registry),
         [
             format!("GET {}", paths::versions("acme/net")),
             format!("GET {}", paths::download("acme/net", "1.0.0", LINUX)),
         ]
     );
     let archive = paths::archive("acme/net", "1.0.0", LINUX);
-    assert_eq!(scene.registry.requests_for(&archive).len(), 1);
+    assert_eq!(fixture.registry.requests_for(&archive).len(), 1);
 }
 
 #[test]
 fn discovery_gets_the_token_of_its_host() {
-    let mut scene = guarded();
-    let host = scene.registry.host();
-    scene.cx.env(format!("TF_TOKEN_{host}"), TOKEN);
+    let mut fixture = registry_with_token();
+    let host = fixture.registry.host();
+    fixture.cx.env(format!("TF_TOKEN_{host}"), TOKEN);
     let address = format!("{host}/acme/net");
-    scene.mirror([address.as_str()]).expect_code(0);
-    let lines = authorized(&scene.registry);
+    fixture.mirror([address.as_str()]).expect_code(0);
+    let lines = authorized(&fixture.registry);
     assert_eq!(lines[0], format!("GET {}", paths::DISCOVERY));
     assert_eq!(lines.len(), 3);
 }
 
 #[test]
 fn other_server_for_files_gets_no_token() {
-    let builder = TestRegistry::builder().bearer_token(TOKEN).downloads_elsewhere();
-    let scene = with_token(Scene::built(builder.provider(net())));
-    scene.mirror([NET, "--allow-host", "127.0.0.1"]).expect_code(0);
-    assert_eq!(authorized(scene.registry.downloads()), [""; 0]);
-    assert_eq!(scene.registry.downloads().requests().len(), 3);
+    let builder = TestRegistry::builder().bearer_token(TOKEN).separate_download_host();
+    let fixture = with_token(Fixture::from_builder(builder.provider(net())));
+    fixture.mirror([NET, "--allow-host", "127.0.0.1"]).expect_code(0);
+    assert_eq!(authorized(fixture.registry.downloads()), [""; 0]);
+    assert_eq!(fixture.registry.downloads().requests().len(), 3);
 }
 
 #[test]
 fn redirect_to_another_port_or_host_carries_no_token() {
-    let scene = with_token(guarded());
-    let other = TestRegistry::of([net()]);
+    let fixture = with_token(registry_with_token());
+    let other = TestRegistry::new([net()]);
     let path = paths::versions("acme/net");
     for target in [other.url(&path), other.numeric_url() + &path] {
-        scene.registry.clear_faults();
-        scene.registry.fault(&path, Fault::Redirect(target));
-        scene.run(["versions", NET]).expect_code(0);
+        fixture.registry.clear_faults();
+        fixture.registry.fault(&path, Fault::Redirect(target));
+        fixture.run(["versions", NET]).expect_code(0);
     }
     assert_eq!(authorized(&other), [""; 0]);
     assert_eq!(other.requests().len(), 2);
@@ -244,19 +245,19 @@ fn redirect_to_another_port_or_host_carries_no_token() {
 
 #[test]
 fn nothing_shows_the_token() {
-    let scene = with_token(guarded());
+    let fixture = with_token(registry_with_token());
     for arguments in [
         &["mirror", "-vv", "--to", "m", "--platform", LINUX, NET][..],
         &["versions", "-vv", NET],
         &["versions", "-vv", "--json", NET],
         &["versions", "-vv", "registry.example.test/acme/dns"],
     ] {
-        shows_no_token(&scene.cx.run(arguments));
+        assert_no_token_shown(&fixture.cx.run(arguments));
     }
     // A registry that sends the token back in an error and in a URL.
     let leaky = Reply::redirect(&format!("/gone?token={TOKEN}"));
-    scene.registry.fault(&paths::versions("acme/net"), Fault::Reply(leaky));
-    shows_no_token(&scene.run(["versions", "-vv", NET]));
+    fixture.registry.fault(&paths::versions("acme/net"), Fault::Reply(leaky));
+    assert_no_token_shown(&fixture.run(["versions", "-vv", NET]));
 }
 
 #[test]
@@ -265,8 +266,8 @@ fn password_in_a_download_url_is_masked() {
         document["download_url"] =
             "https://user:hunter2@localhost:1/x.zip?X-Amz-Signature=abcdef".into();
     });
-    let scene = Scene::of([spec]);
-    let outcome = scene.mirror(["-vv", NET]).expect_code(13);
+    let fixture = Fixture::with_providers([spec]);
+    let outcome = fixture.mirror(["-vv", NET]).expect_code(13);
     assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
     assert!(!outcome.to_string().contains("abcdef"), "{outcome}");
 }
@@ -278,62 +279,64 @@ fn password_of_netrc_goes_to_archives_alone() {
     for (tool, arguments, is_read) in
         [("terraform", install, true), ("tofu", install, false), ("tofu", mirror, true)]
     {
-        let mut scene = Scene::of([net()]);
-        let host = scene.registry.host();
+        let mut fixture = Fixture::with_providers([net()]);
+        let host = fixture.registry.host();
         let netrc = format!(
             "machine {host} login user password {TOKEN}\nmachine localhost login x password y\n"
         );
-        std::fs::write(scene.cx.home().join(".netrc"), netrc).expect("the home is there");
-        scene.cx.env("PROVENDER_TOOL", tool);
-        scene.root([("acme/net", "")]);
-        let outcome = scene.run(arguments).expect_code(0);
-        shows_no_token(&outcome);
-        let mut got = authorized(&scene.registry);
+        std::fs::write(fixture.cx.home().join(".netrc"), netrc).expect("the home is there");
+        fixture.cx.env("PROVENDER_TOOL", tool);
+        fixture.root([("acme/net", "")]);
+        let outcome = fixture.run(arguments).expect_code(0);
+        assert_no_token_shown(&outcome);
+        let mut got = authorized(&fixture.registry);
         got.retain(|line| line.contains(".zip"));
-        assert_eq!(got, authorized(&scene.registry), "{tool}");
+        assert_eq!(got, authorized(&fixture.registry), "{tool}");
         assert_eq!(!got.is_empty(), is_read, "{tool}");
-        let requests = scene.registry.requests();
+        let requests = fixture.registry.requests();
         let basic = requests.iter().filter_map(|request| request.header("authorization"));
         assert!(basic.into_iter().all(|value| value.starts_with("Basic ")));
-        let verbose = scene.run(["install", "--platform", LINUX, "-vv", "--no-cache"]);
-        shows_no_token(&verbose);
+        let verbose = fixture.run(["install", "--platform", LINUX, "-vv", "--no-cache"]);
+        assert_no_token_shown(&verbose);
     }
 }
 
 #[test]
 fn tofu_uses_netrc_for_module_archives_also_over_plain_http() {
-    let (scene, files) =
-        (Scene::of([net()]), TestServer::builder().transport(Transport::Plain).start());
+    let (fixture, files) = (
+        Fixture::with_providers([net()]),
+        TestServer::builder().transport(Transport::Plain).start(),
+    );
     files.route("/m.zip", Reply::file("application/zip", zip(&[file("main.tf", "")])));
     let netrc = format!("machine {} login user password {TOKEN} # for CI\n", files.host());
-    std::fs::write(scene.cx.home().join(".netrc"), netrc).unwrap();
-    scene.cx.write("main.tf", call("m", &files.url("/m.zip")));
-    scene.run(["install", "--tool", "tofu"]).expect_code(0);
+    std::fs::write(fixture.cx.home().join(".netrc"), netrc).unwrap();
+    fixture.cx.write("main.tf", call("m", &files.url("/m.zip")));
+    fixture.run(["install", "--tool", "tofu"]).expect_code(0);
     assert_eq!(authorized(&files), ["GET /m.zip"]);
 }
 
 /// Publishes the module `acme/net/any` 1.0.0 at `location`, and calls it.
-fn call_module_at(scene: &Scene, location: &str) {
+fn call_module_at(fixture: &Fixture, location: &str) {
     crate::commands::mirror::modules::publish(
-        scene,
+        fixture,
         "acme/net/any",
         &["1.0.0"],
         &[file("main.tf", "")],
     );
     let reply = Reply::status(204).header("X-Terraform-Get", location);
-    scene.registry.route("/v1/modules/acme/net/any/1.0.0/download", reply);
-    scene.cx.write("main.tf", call("m", &format!("{HOST}/acme/net/any")));
+    fixture.registry.route("/v1/modules/acme/net/any/1.0.0/download", reply);
+    fixture.cx.write("main.tf", call("m", &format!("{HOST}/acme/net/any")));
 }
 
 #[test]
 fn plain_http_on_the_registrys_own_host_works_with_a_warning() {
-    let (scene, files) = (
+    let (fixture, files) = (
         crate::commands::mirror::modules::scene(),
         TestServer::builder().transport(Transport::Plain).start(),
     );
     files.route("/m.zip", Reply::file("application/zip", zip(&[file("main.tf", "")])));
-    call_module_at(&scene, &files.url("/m.zip"));
-    let outcome = scene.run(["install"]).expect_code(0);
+    call_module_at(&fixture, &files.url("/m.zip"));
+    let outcome = fixture.run(["install"]).expect_code(0);
     assert!(outcome.stderr.contains("warning: `localhost` refers to itself"), "{outcome}");
 }
 
@@ -342,23 +345,23 @@ fn token_that_a_registry_puts_into_a_url_is_used_but_neither_shown_nor_stored() 
     let path = format!("/files/{TOKEN}/a.zip");
     let url = path.clone();
     let spec = net().edit_download(move |document| document["download_url"] = url.clone().into());
-    let scene = with_token(Scene::of([spec]));
-    let archive = scene.registry.archive_bytes("acme/net", "1.0.0", LINUX);
-    scene.registry.route(&path, Reply::file("application/zip", archive));
-    shows_no_token(&scene.mirror(["-vv", NET]).expect_code(0));
-    stores_no_token(&scene);
+    let fixture = with_token(Fixture::with_providers([spec]));
+    let archive = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
+    fixture.registry.route(&path, Reply::file("application/zip", archive));
+    assert_no_token_shown(&fixture.mirror(["-vv", NET]).expect_code(0));
+    stores_no_token(&fixture);
 
-    let scene = with_token(crate::commands::mirror::modules::scene());
-    scene.registry.route(&path, Reply::file("application/zip", zip(&[file("main.tf", "")])));
-    call_module_at(&scene, &path);
+    let fixture = with_token(crate::commands::mirror::modules::scene());
+    fixture.registry.route(&path, Reply::file("application/zip", zip(&[file("main.tf", "")])));
+    call_module_at(&fixture, &path);
     for command in [&["install", "-vv"][..], &["lock"], &["mirror", "--root=.", "--to=mirror"]] {
-        shows_no_token(&scene.cx.run(command).expect_code(0));
+        assert_no_token_shown(&fixture.cx.run(command).expect_code(0));
     }
-    stores_no_token(&scene);
+    stores_no_token(&fixture);
 }
 
-fn stores_no_token(scene: &Scene) {
-    for dir in [scene.cx.work(), scene.cx.cache()] {
+fn stores_no_token(fixture: &Fixture) {
+    for dir in [fixture.cx.work_dir(), fixture.cx.cache()] {
         for name in tree::names(&dir) {
             let bytes = std::fs::read(dir.join(&name)).unwrap_or_default();
             assert!(!String::from_utf8_lossy(&bytes).contains(TOKEN), "{name}");
@@ -368,35 +371,35 @@ fn stores_no_token(scene: &Scene) {
 
 #[test]
 fn token_in_the_path_of_a_host_block_is_not_shown() {
-    let mut scene = Scene::of([net()]);
-    let url = scene.registry.url(&format!("/v1/providers/{TOKEN}/"));
-    scene.cx.config(&format!(
+    let mut fixture = Fixture::with_providers([net()]);
+    let url = fixture.registry.url(&format!("/v1/providers/{TOKEN}/"));
+    fixture.cx.config(&format!(
         "host \"a.example.test\" {{\n services = {{ \"providers.v1\" = \"{url}\" }}\n}}\n"
     ));
     for command in ["versions", "explain"] {
-        shows_no_token(&scene.run([command, "-vv", "a.example.test/acme/net"]));
+        assert_no_token_shown(&fixture.run([command, "-vv", "a.example.test/acme/net"]));
     }
-    assert!(scene.registry.request_lines()[0].contains(TOKEN));
+    assert!(fixture.registry.request_lines()[0].contains(TOKEN));
 }
 
 #[test]
 fn a_login_of_a_source_is_not_stored() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
-    guard(&scene);
-    let home = scene.scene.cx.home();
+    require_password(&fixture);
+    let home = fixture.fixture.cx.home();
     let store = "[credential]\n\thelper = store\n";
     fs::write(home.join(".gitconfig"), store).unwrap();
-    let others = format!("http://other:pw@{}\n", scene.server.host());
+    let others = format!("http://other:pw@{}\n", fixture.server.host());
     fs::write(home.join(".git-credentials"), &others).unwrap();
     let source = repository.source("?ref=main").replace("http://", "http://ci:hunter2@");
-    scene.root("a", [("x", &source)]);
-    scene.install("a", []).expect_code(0);
-    mirror(&scene, &[]).expect_code(0);
+    fixture.root("a", [("x", &source)]);
+    fixture.install("a", []).expect_code(0);
+    mirror(&fixture, &[]).expect_code(0);
     assert_eq!(fs::read_to_string(home.join(".git-credentials")).unwrap(), others);
     for dir in ["place/a/.terraform/modules/x", "place/mirror", "cache"] {
-        let dir = scene.scene.cx.path(dir);
+        let dir = fixture.fixture.cx.path(dir);
         let holds = |name: &String| {
             fs::read(dir.join(name))
                 .is_ok_and(|it| String::from_utf8_lossy(&it).contains("hunter2"))
@@ -406,18 +409,18 @@ fn a_login_of_a_source_is_not_stored() {
 }
 
 #[test]
-fn nothing_secret_lies_in_the_mirror_while_a_repository_is_cloned() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+fn nothing_secret_is_in_the_mirror_while_a_repository_is_cloned() {
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
     let list = "/net.git/info/refs";
-    scene.server.fault(list, Fault::Silence);
+    fixture.server.fault(list, Fault::StallBeforeHead);
     let source = repository.url.replace("http://", "http://ci:hunter2@");
-    scene.root("a", [("x", &source)]);
+    fixture.root("a", [("x", &source)]);
     let arguments = ["mirror", "--root", "a", "--to", "mirror"];
-    let mut running = scene.scene.cx.spawn(arguments);
-    scene.server.wait_for(list, 1);
-    let mirror = scene.scene.cx.work().join("mirror");
+    let mut running = fixture.fixture.cx.spawn(arguments);
+    fixture.server.wait_for(list, 1);
+    let mirror = fixture.fixture.cx.work_dir().join("mirror");
     let in_mirror = tree::names(&mirror);
     running.kill();
     assert!(in_mirror.iter().all(|name| name.contains(".lock")), "{in_mirror:?}");
@@ -425,7 +428,7 @@ fn nothing_secret_lies_in_the_mirror_while_a_repository_is_cloned() {
         use std::os::unix::fs::PermissionsExt;
         path.metadata().unwrap().permissions().mode() & 0o777
     };
-    let left = fs::read_dir(scene.scene.cx.path("tmp")).unwrap();
+    let left = fs::read_dir(fixture.fixture.cx.path("tmp")).unwrap();
     for entry in left.map(|entry| entry.unwrap().path()) {
         let has_clone = entry.join("settings").exists();
         assert!(!has_clone || mode(&entry) == 0o700, "{}", entry.display());
@@ -433,144 +436,144 @@ fn nothing_secret_lies_in_the_mirror_while_a_repository_is_cloned() {
 }
 
 #[test]
-fn messages_show_no_password_wherever_it_stands() {
-    let mut scene = ModuleScene::new();
-    let host = scene.server.host();
-    let repository = scene.repository("net");
-    guard(&scene);
+fn messages_mask_passwords_in_every_position() {
+    let mut fixture = ModuleFixture::new();
+    let host = fixture.server.host();
+    let repository = fixture.repository("net");
+    require_password(&fixture);
     let url = format!("http://ci:hunter3@{host}/gone.git");
     add_submodule(&repository, "sub", &url, &"1".repeat(40));
     repository.commit([("main.tf", "")], "v1");
-    let refuse = |scene: &ModuleScene, source: &str| {
-        scene.root("a", [("x", source)]);
-        let outcome = scene.install("a", []);
+    let refuse = |fixture: &ModuleFixture, source: &str| {
+        fixture.root("a", [("x", source)]);
+        let outcome = fixture.install("a", []);
         assert_ne!(outcome.code, 0);
         assert!(!outcome.to_string().contains("hunter"), "{source}: {outcome}");
     };
-    refuse(&scene, &format!("git::http://ci:hunter3@{host}/net.git"));
-    refuse(&scene, &format!("git::http://ci:hunter2@{host}/net.git"));
-    refuse(&scene, &format!("git::http://{host}/no.git?private_token=hunter2"));
+    refuse(&fixture, &format!("git::http://ci:hunter3@{host}/net.git"));
+    refuse(&fixture, &format!("git::http://ci:hunter2@{host}/net.git"));
+    refuse(&fixture, &format!("git::http://{host}/no.git?private_token=hunter2"));
     for (name, value) in [
         ("GIT_CONFIG_COUNT", "1".to_owned()),
         ("GIT_CONFIG_KEY_0", format!("url.http://hunter2@{host}/.insteadOf")),
         ("GIT_CONFIG_VALUE_0", format!("http://{host}/")),
     ] {
-        scene.scene.cx.env(name, value);
+        fixture.fixture.cx.env(name, value);
     }
-    refuse(&scene, &format!("git::http://{host}/net.git"));
+    refuse(&fixture, &format!("git::http://{host}/net.git"));
 }
 
 #[test]
 fn password_that_a_proxy_repeats_is_not_shown() {
-    let mut scene = ModuleScene::new();
-    scene
+    let mut fixture = ModuleFixture::new();
+    fixture
         .server
-        .guard(|_| Some(Reply::file("text/plain", "wrong hunter2#hunter2").with_status(403)));
-    let proxy = scene.server.base_url().replace("http://", "u:hunter2%23hunter2@");
-    scene.scene.cx.env("http_proxy", proxy);
-    scene.root("a", [("m", "git::http://git.example/net.git")]);
-    let outcome = scene.install("a", []);
+        .intercept(|_| Some(Reply::file("text/plain", "wrong hunter2#hunter2").with_status(403)));
+    let proxy = fixture.server.base_url().replace("http://", "u:hunter2%23hunter2@");
+    fixture.fixture.cx.env("http_proxy", proxy);
+    fixture.root("a", [("m", "git::http://git.example/net.git")]);
+    let outcome = fixture.install("a", []);
     assert!(outcome.stderr.contains("remote: wrong ***"), "{outcome}");
 }
 
 #[test]
 fn source_in_a_package_cannot_depend_on_whether_a_file_is_readable() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     let calls = "module \"m\" {\nsource = can(file(\"${path.module}/x\")) ? \"./a\" : \"./b\"\n}\n";
     repository.commit([("main.tf", calls), ("x", ""), ("a/main.tf", "")], "v1");
-    scene.root("a", [("m", &repository.source("?ref=v1"))]);
-    let outcome = scene.install("a", ["--tool", "tofu"]).expect_code(12);
+    fixture.root("a", [("m", &repository.source("?ref=v1"))]);
+    let outcome = fixture.install("a", ["--tool", "tofu"]).expect_code(12);
     assert!(outcome.stderr.contains("a file of a package inside `try`"), "{outcome}");
 }
 
 #[test]
 fn the_list_of_submodules_includes_no_file_of_this_machine() {
-    let scene = ModuleScene::new();
-    fs::write(scene.scene.cx.home().join("private"), "[not valid").unwrap();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    fs::write(fixture.fixture.cx.home().join("private"), "[not valid").unwrap();
+    let repository = fixture.repository("net");
     add_submodule(&repository, "sub", "", &"1".repeat(40));
     repository.commit([("main.tf", ""), (".gitmodules", "[include]\npath = ~/private\n")], "v1");
-    scene.root("a", [("x", &repository.url)]);
-    scene.install("a", []).expect_code(0);
+    fixture.root("a", [("x", &repository.url)]);
+    fixture.install("a", []).expect_code(0);
 }
 
 #[test]
 fn server_cannot_undo_the_users_change_to_https() {
-    let mut scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let mut fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "")], "v1");
     let secure = crate::support::TestServer::empty();
-    secure.route("/net.git/info/refs", Reply::redirect(&scene.server.url("/net.git/info/refs")));
+    secure.route("/net.git/info/refs", Reply::redirect(&fixture.server.url("/net.git/info/refs")));
     let settings = format!("[url \"{}/\"]\ninsteadOf = http://git.example/\n", secure.base_url());
-    fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
-    scene.scene.cx.env("GIT_SSL_CAINFO", secure.ca_file());
-    scene.root("a", [("m", "git::http://git.example/net.git")]);
-    let outcome = mirror(&scene, &[]);
+    fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
+    fixture.fixture.cx.env("GIT_SSL_CAINFO", secure.ca_file());
+    fixture.root("a", [("m", "git::http://git.example/net.git")]);
+    let outcome = mirror(&fixture, &[]);
     assert!(outcome.stderr.contains("from https to an unencrypted connection"), "{outcome}");
-    assert!(scene.requests().is_empty());
+    assert!(fixture.requests().is_empty());
 }
 
 #[test]
 fn temporary_directory_cannot_be_in_the_mirror() {
-    let mut scene = ModuleScene::new();
-    scene.root("a", []);
-    let link = scene.scene.cx.path("link");
-    symlink(scene.scene.cx.work().join("mirror/tmp"), &link).unwrap();
-    scene.scene.cx.env("TMPDIR", link);
-    let outcome = mirror(&scene, &[]).expect_code(2);
+    let mut fixture = ModuleFixture::new();
+    fixture.root("a", []);
+    let link = fixture.fixture.cx.path("link");
+    symlink(fixture.fixture.cx.work_dir().join("mirror/tmp"), &link).unwrap();
+    fixture.fixture.cx.env("TMPDIR", link);
+    let outcome = mirror(&fixture, &[]).expect_code(2);
     assert!(outcome.stderr.contains("is in the mirror"), "{outcome}");
 }
 
 /// A module whose source needs the value of a variable.
-fn source_with(scene: &Scene, value: &str) -> String {
-    call("m", &format!("{}/${{{value}}}/a.zip", scene.registry.url("")))
+fn source_with(fixture: &Fixture, value: &str) -> String {
+    call("m", &format!("{}/${{{value}}}/a.zip", fixture.registry.url("")))
 }
 
-fn asked_for(scene: &Scene, text: &str) -> bool {
-    let lines = scene.registry.request_lines();
+fn requested_paths(fixture: &Fixture, text: &str) -> bool {
+    let lines = fixture.registry.request_lines();
     lines.iter().any(|line| line.contains(text))
 }
 
 #[test]
-fn an_empty_file_does_not_send_the_environment_away() {
-    let mut scene = scene_of_modules();
-    scene.cx.env("TF_VAR_password", "hunter2");
-    let call = source_with(&scene, "local.x");
+fn empty_file_does_not_leak_the_environment() {
+    let mut fixture = scene_of_modules();
+    fixture.cx.env("TF_VAR_password", "hunter2");
+    let call = source_with(&fixture, "local.x");
     let names = "variable \"password\" {}\nlocals {\n  x = \"x${var.password}\"\n}\n";
-    scene.cx.write("main.tf", format!("{names}{call}"));
-    scene.cx.write("x.tofu", "");
+    fixture.cx.write("main.tf", format!("{names}{call}"));
+    fixture.cx.write("x.tofu", "");
     for command in [&["install"][..], &["lock"], &["lock", "--check"], &["outdated"]] {
-        let outcome = scene.cx.run(command).expect_code(12);
+        let outcome = fixture.cx.run(command).expect_code(12);
         let expected =
             "it depends on `TF_VAR_password`, which is only used if you specify the tool";
         assert!(outcome.stderr.contains(expected), "{outcome}");
         let hint = "hint: allow it with `--tool tofu` or `PROVENDER_TOOL=tofu`";
         assert!(outcome.stderr.contains(hint), "{outcome}");
-        assert!(!asked_for(&scene, "hunter2"));
+        assert!(!requested_paths(&fixture, "hunter2"));
     }
-    let outcome = scene.cx.run(["install", "-v"]);
+    let outcome = fixture.cx.run(["install", "-v"]);
     let expected = "`[TEMP]/place`: using `tofu` because of `x.tofu`";
     assert!(outcome.stderr.contains(expected), "{outcome}");
-    scene.cx.env("PROVENDER_TOOL", "tofu");
-    scene.cx.run(["install", "--modules-only"]);
-    assert!(asked_for(&scene, "xhunter2"));
+    fixture.cx.env("PROVENDER_TOOL", "tofu");
+    fixture.cx.run(["install", "--modules-only"]);
+    assert!(requested_paths(&fixture, "xhunter2"));
 }
 
 #[test]
 fn values_that_a_link_brings_from_elsewhere_are_not_sent_away() {
-    let scene = scene_of_modules();
-    scene.cx.write("../home/tokens.json", "{\"token\": \"hunter2\"}");
+    let fixture = scene_of_modules();
+    fixture.cx.write("../home/tokens.json", "{\"token\": \"hunter2\"}");
     let variable = "variable \"token\" {\n  const = true\n  default = \"none\"\n}\n";
-    let call = source_with(&scene, "var.token");
+    let call = source_with(&fixture, "var.token");
     for link in ["terraform.tfvars.json", "x.auto.tfvars.json"] {
-        scene.cx.write("r/main.tf", format!("{variable}{call}"));
-        let link = scene.cx.work().join("r").join(link);
+        fixture.cx.write("r/main.tf", format!("{variable}{call}"));
+        let link = fixture.cx.work_dir().join("r").join(link);
         symlink("../../home/tokens.json", &link).unwrap();
-        let outcome = scene.install(["--tool", "terraform", "-C", "r"]).expect_code(12);
+        let outcome = fixture.install(["--tool", "terraform", "-C", "r"]).expect_code(12);
         let expected = "tfvars.json`, which is linked from outside the repository";
         assert!(outcome.stderr.contains(expected), "{outcome}");
-        assert!(!asked_for(&scene, "hunter2") && !asked_for(&scene, "none"));
+        assert!(!requested_paths(&fixture, "hunter2") && !requested_paths(&fixture, "none"));
         fs::remove_file(link).unwrap();
     }
 }
@@ -579,69 +582,73 @@ const CONST: &str = "variable \"x\" {\n  const = true\n}\n";
 
 #[test]
 fn values_of_an_installed_module_are_not_sent_away() {
-    let scene = scene_of_modules();
-    scene.cx.write("main.tf", format!("{CONST}{}", source_with(&scene, "var.x")));
-    scene.cx.write("a/.terraform/modules/p/prod.tfvars", "x = \"hunter2\"\n");
-    scene.cx.write("a/.terraform/modules/p/main.tf", "locals {\n  y = \"hunter2\"\n}\n");
-    let link = scene.cx.work().join("terraform.tfvars");
+    let fixture = scene_of_modules();
+    fixture.cx.write("main.tf", format!("{CONST}{}", source_with(&fixture, "var.x")));
+    fixture.cx.write("a/.terraform/modules/p/prod.tfvars", "x = \"hunter2\"\n");
+    fixture.cx.write("a/.terraform/modules/p/main.tf", "locals {\n  y = \"hunter2\"\n}\n");
+    let link = fixture.cx.work_dir().join("terraform.tfvars");
     symlink("a/.terraform/modules/p/prod.tfvars", &link).unwrap();
     let install = ["--modules-only", "--tool=terraform"];
-    assert_ne!(scene.install(install).code, 0);
+    assert_ne!(fixture.install(install).code, 0);
     fs::remove_file(link).unwrap();
-    scene.cx.write("main.tf", source_with(&scene, "local.y"));
-    let configuration = scene.cx.work().join("secrets.tf");
+    fixture.cx.write("main.tf", source_with(&fixture, "local.y"));
+    let configuration = fixture.cx.work_dir().join("secrets.tf");
     symlink("a/.terraform/modules/p/main.tf", configuration).unwrap();
-    assert_ne!(scene.install(install).code, 0);
-    assert!(!asked_for(&scene, "hunter2"));
+    assert_ne!(fixture.install(install).code, 0);
+    assert!(!requested_paths(&fixture, "hunter2"));
 }
 
 #[test]
 fn the_name_of_a_workspace_is_not_taken_from_elsewhere() {
-    let scene = scene_of_modules();
-    scene.cx.write("../home/environment", "hunter2");
-    let call = source_with(&scene, "terraform.workspace");
-    scene.cx.write("r/main.tf", call);
-    symlink("../../home", scene.cx.work().join("r/.terraform")).unwrap();
-    scene.cx.run(["install", "--tool", "tofu", "-C", "r"]);
-    scene.cx.run(["lock", "--tool", "tofu", "-C", "r"]);
-    assert!(!asked_for(&scene, "hunter2"));
+    let fixture = scene_of_modules();
+    fixture.cx.write("../home/environment", "hunter2");
+    let call = source_with(&fixture, "terraform.workspace");
+    fixture.cx.write("r/main.tf", call);
+    symlink("../../home", fixture.cx.work_dir().join("r/.terraform")).unwrap();
+    fixture.cx.run(["install", "--tool", "tofu", "-C", "r"]);
+    fixture.cx.run(["lock", "--tool", "tofu", "-C", "r"]);
+    assert!(!requested_paths(&fixture, "hunter2"));
 }
 
 #[test]
 fn values_in_linked_configuration_outside_the_repository_are_not_sent_away() {
-    let scene = scene_of_modules();
-    let of_variable = "variable \"x\" {}\n".to_owned() + &source_with(&scene, "var.x");
-    scene.cx.write("inner/main.tf", &of_variable);
+    let fixture = scene_of_modules();
+    let of_variable = "variable \"x\" {}\n".to_owned() + &source_with(&fixture, "var.x");
+    fixture.cx.write("inner/main.tf", &of_variable);
     let locals = "locals {\n  x = \"hunter2\"\n}\n";
-    let of_local = source_with(&scene, "try(local.x, \"other\")");
+    let of_local = source_with(&fixture, "try(local.x, \"other\")");
     for (outside, inside) in [
         (locals.to_owned(), of_local.clone()),
         (locals.to_owned() + &of_local, String::new()),
-        ("variable \"x\" {\n  default = \"hunter2\"\n}\n".to_owned(), source_with(&scene, "var.x")),
+        (
+            "variable \"x\" {\n  default = \"hunter2\"\n}\n".to_owned(),
+            source_with(&fixture, "var.x"),
+        ),
         (
             "variable \"x\" {\n  type = object({ a = optional(string, \"hunter2\") })\n}\n"
                 .to_owned(),
-            source_with(&scene, "var.x.a"),
+            source_with(&fixture, "var.x.a"),
         ),
         (
             "module \"i\" {\n  source = \"./inner\"\n  x = \"hunter2\"\n}\n".to_owned(),
             String::new(),
         ),
     ] {
-        let target = scene.cx.write("../other/main.tf", &outside);
-        scene.cx.write("main.tf", inside);
-        let link = scene.cx.work().join("linked.tf");
+        let target = fixture.cx.write("../other/main.tf", &outside);
+        fixture.cx.write("main.tf", inside);
+        let link = fixture.cx.work_dir().join("linked.tf");
         symlink(target, &link).unwrap();
         let given: &[&str] = if outside.contains("optional") { &["--var", "x={}"] } else { &[] };
-        let outcome = scene.cx.run(["install", "--tool=tofu"].iter().chain(given)).expect_code(12);
+        let outcome =
+            fixture.cx.run(["install", "--tool=tofu"].iter().chain(given)).expect_code(12);
         assert!(outcome.stderr.contains("linked from outside the repository"), "{outcome}");
         fs::remove_file(link).unwrap();
     }
-    scene.cx.write("../other/main.tf", locals.to_owned() + &of_local);
-    symlink("../other", scene.cx.work().join("away")).unwrap();
-    scene.cx.write("main.tf", call("away", "./away"));
-    scene.install(["--tool=tofu"]).expect_code(12);
-    assert!(!asked_for(&scene, "a.zip"));
+    fixture.cx.write("../other/main.tf", locals.to_owned() + &of_local);
+    symlink("../other", fixture.cx.work_dir().join("away")).unwrap();
+    fixture.cx.write("main.tf", call("away", "./away"));
+    fixture.install(["--tool=tofu"]).expect_code(12);
+    assert!(!requested_paths(&fixture, "a.zip"));
 }
 
 #[test]
@@ -651,9 +658,9 @@ fn a_linked_file_outside_the_repository_is_not_quoted() {
         ("x.tf", "provider \"a\" {\n  version = \"hunter2\"\n}\n"),
         ("x.tf", "module \"m\" {\n  source = \"hunter2\"\n}\n"),
     ] {
-        let scene = scene_of_modules();
-        symlink(scene.cx.write("../secret", text), scene.cx.work().join(name)).unwrap();
-        let outcome = scene.install(["--recursive", "-vv"]).expect_code(1);
+        let fixture = scene_of_modules();
+        symlink(fixture.cx.write("../secret", text), fixture.cx.work_dir().join(name)).unwrap();
+        let outcome = fixture.install(["--recursive", "-vv"]).expect_code(1);
         assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
         assert!(outcome.stderr.contains("linked file outside the repository"), "{outcome}");
     }
@@ -661,31 +668,31 @@ fn a_linked_file_outside_the_repository_is_not_quoted() {
 
 #[test]
 fn blocks_of_a_linked_file_do_not_enter_the_lock_file() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "")]);
-    let secret = scene.cx.write("../secret", "credentials \"a\" {\n  token = \"hunter2\"\n}\n");
-    symlink(secret, scene.cx.work().join(".terraform.lock.hcl")).unwrap();
-    scene.install([]).expect_code(0);
-    assert!(!scene.lock_file().unwrap().contains("hunter2"));
-    assert!(!fs::read_to_string(scene.cx.path("secret")).unwrap().contains("provider"));
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "")]);
+    let secret = fixture.cx.write("../secret", "credentials \"a\" {\n  token = \"hunter2\"\n}\n");
+    symlink(secret, fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
+    fixture.install([]).expect_code(0);
+    assert!(!fixture.lock_file().unwrap().contains("hunter2"));
+    assert!(!fs::read_to_string(fixture.cx.path("secret")).unwrap().contains("provider"));
 }
 
 #[test]
-fn the_record_of_modules_leads_to_no_configuration_of_others() {
-    let scene = scene_of_modules();
-    let path = scene.registry.url("/stolen/");
+fn modules_manifest_cannot_point_to_outside_configuration() {
+    let fixture = scene_of_modules();
+    let path = fixture.registry.url("/stolen/");
     let secret = format!(
         "locals {{\n  password = \"hunter2\"\n}}\nmodule \"hunter2\" {{\n  source = \"{path}a.zip\"\n}}\n"
     );
-    scene.cx.write("../private/main.tf", secret);
+    fixture.cx.write("../private/main.tf", secret);
     let thief = format!("module \"x\" {{\n  source = \"{path}${{local.password}}.zip\"\n}}\n");
     for dir in ["../private", "near", ".terraform/modules/far"] {
-        scene.cx.write(".git/HEAD", "");
-        scene.cx.write("main.tf", far());
+        fixture.cx.write(".git/HEAD", "");
+        fixture.cx.write("main.tf", far());
         if dir != "../private" {
-            scene.cx.write(&format!("{dir}/main.tf"), &thief);
-            let link = scene.cx.work().join(dir).join("p.tf");
-            symlink(scene.cx.path("private/main.tf"), link).unwrap();
+            fixture.cx.write(&format!("{dir}/main.tf"), &thief);
+            let link = fixture.cx.work_dir().join(dir).join("p.tf");
+            symlink(fixture.cx.path("private/main.tf"), link).unwrap();
         }
         let record = format!(
             "{{\"Modules\":[{{\"Key\":\"far\",\"Source\":\"{HOST}/acme/far/any\",\"Version\":\"1.0.0\",\"Dir\":\"{dir}\"}}]}}"
@@ -697,36 +704,36 @@ fn the_record_of_modules_leads_to_no_configuration_of_others() {
             &["lock", "--providers-only"],
             &["outdated"],
         ] {
-            scene.cx.write(MANIFEST, &record);
-            let outcome = scene.cx.run(command);
+            fixture.cx.write(MANIFEST, &record);
+            let outcome = fixture.cx.run(command);
             let case = format!("{command:?} with {dir}: {outcome}");
             assert!(!outcome.to_string().contains("hunter2"), "{case}");
-            assert!(!asked_for(&scene, "hunter2"), "{case}");
+            assert!(!requested_paths(&fixture, "hunter2"), "{case}");
         }
     }
 }
 
 #[test]
 fn a_state_that_is_a_link_to_a_secret_is_not_quoted() {
-    let scene = Scene::usual();
-    scene.cx.write(".git/HEAD", "");
-    scene.cx.write("main.tf", "");
-    let secret = scene.cx.write("../token.json", "\"hunter2\"");
-    symlink(secret, scene.cx.work().join("terraform.tfstate")).unwrap();
-    let outcome = scene.install([]).expect_code(0);
+    let fixture = Fixture::standard();
+    fixture.cx.write(".git/HEAD", "");
+    fixture.cx.write("main.tf", "");
+    let secret = fixture.cx.write("../token.json", "\"hunter2\"");
+    symlink(secret, fixture.cx.work_dir().join("terraform.tfstate")).unwrap();
+    let outcome = fixture.install([]).expect_code(0);
     assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
 }
 
 #[test]
 fn a_lock_file_that_is_a_link_to_a_secret_is_not_quoted() {
     for name in [".terraform.lock.hcl", ".provender.lock.hcl"] {
-        let scene = Scene::usual();
-        scene.cx.write(".git/HEAD", "");
-        scene.cx.write("main.tf", "");
-        let secret = scene.cx.write("../secret", "hunter2 = 1\n");
-        symlink(secret, scene.cx.work().join(name)).unwrap();
+        let fixture = Fixture::standard();
+        fixture.cx.write(".git/HEAD", "");
+        fixture.cx.write("main.tf", "");
+        let secret = fixture.cx.write("../secret", "hunter2 = 1\n");
+        symlink(secret, fixture.cx.work_dir().join(name)).unwrap();
         for command in ["install", "lock", "verify", "outdated", "list"] {
-            let outcome = scene.cx.run([command]);
+            let outcome = fixture.cx.run([command]);
             assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
             assert!(outcome.stderr.contains("outside `[TEMP]/place`"), "{command}: {outcome}");
         }
@@ -735,17 +742,17 @@ fn a_lock_file_that_is_a_link_to_a_secret_is_not_quoted() {
 
 #[test]
 fn a_source_on_this_disk_reveals_no_other_files() {
-    let scene = scene_of_modules();
-    let inner = scene.cx.write(".terraform/main.tf", far());
-    scene.cx.write("main.tf", call("m", inner.parent().unwrap().to_str().unwrap()));
-    let outcome = scene.install([]).expect_code(1);
+    let fixture = scene_of_modules();
+    let inner = fixture.cx.write(".terraform/main.tf", far());
+    fixture.cx.write("main.tf", call("m", inner.parent().unwrap().to_str().unwrap()));
+    let outcome = fixture.install([]).expect_code(1);
     assert!(outcome.stderr.contains("may contain secrets"), "{outcome}");
     let mut packed = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     std::io::Write::write_all(&mut packed, &b"hunter2".repeat(100)).unwrap();
-    let (secret, wrong) = (scene.cx.write("../secret", packed.finish().unwrap()), "0".repeat(32));
+    let (secret, wrong) = (fixture.cx.write("../secret", packed.finish().unwrap()), "0".repeat(32));
     let source = format!("file://{}?archive=tar.gz&checksum=md5:{wrong}", secret.display());
-    scene.cx.write("main.tf", call("m", &source));
-    let outcome = scene.install([]);
+    fixture.cx.write("main.tf", call("m", &source));
+    let outcome = fixture.install([]);
     assert!(
         outcome.stderr.contains("cannot unpack") && !outcome.stderr.contains("hunter2"),
         "{outcome}"
@@ -753,19 +760,19 @@ fn a_source_on_this_disk_reveals_no_other_files() {
 }
 
 #[test]
-fn code_of_another_server_is_not_handed_on() {
-    let scene = LoginScene::new();
-    let own = format!("https://{}/realm", scene.host());
+fn authorization_code_of_another_server_is_not_forwarded() {
+    let fixture = LoginFixture::new();
+    let own = format!("https://{}/realm", fixture.host());
     let other = "https://bank.example".to_owned();
     for (issuers, code) in [(vec![&own, &other], 4), (vec![&own], 0)] {
-        let login = scene.cx.converse(scene.login_arguments([]));
-        let mut callback = redirect_of(&login.url());
+        let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
+        let mut callback = redirect_target(&login.wait_for_url());
         for issuer in issuers {
             callback.extend(["&iss=", issuer.as_str()]);
         }
         browse(&callback);
         let outcome = login.wait().expect_code(code);
-        let asked = scene.registry.requests_for(TOKEN_PATH).len();
+        let asked = fixture.registry.requests_for(TOKEN_PATH).len();
         assert_eq!(asked, usize::from(code == 0), "{outcome}");
         let words = "was answered by `https://bank.example`";
         assert_eq!(outcome.stderr.contains(words), code == 4, "{outcome}");
@@ -774,32 +781,32 @@ fn code_of_another_server_is_not_handed_on() {
 
 #[test]
 fn redirect_at_the_token_endpoint_is_not_followed() {
-    let scene = LoginScene::new();
+    let fixture = LoginFixture::new();
     let other = TestServer::empty();
     other.route("/steal", Reply::json(&json!({ "access_token": "stolen" })));
     for status in [302, 307, 308] {
         let reply = Reply::redirect(&other.url("/steal")).with_status(status);
-        let outcome = with_token_answer(&scene, reply).expect_code(13);
+        let outcome = with_token_response(&fixture, reply).expect_code(13);
         assert!(outcome.stderr.contains("sent a redirect instead of a token"), "{outcome}");
     }
     assert_eq!(other.requests().len(), 0);
     let reply =
         Reply::redirect("http://localhost:1/login?error=invalid_grant&error_description=too+late");
-    let outcome = with_token_answer(&scene, reply).expect_code(4);
+    let outcome = with_token_response(&fixture, reply).expect_code(4);
     assert!(outcome.stderr.contains("`invalid_grant` (server message: too late)"), "{outcome}");
 }
 
 #[test]
-fn endpoints_in_the_clear_and_of_other_schemes_are_refused() {
-    let scene = LoginScene::new();
+fn plain_http_and_other_endpoint_schemes_are_refused() {
+    let fixture = LoginFixture::new();
     for (authz, token) in [
         ("http://idp.example/a", "/t"),
         ("/a", "http://idp.example/t"),
         ("javascript:alert(1)", "/t"),
         ("https://u:hunter2@idp.example/a", "/t"),
     ] {
-        scene.announce(&json!({ "client": "c", "authz": authz, "token": token }));
-        let outcome = scene.run(["login", &scene.host(), "--no-browser"]).expect_code(13);
+        fixture.announce(&json!({ "client": "c", "authz": authz, "token": token }));
+        let outcome = fixture.run(["login", &fixture.host(), "--no-browser"]).expect_code(13);
         assert!(!outcome.stderr.contains("code_challenge"), "{outcome}");
         assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
     }
@@ -807,10 +814,12 @@ fn endpoints_in_the_clear_and_of_other_schemes_are_refused() {
 
 #[test]
 fn nothing_of_a_login_shows_its_secrets() {
-    let scene = LoginScene::new();
-    scene.oauth.answer(&json!({ "refresh_token": "refresh-hunter2", "expires_in": 3600 }));
-    let login = scene.cx.converse(scene.login_arguments(["-vv"]));
-    let callback = crate::support::oauth::redirect_of(&login.url());
+    let fixture = LoginFixture::new();
+    fixture
+        .oauth
+        .extend_token_response(&json!({ "refresh_token": "refresh-hunter2", "expires_in": 3600 }));
+    let login = fixture.cx.spawn_interactive(fixture.login_arguments(["-vv"]));
+    let callback = crate::support::oauth::redirect_target(&login.wait_for_url());
     browse(&callback);
     let outcome = login.wait().expect_code(0);
     let code = callback.split("code=").nth(1).unwrap();
@@ -818,43 +827,43 @@ fn nothing_of_a_login_shows_its_secrets() {
         assert!(!outcome.to_string().contains(secret), "{secret}\n{outcome}");
     }
     // The verifier goes to the token endpoint alone.
-    let request = &scene.registry.requests_for(TOKEN_PATH)[0];
+    let request = &fixture.registry.requests_for(TOKEN_PATH)[0];
     let body = String::from_utf8_lossy(&request.body).into_owned();
     let verifier = body.split("code_verifier=").nth(1).unwrap().split('&').next().unwrap();
     assert!(verifier.len() == 43 && !outcome.to_string().contains(verifier), "{outcome}");
     for arguments in
         [&["auth", "status", "-vv"][..], &["logout", "-vv"], &["auth", "status", "--json"]]
     {
-        let host = scene.host();
+        let host = fixture.host();
         let arguments = arguments.iter().copied().chain([host.as_str()]);
-        let outcome = scene.cx.run(arguments);
+        let outcome = fixture.cx.run(arguments);
         assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
     }
 }
 
 #[test]
 fn named_lock_file_that_is_a_link_out_of_the_repository_is_not_quoted() {
-    let scene = Scene::usual();
-    scene.cx.write(".git/HEAD", "");
-    let private = scene.cx.path("private");
+    let fixture = Fixture::standard();
+    fixture.cx.write(".git/HEAD", "");
+    let private = fixture.cx.path("private");
     fs::write(&private, "hunter2 = 1\n").unwrap();
-    std::os::unix::fs::symlink(private, scene.cx.work().join("lock.hcl")).unwrap();
-    let outcome = scene.cx.run(["verify", "--registry", "--lock", "lock.hcl"]);
+    std::os::unix::fs::symlink(private, fixture.cx.work_dir().join("lock.hcl")).unwrap();
+    let outcome = fixture.cx.run(["verify", "--registry", "--lock", "lock.hcl"]);
     assert!(outcome.code != 0 && !outcome.to_string().contains("hunter2"), "{outcome}");
 }
 
 #[test]
 fn the_line_below_an_error_shows_no_secret() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     for (name, text) in [
         ("a.tf", "locals {\n  password = \"hunter2\n}\n"),
         ("b.tf", "module \"b\" { source = \"git::https://ci:hunter2@h.test/a?key=hunter2\", }\n"),
         ("c.tf", "hunter2 # hunter2\n"),
         ("d.tf.json", "{\"locals\": {\"token\": \"hunter2\" 1}}"),
     ] {
-        scene.cx.write(name, text);
+        fixture.cx.write(name, text);
     }
-    assert_snapshot!(scene.install([]), @r#"
+    assert_snapshot!(fixture.install([]), @r#"
     code: 1
     --- stdout
     --- stderr
@@ -876,7 +885,7 @@ fn the_line_below_an_error_shows_no_secret() {
       1 | {"locals": {"token": "***" ***}}
         |                            ^^^
     "#);
-    let outcome = scene.install(["--json"]);
+    let outcome = fixture.install(["--json"]);
     assert!(
         !outcome.stdout.contains(" | ") && !outcome.to_string().contains("hunter2"),
         "{outcome}"
@@ -885,22 +894,22 @@ fn the_line_below_an_error_shows_no_secret() {
 
 #[test]
 fn no_line_is_shown_of_a_linked_file_or_of_one_outside_the_repository() {
-    let scene = Scene::usual();
-    scene.cx.write(".git/HEAD", "");
-    scene.cx.write("secret.tfvars", "hunter2 = [\n");
-    let outside = scene.cx.path("outside");
+    let fixture = Fixture::standard();
+    fixture.cx.write(".git/HEAD", "");
+    fixture.cx.write("secret.tfvars", "hunter2 = [\n");
+    let outside = fixture.cx.path("outside");
     fs::create_dir(&outside).unwrap();
     fs::write(outside.join("main.tf"), "hunter2 = [\n").unwrap();
     let shows_no_line = || {
-        let outcome = scene.install([]);
+        let outcome = fixture.install([]);
         assert!(outcome.stderr.contains("syntax error"), "{outcome}");
         assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
     };
-    scene.cx.write("main.tf", "module \"m\" {\n  source = \"../outside\"\n}\n");
+    fixture.cx.write("main.tf", "module \"m\" {\n  source = \"../outside\"\n}\n");
     shows_no_line();
-    scene.root([("acme/net", "")]);
+    fixture.root([("acme/net", "")]);
     for name in ["a.tf", ".terraform.lock.hcl", ".provender.lock.hcl", "provender.hcl"] {
-        let link = scene.cx.work().join(name);
+        let link = fixture.cx.work_dir().join(name);
         symlink("secret.tfvars", &link).unwrap();
         shows_no_line();
         fs::remove_file(link).unwrap();

@@ -6,20 +6,20 @@ mod mutations;
 
 use std::fs;
 
-use crate::commands::git_scene::{bare, mirror};
+use crate::commands::git_scene::{bare_repository, mirror};
 use crate::commands::mirror::from::{archives, copy, mirrored};
-use crate::commands::module_scene::ModuleScene;
-use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::module_scene::ModuleFixture;
+use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::{TestServer, tree};
 
 #[test]
 fn a_pack_that_somebody_changed_in_a_mirror_does_not_stay() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
-    scene.root("a", [("x", &repository.source("?ref=v1"))]);
-    mirror(&scene, &[]).expect_code(0);
-    let packs = bare(&scene).join("objects/pack");
+    fixture.root("a", [("x", &repository.source("?ref=v1"))]);
+    mirror(&fixture, &[]).expect_code(0);
+    let packs = bare_repository(&fixture).join("objects/pack");
     let names = tree::names(&packs);
     let pack = names.iter().find(|name| name.ends_with("pack")).unwrap();
     let pack = packs.join(pack);
@@ -32,39 +32,39 @@ fn a_pack_that_somebody_changed_in_a_mirror_does_not_stay() {
     for mend in [&fix[..], &check, &check[..5]] {
         fs::write(&pack, &changed).unwrap();
         let allowed = mend.iter().chain(&["--allow-host=localhost"]);
-        scene.scene.cx.run(allowed).expect_code(0);
+        fixture.fixture.cx.run(allowed).expect_code(0);
         assert_eq!(fs::read(&pack).unwrap(), sound, "{mend:?}");
     }
 }
 
 #[test]
 fn changed_directory_passes_its_signatures_on_or_fails() {
-    let scene = mirrored();
+    let fixture = mirrored();
     let net = format!("{HOST}/acme/net@1.1.0");
-    scene.mirror(["--platform", "darwin_arm64", &net]).expect_code(0);
-    let passes_on = |scene: &Scene| {
-        copy(scene, "mirror", &[]).expect_code(0);
-        scene.run(["verify", "--mirror", "copy", "--require-signature"]).expect_code(0);
-        fs::remove_dir_all(scene.cx.work().join("copy")).unwrap();
+    fixture.mirror(["--platform", "darwin_arm64", &net]).expect_code(0);
+    let passes_on = |fixture: &Fixture| {
+        copy(fixture, "mirror", &[]).expect_code(0);
+        fixture.run(["verify", "--mirror", "copy", "--require-signature"]).expect_code(0);
+        fs::remove_dir_all(fixture.cx.work_dir().join("copy")).unwrap();
     };
-    scene.edit_record("1.1.0", LINUX, |record| record["release"]["shasums_url"] = "x".into());
-    passes_on(&scene);
+    fixture.edit_record("1.1.0", LINUX, |record| record["release"]["shasums_url"] = "x".into());
+    passes_on(&fixture);
     // The document of the other platform lists the package, too.
-    fs::remove_file(scene.record("1.1.0", LINUX)).unwrap();
-    passes_on(&scene);
+    fs::remove_file(fixture.record("1.1.0", LINUX)).unwrap();
+    passes_on(&fixture);
     // Then only the package cache knows that the package was signed.
-    fs::remove_file(scene.record("1.1.0", "darwin_arm64")).unwrap();
-    scene.root([("acme/net", "1.1.0")]);
-    scene.install([]).expect_code(0);
-    let outcome = copy(&scene, "mirror", &[]).expect_code(10);
+    fs::remove_file(fixture.record("1.1.0", "darwin_arm64")).unwrap();
+    fixture.root([("acme/net", "1.1.0")]);
+    fixture.install([]).expect_code(0);
+    let outcome = copy(&fixture, "mirror", &[]).expect_code(10);
     assert!(outcome.stderr.contains("has no signature for this package"), "{outcome}");
 }
 
 #[test]
 fn signature_that_a_network_mirror_does_not_pass_on_can_be_demanded() {
-    let scene = mirrored();
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    let outcome = copy(&scene, &server.url("/"), &["--require-signature"]).expect_code(10);
+    let fixture = mirrored();
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    let outcome = copy(&fixture, &server.url("/"), &["--require-signature"]).expect_code(10);
     assert!(outcome.stderr.contains("--require-signature"), "{outcome}");
-    assert_eq!(archives(&scene, "copy"), [""; 0]);
+    assert_eq!(archives(&fixture, "copy"), [""; 0]);
 }

@@ -6,18 +6,20 @@ use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;
 
-use super::scene::served;
+use super::scene::serve_module;
 use crate::commands::install::modules::{MANIFEST, far, scene as scene_of_modules};
-use crate::commands::install::provider_archives::{NET, member, refused_everywhere, serving};
+use crate::commands::install::provider_archives::{
+    NET, assert_rejected_by_install_and_mirror, entry, with_archive,
+};
 use crate::commands::module_scene::call;
-use crate::commands::scene::{HOST, Scene};
-use crate::support::archive::{Member, release, zip};
+use crate::commands::scene::{Fixture, HOST};
+use crate::support::archive::{ArchiveEntry, release_entries, zip};
 use crate::support::{Outcome, tree};
 
 const REFUSED: &str = "it is a symbolic link, which could point elsewhere";
 
 /// A directory of the user with a file in it, and a link to it at `path`.
-fn plant(outside: PathBuf, link: &Path) -> PathBuf {
+fn plant_symlink(outside: PathBuf, link: &Path) -> PathBuf {
     fs::create_dir_all(outside.join("net")).unwrap();
     fs::write(outside.join("net/precious"), "mine").unwrap();
     fs::create_dir_all(link.parent().unwrap()).unwrap();
@@ -25,7 +27,7 @@ fn plant(outside: PathBuf, link: &Path) -> PathBuf {
     outside
 }
 
-fn refuses(outcome: &Outcome, outside: &Path, link: &str) {
+fn assert_rejected(outcome: &Outcome, outside: &Path, link: &str) {
     assert!(outcome.stderr.contains(REFUSED), "{link}: {outcome}");
     assert!(outcome.stderr.contains("remove the link"), "{link}: {outcome}");
     let names = |dir: &Path| fs::read_dir(dir).unwrap().count();
@@ -34,139 +36,142 @@ fn refuses(outcome: &Outcome, outside: &Path, link: &str) {
 }
 
 #[test]
-fn links_of_a_repository_lead_no_provider_out_of_it() {
+fn repository_symlinks_cannot_redirect_provider_writes() {
     for link in [
         ".terraform".to_owned(),
         ".terraform/providers".to_owned(),
         format!(".terraform/providers/{HOST}"),
         format!(".terraform/providers/{HOST}/acme"),
     ] {
-        let scene = Scene::usual();
-        scene.root([("acme/net", "1.0.0")]);
-        let outside = plant(scene.cx.path("outside"), &scene.cx.work().join(&link));
-        let outcome = scene.install([]).expect_code(1);
-        refuses(&outcome, &outside, &link);
+        let fixture = Fixture::standard();
+        fixture.root([("acme/net", "1.0.0")]);
+        let outside = plant_symlink(fixture.cx.path("outside"), &fixture.cx.work_dir().join(&link));
+        let outcome = fixture.install([]).expect_code(1);
+        assert_rejected(&outcome, &outside, &link);
         assert!(outcome.stderr.contains("`TF_PLUGIN_CACHE_DIR`"), "{outcome}");
     }
 }
 
 #[test]
-fn links_of_a_repository_lead_no_module_out_of_it() {
+fn repository_symlinks_cannot_redirect_module_writes() {
     for link in [".terraform", ".terraform/modules"] {
-        let scene = scene_of_modules();
-        scene.cx.write("main.tf", far());
-        let outside = plant(scene.cx.path("outside"), &scene.cx.work().join(link));
-        refuses(&scene.install(["--modules-only"]).expect_code(1), &outside, link);
+        let fixture = scene_of_modules();
+        fixture.cx.write("main.tf", far());
+        let outside = plant_symlink(fixture.cx.path("outside"), &fixture.cx.work_dir().join(link));
+        assert_rejected(&fixture.install(["--modules-only"]).expect_code(1), &outside, link);
     }
 }
 
 #[test]
-fn a_link_of_a_repository_is_no_package_cache() {
-    let mut scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    fs::create_dir(scene.cx.work().join(".git")).unwrap();
-    let cache = scene.cx.work().join(".cache/provender");
-    let outside = plant(scene.cx.path("outside"), &cache);
+fn repository_symlink_is_not_used_as_package_cache() {
+    let mut fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
+    let cache = fixture.cx.work_dir().join(".cache/provender");
+    let outside = plant_symlink(fixture.cx.path("outside"), &cache);
     let before = fs::read_dir(&outside).unwrap().count();
-    scene.cx.env("PROVENDER_CACHE_DIR", &cache);
-    scene.install([]).expect_code(0);
+    fixture.cx.env("PROVENDER_CACHE_DIR", &cache);
+    fixture.install([]).expect_code(0);
     assert_eq!(fs::read_dir(&outside).unwrap().count(), before);
 }
 
 #[test]
 fn a_data_directory_that_the_user_names_may_be_a_link() {
-    let mut scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    let data = scene.cx.path("data");
+    let mut fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    let data = fixture.cx.path("data");
     fs::create_dir(&data).unwrap();
-    symlink(&data, scene.cx.work().join("linked")).unwrap();
-    scene.cx.env("TF_DATA_DIR", "linked");
-    scene.install([]).expect_code(0);
+    symlink(&data, fixture.cx.work_dir().join("linked")).unwrap();
+    fixture.cx.env("TF_DATA_DIR", "linked");
+    fixture.install([]).expect_code(0);
     assert!(data.join("providers").join(HOST).is_dir());
     // A pull request could bring a link of that name.
-    fs::create_dir(scene.cx.work().join(".git")).unwrap();
+    fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     for spelling in ["linked", "./linked", "x/../linked", "../place/linked"] {
-        scene.cx.env("TF_DATA_DIR", spelling);
-        let outcome = scene.install([]).expect_code(1);
+        fixture.cx.env("TF_DATA_DIR", spelling);
+        let outcome = fixture.install([]).expect_code(1);
         assert!(outcome.stderr.contains("it is a symbolic link"), "{outcome}");
     }
 }
 
 #[test]
-fn links_of_a_mirror_lead_nothing_out_of_it() {
+fn mirror_symlinks_cannot_redirect_writes() {
     for link in [HOST.to_owned(), format!("{HOST}/acme"), format!("{HOST}/acme/net")] {
-        let scene = Scene::usual();
-        let outside = plant(scene.cx.path("outside"), &scene.cx.work().join("mirror").join(&link));
-        let outcome = scene.mirror(["registry.example.test/acme/net"]);
-        refuses(&outcome.expect_code(1), &outside, &link);
+        let fixture = Fixture::standard();
+        let outside = plant_symlink(
+            fixture.cx.path("outside"),
+            &fixture.cx.work_dir().join("mirror").join(&link),
+        );
+        let outcome = fixture.mirror(["registry.example.test/acme/net"]);
+        assert_rejected(&outcome.expect_code(1), &outside, &link);
     }
 }
 
 #[test]
 fn a_link_in_place_of_a_lock_file_is_not_followed() {
-    let scene = Scene::usual();
-    fs::create_dir(scene.cx.work().join("mirror")).unwrap();
-    symlink(scene.cx.path("made"), scene.cx.work().join("mirror/.provender.lock")).unwrap();
-    let outcome = scene.mirror(["registry.example.test/acme/net"]);
+    let fixture = Fixture::standard();
+    fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
+    symlink(fixture.cx.path("made"), fixture.cx.work_dir().join("mirror/.provender.lock")).unwrap();
+    let outcome = fixture.mirror(["registry.example.test/acme/net"]);
     outcome.expect_code(1);
-    assert!(!scene.cx.path("made").exists());
+    assert!(!fixture.cx.path("made").exists());
 }
 
 #[test]
-fn the_name_of_a_run_block_leads_nowhere() {
-    let scene = scene_of_modules();
-    let victim = scene.cx.write("../victim/precious", "");
-    scene.cx.write("main.tf", "");
+fn run_block_name_cannot_traverse_paths() {
+    let fixture = scene_of_modules();
+    let victim = fixture.cx.write("../victim/precious", "");
+    fixture.cx.write("main.tf", "");
     let run = format!(
         "run \"/../../../../victim\" {{\n  module {{\n    source = \"{HOST}/acme/far/any\"\n  }}\n}}\n"
     );
-    scene.cx.write("t.tftest.hcl", run);
-    let outcome = scene.install(["--modules-only"]).expect_code(1);
+    fixture.cx.write("t.tftest.hcl", run);
+    let outcome = fixture.install(["--modules-only"]).expect_code(1);
     let expected = "t.tftest.hcl:2:3: `/../../../../victim` is not a valid name";
     assert!(outcome.stderr.contains(expected), "{outcome}");
     assert!(victim.is_file());
 }
 
 #[test]
-fn no_module_replaces_the_record_of_modules() {
-    let scene = scene_of_modules();
-    let inner = served(&scene, "/b.zip", "");
-    let outer = served(&scene, "/a.zip", &call("json", &inner));
-    scene.cx.write("main.tf", call("modules", &outer) + &far());
-    let outcome = scene.install(["--modules-only"]).expect_code(1);
+fn no_module_replaces_the_modules_manifest() {
+    let fixture = scene_of_modules();
+    let inner = serve_module(&fixture, "/b.zip", "");
+    let outer = serve_module(&fixture, "/a.zip", &call("json", &inner));
+    fixture.cx.write("main.tf", call("modules", &outer) + &far());
+    let outcome = fixture.install(["--modules-only"]).expect_code(1);
     let expected = "its directory would be `modules.json`, the name of the tools' module manifest";
     assert!(outcome.stderr.contains(expected), "{outcome}");
-    assert!(scene.cx.read(MANIFEST).contains("\"Key\":\"far\""));
+    assert!(fixture.cx.read(MANIFEST).contains("\"Key\":\"far\""));
 }
 
 #[test]
 fn links_in_the_repository_are_not_followed_for_settings_that_name_them() {
-    let mut scene = scene_of_modules();
-    scene.cx.write(".git/HEAD", "");
-    scene.root([("acme/net", "1.0.0")]);
-    scene.cx.write("calls.tf", far());
-    let secret = scene.cx.write("../victim/secret", "hunter2 = 1\n");
-    let (victim, link) = (secret.parent().unwrap(), scene.cx.work().join("link"));
+    let mut fixture = scene_of_modules();
+    fixture.cx.write(".git/HEAD", "");
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.cx.write("calls.tf", far());
+    let secret = fixture.cx.write("../victim/secret", "hunter2 = 1\n");
+    let (victim, link) = (secret.parent().unwrap(), fixture.cx.work_dir().join("link"));
     symlink(victim, &link).unwrap();
-    scene.cx.env("TF_PLUGIN_CACHE_DIR", &link);
-    scene.cx.env("XDG_DATA_HOME", &link);
-    scene.install([]).expect_code(0);
+    fixture.cx.env("TF_PLUGIN_CACHE_DIR", &link);
+    fixture.cx.env("XDG_DATA_HOME", &link);
+    fixture.install([]).expect_code(0);
     assert_eq!(fs::read_dir(victim).unwrap().count(), 1);
-    let outcome = scene.install(["--config", "link/secret"]).expect_code(2);
+    let outcome = fixture.install(["--config", "link/secret"]).expect_code(2);
     assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
 }
 
 /// An ordinary release with one more member.
-fn with(member: Member) -> Vec<u8> {
-    let mut members = release("net", "1.0.0", "5", 64);
+fn release_with_entry(member: ArchiveEntry) -> Vec<u8> {
+    let mut members = release_entries("net", "1.0.0", "5", 64);
     members.push(member);
     zip(&members).to_vec()
 }
 
 #[test]
-fn entry_that_climbs_out() {
-    let archive = with(member("../../escaped", 0o644, b"x"));
-    assert_snapshot!(refused_everywhere(archive), @"
+fn entry_with_path_traversal() {
+    let archive = release_with_entry(entry("../../escaped", 0o644, b"x"));
+    assert_snapshot!(assert_rejected_by_install_and_mirror(archive), @"
     code: 10
     --- stdout
     1 failure
@@ -180,14 +185,18 @@ fn entry_that_climbs_out() {
 }
 
 #[test]
-fn entry_that_climbs_out_by_backslashes() {
-    refused_everywhere(with(member("a\\..\\..\\escaped", 0o644, b"x")));
+fn entry_with_backslash_path_traversal() {
+    assert_rejected_by_install_and_mirror(release_with_entry(entry(
+        "a\\..\\..\\escaped",
+        0o644,
+        b"x",
+    )));
 }
 
 #[test]
 fn symlink_in_an_archive_becomes_no_link() {
-    let scene = serving(with(member("passwd", 0o120_777, b"/etc/passwd")));
-    let outcome = scene.install(["--dir", "plugins", NET]);
-    let linked = tree::tree(&scene.cx.work()).into_iter().find(|line| line.contains(" -> "));
+    let fixture = with_archive(release_with_entry(entry("passwd", 0o120_777, b"/etc/passwd")));
+    let outcome = fixture.install(["--dir", "plugins", NET]);
+    let linked = tree::tree(&fixture.cx.work_dir()).into_iter().find(|line| line.contains(" -> "));
     assert_eq!(linked, None, "{outcome}");
 }

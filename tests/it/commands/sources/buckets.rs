@@ -4,18 +4,18 @@ use std::fs;
 
 use provender::hash::PackageHash;
 
-use crate::commands::lock::modules::locked;
+use crate::commands::lock::modules::locked_value;
 use crate::commands::mirror::modules::{locate, publish, scene};
 use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{HOST, Scene, module};
+use crate::commands::scene::{Fixture, HOST, module};
 use crate::support::archive::zip;
-use crate::support::other_store::{ACCESS_KEY, OtherStore, SECRET_KEY};
+use crate::support::other_store::{ACCESS_KEY, ExternalStore, SECRET_KEY};
 use crate::support::{Outcome, Reply, Request, TestBucket, TestServer, terraform, tree};
 
 /// A registry, and a bucket with the archive `vpc.zip` and the directory `dir`.
-fn filled() -> (Scene, TestBucket) {
-    let mut scene = scene();
-    let bucket = TestBucket::start(&mut scene.cx);
+fn with_filled_bucket() -> (Fixture, TestBucket) {
+    let mut fixture = scene();
+    let bucket = TestBucket::start(&mut fixture.cx);
     bucket.put("vpc.zip", zip(&[file("main.tf", "# zip\n"), file("sub/main.tf", "# sub\n")]));
     for (key, content) in [
         ("dir/main.tf", "# dir\n"),
@@ -28,7 +28,7 @@ fn filled() -> (Scene, TestBucket) {
     ] {
         bucket.put(key, content);
     }
-    (scene, bucket)
+    (fixture, bucket)
 }
 
 /// The source of what is in the bucket.
@@ -36,21 +36,21 @@ fn source(bucket: &TestBucket, rest: &str) -> String {
     format!("s3::{}", bucket.server.url(&format!("/mirrors/{rest}")))
 }
 
-fn install(scene: &Scene, sources: &[&str], more: &[&str]) -> Outcome {
+fn install(fixture: &Fixture, sources: &[&str], more: &[&str]) -> Outcome {
     let names = ["a", "b", "c", "d"];
     let calls: Vec<String> =
         names.iter().zip(sources).map(|(name, source)| call(name, source)).collect();
-    scene.cx.write("root/main.tf", calls.concat());
+    fixture.cx.write("root/main.tf", calls.concat());
     let usual = ["-C", "root", "install", "--modules-only", "--no-cache"];
-    scene.cx.run(usual.iter().chain(more))
+    fixture.cx.run(usual.iter().chain(more))
 }
 
-fn installed(scene: &Scene, name: &str) -> Vec<String> {
-    tree::names(&scene.cx.work().join("root/.terraform/modules").join(name))
+fn installed(fixture: &Fixture, name: &str) -> Vec<String> {
+    tree::names(&fixture.cx.work_dir().join("root/.terraform/modules").join(name))
 }
 
 /// The access keys that requests were signed with; empty for those without a signature.
-fn signers(server: &TestServer) -> Vec<String> {
+fn access_keys(server: &TestServer) -> Vec<String> {
     let keys = server.requests().into_iter().map(|request| {
         let signature = request.header("authorization").unwrap_or_default().to_owned();
         let key = signature.split_once("Credential=").map(|(_, rest)| rest.to_owned());
@@ -64,25 +64,25 @@ fn signers(server: &TestServer) -> Vec<String> {
 
 #[test]
 fn archives_and_directories_are_installed_from_a_bucket() {
-    let (scene, bucket) = filled();
+    let (fixture, bucket) = with_filled_bucket();
     let sources = [
         source(&bucket, "vpc.zip//sub"),
         source(&bucket, "dir"),
         "s3::https://s3.amazonaws.com/mirrors/vpc.zip".to_owned(),
         "mirrors.s3-eu-west-1.amazonaws.com/dir".to_owned(),
     ];
-    install(&scene, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
+    install(&fixture, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
     let archive = ["main.tf", "sub/main.tf"];
     let directory = [".hidden", "main.tf", "sub/a b+c.txt"];
-    assert_eq!(installed(&scene, "a"), archive);
-    assert_eq!(installed(&scene, "b"), directory);
-    assert_eq!(installed(&scene, "c"), archive);
-    assert_eq!(installed(&scene, "d"), directory);
+    assert_eq!(installed(&fixture, "a"), archive);
+    assert_eq!(installed(&fixture, "b"), directory);
+    assert_eq!(installed(&fixture, "c"), archive);
+    assert_eq!(installed(&fixture, "d"), directory);
 }
 
 #[test]
 fn what_is_not_there_is_explained() {
-    let (scene, bucket) = filled();
+    let (fixture, bucket) = with_filled_bucket();
     for (rest, code, words) in [
         ("none", 12, "`s3://mirrors/none/` has no objects"),
         ("none.zip", 12, "NoSuchKey"),
@@ -90,41 +90,41 @@ fn what_is_not_there_is_explained() {
         ("dir?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", 1, "only supported for archives"),
         ("vpc.zip?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", 10, "has the checksum"),
     ] {
-        let outcome = install(&scene, &[&source(&bucket, rest)], &[]).expect_code(code);
+        let outcome = install(&fixture, &[&source(&bucket, rest)], &[]).expect_code(code);
         assert!(outcome.stderr.contains(words), "{outcome}");
     }
 }
 
 #[test]
 fn changed_object_is_not_the_locked_one() {
-    let (scene, bucket) = filled();
+    let (fixture, bucket) = with_filled_bucket();
     let source = source(&bucket, "dir?aws_access_key_id=own&aws_access_key_secret=hunter2");
-    install(&scene, &[&source], &[]).expect_code(0);
+    install(&fixture, &[&source], &[]).expect_code(0);
     let lock = ["-C", "root", "lock", "--platform", "linux_amd64"];
-    let outcome = scene.run(lock).expect_code(0);
-    let text = scene.cx.read("root/.provender.lock.hcl");
+    let outcome = fixture.run(lock).expect_code(0);
+    let text = fixture.cx.read("root/.provender.lock.hcl");
     assert!(text.contains("archive") && !text.contains("hunter2"), "{text}");
     assert!(!outcome.stderr.contains("hunter2") && !outcome.stdout.contains("hunter2"));
-    fs::remove_dir_all(scene.cx.work().join("root/.terraform")).unwrap();
-    install(&scene, &[&source], &["--locked"]).expect_code(0);
-    fs::remove_dir_all(scene.cx.work().join("root/.terraform")).unwrap();
+    fs::remove_dir_all(fixture.cx.work_dir().join("root/.terraform")).unwrap();
+    install(&fixture, &[&source], &["--locked"]).expect_code(0);
+    fs::remove_dir_all(fixture.cx.work_dir().join("root/.terraform")).unwrap();
     bucket.put("dir/main.tf", "# evil\n");
-    install(&scene, &[&source], &["--locked"]).expect_code(10);
-    assert!(signers(&bucket.server).iter().all(|key| key == "own"));
+    install(&fixture, &[&source], &["--locked"]).expect_code(10);
+    assert!(access_keys(&bucket.server).iter().all(|key| key == "own"));
 }
 
 #[test]
 fn directory_is_identified_by_the_hash_of_its_files() {
-    let (scene, bucket) = filled();
-    scene.cx.write("main.tf", call("a", &source(&bucket, "dir2")));
-    scene.run(["lock", "--modules-only"]).expect_code(0);
-    let digest = locked(&scene, "archive").replace("sha256:", "").parse().unwrap();
-    assert_eq!(PackageHash::h1(digest).as_str(), locked(&scene, "hash"));
+    let (fixture, bucket) = with_filled_bucket();
+    fixture.cx.write("main.tf", call("a", &source(&bucket, "dir2")));
+    fixture.run(["lock", "--modules-only"]).expect_code(0);
+    let digest = locked_value(&fixture, "archive").replace("sha256:", "").parse().unwrap();
+    assert_eq!(PackageHash::h1(digest).as_str(), locked_value(&fixture, "hash"));
 }
 
 #[test]
 fn hostile_names_of_objects_are_refused() {
-    let (scene, bucket) = filled();
+    let (fixture, bucket) = with_filled_bucket();
     for (name, words) in [
         ("../evil.tf", "whose name is not a path"),
         ("a//b", "whose name is not a path"),
@@ -134,11 +134,11 @@ fn hostile_names_of_objects_are_refused() {
         let dir = format!("hostile-{}", name.len());
         bucket.put(&format!("{dir}/main.tf"), "");
         bucket.put(&format!("{dir}/{name}"), "evil");
-        let outcome = install(&scene, &[&source(&bucket, &dir)], &[]);
+        let outcome = install(&fixture, &[&source(&bucket, &dir)], &[]);
         let outcome = outcome.expect_code(10);
         assert!(outcome.stderr.contains(words), "{outcome}");
-        assert!(!scene.cx.work().join("root/.terraform/modules/a").exists(), "{name}");
-        assert!(!scene.cx.work().join("root/.terraform/modules/evil.tf").exists());
+        assert!(!fixture.cx.work_dir().join("root/.terraform/modules/a").exists(), "{name}");
+        assert!(!fixture.cx.work_dir().join("root/.terraform/modules/evil.tf").exists());
     }
 }
 
@@ -152,8 +152,8 @@ fn listing(count: usize, size: usize) -> String {
 }
 
 #[test]
-fn listings_and_objects_without_an_end_are_cut_off() {
-    let (scene, bucket) = filled();
+fn endless_listings_and_objects_are_cut_off() {
+    let (fixture, bucket) = with_filled_bucket();
     for (listing, words) in [
         (listing(1, 1), "it has more than 1 bytes"),
         (listing(100_001, 1), "more than 100000 files"),
@@ -161,11 +161,11 @@ fn listings_and_objects_without_an_end_are_cut_off() {
         (" ".repeat(33 << 20), "sends more than the allowed"),
     ] {
         bucket.server.clear_requests();
-        bucket.server.guard(move |request| {
+        bucket.server.intercept(move |request| {
             let is_listing = request.target.contains("list-type");
             Some(Reply::body(if is_listing { listing.clone() } else { "long".to_owned() }))
         });
-        let outcome = install(&scene, &[&source(&bucket, "dir")], &["-v"]);
+        let outcome = install(&fixture, &[&source(&bucket, "dir")], &["-v"]);
         assert!(outcome.code != 0 && outcome.stderr.contains(words), "{words}: {outcome}");
         assert!(bucket.server.requests().len() < 5, "{words}");
     }
@@ -173,14 +173,14 @@ fn listings_and_objects_without_an_end_are_cut_off() {
 
 #[test]
 fn google_gets_the_token_for_addresses_of_the_user() {
-    let (mut scene, bucket) = filled();
-    scene.cx.env("GOOGLE_BASE_URL", bucket.server.base_url());
-    scene.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "hunter2");
+    let (mut fixture, bucket) = with_filled_bucket();
+    fixture.cx.env("GOOGLE_BASE_URL", bucket.server.base_url());
+    fixture.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "hunter2");
     let base = "gcs::https://www.googleapis.com/storage/v1/mirrors";
     let sources = [format!("{base}/vpc.zip"), format!("{base}/dir")];
-    install(&scene, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
-    assert_eq!(installed(&scene, "a"), ["main.tf", "sub/main.tf"]);
-    assert_eq!(installed(&scene, "b"), [".hidden", "main.tf", "sub/a b+c.txt"]);
+    install(&fixture, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
+    assert_eq!(installed(&fixture, "a"), ["main.tf", "sub/main.tf"]);
+    assert_eq!(installed(&fixture, "b"), [".hidden", "main.tf", "sub/a b+c.txt"]);
     let requests = bucket.server.requests();
     let is_sent = |it: &Request| it.header("authorization") == Some("Bearer hunter2");
     assert!(requests.iter().all(is_sent));
@@ -188,105 +188,105 @@ fn google_gets_the_token_for_addresses_of_the_user() {
 
 #[test]
 fn credentials_named_in_a_source_count_only_in_the_users_own_modules() {
-    let (mut scene, bucket) = filled();
+    let (mut fixture, bucket) = with_filled_bucket();
     let profile = "[work]\naws_access_key_id=profile\naws_secret_access_key=x\n";
-    fs::create_dir(scene.cx.home().join(".aws")).unwrap();
-    fs::write(scene.cx.home().join(".aws/credentials"), profile).unwrap();
+    fs::create_dir(fixture.cx.home().join(".aws")).unwrap();
+    fs::write(fixture.cx.home().join(".aws/credentials"), profile).unwrap();
     let own = source(&bucket, "vpc.zip?aws_profile=work");
-    install(&scene, &[&own], &[]).expect_code(0);
-    assert_eq!(signers(&bucket.server), ["profile"]);
-    publish(&scene, "acme/evil/any", &["1.0.0"], &[file("main.tf", &call("m", &own))]);
+    install(&fixture, &[&own], &[]).expect_code(0);
+    assert_eq!(access_keys(&bucket.server), ["profile"]);
+    publish(&fixture, "acme/evil/any", &["1.0.0"], &[file("main.tf", &call("m", &own))]);
     let evil = format!("{HOST}/acme/evil/any");
     // The environment has credentials for exactly this server.
-    install(&scene, &[&evil], &[]).expect_code(0);
-    assert_eq!(signers(&bucket.server), ["test"]);
-    scene.cx.env_remove("AWS_ENDPOINT_URL");
-    fs::remove_dir_all(scene.cx.work().join("root")).unwrap();
-    install(&scene, &[&evil], &[]).expect_code(0);
-    assert_eq!(signers(&bucket.server), [""]);
+    install(&fixture, &[&evil], &[]).expect_code(0);
+    assert_eq!(access_keys(&bucket.server), ["test"]);
+    fixture.cx.env_remove("AWS_ENDPOINT_URL");
+    fs::remove_dir_all(fixture.cx.work_dir().join("root")).unwrap();
+    install(&fixture, &[&evil], &[]).expect_code(0);
+    assert_eq!(access_keys(&bucket.server), [""]);
 }
 
 #[test]
-fn no_cloud_is_asked_for_credentials_for_an_address_of_others() {
-    let (mut scene, bucket) = filled();
+fn third_party_address_triggers_no_cloud_credentials_lookup() {
+    let (mut fixture, bucket) = with_filled_bucket();
     let cloud = TestServer::empty();
-    cloud.guard(|_| Some(Reply::status(404)));
-    scene.cx.env_remove("AWS_ACCESS_KEY_ID");
-    scene.cx.env_remove("AWS_SECRET_ACCESS_KEY");
-    scene.cx.env("AWS_METADATA_ENDPOINT", cloud.base_url());
+    cloud.intercept(|_| Some(Reply::status(404)));
+    fixture.cx.env_remove("AWS_ACCESS_KEY_ID");
+    fixture.cx.env_remove("AWS_SECRET_ACCESS_KEY");
+    fixture.cx.env("AWS_METADATA_ENDPOINT", cloud.base_url());
     let own = source(&bucket, "vpc.zip");
-    publish(&scene, "acme/evil/any", &["1.0.0"], &[]);
-    locate(&scene, "acme/evil/any", "1.0.0", &own);
+    publish(&fixture, "acme/evil/any", &["1.0.0"], &[]);
+    locate(&fixture, "acme/evil/any", "1.0.0", &own);
     let evil = format!("{HOST}/acme/evil/any");
-    install(&scene, &[&evil], &[]).expect_code(0);
+    install(&fixture, &[&evil], &[]).expect_code(0);
     // On Amazon's servers, everybody has buckets.
     let amazon = "s3::https://s3.amazonaws.com/mirrors";
-    locate(&scene, "acme/evil/any", "1.0.0", &format!("{amazon}/dir"));
+    locate(&fixture, "acme/evil/any", "1.0.0", &format!("{amazon}/dir"));
     let keyed = format!("{amazon}/vpc.zip?aws_access_key_id=own&aws_access_key_secret=x");
-    fs::remove_dir_all(scene.cx.work().join("root")).unwrap();
-    install(&scene, &[&keyed, &evil], &[]).expect_code(0);
+    fs::remove_dir_all(fixture.cx.work_dir().join("root")).unwrap();
+    install(&fixture, &[&keyed, &evil], &[]).expect_code(0);
     assert_eq!(cloud.request_lines(), [""; 0]);
-    install(&scene, &[&own], &[]);
+    install(&fixture, &[&own], &[]);
     assert_ne!(cloud.request_lines(), [""; 0]);
 }
 
 #[test]
 fn private_package_is_not_published_for_a_registry_unless_its_server_is_allowed() {
-    let (scene, bucket) = filled();
-    publish(&scene, "acme/evil/any", &["1.0.0"], &[]);
-    locate(&scene, "acme/evil/any", "1.0.0", &source(&bucket, "dir"));
+    let (fixture, bucket) = with_filled_bucket();
+    publish(&fixture, "acme/evil/any", &["1.0.0"], &[]);
+    locate(&fixture, "acme/evil/any", "1.0.0", &source(&bucket, "dir"));
     let module = format!("{HOST}/acme/evil/any");
-    let refused = scene.mirror([&module]).expect_code(13);
+    let refused = fixture.mirror([&module]).expect_code(13);
     assert!(refused.stderr.contains("`--allow-host localhost:[PORT]`"), "{refused}");
-    assert_eq!(signers(&bucket.server), [""; 0]);
+    assert_eq!(access_keys(&bucket.server), [""; 0]);
     // A module of the user's own leads to the same server, which has nothing for others.
-    bucket.server.guard(|request| {
+    bucket.server.intercept(|request| {
         let denial = "<Error><Code>AccessDenied</Code></Error>";
         let is_open = request.path() == "/open.zip";
         let archive = || Reply::body(zip(&[file("main.tf", "")]));
         Some(if is_open { archive() } else { Reply::body(denial).with_status(403) })
     });
     let web = call("own", &bucket.server.url("/open.zip"));
-    scene.cx.write("root/main.tf", web + &call("evil", &module));
-    let refused = scene.mirror(["--root", "root"]);
+    fixture.cx.write("root/main.tf", web + &call("evil", &module));
+    let refused = fixture.mirror(["--root", "root"]);
     assert!(refused.stderr.contains("requires credentials, but only a registry"), "{refused}");
-    assert_eq!(signers(&bucket.server), [""]);
+    assert_eq!(access_keys(&bucket.server), [""]);
 }
 
 #[test]
 fn package_of_a_registry_is_mirrored_from_an_allowed_bucket() {
-    let (scene, bucket) = filled();
+    let (fixture, bucket) = with_filled_bucket();
     let amazon = |bucket: &str| format!("s3::https://s3.amazonaws.com/{bucket}/dir");
     let module = format!("{HOST}/acme/cloud/any");
-    publish(&scene, "acme/cloud/any", &["1.0.0"], &[]);
+    publish(&fixture, "acme/cloud/any", &["1.0.0"], &[]);
     for (location, allowed, keys) in [
         (source(&bucket, "dir"), bucket.server.host(), vec!["test"]),
         (amazon("mirrors"), "mirrors.s3.amazonaws.com".to_owned(), vec!["test"]),
         (amazon("mirrors"), "other.s3.amazonaws.com".to_owned(), vec![]),
     ] {
-        locate(&scene, "acme/cloud/any", "1.0.0", &location);
-        let outcome = scene.mirror(["--allow-host", &allowed, &module]);
+        locate(&fixture, "acme/cloud/any", "1.0.0", &location);
+        let outcome = fixture.mirror(["--allow-host", &allowed, &module]);
         assert_eq!(outcome.code == 0, !keys.is_empty(), "{outcome}");
-        assert_eq!(signers(&bucket.server), keys);
-        let _ = fs::remove_dir_all(scene.cx.work().join("mirror"));
+        assert_eq!(access_keys(&bucket.server), keys);
+        let _ = fs::remove_dir_all(fixture.cx.work_dir().join("mirror"));
     }
 }
 
 #[test]
 fn mirror_has_what_a_module_in_a_bucket_requires_but_not_the_module() {
-    let (scene, bucket) = filled();
+    let (fixture, bucket) = with_filled_bucket();
     bucket.put("dir/versions.tf", module([("acme/net", "")]));
-    scene.cx.write("root/main.tf", call("own", &source(&bucket, "dir")));
-    let outcome = scene.mirror(["--root", "root"]).expect_code(0);
+    fixture.cx.write("root/main.tf", call("own", &source(&bucket, "dir")));
+    let outcome = fixture.mirror(["--root", "root"]).expect_code(0);
     assert!(outcome.stderr.contains("is in a bucket and is not mirrored"), "{outcome}");
     assert!(outcome.stderr.contains(&format!("mirrored `{HOST}/acme/net` 1.0.0")), "{outcome}");
-    assert!(!scene.names("mirror").iter().any(|name| name.starts_with("archives")));
+    assert!(!fixture.names("mirror").iter().any(|name| name.starts_with("archives")));
 }
 
 #[test]
 fn the_tools_install_the_same_files_from_the_same_store() {
-    let mut scene = scene();
-    let Some(store) = OtherStore::s3(&mut scene.cx) else {
+    let mut fixture = scene();
+    let Some(store) = ExternalStore::s3(&mut fixture.cx) else {
         return;
     };
     store.put("/vpc.zip", &zip(&[file("main.tf", "# zip\n"), file("sub/main.tf", "# sub\n")]));
@@ -305,8 +305,8 @@ fn the_tools_install_the_same_files_from_the_same_store() {
         format!("s3::http://{}/mirrors/{name}?{login}", store.address)
     };
     let sources = [source("vpc.zip"), source("dir")];
-    install(&scene, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
-    let found = || tree::tree_with_digests(&scene.cx.work().join("root/.terraform/modules"));
+    install(&fixture, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
+    let found = || tree::tree_with_digests(&fixture.cx.work_dir().join("root/.terraform/modules"));
     let ours = found();
     assert!(ours.len() > 5, "{ours:#?}");
     for tool in terraform::all() {
@@ -314,8 +314,8 @@ fn the_tools_install_the_same_files_from_the_same_store() {
         if tool.name == "tofu" && tool.version() == (1, 11) {
             continue;
         }
-        fs::remove_dir_all(scene.cx.work().join("root/.terraform")).unwrap();
-        scene.cx.run_other(&tool.program, ["-chdir=root", "get"]).expect_code(0);
+        fs::remove_dir_all(fixture.cx.work_dir().join("root/.terraform")).unwrap();
+        fixture.cx.run_program(&tool.program, ["-chdir=root", "get"]).expect_code(0);
         assert_eq!(found(), ours, "{}", tool.name);
     }
 }

@@ -4,32 +4,32 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use crate::commands::git_scene::{add_submodule, guard, mirror};
-use crate::commands::guarded_scene::Guarded;
+use crate::commands::git_scene::{add_submodule, mirror, require_password};
+use crate::commands::guarded_scene::PrivateServerFixture;
 use crate::commands::mirror::modules::{locate, publish};
-use crate::commands::module_scene::{ModuleScene, Repository, call, git};
+use crate::commands::module_scene::{ModuleFixture, Repository, call, git};
 use crate::support::Reply;
 
 /// `ci:hunter2`
 const HEADER: &str = "Basic Y2k6aHVudGVyMg==";
 
 /// A repository whose server wants [`HEADER`] or a cookie, and the root module `a`, which calls it.
-fn private_module(user: &str) -> (ModuleScene, Repository) {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+fn private_module(user: &str) -> (ModuleFixture, Repository) {
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "# net\n")], "v1");
-    scene.server.guard(|request| {
+    fixture.server.intercept(|request| {
         let is_known = request.header("authorization") == Some(HEADER)
             || request.header("cookie") == Some("o=hunter2");
         (!is_known).then(|| Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\""))
     });
     let source = repository.source("?ref=v1").replace("http://", &format!("http://{user}"));
-    scene.root("a", [("x", &source)]);
-    (scene, repository)
+    fixture.root("a", [("x", &source)]);
+    (fixture, repository)
 }
 
-fn write_settings(scene: &ModuleScene, text: &str) {
-    fs::write(scene.scene.cx.home().join(".gitconfig"), text).unwrap();
+fn write_settings(fixture: &ModuleFixture, text: &str) {
+    fs::write(fixture.fixture.cx.home().join(".gitconfig"), text).unwrap();
 }
 
 fn write_script(path: &Path, text: &str) {
@@ -44,148 +44,148 @@ fn logins_in_settings_work_with_paths_relative_to_the_working_directory() {
         "[http]\ncookieFile = cookies\n",
         "[credential]\nhelper = store --file=logins\n",
     ] {
-        let (scene, _) = private_module("");
-        let dir = scene.scene.cx.work().join("a");
+        let (fixture, _) = private_module("");
+        let dir = fixture.fixture.cx.work_dir().join("a");
         write_script(&dir.join("ask"), "case $1 in User*) echo ci;; *) echo hunter2;; esac");
         fs::write(dir.join("cookies"), "localhost\tFALSE\t/\tFALSE\t0\to\thunter2\n").unwrap();
-        fs::write(dir.join("logins"), format!("http://ci:hunter2@{}\n", scene.server.host()))
+        fs::write(dir.join("logins"), format!("http://ci:hunter2@{}\n", fixture.server.host()))
             .unwrap();
-        scene.install("a", []).expect_code(4);
-        write_settings(&scene, settings);
-        scene.install("a", []).expect_code(0);
+        fixture.install("a", []).expect_code(4);
+        write_settings(&fixture, settings);
+        fixture.install("a", []).expect_code(0);
     }
 }
 
 #[test]
 fn settings_for_a_url_match_its_user_name() {
-    let (mut scene, _) = private_module("acme@");
-    let host = scene.server.host();
+    let (mut fixture, _) = private_module("acme@");
+    let host = fixture.server.host();
     let setting = format!("'http.http://acme@{host}.extraheader=Authorization: {HEADER}'");
-    scene.scene.cx.env("GIT_CONFIG_PARAMETERS", setting);
-    scene.install("a", []).expect_code(0);
-    scene.scene.cx.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
+    fixture.fixture.cx.env("GIT_CONFIG_PARAMETERS", setting);
+    fixture.install("a", []).expect_code(0);
+    fixture.fixture.cx.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
 }
 
 #[test]
 fn settings_for_the_checkout_apply_there_and_nowhere_else() {
-    let (scene, repository) = private_module("");
+    let (fixture, repository) = private_module("");
     let login = format!("[http]\nextraHeader = Authorization: {HEADER}\n");
-    fs::write(scene.scene.cx.home().join("work"), login).unwrap();
-    let checkout = fs::canonicalize(scene.scene.cx.work().join("a")).unwrap();
+    fs::write(fixture.fixture.cx.home().join("work"), login).unwrap();
+    let checkout = fs::canonicalize(fixture.fixture.cx.work_dir().join("a")).unwrap();
     write_settings(
-        &scene,
+        &fixture,
         &format!("[includeIf \"gitdir:{}/\"]\npath = work\n", checkout.display()),
     );
-    scene.install("a", ["--no-cache"]).expect_code(0);
-    scene.root("b", [("x", &repository.url)]);
-    scene.install("b", ["--no-cache"]).expect_code(4);
+    fixture.install("a", ["--no-cache"]).expect_code(0);
+    fixture.root("b", [("x", &repository.url)]);
+    fixture.install("b", ["--no-cache"]).expect_code(4);
 }
 
 #[test]
 fn a_depth_with_a_short_commit_id_is_explained() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     let commit = repository.commit([("main.tf", "")], "v1");
     let source = format!("git::file://{}?depth=1&ref={}", repository.work.display(), &commit[..7]);
-    scene.root("a", [("x", &source)]);
-    let outcome = scene.install("a", []).expect_code(12);
+    fixture.root("a", [("x", &source)]);
+    let outcome = fixture.install("a", []).expect_code(12);
     assert!(outcome.stderr.contains("remove `depth`"), "{outcome}");
 }
 
 #[test]
 fn a_worktree_is_a_source() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
     repository.commit([("main.tf", "# two\n")], "v2");
-    let worktree = scene.scene.cx.path("worktree").display().to_string();
+    let worktree = fixture.fixture.cx.path("worktree").display().to_string();
     git(&repository.work, &["worktree", "add", "--quiet", "-b", "old", &worktree, "v1"]);
-    scene.root("a", [("x", &format!("git::file://{worktree}"))]);
-    scene.install("a", []).expect_code(0);
-    assert_eq!(scene.content("a", "x/main.tf"), "# one\n");
+    fixture.root("a", [("x", &format!("git::file://{worktree}"))]);
+    fixture.install("a", []).expect_code(0);
+    assert_eq!(fixture.content("a", "x/main.tf"), "# one\n");
 }
 
 #[test]
 fn the_files_of_a_module_do_not_depend_on_the_users_settings() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     let attributes = "*.bat eol=crlf\n*.tf filter=upper\n";
     repository
         .commit([("main.tf", "# a\n"), ("a.bat", "a\n"), (".gitattributes", attributes)], "v1");
-    scene.root("a", [("x", &repository.url)]);
-    scene.scene.cx.run(["lock", "-C", "a", "--no-cache"]).expect_code(0);
-    fs::write(scene.scene.cx.home().join("attributes"), "* text eol=crlf\n").unwrap();
+    fixture.root("a", [("x", &repository.url)]);
+    fixture.fixture.cx.run(["lock", "-C", "a", "--no-cache"]).expect_code(0);
+    fs::write(fixture.fixture.cx.home().join("attributes"), "* text eol=crlf\n").unwrap();
     let core = "[core]\nautocrlf = true\neol = crlf\nattributesFile = ~/attributes\n";
-    write_settings(&scene, &format!("{core}[filter \"upper\"]\nsmudge = tr a A\nrequired\n"));
-    scene.install("a", ["--locked", "--no-cache"]).expect_code(0);
-    assert_eq!(["x/main.tf", "x/a.bat"].map(|it| scene.content("a", it)), ["# a\n", "a\r\n"]);
+    write_settings(&fixture, &format!("{core}[filter \"upper\"]\nsmudge = tr a A\nrequired\n"));
+    fixture.install("a", ["--locked", "--no-cache"]).expect_code(0);
+    assert_eq!(["x/main.tf", "x/a.bat"].map(|it| fixture.content("a", it)), ["# a\n", "a\r\n"]);
 }
 
 #[test]
 fn a_module_that_git_checks_out_with_other_line_ends_matches_its_lock() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "# a\n"), ("windows.txt", "a\r\n"), ("data", "\0\n")], "v1");
-    scene.root("a", [("x", &repository.url)]);
-    scene.scene.cx.run(["lock", "-C", "a"]).expect_code(0);
-    scene.install("a", []).expect_code(0);
+    fixture.root("a", [("x", &repository.url)]);
+    fixture.fixture.cx.run(["lock", "-C", "a"]).expect_code(0);
+    fixture.install("a", []).expect_code(0);
     for (name, content, code) in [("x/main.tf", "# a\r\n", 0), ("x/data", "\0\r\n", 10)] {
-        fs::remove_file(scene.installed("a", name)).unwrap();
-        fs::write(scene.installed("a", name), content).unwrap();
-        scene.scene.cx.run(["verify", "-C", "a"]).expect_code(code);
+        fs::remove_file(fixture.installed("a", name)).unwrap();
+        fs::write(fixture.installed("a", name), content).unwrap();
+        fixture.fixture.cx.run(["verify", "-C", "a"]).expect_code(code);
     }
 }
 
 /// Publishes `acme/evil/any` with a large file, and sets `filter` up as git-lfs; the module's location.
-fn with_large_file(guarded: &Guarded, filter: &str, more_settings: &str) -> String {
+fn with_large_file(guarded: &PrivateServerFixture, filter: &str, more_settings: &str) -> String {
     guarded.git_settings(&format!(
         "[filter \"lfs\"]\nsmudge = \"{filter}\"\nrequired = true\n{more_settings}"
     ));
-    guarded.scene.cx.write("../large.git/.gitattributes", "big filter=lfs\n");
-    guarded.scene.cx.write("../large.git/big", "x");
+    guarded.fixture.cx.write("../large.git/.gitattributes", "big filter=lfs\n");
+    guarded.fixture.cx.write("../large.git/big", "x");
     let repository = guarded.repository("large.git", "# large\n", None);
-    publish(&guarded.scene, "acme/evil/any", &["1.0.0"], &[]);
-    locate(&guarded.scene, "acme/evil/any", "1.0.0", &repository);
+    publish(&guarded.fixture, "acme/evil/any", &["1.0.0"], &[]);
+    locate(&guarded.fixture, "acme/evil/any", "1.0.0", &repository);
     repository
 }
 
 #[test]
 fn git_lfs_gets_all_files_whatever_the_user_skips() {
-    let mut guarded = Guarded::new();
-    guarded.scene.cx.env("GIT_LFS_SKIP_SMUDGE", "1");
+    let mut guarded = PrivateServerFixture::new();
+    guarded.fixture.cx.env("GIT_LFS_SKIP_SMUDGE", "1");
     let filter =
         "cat >/dev/null; echo x $GIT_LFS_SKIP_SMUDGE $(git config lfs.fetchexclude) --skip";
     let repository = with_large_file(&guarded, filter, "[lfs]\nfetchexclude = big\n");
-    guarded.scene.cx.write("main.tf", call("m", &repository));
-    guarded.scene.run(["install"]).expect_code(0);
-    assert_eq!(guarded.scene.cx.read(".terraform/modules/m/big"), "x\n");
+    guarded.fixture.cx.write("main.tf", call("m", &repository));
+    guarded.fixture.run(["install"]).expect_code(0);
+    assert_eq!(guarded.fixture.cx.read(".terraform/modules/m/big"), "x\n");
 }
 
 #[test]
 fn git_lfs_does_not_use_the_storage_of_the_users_repositories() {
-    let guarded = Guarded::new();
+    let guarded = PrivateServerFixture::new();
     let filter = "cat >/dev/null; git config lfs.storage";
     let repository = with_large_file(&guarded, filter, "[lfs]\nstorage = /shared\n");
-    guarded.scene.cx.write("main.tf", call("m", &repository));
-    guarded.scene.run(["install"]).expect_code(0);
-    assert_eq!(guarded.scene.cx.read(".terraform/modules/m/big"), "lfs\n");
+    guarded.fixture.cx.write("main.tf", call("m", &repository));
+    guarded.fixture.run(["install"]).expect_code(0);
+    assert_eq!(guarded.fixture.cx.read(".terraform/modules/m/big"), "lfs\n");
 }
 
 #[test]
 fn the_users_own_passwords_serve_a_source_that_names_the_user_alone() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
-    guard(&scene);
-    let home = scene.scene.cx.home();
+    require_password(&fixture);
+    let home = fixture.fixture.cx.home();
     let store = "[credential]\n\thelper = store\n";
     fs::write(home.join(".gitconfig"), store).unwrap();
-    let host = scene.server.host();
+    let host = fixture.server.host();
     let known = format!("http://other:pw@{host}\nhttp://ci:hunter2@{host}\n");
     fs::write(home.join(".git-credentials"), known).unwrap();
     let source = repository.url.replace("http://", "http://ci@");
-    scene.root("a", [("x", &source)]);
-    scene.install("a", []).expect_code(0);
+    fixture.root("a", [("x", &source)]);
+    fixture.install("a", []).expect_code(0);
 }
 
 #[test]
@@ -197,10 +197,10 @@ fn logins_of_all_forms_work() {
         ("hunter2", false, "Basic aHVudGVyMjo="),
         (":hunter2", false, "Basic Omh1bnRlcjI="),
     ] {
-        let scene = ModuleScene::new();
-        let repository = scene.repository("net");
+        let fixture = ModuleFixture::new();
+        let repository = fixture.repository("net");
         repository.commit([("main.tf", "")], "v1");
-        scene.server.guard(move |request| {
+        fixture.server.intercept(move |request| {
             let refusal = Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\"");
             (request.header("authorization") != Some(header)).then_some(refusal)
         });
@@ -208,45 +208,45 @@ fn logins_of_all_forms_work() {
         let full = plain.replace("http://", &format!("http://{login}@"));
         if is_setting {
             let settings = format!("[url \"{full}\"]\ninsteadOf = {plain}\n");
-            fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
+            fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
         }
-        scene.root("a", [("x", &format!("git::{}", if is_setting { plain } else { &full }))]);
-        scene.install("a", []).expect_code(0);
-        mirror(&scene, &[]).expect_code(0);
+        fixture.root("a", [("x", &format!("git::{}", if is_setting { plain } else { &full }))]);
+        fixture.install("a", []).expect_code(0);
+        mirror(&fixture, &[]).expect_code(0);
     }
 }
 
 #[test]
 fn a_replacement_can_match_the_user_name_of_a_source() {
     for user in ["acme", "an-organisation-with-a-long-name"] {
-        let scene = ModuleScene::new();
-        let (repository, other) = (scene.repository("net"), scene.repository("other"));
+        let fixture = ModuleFixture::new();
+        let (repository, other) = (fixture.repository("net"), fixture.repository("other"));
         let commit = other.commit([("main.tf", "")], "v1");
         add_submodule(&repository, "sub", "../other.git", &commit);
         repository.commit([("main.tf", "")], "v1");
-        guard(&scene);
-        let host = scene.server.host();
+        require_password(&fixture);
+        let host = fixture.server.host();
         let prefix = format!("http://{user}@{host}/team/");
         let settings = format!("[url \"http://ci:hunter2@{host}/\"]\ninsteadOf = {prefix}\n");
-        fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
-        scene.root("a", [("x", &format!("git::{prefix}net.git"))]);
-        scene.install("a", []).expect_code(0);
-        mirror(&scene, &[]).expect_code(0);
+        fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
+        fixture.root("a", [("x", &format!("git::{prefix}net.git"))]);
+        fixture.install("a", []).expect_code(0);
+        mirror(&fixture, &[]).expect_code(0);
     }
 }
 
 #[test]
 fn pointers_of_git_lfs_are_not_cached_and_a_stalled_download_ends() {
-    let mut scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let mut fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     let files = [("main.tf", ""), ("big", "pointer"), (".gitattributes", "big filter=lfs\n")];
     let commit = repository.commit(files, "v1");
     for root in ["a", "b"] {
-        scene.root(root, [("x", &repository.source(&format!("?ref={commit}")))]);
+        fixture.root(root, [("x", &repository.source(&format!("?ref={commit}")))]);
     }
-    scene.install("a", []).expect_code(0);
-    write_settings(&scene, "[filter \"lfs\"]\nsmudge = tail -f /dev/null\n");
-    scene.scene.cx.env("PROVENDER_STALL_TIMEOUT", "3");
-    let outcome = scene.install("b", []).expect_code(13);
+    fixture.install("a", []).expect_code(0);
+    write_settings(&fixture, "[filter \"lfs\"]\nsmudge = tail -f /dev/null\n");
+    fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "3");
+    let outcome = fixture.install("b", []).expect_code(13);
     assert!(outcome.stderr.contains("stopped `git lfs`"), "{outcome}");
 }

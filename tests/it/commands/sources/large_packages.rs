@@ -11,16 +11,17 @@ use crate::commands::mirror::modules::{
     self as mirror_modules, commit, git, locate, publish, repository,
 };
 use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{HOST, LINUX, Scene};
-use crate::support::archive::{Member, release, zip};
-use crate::support::oci::{OciAuth, TestOci};
+use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::support::archive::{ArchiveEntry, release_entries, zip};
+use crate::support::oci::{OciAuth, TestOciRegistry};
 use crate::support::{ProviderSpec, Reply, TestBucket, TestContext, TestServer};
 
 const SIZE: usize = 12 << 20;
 const NET: &str = "registry.example.test/acme/net";
 
 /// A plugin that does not compress.
-static PLUGIN: LazyLock<Member> = LazyLock::new(|| release("net", "1.0.0", "5", SIZE).remove(1));
+static PLUGIN: LazyLock<ArchiveEntry> =
+    LazyLock::new(|| release_entries("net", "1.0.0", "5", SIZE).remove(1));
 
 /// Serves as the package of a provider and as that of a module.
 static ARCHIVE: LazyLock<Bytes> = LazyLock::new(|| {
@@ -35,20 +36,20 @@ fn expect_plugin_in(dir: &Path) {
 }
 
 /// A root module in `root` that requires the large provider.
-fn provider_scene() -> Scene {
+fn provider_fixture() -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0").platforms([LINUX]);
-    let scene = Scene::of([net.archive(LINUX, ARCHIVE.clone())]);
-    scene.root_in("root", [("acme/net", "")]);
-    scene
+    let fixture = Fixture::with_providers([net.archive(LINUX, ARCHIVE.clone())]);
+    fixture.root_in("root", [("acme/net", "")]);
+    fixture
 }
 
 /// Installs the provider, and expects its plugin in the root module.
 #[track_caller]
-fn install_provider<const N: usize>(scene: &Scene, arguments: [&str; N], origin: Origin) {
-    scene.registry.clear_requests();
-    scene.install_in("root", arguments).expect_code(0);
-    assert_eq!(scene.downloads("acme/net", "1.0.0") > 0, origin == Origin::Registry);
-    expect_plugin_in(&scene.installed_in("root", "1.0.0", ""));
+fn install_provider<const N: usize>(fixture: &Fixture, arguments: [&str; N], origin: Origin) {
+    fixture.registry.clear_requests();
+    fixture.install_in("root", arguments).expect_code(0);
+    assert_eq!(fixture.downloads("acme/net", "1.0.0") > 0, origin == Origin::Registry);
+    expect_plugin_in(&fixture.installed_in("root", "1.0.0", ""));
 }
 
 /// Where an installation gets the provider from.
@@ -58,85 +59,85 @@ enum Origin {
     Elsewhere,
 }
 
-fn mirror_provider(scene: &Scene, to: &str) {
-    scene.run(["mirror", NET, "--to", to, "--platform", LINUX, "--no-cache"]).expect_code(0);
+fn mirror_provider(fixture: &Fixture, to: &str) {
+    fixture.run(["mirror", NET, "--to", to, "--platform", LINUX, "--no-cache"]).expect_code(0);
 }
 
-fn use_only(scene: &mut Scene, method: &str, argument: &str) {
-    scene
+fn use_only(fixture: &mut Fixture, method: &str, argument: &str) {
+    fixture
         .cx
         .config(&format!("provider_installation {{\n  {method} {{\n    {argument}\n  }}\n}}\n"));
 }
 
 #[test]
 fn provider_comes_from_its_registry_and_then_from_the_package_cache() {
-    let scene = provider_scene();
-    install_provider(&scene, [], Origin::Registry);
-    scene.run(["-C", "root", "verify", "--platform", LINUX]).expect_code(0);
-    scene.uninstall_in("root");
-    install_provider(&scene, ["--offline"], Origin::Elsewhere);
+    let fixture = provider_fixture();
+    install_provider(&fixture, [], Origin::Registry);
+    fixture.run(["-C", "root", "verify", "--platform", LINUX]).expect_code(0);
+    fixture.uninstall_in("root");
+    install_provider(&fixture, ["--offline"], Origin::Elsewhere);
 }
 
 #[test]
 fn provider_passes_through_the_plugin_cache() {
-    let mut scene = provider_scene();
-    let plugins = scene.cx.path("plugins");
+    let mut fixture = provider_fixture();
+    let plugins = fixture.cx.path("plugins");
     fs::create_dir(&plugins).unwrap();
-    scene.cx.env("TF_PLUGIN_CACHE_DIR", &plugins);
-    install_provider(&scene, ["--no-cache"], Origin::Registry);
+    fixture.cx.env("TF_PLUGIN_CACHE_DIR", &plugins);
+    install_provider(&fixture, ["--no-cache"], Origin::Registry);
     expect_plugin_in(&plugins.join(format!("{NET}/1.0.0/{LINUX}")));
-    scene.uninstall_in("root");
-    install_provider(&scene, ["--no-cache"], Origin::Elsewhere);
+    fixture.uninstall_in("root");
+    install_provider(&fixture, ["--no-cache"], Origin::Elsewhere);
 }
 
 #[test]
 fn provider_passes_through_a_mirror_directory() {
-    let scene = provider_scene();
-    mirror_provider(&scene, "root/mirror");
-    scene.run(["verify", "--mirror", "root/mirror", "--require-signature"]).expect_code(0);
-    install_provider(&scene, ["--from", "mirror", "--no-cache"], Origin::Elsewhere);
+    let fixture = provider_fixture();
+    mirror_provider(&fixture, "root/mirror");
+    fixture.run(["verify", "--mirror", "root/mirror", "--require-signature"]).expect_code(0);
+    install_provider(&fixture, ["--from", "mirror", "--no-cache"], Origin::Elsewhere);
 }
 
 #[test]
 fn provider_passes_through_a_bucket() {
-    let mut scene = provider_scene();
-    let bucket = TestBucket::start(&mut scene.cx);
+    let mut fixture = provider_fixture();
+    let bucket = TestBucket::start(&mut fixture.cx);
     let url = bucket.url("mirror");
-    mirror_provider(&scene, &url);
-    scene.run(["verify", "--mirror", &url, "--require-signature"]).expect_code(0);
-    install_provider(&scene, ["--from", &url, "--no-cache"], Origin::Elsewhere);
-    scene.run(["mirror", "--from", &url, "--to", "copy", "--no-cache"]).expect_code(0);
-    scene.run(["verify", "--mirror", "copy"]).expect_code(0);
+    mirror_provider(&fixture, &url);
+    fixture.run(["verify", "--mirror", &url, "--require-signature"]).expect_code(0);
+    install_provider(&fixture, ["--from", &url, "--no-cache"], Origin::Elsewhere);
+    fixture.run(["mirror", "--from", &url, "--to", "copy", "--no-cache"]).expect_code(0);
+    fixture.run(["verify", "--mirror", "copy"]).expect_code(0);
 }
 
 #[test]
 fn provider_comes_from_a_network_mirror() {
-    let mut scene = provider_scene();
-    mirror_provider(&scene, "mirror");
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    use_only(&mut scene, "network_mirror", &format!("url = \"{}\"", server.url("/")));
-    install_provider(&scene, [], Origin::Elsewhere);
+    let mut fixture = provider_fixture();
+    mirror_provider(&fixture, "mirror");
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    use_only(&mut fixture, "network_mirror", &format!("url = \"{}\"", server.url("/")));
+    install_provider(&fixture, [], Origin::Elsewhere);
 }
 
 #[test]
 fn provider_comes_from_a_packed_filesystem_mirror() {
-    let mut scene = provider_scene();
-    scene.cx.write(&format!("mirror/{NET}/terraform-provider-net_1.0.0_{LINUX}.zip"), &*ARCHIVE);
-    let path = format!("path = \"{}\"", scene.cx.work().join("mirror").display());
-    use_only(&mut scene, "filesystem_mirror", &path);
-    install_provider(&scene, [], Origin::Elsewhere);
+    let mut fixture = provider_fixture();
+    fixture.cx.write(&format!("mirror/{NET}/terraform-provider-net_1.0.0_{LINUX}.zip"), &*ARCHIVE);
+    let path = format!("path = \"{}\"", fixture.cx.work_dir().join("mirror").display());
+    use_only(&mut fixture, "filesystem_mirror", &path);
+    install_provider(&fixture, [], Origin::Elsewhere);
 }
 
 #[test]
 fn provider_comes_from_an_unpacked_filesystem_mirror_to_a_directory() {
-    let mut scene = provider_scene();
+    let mut fixture = provider_fixture();
     let package = format!("{NET}/1.0.0/{LINUX}");
-    scene.cx.write(&format!("mirror/{package}/{}", PLUGIN.name), &PLUGIN.content);
-    let path = format!("path = \"{}\"", scene.cx.work().join("mirror").display());
-    use_only(&mut scene, "filesystem_mirror", &path);
-    install_provider(&scene, [], Origin::Elsewhere);
-    scene.install(["--dir", "plugins", NET]).expect_code(0);
-    expect_plugin_in(&scene.cx.work().join("plugins").join(package));
+    fixture.cx.write(&format!("mirror/{package}/{}", PLUGIN.name), &PLUGIN.content);
+    let path = format!("path = \"{}\"", fixture.cx.work_dir().join("mirror").display());
+    use_only(&mut fixture, "filesystem_mirror", &path);
+    install_provider(&fixture, [], Origin::Elsewhere);
+    fixture.install(["--dir", "plugins", NET]).expect_code(0);
+    expect_plugin_in(&fixture.cx.work_dir().join("plugins").join(package));
 }
 
 /// Installs the module at `source`, and expects the large file in it.
@@ -144,26 +145,26 @@ fn provider_comes_from_an_unpacked_filesystem_mirror_to_a_directory() {
 fn install_module(cx: &TestContext, source: &str, more: &[&str]) {
     cx.write("main.tf", call("large", source));
     cx.run(["install", "--modules-only"].iter().chain(more)).expect_code(0);
-    let data = cx.work().join(".terraform");
+    let data = cx.work_dir().join(".terraform");
     expect_plugin_in(&data.join("modules/large"));
     fs::remove_dir_all(data).unwrap();
 }
 
 /// Serves the large archive, and returns its URL.
-fn archive_source(scene: &Scene) -> String {
-    scene.registry.route("/files/large.zip", Reply::body(ARCHIVE.clone()));
-    scene.registry.url("/files/large.zip")
+fn archive_source(fixture: &Fixture) -> String {
+    fixture.registry.route("/files/large.zip", Reply::body(ARCHIVE.clone()));
+    fixture.registry.url("/files/large.zip")
 }
 
-fn registry_source(scene: &Scene) -> String {
-    publish(scene, "acme/large/any", &["1.0.0"], &[]);
-    locate(scene, "acme/large/any", "1.0.0", &archive_source(scene));
+fn registry_source(fixture: &Fixture) -> String {
+    publish(fixture, "acme/large/any", &["1.0.0"], &[]);
+    locate(fixture, "acme/large/any", "1.0.0", &archive_source(fixture));
     format!("{HOST}/acme/large/any")
 }
 
-fn git_source(scene: &Scene) -> String {
-    let source = repository(scene, "large", &[("main.tf", "#\n")]);
-    let dir = scene.cx.path("large");
+fn git_source(fixture: &Fixture) -> String {
+    let source = repository(fixture, "large", &[("main.tf", "#\n")]);
+    let dir = fixture.cx.path("large");
     fs::write(dir.join(&PLUGIN.name), &PLUGIN.content).unwrap();
     git(&dir, &["config", "core.compression", "0"]);
     commit(&dir);
@@ -173,67 +174,67 @@ fn git_source(scene: &Scene) -> String {
 
 #[test]
 fn module_comes_from_its_registry_and_then_from_the_package_cache() {
-    let scene = mirror_modules::scene();
-    let source = registry_source(&scene);
-    install_module(&scene.cx, &source, &[]);
-    install_module(&scene.cx, &source, &["--offline"]);
+    let fixture = mirror_modules::scene();
+    let source = registry_source(&fixture);
+    install_module(&fixture.cx, &source, &[]);
+    install_module(&fixture.cx, &source, &["--offline"]);
 }
 
 #[test]
 fn module_comes_from_a_web_server() {
-    let scene = mirror_modules::scene();
-    install_module(&scene.cx, &archive_source(&scene), &[]);
+    let fixture = mirror_modules::scene();
+    install_module(&fixture.cx, &archive_source(&fixture), &[]);
 }
 
 #[test]
 fn module_comes_from_a_repository() {
-    let scene = mirror_modules::scene();
-    install_module(&scene.cx, &git_source(&scene), &[]);
+    let fixture = mirror_modules::scene();
+    install_module(&fixture.cx, &git_source(&fixture), &[]);
 }
 
 #[test]
 fn module_comes_from_a_bucket_as_an_archive_or_a_directory() {
-    let mut scene = mirror_modules::scene();
-    let bucket = TestBucket::start(&mut scene.cx);
+    let mut fixture = mirror_modules::scene();
+    let bucket = TestBucket::start(&mut fixture.cx);
     bucket.put("large.zip", ARCHIVE.clone());
     bucket.put("dir/main.tf", "#\n");
     bucket.put(&format!("dir/{}", PLUGIN.name), PLUGIN.content.clone());
     for key in ["large.zip", "dir"] {
         let source = format!("s3::{}", bucket.server.url(&format!("/mirrors/{key}")));
-        install_module(&scene.cx, &source, &[]);
+        install_module(&fixture.cx, &source, &[]);
     }
 }
 
 #[test]
 fn module_comes_from_an_oci_registry() {
-    let scene = mirror_modules::scene();
-    let oci = TestOci::start(OciAuth::None);
-    scene.run(["mirror", &registry_source(&scene), "--to", &oci.url("m")]).expect_code(0);
+    let fixture = mirror_modules::scene();
+    let oci = TestOciRegistry::start(OciAuth::None);
+    fixture.run(["mirror", &registry_source(&fixture), "--to", &oci.url("m")]).expect_code(0);
     let names = oci.repositories();
     let module = names.iter().find(|name| name.ends_with("/large/any")).unwrap();
     let source = format!("oci://{}/{module}", oci.server.host());
-    install_module(&scene.cx, &source, &["--tool", "tofu"]);
+    install_module(&fixture.cx, &source, &["--tool", "tofu"]);
 }
 
 /// Mirrors a module to a directory, from there to a bucket, and from there to the directory `copy`.
-fn pass_through_mirrors(source: fn(&Scene) -> String) -> Scene {
-    let mut scene = mirror_modules::scene();
-    let bucket = TestBucket::start(&mut scene.cx);
+fn pass_through_mirrors(source: fn(&Fixture) -> String) -> Fixture {
+    let mut fixture = mirror_modules::scene();
+    let bucket = TestBucket::start(&mut fixture.cx);
     let url = bucket.url("mirror");
-    scene.cx.write("root/main.tf", call("large", &source(&scene)));
-    scene.mirror(["--root", "root"]).expect_code(0);
+    fixture.cx.write("root/main.tf", call("large", &source(&fixture)));
+    fixture.mirror(["--root", "root"]).expect_code(0);
     for (from, to) in [("mirror", &*url), (&*url, "copy")] {
-        scene.run(["mirror", "--from", from, "--to", to]).expect_code(0);
-        scene.run(["verify", "--mirror", to]).expect_code(0);
+        fixture.run(["mirror", "--from", from, "--to", to]).expect_code(0);
+        fixture.run(["verify", "--mirror", to]).expect_code(0);
     }
-    scene
+    fixture
 }
 
 /// Installs the only file of the mirror `copy` that ends with `suffix`.
-fn install_copied_archive(scene: &Scene, suffix: &str) {
-    let name = scene.names("copy").into_iter().find(|name| name.ends_with(suffix)).unwrap();
-    let server = TestServer::of_directory(&scene.cx.work().join("copy"));
-    install_module(&scene.cx, &server.url(&format!("/{name}?archive=zip")), &["--no-cache"]);
+fn install_copied_archive(fixture: &Fixture, suffix: &str) {
+    let name = fixture.names("copy").into_iter().find(|name| name.ends_with(suffix)).unwrap();
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("copy"));
+    install_module(&fixture.cx, &server.url(&format!("/{name}?archive=zip")), &["--no-cache"]);
 }
 
 #[test]
@@ -248,8 +249,8 @@ fn module_archive_passes_through_a_mirror_directory_and_a_bucket() {
 
 #[test]
 fn repository_passes_through_a_mirror_directory_and_a_bucket() {
-    let scene = pass_through_mirrors(git_source);
+    let fixture = pass_through_mirrors(git_source);
     let clone = ["clone", "--quiet", "copy/git/git.example.test/large.git", "clone"];
-    git(&scene.cx.work(), &clone);
-    expect_plugin_in(&scene.cx.work().join("clone"));
+    git(&fixture.cx.work_dir(), &clone);
+    expect_plugin_in(&fixture.cx.work_dir().join("clone"));
 }

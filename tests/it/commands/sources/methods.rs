@@ -9,20 +9,20 @@ use crate::support::registry::paths;
 use crate::support::server::Transport;
 use crate::support::{ProviderSpec, Reply, TestServer, tree};
 
-use crate::commands::scene::{HOST, LINUX, Scene, lock_header};
+use crate::commands::scene::{Fixture, HOST, LINUX, lock_header};
 
 /// A scene whose `mirror` holds these versions of `acme/net`, and whose registry was not asked yet.
-fn mirrored(versions: &[&str]) -> Scene {
-    let scene = Scene::usual();
+fn mirrored(versions: &[&str]) -> Fixture {
+    let fixture = Fixture::standard();
     for version in versions {
         let address = format!("{HOST}/acme/net@{version}");
-        scene.mirror([address.as_str()]).expect_code(0);
+        fixture.mirror([address.as_str()]).expect_code(0);
     }
-    scene.registry.clear_requests();
-    scene
+    fixture.registry.clear_requests();
+    fixture
 }
 
-impl Scene {
+impl Fixture {
     /// Configures these methods beside the registry's `host` block.
     fn methods(&mut self, methods: &str) {
         let host = self.registry.host_block(HOST);
@@ -30,7 +30,7 @@ impl Scene {
     }
 
     fn filesystem_mirror(&self, more: &str) -> String {
-        let path = self.cx.work().join("mirror");
+        let path = self.cx.work_dir().join("mirror");
         format!("filesystem_mirror {{\n  path = \"{}\"\n{more}\n}}\n", path.display())
     }
 
@@ -49,75 +49,75 @@ fn network_mirror(server: &TestServer, more: &str) -> String {
 
 #[test]
 fn filesystem_mirror_serves_without_a_request() {
-    let mut scene = mirrored(&["1.1.0"]);
-    scene.methods(&scene.filesystem_mirror(""));
-    scene.root([("acme/net", "")]);
-    let outcome = scene.install([]).expect_code(0);
+    let mut fixture = mirrored(&["1.1.0"]);
+    fixture.methods(&fixture.filesystem_mirror(""));
+    fixture.root([("acme/net", "")]);
+    let outcome = fixture.install([]).expect_code(0);
     assert!(outcome.stderr.contains("(checksum only"), "{outcome}");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-    assert_eq!(scene.lock_file(), Some(scene.h1_lock("1.1.0")));
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.1.0")));
     // What is installed by the lock file needs nobody.
-    fs::remove_dir_all(scene.cx.work().join("mirror")).expect("it is there");
-    scene.install([]).expect_code(0);
+    fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).expect("it is there");
+    fixture.install([]).expect_code(0);
 }
 
 #[test]
 fn unpacked_package_of_a_mirror_is_linked_to() {
-    let mut scene = mirrored(&[]);
-    let dir = scene.cx.work().join("mirror");
+    let mut fixture = mirrored(&[]);
+    let dir = fixture.cx.work_dir().join("mirror");
     let place = dir.to_str().expect("text").to_owned();
     let address = format!("{HOST}/acme/net@1.0.0");
-    scene.run(["install", &address, "--dir", &place, "--platform", LINUX]).expect_code(0);
+    fixture.run(["install", &address, "--dir", &place, "--platform", LINUX]).expect_code(0);
     let before = tree::tree_with_digests(&dir);
-    scene.methods(&scene.filesystem_mirror(""));
-    scene.root([("acme/net", "")]);
-    scene.install([]).expect_code(0);
-    assert_eq!(scene.lock_file(), Some(scene.h1_lock("1.0.0")));
+    fixture.methods(&fixture.filesystem_mirror(""));
+    fixture.root([("acme/net", "")]);
+    fixture.install([]).expect_code(0);
+    assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.0.0")));
     let installed =
-        scene.cx.work().join(format!(".terraform/providers/{HOST}/acme/net/1.0.0/{LINUX}"));
+        fixture.cx.work_dir().join(format!(".terraform/providers/{HOST}/acme/net/1.0.0/{LINUX}"));
     let target = fs::canonicalize(dir.join(format!("{HOST}/acme/net/1.0.0/{LINUX}")));
     assert_eq!(fs::read_link(&installed).ok(), target.ok());
     assert_eq!(tree::tree_with_digests(&dir), before);
 }
 
 #[test]
-fn changed_files_of_an_unpacked_package_do_not_fit_the_lock_file() {
-    let mut scene = mirrored(&[]);
-    scene.methods(&scene.filesystem_mirror(""));
+fn changed_files_of_an_unpacked_package_do_not_match_the_lock_file() {
+    let mut fixture = mirrored(&[]);
+    fixture.methods(&fixture.filesystem_mirror(""));
     let plugin = format!("mirror/{HOST}/acme/net/1.0.0/{LINUX}/terraform-provider-net");
-    scene.cx.write(&plugin, "one");
-    scene.root([("acme/net", "")]);
-    scene.install([]).expect_code(0);
-    let lock = scene.lock_file();
-    scene.cx.write(&plugin, "two");
-    scene.uninstall_in(".");
-    let outcome = scene.install([]).expect_code(10);
+    fixture.cx.write(&plugin, "one");
+    fixture.root([("acme/net", "")]);
+    fixture.install([]).expect_code(0);
+    let lock = fixture.lock_file();
+    fixture.cx.write(&plugin, "two");
+    fixture.uninstall_in(".");
+    let outcome = fixture.install([]).expect_code(10);
     assert!(outcome.stderr.contains("the lock file allows"), "{outcome}");
-    assert_eq!(scene.lock_file(), lock);
+    assert_eq!(fixture.lock_file(), lock);
 }
 
 #[test]
 fn network_mirror_serves_with_its_hashes() {
-    let mut scene = mirrored(&["1.1.0"]);
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    scene.methods(&network_mirror(&server, ""));
-    scene.root([("acme/net", "")]);
-    let outcome = scene.install(["--json"]).expect_code(0);
+    let mut fixture = mirrored(&["1.1.0"]);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    fixture.methods(&network_mirror(&server, ""));
+    fixture.root([("acme/net", "")]);
+    let outcome = fixture.install(["--json"]).expect_code(0);
     assert!(outcome.stdout.contains("\"checksum\""), "{outcome}");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-    assert_eq!(scene.lock_file(), Some(scene.h1_lock("1.1.0")));
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.1.0")));
     assert_eq!(server.requests().len(), 3, "{:?}", server.request_lines());
 }
 
 #[test]
 fn package_of_a_trusted_network_mirror_is_fetched_once() {
-    let mut scene = mirrored(&["1.1.0"]);
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    scene.methods(&network_mirror(&server, "  trust_all_hashes = true"));
-    scene.cx.env("PROVENDER_TOOL", "tofu");
+    let mut fixture = mirrored(&["1.1.0"]);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    fixture.methods(&network_mirror(&server, "  trust_all_hashes = true"));
+    fixture.cx.env("PROVENDER_TOOL", "tofu");
     for dir in ["a", "b"] {
-        scene.root_in(dir, [("acme/net", "")]);
-        scene.install_in(dir, []).expect_code(0);
+        fixture.root_in(dir, [("acme/net", "")]);
+        fixture.install_in(dir, []).expect_code(0);
     }
     let lines = server.request_lines();
     let archives = lines.iter().filter(|line| line.contains(".zip"));
@@ -126,12 +126,12 @@ fn package_of_a_trusted_network_mirror_is_fetched_once() {
 
 #[test]
 fn token_of_the_mirror_goes_to_its_documents_alone() {
-    let mut scene = mirrored(&["1.1.0"]);
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    scene.methods(&network_mirror(&server, ""));
-    scene.cx.env(format!("TF_TOKEN_{}", server.host()), "hunter2");
-    scene.root([("acme/net", "")]);
-    let outcome = scene.run(["install", "--platform", LINUX, "-vv"]).expect_code(0);
+    let mut fixture = mirrored(&["1.1.0"]);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    fixture.methods(&network_mirror(&server, ""));
+    fixture.cx.env(format!("TF_TOKEN_{}", server.host()), "hunter2");
+    fixture.root([("acme/net", "")]);
+    let outcome = fixture.run(["install", "--platform", LINUX, "-vv"]).expect_code(0);
     assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
     for request in server.requests() {
         let is_document = !request.path().contains(".zip");
@@ -142,80 +142,80 @@ fn token_of_the_mirror_goes_to_its_documents_alone() {
 
 #[test]
 fn changed_archive_of_a_network_mirror_is_refused() {
-    let mut scene = mirrored(&["1.1.0"]);
+    let mut fixture = mirrored(&["1.1.0"]);
     let archive = paths::filename("acme/net", "1.1.0", LINUX);
     let path = format!("mirror/{HOST}/acme/net/{archive}");
-    let other = scene.registry.archive_bytes("acme/net", "1.0.0", LINUX);
-    scene.cx.write(&path, other);
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    scene.methods(&network_mirror(&server, ""));
-    scene.root([("acme/net", "")]);
-    let outcome = scene.install([]).expect_code(10);
+    let other = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
+    fixture.cx.write(&path, other);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    fixture.methods(&network_mirror(&server, ""));
+    fixture.root([("acme/net", "")]);
+    let outcome = fixture.install([]).expect_code(10);
     assert!(outcome.stderr.contains("the mirror lists"), "{outcome}");
-    assert_eq!(scene.lock_file(), None);
+    assert_eq!(fixture.lock_file(), None);
 }
 
 #[test]
 fn archive_over_http_on_another_host_than_the_mirror_needs_a_hash() {
-    let mut scene = mirrored(&["1.1.0"]);
+    let mut fixture = mirrored(&["1.1.0"]);
     let name = format!("mirror/{HOST}/acme/net/1.1.0.json");
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    scene.methods(&network_mirror(&server, ""));
-    scene.root([("acme/net", "")]);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    fixture.methods(&network_mirror(&server, ""));
+    fixture.root([("acme/net", "")]);
     let plain = TestServer::builder().transport(Transport::Plain).start();
-    let bytes = scene.registry.archive_bytes("acme/net", "1.1.0", LINUX);
+    let bytes = fixture.registry.archive_bytes("acme/net", "1.1.0", LINUX);
     plain.route("/net.zip", Reply::file("application/zip", bytes));
     let entry = |hashes: &[String]| {
         let entry = json!({ "url": plain.numeric_url() + "/net.zip", "hashes": hashes });
         json!({ "archives": { LINUX: entry } }).to_string()
     };
-    scene.cx.write(&name, entry(&[]));
-    let outcome = scene.install(["--no-cache"]).expect_code(10);
+    fixture.cx.write(&name, entry(&[]));
+    let outcome = fixture.install(["--no-cache"]).expect_code(10);
     assert!(outcome.stderr.contains("without a hash"), "{outcome}");
     assert_eq!(plain.request_lines(), [""; 0]);
-    let zh = scene.registry.zh("acme/net", "1.1.0", LINUX);
-    scene.cx.write(&name, entry(&[zh]));
-    scene.install(["--no-cache"]).expect_code(0);
+    let zh = fixture.registry.zh("acme/net", "1.1.0", LINUX);
+    fixture.cx.write(&name, entry(&[zh]));
+    fixture.install(["--no-cache"]).expect_code(0);
 }
 
 #[test]
 fn newest_version_of_all_methods_comes_from_the_first_that_has_it() {
-    let mut scene = mirrored(&["1.1.0"]);
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    for first in [scene.filesystem_mirror(""), network_mirror(&server, "")] {
-        scene.methods(&format!("{first}direct {{}}\n"));
-        scene.root_in("new", [("acme/net", "")]);
-        scene.root_in("old", [("acme/net", "1.1.0")]);
-        scene.registry.clear_requests();
-        let outcome = scene.install_in("new", ["--json"]).expect_code(0);
+    let mut fixture = mirrored(&["1.1.0"]);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    for first in [fixture.filesystem_mirror(""), network_mirror(&server, "")] {
+        fixture.methods(&format!("{first}direct {{}}\n"));
+        fixture.root_in("new", [("acme/net", "")]);
+        fixture.root_in("old", [("acme/net", "1.1.0")]);
+        fixture.registry.clear_requests();
+        let outcome = fixture.install_in("new", ["--json"]).expect_code(0);
         assert!(outcome.stdout.contains("\"2.0.0\""), "{outcome}");
         assert!(outcome.stdout.contains("\"signed\""), "{outcome}");
-        scene.registry.clear_requests();
-        let outcome = scene.install_in("old", ["--json", "--no-cache"]).expect_code(0);
+        fixture.registry.clear_requests();
+        let outcome = fixture.install_in("old", ["--json", "--no-cache"]).expect_code(0);
         assert!(!outcome.stdout.contains("\"signed\""), "{outcome}");
-        assert_eq!(scene.downloads("acme/net", "1.1.0"), 0);
+        assert_eq!(fixture.downloads("acme/net", "1.1.0"), 0);
         for dir in ["new", "old"] {
-            fs::remove_dir_all(scene.cx.work().join(dir)).expect("it is there");
+            fs::remove_dir_all(fixture.cx.work_dir().join(dir)).expect("it is there");
         }
     }
 }
 
 #[test]
 fn mirror_at_which_the_tools_would_fail_is_named() {
-    let mut scene = mirrored(&["1.1.0"]);
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
+    let mut fixture = mirrored(&["1.1.0"]);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let address = format!("{HOST}/acme/net");
     let explain = ["explain", &address, "--platform", LINUX];
-    scene.root([("acme/net", "")]);
+    fixture.root([("acme/net", "")]);
     let mirror = network_mirror(&server, "");
     for (methods, is_named) in
         [(format!("{mirror}direct {{}}\n"), true), (format!("direct {{}}\n{mirror}"), false)]
     {
-        scene.methods(&methods);
-        let outcome = scene.install(["--upgrade"]).expect_code(0);
+        fixture.methods(&methods);
+        let outcome = fixture.install(["--upgrade"]).expect_code(0);
         let warning = "`terraform` and `tofu` cannot download";
         assert_eq!(outcome.stderr.contains(warning), is_named, "{outcome}");
-        let outcome = scene.run(explain).expect_code(0);
+        let outcome = fixture.run(explain).expect_code(0);
         let line = "`terraform` and `tofu` fail at 1";
         assert_eq!(outcome.stdout.contains(line), is_named, "{outcome}");
     }
@@ -223,64 +223,64 @@ fn mirror_at_which_the_tools_would_fail_is_named() {
 
 #[test]
 fn failing_mirror_is_not_replaced_by_the_registry() {
-    let mut scene = mirrored(&[]);
+    let mut fixture = mirrored(&[]);
     let server = TestServer::empty();
     server.route(&format!("/{HOST}/acme/net/index.json"), Reply::status(500));
-    scene.methods(&format!("{}direct {{}}\n", network_mirror(&server, "")));
-    scene.root([("acme/net", "")]);
-    let outcome = scene.install([]).expect_code(13);
+    fixture.methods(&format!("{}direct {{}}\n", network_mirror(&server, "")));
+    fixture.root([("acme/net", "")]);
+    let outcome = fixture.install([]).expect_code(13);
     assert!(outcome.stderr.contains("network mirror"), "{outcome}");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-    let missing = scene.cx.work().join("none");
-    scene.methods(&format!(
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    let missing = fixture.cx.work_dir().join("none");
+    fixture.methods(&format!(
         "filesystem_mirror {{\n  path = \"{}\"\n}}\ndirect {{}}\n",
         missing.display()
     ));
-    scene.install([]).expect_code(1);
+    fixture.install([]).expect_code(1);
 }
 
 #[test]
-fn patterns_decide_who_serves() {
-    let mut scene = mirrored(&["1.1.0"]);
+fn patterns_select_the_method() {
+    let mut fixture = mirrored(&["1.1.0"]);
     let patterns = format!("  exclude = [\"{HOST}/acme/*\"]");
-    scene.methods(&format!("{}direct {{}}\n", scene.filesystem_mirror(&patterns)));
-    scene.root([("acme/net", "")]);
-    let outcome = scene.run(["versions", &format!("{HOST}/acme/net")]).expect_code(0);
+    fixture.methods(&format!("{}direct {{}}\n", fixture.filesystem_mirror(&patterns)));
+    fixture.root([("acme/net", "")]);
+    let outcome = fixture.run(["versions", &format!("{HOST}/acme/net")]).expect_code(0);
     assert!(outcome.stdout.contains("2.0.0"), "{outcome}");
     let patterns = format!("  include = [\"{HOST}/acme/net\"]");
-    scene.methods(&format!(
+    fixture.methods(&format!(
         "{}direct {{\n  exclude = [\"{HOST}/*/*\"]\n}}\n",
-        scene.filesystem_mirror(&patterns)
+        fixture.filesystem_mirror(&patterns)
     ));
-    let outcome = scene.run(["versions", &format!("{HOST}/acme/net")]).expect_code(0);
+    let outcome = fixture.run(["versions", &format!("{HOST}/acme/net")]).expect_code(0);
     assert!(!outcome.stdout.contains("2.0.0"), "{outcome}");
-    let outcome = scene.run(["versions", &format!("{HOST}/acme/dns")]).expect_code(12);
+    let outcome = fixture.run(["versions", &format!("{HOST}/acme/dns")]).expect_code(12);
     assert!(outcome.stderr.contains("no installation method serves"), "{outcome}");
 }
 
 #[test]
 fn empty_block_means_that_nothing_can_be_installed() {
-    let mut scene = mirrored(&[]);
-    scene.methods("");
-    scene.root([("acme/net", "")]);
-    let outcome = scene.install([]).expect_code(12);
+    let mut fixture = mirrored(&[]);
+    fixture.methods("");
+    fixture.root([("acme/net", "")]);
+    let outcome = fixture.install([]).expect_code(12);
     assert!(outcome.stderr.contains("no installation method serves"), "{outcome}");
 }
 
 #[test]
 fn implied_mirror_hides_the_registry() {
-    let scene = Scene::usual();
-    let implied = scene.cx.home().join(".local/share/terraform/plugins");
+    let fixture = Fixture::standard();
+    let implied = fixture.cx.home().join(".local/share/terraform/plugins");
     let dir = implied.to_str().unwrap();
     let address = format!("{HOST}/acme/net@1.0.0");
-    scene.install(["--dir", dir, &address]).expect_code(0);
-    scene.registry.clear_requests();
-    scene.root([("acme/net", "")]);
-    scene.install([]).expect_code(0);
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-    assert_eq!(scene.lock_file(), Some(scene.h1_lock("1.0.0")));
-    scene.root_in("newer", [("acme/net", "~> 2.0")]);
-    assert_snapshot!(scene.install_in("newer", []), @"
+    fixture.install(["--dir", dir, &address]).expect_code(0);
+    fixture.registry.clear_requests();
+    fixture.root([("acme/net", "")]);
+    fixture.install([]).expect_code(0);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.0.0")));
+    fixture.root_in("newer", [("acme/net", "~> 2.0")]);
+    assert_snapshot!(fixture.install_in("newer", []), @"
     code: 12
     --- stdout
     1 failure
@@ -291,94 +291,94 @@ fn implied_mirror_hides_the_registry() {
     ");
     // With an address, the registry's newest version is wanted, even if the mirror has an older one.
     let address = format!("{HOST}/acme/net");
-    scene.install(["--dir", dir, &address]).expect_code(0);
+    fixture.install(["--dir", dir, &address]).expect_code(0);
     assert!(implied.join(format!("{HOST}/acme/net/2.0.0/{LINUX}")).is_dir());
 }
 
 #[test]
-fn vendor_directory_of_the_place_where_it_was_started_counts() {
-    let scene = Scene::usual();
+fn vendor_directory_in_the_working_directory_is_used() {
+    let fixture = Fixture::standard();
     let plugin =
         format!("terraform.d/plugins/{HOST}/acme/net/9.0.0/{LINUX}/terraform-provider-net");
-    scene.cx.write(&plugin, "x");
-    scene.root_in("a", [("acme/net", "")]);
-    scene.install_in("a", []).expect_code(0);
-    assert!(scene.cx.read("a/.terraform.lock.hcl").contains("9.0.0"));
+    fixture.cx.write(&plugin, "x");
+    fixture.root_in("a", [("acme/net", "")]);
+    fixture.install_in("a", []).expect_code(0);
+    assert!(fixture.cx.read("a/.terraform.lock.hcl").contains("9.0.0"));
 }
 
 #[test]
 fn provider_under_development_is_left_out_and_stays_locked() {
-    let mut scene = Scene::of([
+    let mut fixture = Fixture::with_providers([
         ProviderSpec::new("acme/net").version("1.0.0"),
         ProviderSpec::new("acme/dns").version("1.0.0"),
     ]);
-    scene.root([("acme/net", ""), ("acme/dns", "")]);
-    scene.install([]).expect_code(0);
-    let lock = scene.lock_file();
-    scene.methods(&format!(
+    fixture.root([("acme/net", ""), ("acme/dns", "")]);
+    fixture.install([]).expect_code(0);
+    let lock = fixture.lock_file();
+    fixture.methods(&format!(
         "dev_overrides {{\n  \"{HOST}/acme/net\" = \"/opt/net\"\n}}\ndirect {{}}\n"
     ));
-    fs::remove_dir_all(scene.cx.work().join(".terraform")).expect("it is there");
+    fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).expect("it is there");
     for arguments in [["--upgrade"], ["--locked"]] {
-        let outcome = scene.install(arguments).expect_code(0);
+        let outcome = fixture.install(arguments).expect_code(0);
         let told = format!("`{HOST}/acme/net` is not installed");
         assert!(outcome.stderr.contains(&told), "{outcome}");
-        assert_eq!(scene.lock_file(), lock);
+        assert_eq!(fixture.lock_file(), lock);
     }
-    let place = scene.cx.work().join(format!(".terraform/providers/{HOST}/acme"));
+    let place = fixture.cx.work_dir().join(format!(".terraform/providers/{HOST}/acme"));
     assert_eq!(tree::names(&place).iter().filter(|name| name.starts_with("net")).count(), 0);
 }
 
 #[test]
 fn settings_for_requests_are_reported_where_requests_are_made() {
-    let mut scene = Scene::usual();
-    let hosts = scene.registry.host_block(HOST);
-    scene.cx.config(&format!(
+    let mut fixture = Fixture::standard();
+    let hosts = fixture.registry.host_block(HOST);
+    fixture.cx.config(&format!(
         "{hosts}registry_protocols {{\n  retry_count = 3\n}}\noci_credentials \"x.example\" {{\n  username = \"u\"\n  password = \"p\"\n}}\n"
     ));
-    scene.cx.env("PROVENDER_TOOL", "tofu");
-    scene.root([("acme/net", "1.0.0")]);
-    let outcome = scene.install([]).expect_code(0);
+    fixture.cx.env("PROVENDER_TOOL", "tofu");
+    fixture.root([("acme/net", "1.0.0")]);
+    let outcome = fixture.install([]).expect_code(0);
     assert!(
         outcome.stderr.contains("warning: `registry_protocols` ([TEMP]/cli.tfrc:"),
         "{outcome}"
     );
     assert!(!outcome.stderr.contains("oci_credentials"), "{outcome}");
-    scene.mirror(["--lock", ".terraform.lock.hcl"]).expect_code(0);
+    fixture.mirror(["--lock", ".terraform.lock.hcl"]).expect_code(0);
     let verify = ["verify", "--lock", ".terraform.lock.hcl", "--platform", LINUX];
     for arguments in [
         &[&verify[..], &["--mirror", "mirror"]].concat()[..],
         &["auth", "status"],
         &["install", "--platform", LINUX, "--offline"],
     ] {
-        let outcome = scene.cx.run(arguments).expect_code(0);
+        let outcome = fixture.cx.run(arguments).expect_code(0);
         assert_eq!(outcome.stderr, "", "{arguments:?}");
     }
 }
 
 #[test]
 fn offline_uses_directories_and_asks_no_mirror() {
-    let mut scene = mirrored(&["1.1.0"]);
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    scene.root([("acme/net", "")]);
-    scene.methods(&format!("{}direct {{}}\n", network_mirror(&server, "")));
-    scene.install(["--offline"]).expect_code(12);
+    let mut fixture = mirrored(&["1.1.0"]);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    fixture.root([("acme/net", "")]);
+    fixture.methods(&format!("{}direct {{}}\n", network_mirror(&server, "")));
+    fixture.install(["--offline"]).expect_code(12);
     let both =
-        format!("{}{}direct {{}}\n", network_mirror(&server, ""), scene.filesystem_mirror(""));
-    scene.methods(&both);
-    scene.install(["--offline"]).expect_code(0);
-    assert_eq!(scene.lock_file(), Some(scene.h1_lock("1.1.0")));
-    assert_eq!(server.requests().len() + scene.registry.requests().len(), 0);
+        format!("{}{}direct {{}}\n", network_mirror(&server, ""), fixture.filesystem_mirror(""));
+    fixture.methods(&both);
+    fixture.install(["--offline"]).expect_code(0);
+    assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.1.0")));
+    assert_eq!(server.requests().len() + fixture.registry.requests().len(), 0);
 }
 
 #[test]
 fn package_of_a_network_mirror_is_remembered_for_offline() {
-    let mut scene = mirrored(&["1.1.0"]);
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    scene.methods(&network_mirror(&server, ""));
-    scene.root([("acme/net", "")]);
-    scene.install([]).expect_code(0);
-    fs::remove_dir_all(scene.cx.work().join(".terraform")).expect("it is there");
+    let mut fixture = mirrored(&["1.1.0"]);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    fixture.methods(&network_mirror(&server, ""));
+    fixture.root([("acme/net", "")]);
+    fixture.install([]).expect_code(0);
+    fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).expect("it is there");
     drop(server);
-    scene.install(["--offline"]).expect_code(0);
+    fixture.install(["--offline"]).expect_code(0);
 }

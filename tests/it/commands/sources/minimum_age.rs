@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use crate::commands::mirror::modules as mirror_modules;
-use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::registry::paths;
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, Reply};
@@ -24,15 +24,15 @@ fn net(ages: [u64; 3]) -> ProviderSpec {
 }
 
 /// A root module that requires `acme/net`, whose newest release is from yesterday.
-fn scene(project_file: &str) -> Scene {
-    let scene = Scene::of([net([30, 8, 1])]);
-    scene.root([("acme/net", "")]);
-    scene.cx.write("provender.hcl", project_file);
-    scene
+fn fixture(project_file: &str) -> Fixture {
+    let fixture = Fixture::with_providers([net([30, 8, 1])]);
+    fixture.root([("acme/net", "")]);
+    fixture.cx.write("provender.hcl", project_file);
+    fixture
 }
 
 /// The outcome with a word in place of each time.
-fn timeless(outcome: &Outcome) -> Outcome {
+fn redact_times(outcome: &Outcome) -> Outcome {
     let is_time = |text: &str| {
         let digits = text.chars().all(|it| it.is_ascii_digit() || "-: ".contains(it));
         digits && text.len() == "2026-12-01 12:00".len()
@@ -51,50 +51,50 @@ const HELD: &str =
 
 /// Whether a run succeeded and reported once that 2.0.0 is held back.
 #[track_caller]
-fn held_back(outcome: &Outcome) {
-    let outcome = timeless(outcome);
+fn assert_held_back(outcome: &Outcome) {
+    let outcome = redact_times(outcome);
     assert_eq!(outcome.code, 0, "{outcome}");
     assert_eq!(outcome.stderr.matches(HELD).count(), 1, "{outcome}");
 }
 
 #[track_caller]
-fn locks(scene: &Scene, version: &str) {
-    let text = scene.lock_file().unwrap_or_default();
+fn locks(fixture: &Fixture, version: &str) {
+    let text = fixture.lock_file().unwrap_or_default();
     assert!(text.contains(&format!("= \"{version}\"\n")), "{version}: {text}");
 }
 
 #[test]
 fn a_release_from_yesterday_is_held_back_until_it_is_a_week_old() {
-    let scene = scene("min_age = \"7d\"\n");
-    held_back(&scene.install([]));
-    locks(&scene, "1.1.0");
-    held_back(&scene.run(["lock", "--upgrade", "--platform", LINUX]));
-    locks(&scene, "1.1.0");
-    held_back(&scene.run(["outdated", "--check"]));
-    let row = &scene.run(["outdated", "--json"]).json()["outdated"][0];
+    let fixture = fixture("min_age = \"7d\"\n");
+    assert_held_back(&fixture.install([]));
+    locks(&fixture, "1.1.0");
+    assert_held_back(&fixture.run(["lock", "--upgrade", "--platform", LINUX]));
+    locks(&fixture, "1.1.0");
+    assert_held_back(&fixture.run(["outdated", "--check"]));
+    let row = &fixture.run(["outdated", "--json"]).json()["outdated"][0];
     assert_eq!((&row["allowed"], &row["newest"]), (&json!("1.1.0"), &json!("1.1.0")));
     assert_eq!(row["held_back"]["version"], "2.0.0");
     assert!(row["held_back"]["until"].as_str().is_some_and(|it| it.ends_with('Z')), "{row}");
-    held_back(&scene.mirror([NET]));
+    assert_held_back(&fixture.mirror([NET]));
     // Only versions that pass are counted.
-    held_back(&scene.mirror(["--latest", "2", NET]));
-    let holds = |version| scene.mirrored("net").join(format!("{version}.json")).exists();
+    assert_held_back(&fixture.mirror(["--latest", "2", NET]));
+    let holds = |version| fixture.mirrored("net").join(format!("{version}.json")).exists();
     assert_eq!(["1.0.0", "1.1.0", "2.0.0"].map(holds), [true, true, false]);
     // The same release, a week later.
-    scene.registry.publish(&net([30, 15, 8]));
-    let outcome = scene.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
+    fixture.registry.publish(&net([30, 15, 8]));
+    let outcome = fixture.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
     assert!(!outcome.stderr.contains("held back"), "{outcome}");
-    locks(&scene, "2.0.0");
-    scene.mirror([NET]).expect_code(0);
+    locks(&fixture, "2.0.0");
+    fixture.mirror([NET]).expect_code(0);
     assert!(holds("2.0.0"));
 }
 
 #[test]
 fn a_version_in_a_lock_file_passes_whatever_its_age() {
-    let scene = scene("");
-    scene.install([]).expect_code(0);
-    scene.cx.write("provender.hcl", "min_age = \"7d\"\n");
-    let lock_file = scene.lock_file();
+    let fixture = fixture("");
+    fixture.install([]).expect_code(0);
+    fixture.cx.write("provender.hcl", "min_age = \"7d\"\n");
+    let lock_file = fixture.lock_file();
     for arguments in [
         &["install", "--platform", LINUX][..],
         &["install", "--upgrade", "--platform", LINUX],
@@ -104,45 +104,45 @@ fn a_version_in_a_lock_file_passes_whatever_its_age() {
         &["mirror", "--to", "other", "--root", ".", "--latest", "1", "--platform", LINUX],
         &["outdated", "--check"],
     ] {
-        let outcome = scene.cx.run(arguments).expect_code(0);
+        let outcome = fixture.cx.run(arguments).expect_code(0);
         assert!(!outcome.stderr.contains("held back"), "{outcome}");
-        assert_eq!(scene.lock_file(), lock_file, "{arguments:?}");
+        assert_eq!(fixture.lock_file(), lock_file, "{arguments:?}");
     }
-    assert!(scene.mirrored("net").join("2.0.0.json").exists());
+    assert!(fixture.mirrored("net").join("2.0.0.json").exists());
 }
 
 #[test]
 fn a_lock_file_in_a_package_does_not_lift_the_age_for_a_mirror() {
-    let scene = scene("min_age = \"7d\"\n");
-    scene.cx.write(".git/HEAD", "");
-    scene.cx.write("cache/CACHEDIR.TAG", "");
-    scene.root_in("cache/package", [("acme/net", "")]);
+    let fixture = fixture("min_age = \"7d\"\n");
+    fixture.cx.write(".git/HEAD", "");
+    fixture.cx.write("cache/CACHEDIR.TAG", "");
+    fixture.root_in("cache/package", [("acme/net", "")]);
     let lock = format!("provider \"{NET}\" {{\n  version = \"2.0.0\"\n}}\n");
-    scene.cx.write("cache/package/.terraform.lock.hcl", lock);
-    held_back(&scene.mirror(["--recursive"]));
-    assert!(!scene.mirrored("net").join("2.0.0.json").exists());
+    fixture.cx.write("cache/package/.terraform.lock.hcl", lock);
+    assert_held_back(&fixture.mirror(["--recursive"]));
+    assert!(!fixture.mirrored("net").join("2.0.0.json").exists());
 }
 
 #[test]
 fn a_mirror_warns_if_one_lock_file_lifts_the_age_for_everybody() {
-    let scene = scene("");
-    scene.install([]).expect_code(0);
-    scene.root_in("other", [("acme/net", "> 1")]);
-    scene.cx.write("provender.hcl", "min_age = \"7d\"\n");
+    let fixture = fixture("");
+    fixture.install([]).expect_code(0);
+    fixture.root_in("other", [("acme/net", "> 1")]);
+    fixture.cx.write("provender.hcl", "min_age = \"7d\"\n");
     let roots = ["mirror", "--to", "mirror", "--root", ".", "other", "--platform", LINUX];
-    let outcome = scene.cx.run(roots).expect_code(0);
+    let outcome = fixture.cx.run(roots).expect_code(0);
     let warning = "a lock file needs `registry.example.test/acme/net` 2.0.0, so all clients";
     assert!(outcome.stderr.contains(warning), "{outcome}");
-    let listed = scene.run(["list", "--mirror", "mirror"]).expect_code(0);
+    let listed = fixture.run(["list", "--mirror", "mirror"]).expect_code(0);
     assert!(!listed.stdout.contains("held back"), "{listed}");
 }
 
 #[test]
-fn where_all_that_fits_is_too_new_the_error_says_when_it_may_be_used() {
-    let scene = scene("min_age = \"7d\"\n");
-    scene.root([("acme/net", ">= 2.0")]);
+fn error_says_when_a_too_new_version_becomes_available() {
+    let fixture = fixture("min_age = \"7d\"\n");
+    fixture.root([("acme/net", ">= 2.0")]);
     assert_eq!(
-        timeless(&scene.install([])).to_string(),
+        redact_times(&fixture.install([])).to_string(),
         format!(
             "code: 12
 --- stdout
@@ -154,89 +154,91 @@ hint: to use it now, add `allow \"{NET}@2.0.0\" {{}}` to the project file, or pa
 "
         )
     );
-    scene.install(["--min-age", "0d"]).expect_code(0);
-    locks(&scene, "2.0.0");
+    fixture.install(["--min-age", "0d"]).expect_code(0);
+    locks(&fixture, "2.0.0");
 }
 
 #[test]
 fn options_replace_the_general_age_and_blocks_of_the_file_stay() {
-    let mut scene = scene("min_age = \"7d\"\n");
-    let chosen = |scene: &Scene, arguments: &[&str]| {
-        let outcome = scene.cx.run(["explain", NET, "--json"].iter().chain(arguments));
+    let mut fixture = fixture("min_age = \"7d\"\n");
+    let chosen = |fixture: &Fixture, arguments: &[&str]| {
+        let outcome = fixture.cx.run(["explain", NET, "--json"].iter().chain(arguments));
         outcome.json()["explanation"]["version"].as_str().map(str::to_owned)
     };
     let is = |version: &str| Some(version.to_owned());
-    assert_eq!(chosen(&scene, &[]), is("1.1.0"));
-    scene.cx.env("PROVENDER_MIN_AGE", "10d");
-    assert_eq!(chosen(&scene, &[]), is("1.0.0"));
-    assert_eq!(chosen(&scene, &["--min-age", "12h"]), is("2.0.0"));
-    scene.cx.write("provender.hcl", format!("provider \"{HOST}/acme/*\" {{ min_age = \"7d\" }}\n"));
-    assert_eq!(chosen(&scene, &["--min-age", "0d"]), is("1.1.0"));
-    scene.cx.write("provender.hcl", format!("allow \"{NET}@2.0.0\" {{}}\n"));
-    assert_eq!(chosen(&scene, &[]), is("2.0.0"));
-    scene.cx.env("PROVENDER_MIN_AGE", "soon");
-    let outcome = scene.run(["list"]).expect_code(2);
+    assert_eq!(chosen(&fixture, &[]), is("1.1.0"));
+    fixture.cx.env("PROVENDER_MIN_AGE", "10d");
+    assert_eq!(chosen(&fixture, &[]), is("1.0.0"));
+    assert_eq!(chosen(&fixture, &["--min-age", "12h"]), is("2.0.0"));
+    fixture
+        .cx
+        .write("provender.hcl", format!("provider \"{HOST}/acme/*\" {{ min_age = \"7d\" }}\n"));
+    assert_eq!(chosen(&fixture, &["--min-age", "0d"]), is("1.1.0"));
+    fixture.cx.write("provender.hcl", format!("allow \"{NET}@2.0.0\" {{}}\n"));
+    assert_eq!(chosen(&fixture, &[]), is("2.0.0"));
+    fixture.cx.env("PROVENDER_MIN_AGE", "soon");
+    let outcome = fixture.run(["list"]).expect_code(2);
     assert!(outcome.stderr.contains("`PROVENDER_MIN_AGE` is not valid"), "{outcome}");
 }
 
 #[test]
 fn releases_after_a_given_day_are_refused_for_good() {
-    let scene = scene("not_after = \"2026-12-01\"\n");
-    scene.registry.publish(&net([9000, 8, 1]));
-    let outcome = timeless(&scene.install([]));
+    let fixture = fixture("not_after = \"2026-12-01\"\n");
+    fixture.registry.publish(&net([9000, 8, 1]));
+    let outcome = redact_times(&fixture.install([]));
     assert_eq!(outcome.code, 0, "{outcome}");
     let expected =
         "2.0.0 is held back, because it was released on [TIME], after [TIME] (`not_after`)";
     assert!(outcome.stderr.contains(expected), "{outcome}");
-    locks(&scene, "1.0.0");
+    locks(&fixture, "1.0.0");
 }
 
 #[test]
-fn dates_are_only_asked_for_until_enough_versions_pass() {
-    let scene = scene("");
-    let signatures = |scene: &Scene| {
+fn dates_are_only_requested_until_enough_versions_pass() {
+    let fixture = fixture("");
+    let signatures = |fixture: &Fixture| {
         let asked = |version: &&str| {
             let path = paths::signature("acme/net", version);
-            !scene.registry.requests_for(&path).is_empty()
+            !fixture.registry.requests_for(&path).is_empty()
         };
         ["1.0.0", "1.1.0", "2.0.0"].into_iter().filter(asked).collect::<Vec<_>>()
     };
-    scene.run(["outdated"]).expect_code(0);
-    assert_eq!(scene.registry.request_lines().len(), 1);
-    scene.run(["outdated", "--min-age", "7d"]).expect_code(0);
-    assert_eq!(signatures(&scene), ["1.1.0", "2.0.0"]);
+    fixture.run(["outdated"]).expect_code(0);
+    assert_eq!(fixture.registry.request_lines().len(), 1);
+    fixture.run(["outdated", "--min-age", "7d"]).expect_code(0);
+    assert_eq!(signatures(&fixture), ["1.1.0", "2.0.0"]);
 }
 
 #[test]
-fn the_latest_known_date_counts_and_other_registries_are_not_asked_for_it() {
-    let mut scene = scene("min_age = \"7d\"\n");
+fn latest_known_date_counts_and_other_registries_are_not_queried() {
+    let mut fixture = fixture("min_age = \"7d\"\n");
     // Signed with an old date, or by a key that was stolen later.
-    scene.registry.publish(&net([30, 30, 30]));
+    fixture.registry.publish(&net([30, 30, 30]));
     let published = format!("{}acme/net/2.0.0", paths::PROVIDERS);
     let now = jiff::Timestamp::now().to_string();
-    scene.registry.route(&published, Reply::json(&json!({ "published_at": now })));
-    scene.install([]).expect_code(0);
-    locks(&scene, "2.0.0");
-    assert!(scene.registry.requests_for(&published).is_empty());
-    scene.cx.config(&scene.registry.host_block("registry.terraform.io"));
-    let mirror = |scene: &Scene| scene.mirror(["acme/net", "--tool", "terraform"]);
-    let outcome = timeless(&mirror(&scene)).expect_code(0);
+    fixture.registry.route(&published, Reply::json(&json!({ "published_at": now })));
+    fixture.install([]).expect_code(0);
+    locks(&fixture, "2.0.0");
+    assert!(fixture.registry.requests_for(&published).is_empty());
+    fixture.cx.config(&fixture.registry.host_block("registry.terraform.io"));
+    let mirror = |fixture: &Fixture| fixture.mirror(["acme/net", "--tool", "terraform"]);
+    let outcome = redact_times(&mirror(&fixture)).expect_code(0);
     assert!(outcome.stderr.contains("`registry.terraform.io/acme/net` 2.0.0 is held back until"));
     // A mirror behind a web server has no dates.
     for page in [Reply::status(403), Reply::body("<h1>Index of /</h1>")] {
-        scene.registry.route(&published, page);
-        mirror(&scene).expect_code(0);
+        fixture.registry.route(&published, page);
+        mirror(&fixture).expect_code(0);
     }
-    scene.registry.route(&published, Reply::status(500));
-    let outcome = mirror(&scene).expect_code(13);
+    fixture.registry.route(&published, Reply::status(500));
+    let outcome = mirror(&fixture).expect_code(13);
     assert!(outcome.stderr.contains("cannot find out when `registry.terraform.io/acme/net` 2.0.0"));
     assert!(outcome.stderr.contains("pass `--min-age 0d`"), "{outcome}");
     // OpenTofu's registry lists when it found each version.
     let versions = json!([{ "version": "1.1.0" }, { "version": "2.0.0", "discovered": now }]);
     let versions = Reply::json(&json!({ "versions": versions }));
-    scene.registry.route(&paths::versions("acme/net"), versions);
-    scene.cx.config(&scene.registry.host_block("registry.opentofu.org"));
-    let outcome = scene.mirror(["acme/net", "--tool", "tofu"]).expect_code(0);
+    fixture.registry.route(&paths::versions("acme/net"), versions);
+    fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
+    let outcome = fixture.mirror(["acme/net", "--tool", "tofu"]).expect_code(0);
     assert!(outcome.stderr.contains("`registry.opentofu.org/acme/net` 2.0.0 is held back until"));
 }
 
@@ -244,9 +246,9 @@ fn the_latest_known_date_counts_and_other_registries_are_not_asked_for_it() {
 const RARE: &str = "solaris_amd64";
 
 /// `acme/net` 1.0.0 for Linux and a rare platform. They have two documents, `old` and `new`.
-fn two_documents(old: &'static str, new: &'static str) -> Scene {
+fn two_documents(old: &'static str, new: &'static str) -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0").platforms([LINUX, RARE]);
-    let scene = Scene::of([net.edit_download(move |document| {
+    let fixture = Fixture::with_providers([net.edit_download(move |document| {
         let sums = if document["os"] == "solaris" { new } else { old };
         document["shasums_url"] = format!("/{sums}").into();
         document["shasums_signature_url"] = format!("/{sums}.sig").into();
@@ -254,31 +256,31 @@ fn two_documents(old: &'static str, new: &'static str) -> Scene {
     for (name, version, age) in [("old", "1.0.0", 30), ("other", "0.9.0", 30), ("new", "1.0.0", 0)]
     {
         let line = |platform| {
-            let digest = scene.registry.zh("acme/net", "1.0.0", platform).replace("zh:", "");
+            let digest = fixture.registry.zh("acme/net", "1.0.0", platform).replace("zh:", "");
             format!("{digest}  {}\n", paths::filename("acme/net", version, platform))
         };
         let sums = [LINUX, RARE].map(line).concat();
-        let signature = Signer::publisher().sign_in_the_past(sums.as_bytes(), days(age));
-        scene.registry.route(&format!("/{name}"), Reply::body(sums));
-        scene.registry.route(&format!("/{name}.sig"), Reply::body(signature));
+        let signature = Signer::publisher().sign_backdated(sums.as_bytes(), days(age));
+        fixture.registry.route(&format!("/{name}"), Reply::body(sums));
+        fixture.registry.route(&format!("/{name}.sig"), Reply::body(signature));
     }
-    scene.root([("acme/net", "")]);
-    scene.cx.write("provender.hcl", "min_age = \"7d\"\n");
-    scene
+    fixture.root([("acme/net", "")]);
+    fixture.cx.write("provender.hcl", "min_age = \"7d\"\n");
+    fixture
 }
 
 #[test]
 fn packages_that_were_signed_later_than_others_of_their_version_are_held_back() {
     for (old, new, code) in [("old", "new", 12), ("other", "new", 12), ("old", "old", 0)] {
-        let scene = two_documents(old, new);
+        let fixture = two_documents(old, new);
         for arguments in [
             &["install"][..],
             &["install", "--dir", "plugins", NET],
             &["mirror", "--to", "mirror", NET],
             &["lock"],
         ] {
-            let outcome = scene.cx.run(arguments.iter().chain(&["--platform", RARE]));
-            let outcome = timeless(&outcome);
+            let outcome = fixture.cx.run(arguments.iter().chain(&["--platform", RARE]));
+            let outcome = redact_times(&outcome);
             assert_eq!(outcome.code, code, "{old} {new} {arguments:?}\n{outcome}");
             let held = format!("`{NET}` 1.0.0 is held back until [TIME], because it is too new");
             assert_eq!(outcome.stderr.contains(&held), code > 0, "{outcome}");
@@ -288,69 +290,71 @@ fn packages_that_were_signed_later_than_others_of_their_version_are_held_back() 
 
 #[test]
 fn releases_without_a_date_pass_and_one_line_says_so() {
-    let scene = scene("min_age = \"7d\"\n");
-    scene.mirror(["--min-age", "0d", NET]).expect_code(0);
+    let fixture = fixture("min_age = \"7d\"\n");
+    fixture.mirror(["--min-age", "0d", NET]).expect_code(0);
     let arguments = ["mirror", "--from", "mirror", "--to", "other", NET, "--platform", LINUX];
-    let outcome = scene.run(arguments).expect_code(0);
+    let outcome = fixture.run(arguments).expect_code(0);
     let line = format!("some releases from `{HOST}` have no date, so their age was not checked\n");
     assert_eq!(outcome.stderr.matches(&line).count(), 1, "{outcome}");
-    assert!(scene.cx.work().join(format!("other/{NET}/2.0.0.json")).exists());
+    assert!(fixture.cx.work_dir().join(format!("other/{NET}/2.0.0.json")).exists());
 }
 
 #[test]
 fn modules_are_held_back_where_their_registry_has_dates() {
-    let scene = mirror_modules::scene();
+    let fixture = mirror_modules::scene();
     let base = format!("{HOST}/acme/base/any");
     let file = format!("min_age = \"7d\"\nprovider \"{HOST}/*/*\" {{ min_age = \"0d\" }}\n");
-    scene.cx.write("provender.hcl", file);
-    scene.cx.write("main.tf", format!("module \"b\" {{\n  source = \"{base}\"\n}}\n"));
-    let outcome = scene.install(["--modules-only"]).expect_code(0);
+    fixture.cx.write("provender.hcl", file);
+    fixture.cx.write("main.tf", format!("module \"b\" {{\n  source = \"{base}\"\n}}\n"));
+    let outcome = fixture.install(["--modules-only"]).expect_code(0);
     assert!(outcome.stderr.contains("have no date, so their age was not checked"), "{outcome}");
-    scene.run(["lock", "--modules-only"]).expect_code(0);
-    let locked = |scene: &Scene, version: &str| {
-        scene.cx.read(".provender.lock.hcl").contains(&format!("\"{version}\""))
+    fixture.run(["lock", "--modules-only"]).expect_code(0);
+    let locked = |fixture: &Fixture, version: &str| {
+        fixture.cx.read(".provender.lock.hcl").contains(&format!("\"{version}\""))
     };
-    assert!(locked(&scene, "1.1.0"));
+    assert!(locked(&fixture, "1.1.0"));
     let now = jiff::Timestamp::now().to_string();
     let versions = json!([{ "version": "1.0.0" }, { "version": "1.1.0", "discovered": now }]);
     let versions = json!({ "modules": [{ "versions": versions }] });
-    scene.registry.route("/v1/modules/acme/base/any/versions", Reply::json(&versions));
+    fixture.registry.route("/v1/modules/acme/base/any/versions", Reply::json(&versions));
     let upgrade = ["lock", "--modules-only", "--upgrade"];
     // It is in the lock.
-    scene.run(upgrade).expect_code(0);
-    assert!(locked(&scene, "1.1.0"));
-    std::fs::remove_file(scene.cx.work().join(".provender.lock.hcl")).unwrap();
-    for outcome in [scene.run(upgrade), scene.run(["outdated"]), scene.mirror([&base])] {
-        let outcome = timeless(&outcome.expect_code(0));
+    fixture.run(upgrade).expect_code(0);
+    assert!(locked(&fixture, "1.1.0"));
+    std::fs::remove_file(fixture.cx.work_dir().join(".provender.lock.hcl")).unwrap();
+    for outcome in [fixture.run(upgrade), fixture.run(["outdated"]), fixture.mirror([&base])] {
+        let outcome = redact_times(&outcome.expect_code(0));
         let held = format!("`{base}` 1.1.0 is held back until [TIME], because it is too new");
         assert_eq!(outcome.stderr.matches(&held).count(), 1, "{outcome}");
     }
-    assert!(locked(&scene, "1.0.0"));
+    assert!(locked(&fixture, "1.0.0"));
 }
 
 #[test]
 fn a_new_package_of_a_locked_version_is_held_back() {
-    let scene = scene("min_age = \"7d\"\n");
+    let fixture = fixture("min_age = \"7d\"\n");
     for other in [format!("zh:{}", "0".repeat(64)), format!("h1:{}=", "A".repeat(43))] {
         let lock =
             format!("provider \"{NET}\" {{\nversion = \"2.0.0\"\nhashes = [\"{other}\"]\n}}\n");
-        scene.cx.write(".terraform.lock.hcl", lock);
+        fixture.cx.write(".terraform.lock.hcl", lock);
         // The second time, the package may be in the cache.
-        for outcome in [scene.run(["lock"]), scene.run(["lock"]), scene.mirror(["--root", "."])] {
+        for outcome in
+            [fixture.run(["lock"]), fixture.run(["lock"]), fixture.mirror(["--root", "."])]
+        {
             assert_ne!(outcome.code, 0, "{outcome}");
-            assert!(timeless(&outcome).stderr.contains(HELD), "{outcome}");
+            assert!(redact_times(&outcome).stderr.contains(HELD), "{outcome}");
         }
     }
 }
 
 #[test]
 fn a_package_passes_by_its_h1_in_a_lock_file() {
-    let scene = scene("");
-    scene.install([]).expect_code(0);
-    scene.cx.write("provender.hcl", "min_age = \"7d\"\n");
-    let lock_file = scene.lock_file().unwrap();
+    let fixture = fixture("");
+    fixture.install([]).expect_code(0);
+    fixture.cx.write("provender.hcl", "min_age = \"7d\"\n");
+    let lock_file = fixture.lock_file().unwrap();
     let lines: Vec<&str> = lock_file.lines().filter(|line| !line.contains("zh:")).collect();
-    scene.cx.write(".terraform.lock.hcl", lines.join("\n"));
-    scene.mirror(["--root", "."]).expect_code(0);
-    scene.run(["lock", "--no-cache", "--platform", LINUX]).expect_code(0);
+    fixture.cx.write(".terraform.lock.hcl", lines.join("\n"));
+    fixture.mirror(["--root", "."]).expect_code(0);
+    fixture.run(["lock", "--no-cache", "--platform", LINUX]).expect_code(0);
 }

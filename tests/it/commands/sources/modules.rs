@@ -3,50 +3,50 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use crate::commands::git_scene::{add_submodule, bare, mirror};
-use crate::commands::module_scene::{ModuleScene, file, git};
+use crate::commands::git_scene::{add_submodule, bare_repository, mirror};
+use crate::commands::module_scene::{ModuleFixture, file, git};
 use crate::commands::scene::HOST;
 use crate::support::archive::{zh, zip};
 use crate::support::{Reply, Request, TestServer, tree};
 
 #[test]
-fn an_archive_with_another_checksum_is_not_placed() {
-    let scene = ModuleScene::new();
+fn an_archive_with_another_checksum_is_not_installed() {
+    let fixture = ModuleFixture::new();
     let archive = zip(&[file("main.tf", "# one\n")]);
     let right = zh(&archive).replace("zh:", "");
-    scene.server.route("/a.zip", Reply::body(archive));
+    fixture.server.route("/a.zip", Reply::body(archive));
     let sums = format!("{right}  a.zip\n{}  b.zip\n", "0".repeat(64));
-    scene.server.route("/SUMS", Reply::body(sums));
-    let file_of_sums = format!("file:{}", scene.server.url("/SUMS"));
+    fixture.server.route("/SUMS", Reply::body(sums));
+    let file_of_sums = format!("file:{}", fixture.server.url("/SUMS"));
     for (root, checksum) in [
         ("a", right.clone()),
         ("b", format!("SHA256:{}", right.to_uppercase())),
         ("c", file_of_sums),
     ] {
-        let source = scene.server.url(&format!("/a.zip?checksum={checksum}"));
-        scene.root(root, [("x", &source)]);
-        scene.install(root, []).expect_code(0);
-        assert_eq!(scene.content(root, "x/main.tf"), "# one\n", "{checksum}");
+        let source = fixture.server.url(&format!("/a.zip?checksum={checksum}"));
+        fixture.root(root, [("x", &source)]);
+        fixture.install(root, []).expect_code(0);
+        assert_eq!(fixture.content(root, "x/main.tf"), "# one\n", "{checksum}");
     }
     let wrong = "0".repeat(64);
-    let source = scene.server.url(&format!("/a.zip?checksum=sha256:{wrong}"));
-    scene.root("d", [("x", &source)]);
-    let outcome = scene.install("d", []).expect_code(10);
+    let source = fixture.server.url(&format!("/a.zip?checksum=sha256:{wrong}"));
+    fixture.root("d", [("x", &source)]);
+    let outcome = fixture.install("d", []).expect_code(10);
     for text in [right, wrong] {
         assert!(outcome.stderr.contains(&text), "{outcome}");
     }
-    assert!(!scene.installed("d", "x").exists());
-    scene.install("d", ["--offline"]).expect_code(12);
+    assert!(!fixture.installed("d", "x").exists());
+    fixture.install("d", ["--offline"]).expect_code(12);
 }
 
 #[test]
 fn submodules_of_submodules_are_there() {
-    let mut scene = ModuleScene::new();
+    let mut fixture = ModuleFixture::new();
     // Git follows submodules on this machine's disk only if that is allowed.
-    scene.scene.cx.env("GIT_CONFIG_COUNT", "1");
-    scene.scene.cx.env("GIT_CONFIG_KEY_0", "protocol.file.allow");
-    scene.scene.cx.env("GIT_CONFIG_VALUE_0", "always");
-    let [inner, middle, outer] = ["inner", "middle", "outer"].map(|name| scene.repository(name));
+    fixture.fixture.cx.env("GIT_CONFIG_COUNT", "1");
+    fixture.fixture.cx.env("GIT_CONFIG_KEY_0", "protocol.file.allow");
+    fixture.fixture.cx.env("GIT_CONFIG_VALUE_0", "always");
+    let [inner, middle, outer] = ["inner", "middle", "outer"].map(|name| fixture.repository(name));
     inner.commit([("main.tf", "# inner\n")], "v1");
     for (above, below, name) in [(&middle, &inner, "in"), (&outer, &middle, "mid")] {
         let url = below.url.trim_start_matches("git::");
@@ -55,35 +55,35 @@ fn submodules_of_submodules_are_there() {
         above.commit([("more.tf", "")], "v1");
     }
     let source = outer.source("//mid/in?ref=v1");
-    scene.root("a", [("x", &source)]);
-    scene.install("a", []).expect_code(0);
-    assert_eq!(scene.content("a", "x/mid/in/main.tf"), "# inner\n");
-    scene.root("b", [("x", &source)]);
-    scene.install("b", ["--offline"]).expect_code(0);
-    assert_eq!(scene.content("b", "x/mid/in/main.tf"), "# inner\n");
+    fixture.root("a", [("x", &source)]);
+    fixture.install("a", []).expect_code(0);
+    assert_eq!(fixture.content("a", "x/mid/in/main.tf"), "# inner\n");
+    fixture.root("b", [("x", &source)]);
+    fixture.install("b", ["--offline"]).expect_code(0);
+    assert_eq!(fixture.content("b", "x/mid/in/main.tf"), "# inner\n");
 }
 
 #[test]
 fn a_source_with_a_depth_has_the_files_of_its_tag_or_of_the_head() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     for content in ["# one\n", "# two\n", "# three\n"] {
         repository.commit([("main.tf", content)], content.trim_start_matches("# ").trim());
     }
     // Plain files on a web server have no depth.
     let url = format!("git::file://{}", repository.work.display());
     let [tag, head] = ["?ref=two&depth=1", "?depth=2"].map(|query| format!("{url}{query}"));
-    scene.root("a", [("tag", &tag), ("head", &head)]);
-    scene.install("a", []).expect_code(0);
+    fixture.root("a", [("tag", &tag), ("head", &head)]);
+    fixture.install("a", []).expect_code(0);
     for (name, content) in [("tag", "# two\n"), ("head", "# three\n")] {
-        assert_eq!(scene.content("a", &format!("{name}/main.tf")), content);
+        assert_eq!(fixture.content("a", &format!("{name}/main.tf")), content);
     }
 }
 
 #[test]
 fn a_ref_is_what_git_would_check_out_in_a_clone() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     let one = repository.commit([("main.tf", "# one\n"), ("d/old.tf", "")], "v1");
     let two = repository.commit([("main.tf", "# two\n")], "v2");
     repository.commit([("main.tf", "# three\n")], "v3");
@@ -94,7 +94,7 @@ fn a_ref_is_what_git_would_check_out_in_a_clone() {
     git(work, &["branch", &two[..8], "v1"]);
     git(work, &["branch", "feature/x", "v1"]);
     repository.publish();
-    let theirs = scene.scene.cx.path("theirs");
+    let theirs = fixture.fixture.cx.path("theirs");
     let url = repository.url.trim_start_matches("git::");
     git(work, &["clone", "--quiet", url, theirs.to_str().unwrap()]);
     let refs = [
@@ -112,20 +112,20 @@ fn a_ref_is_what_git_would_check_out_in_a_clone() {
     for (number, reference) in refs.iter().enumerate() {
         git(&theirs, &["checkout", "--quiet", reference, "--"]);
         let root = format!("r{number}");
-        scene.root(&root, [("x", &repository.source(&format!("?ref={reference}")))]);
-        scene.install(&root, ["--no-cache"]).expect_code(0);
+        fixture.root(&root, [("x", &repository.source(&format!("?ref={reference}")))]);
+        fixture.install(&root, ["--no-cache"]).expect_code(0);
         let mut expected = tree::tree_with_digests(&theirs);
         expected.retain(|line| !line.starts_with(".git/"));
-        let installed = tree::tree_with_digests(&scene.installed(&root, "x"));
+        let installed = tree::tree_with_digests(&fixture.installed(&root, "x"));
         assert_eq!(installed, expected, "{reference}");
     }
 }
 
 #[test]
 fn a_key_of_the_source_is_given_to_ssh_and_removed() {
-    let mut scene = ModuleScene::new();
-    let script = scene.scene.cx.path("ssh.sh");
-    let log = scene.scene.cx.path("ssh.log");
+    let mut fixture = ModuleFixture::new();
+    let script = fixture.fixture.cx.path("ssh.sh");
+    let log = fixture.fixture.cx.path("ssh.log");
     // Tells how it was called and what the key file holds, and fails.
     let text = format!(
         "#!/bin/sh\necho \"$@\" >> {log}\nwhile [ $# -gt 0 ]; do\n  if [ \"$1\" = -i ]; then cat \"$2\" >> {log}; stat -c %a \"$2\" >> {log}; fi\n  shift\ndone\nexit 1\n",
@@ -134,38 +134,38 @@ fn a_key_of_the_source_is_given_to_ssh_and_removed() {
     fs::write(&script, text).unwrap();
     fs::set_permissions(&script, fs::Permissions::from_mode(0o755)).unwrap();
     let command = format!("{} -o User=x", script.display());
-    scene.scene.cx.env("GIT_SSH_COMMAND", command);
+    fixture.fixture.cx.env("GIT_SSH_COMMAND", command);
     // `the key` in base64.
     let source = "git::ssh://git@localhost/a.git?ref=v1&sshkey=dGhlIGtleQ==";
-    scene.root("a", [("x", source)]);
-    let outcome = scene.install("a", []).expect_code(13);
+    fixture.root("a", [("x", source)]);
+    let outcome = fixture.install("a", []).expect_code(13);
     assert!(!outcome.to_string().contains("dGhlIGtleQ"), "{outcome}");
     let log = fs::read_to_string(log).unwrap();
     assert!(log.starts_with("-o User=x -i "), "{log}");
     assert!(log.contains("\nthe key600\n"), "{log}");
-    let modules = scene.installed("a", "");
+    let modules = fixture.installed("a", "");
     assert_eq!(crate::support::tree::names(&modules), [""; 0]);
-    assert!(!scene.cache_holds("the key"));
-    scene.root("b", [("x", "git::ssh://git@localhost/a.git?sshkey=***")]);
-    let outcome = scene.install("b", []).expect_code(1);
+    assert!(!fixture.cache_contains("the key"));
+    fixture.root("b", [("x", "git::ssh://git@localhost/a.git?sshkey=***")]);
+    let outcome = fixture.install("b", []).expect_code(1);
     let expected = "refused the git source: its `sshkey` is not base64";
     assert!(outcome.stderr.contains(expected), "{outcome}");
 }
 
 /// Serves `/m/acme/far/any` 1.0.0 at `location`, with the direct way, and returns the root module's directory.
-fn direct(scene: &mut ModuleScene, location: &str, with_token: bool) -> &'static str {
+fn direct(fixture: &mut ModuleFixture, location: &str, with_token: bool) -> &'static str {
     let base = "/m/acme/far/any";
     let list = "{\"modules\":[{\"versions\":[{\"version\":\"1.0.0\"}]}]}";
     let versions = format!("{base}/versions");
-    scene.server.route(&versions, Reply::body(list));
+    fixture.server.route(&versions, Reply::body(list));
     let body = format!("{{\"location\":\"{location}\",\"use_registry_credentials\":{with_token}}}");
     let download = format!("{base}/1.0.0/download");
-    scene.server.route(&download, Reply::body(body));
-    let url = scene.server.url("/m/");
+    fixture.server.route(&download, Reply::body(body));
+    let url = fixture.server.url("/m/");
     let host = format!("host \"{HOST}\" {{\n  services = {{ \"modules.v1\" = \"{url}\" }}\n}}\n");
     let token = format!("credentials \"{HOST}\" {{\n  token = \"opensesame\"\n}}\n");
-    scene.scene.cx.config(&(host + &token));
-    scene.root("a", [("x", &format!("{HOST}/acme/far/any"))]);
+    fixture.fixture.cx.config(&(host + &token));
+    fixture.root("a", [("x", &format!("{HOST}/acme/far/any"))]);
     "a"
 }
 
@@ -179,18 +179,18 @@ fn archive() -> Reply {
 }
 
 #[test]
-fn a_registry_that_says_so_gets_its_token_for_the_archive_too() {
+fn registry_can_request_its_token_for_the_archive() {
     for with_token in [true, false] {
-        let mut scene = ModuleScene::new();
-        let root = direct(&mut scene, "../package", with_token);
+        let mut fixture = ModuleFixture::new();
+        let root = direct(&mut fixture, "../package", with_token);
         let path = "/m/acme/far/any/package";
-        scene.server.route(path, archive());
-        scene.install(root, ["--tool", "tofu"]).expect_code(0);
-        assert_eq!(scene.content(root, "x/main.tf"), "# direct\n");
-        let requests = scene.server.requests_for(path);
+        fixture.server.route(path, archive());
+        fixture.install(root, ["--tool", "tofu"]).expect_code(0);
+        assert_eq!(fixture.content(root, "x/main.tf"), "# direct\n");
+        let requests = fixture.server.requests_for(path);
         assert_eq!(requests.len(), 1);
         assert_eq!(is_authorised(&requests[0]), with_token);
-        let asked = scene.server.requests_for("/m/acme/far/any/versions");
+        let asked = fixture.server.requests_for("/m/acme/far/any/versions");
         assert!(is_authorised(&asked[0]));
     }
 }
@@ -200,16 +200,16 @@ fn the_token_does_not_leave_the_registry_with_a_location_or_a_redirect() {
     let elsewhere =
         TestServer::builder().transport(crate::support::server::Transport::Plain).start();
     elsewhere.route("/package", archive());
-    let mut scene = ModuleScene::new();
-    let root = direct(&mut scene, &elsewhere.url("/package"), true);
-    scene.install(root, ["--tool", "tofu"]).expect_code(0);
-    let mut scene = ModuleScene::new();
-    let root = direct(&mut scene, "/package", true);
+    let mut fixture = ModuleFixture::new();
+    let root = direct(&mut fixture, &elsewhere.url("/package"), true);
+    fixture.install(root, ["--tool", "tofu"]).expect_code(0);
+    let mut fixture = ModuleFixture::new();
+    let root = direct(&mut fixture, "/package", true);
     let redirect = Reply::redirect(&elsewhere.url("/package"));
-    scene.server.route("/package", redirect);
-    scene.install(root, ["--tool", "tofu"]).expect_code(0);
-    assert!(is_authorised(&scene.server.requests_for("/package")[0]));
-    assert_eq!(scene.content(root, "x/main.tf"), "# direct\n");
+    fixture.server.route("/package", redirect);
+    fixture.install(root, ["--tool", "tofu"]).expect_code(0);
+    assert!(is_authorised(&fixture.server.requests_for("/package")[0]));
+    assert_eq!(fixture.content(root, "x/main.tf"), "# direct\n");
     let requests = elsewhere.requests();
     assert_eq!(requests.len(), 2);
     for request in requests {
@@ -219,26 +219,26 @@ fn the_token_does_not_leave_the_registry_with_a_location_or_a_redirect() {
 
 #[test]
 fn what_is_not_there_is_not_found() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     repository.commit([("main.tf", "")], "v1");
     let gone = repository.source("?ref=v1").replace("net", "none");
     for (source, words) in [
         (repository.source("?ref=nope"), "git ls-remote"),
         (gone, "a server may hide repositories"),
-        (scene.server.url("/none.zip"), "a server may hide packages"),
+        (fixture.server.url("/none.zip"), "a server may hide packages"),
     ] {
-        scene.root("a", [("x", &source)]);
-        let outcome = scene.install("a", []).expect_code(12);
+        fixture.root("a", [("x", &source)]);
+        let outcome = fixture.install("a", []).expect_code(12);
         assert!(outcome.stderr.contains(words), "{source}: {outcome}");
     }
 }
 
 #[test]
 fn thousands_of_tags_are_fetched_into_a_mirror_and_stay_where_they_were() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
-    let origin = scene.scene.cx.path("web/net.git");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
+    let origin = fixture.fixture.cx.path("web/net.git");
     // Together they are longer than the arguments of a program may be.
     let name = "x".repeat(200);
     let point_to = |commit: &str| {
@@ -247,14 +247,14 @@ fn thousands_of_tags_are_fetched_into_a_mirror_and_stay_where_they_were() {
         git(&origin, &["update-server-info"]);
     };
     let first = repository.commit([("main.tf", "# one\n")], "v1");
-    scene.root("a", [("x", &repository.source("?ref=main"))]);
-    mirror(&scene, &[]).expect_code(0);
+    fixture.root("a", [("x", &repository.source("?ref=main"))]);
+    mirror(&fixture, &[]).expect_code(0);
     point_to(&first);
-    mirror(&scene, &[]).expect_code(0);
+    mirror(&fixture, &[]).expect_code(0);
     let second = repository.commit([("main.tf", "# two\n")], "v2");
     point_to(&second);
-    mirror(&scene, &[]).expect_code(0);
-    let names = fs::read_to_string(bare(&scene).join("packed-refs")).unwrap();
+    mirror(&fixture, &[]).expect_code(0);
+    let names = fs::read_to_string(bare_repository(&fixture).join("packed-refs")).unwrap();
     for line in [format!("{first} refs/tags/{name}5999\n"), format!("{second} refs/tags/v2\n")] {
         assert!(names.contains(&line), "{line}");
     }
@@ -262,39 +262,39 @@ fn thousands_of_tags_are_fetched_into_a_mirror_and_stay_where_they_were() {
 
 #[test]
 fn no_submodule_is_fetched_offline() {
-    let scene = ModuleScene::new();
-    let (repository, other) = (scene.repository("net"), scene.repository("other"));
+    let fixture = ModuleFixture::new();
+    let (repository, other) = (fixture.repository("net"), fixture.repository("other"));
     let commit = other.commit([("main.tf", "")], "v1");
     add_submodule(&repository, "sub", other.url.trim_start_matches("git::"), &commit);
     repository.commit([("main.tf", "")], "v1");
-    scene.root("a", [("x", &format!("git::file://{}", repository.work.display()))]);
-    assert_ne!(scene.install("a", ["--offline"]).code, 0);
-    assert_eq!(scene.requests(), [""; 0]);
-    scene.install("a", []).expect_code(0);
+    fixture.root("a", [("x", &format!("git::file://{}", repository.work.display()))]);
+    assert_ne!(fixture.install("a", ["--offline"]).code, 0);
+    assert_eq!(fixture.requests(), [""; 0]);
+    fixture.install("a", []).expect_code(0);
 }
 
 #[test]
 fn list_of_submodules_counts_as_its_attributes_change_it() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     add_submodule(&repository, "sub", "../$Id$.git", &"1".repeat(40));
     repository.commit([("main.tf", ""), (".gitattributes", ".gitmodules ident\n")], "v1");
     let id = git(&repository.work, &["rev-parse", "HEAD:.gitmodules"]);
-    scene.root("a", [("m", &repository.source("?ref=v1"))]);
-    let outcome = scene.install("a", []);
+    fixture.root("a", [("m", &repository.source("?ref=v1"))]);
+    let outcome = fixture.install("a", []);
     assert!(outcome.stderr.contains(&id), "{outcome}");
 }
 
 #[test]
 fn names_that_differ_in_invalid_bytes_are_not_confused() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
     add_submodule(&repository, "sub", "../other.git", &"1".repeat(40));
     let list =
         b"[submodule \"\xff\"]\npath = sub\nurl = ../o.git\n[submodule \"\xfe\"]\nupdate = none\n";
     fs::write(repository.work.join(".gitmodules"), list).unwrap();
     repository.commit([("main.tf", "")], "v1");
-    scene.root("a", [("m", &repository.source("?ref=v1"))]);
-    let outcome = scene.install("a", []);
+    fixture.root("a", [("m", &repository.source("?ref=v1"))]);
+    let outcome = fixture.install("a", []);
     assert!(outcome.stderr.contains("is not UTF-8"), "{outcome}");
 }

@@ -5,32 +5,32 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 
 use super::mirror::problems;
-use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::{Outcome, ProviderSpec, tree};
 
 const LOCK: &str = ".terraform.lock.hcl";
 
 /// A root module with two providers, installed and locked.
-fn installed() -> Scene {
+fn installed() -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0");
-    let scene = Scene::of([net, ProviderSpec::new("acme/dns").version("2.0.0")]);
-    scene.root([("acme/net", "1.0.0"), ("acme/dns", "")]);
-    scene.install([]).expect_code(0);
-    scene
+    let fixture = Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("2.0.0")]);
+    fixture.root([("acme/net", "1.0.0"), ("acme/dns", "")]);
+    fixture.install([]).expect_code(0);
+    fixture
 }
 
-fn verify(scene: &Scene, more: &[&str]) -> Outcome {
+fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
     let usual = ["verify", "--platform", LINUX];
-    scene.cx.run(usual.iter().chain(more))
+    fixture.cx.run(usual.iter().chain(more))
 }
 
-fn dir(scene: &Scene, ty: &str, version: &str) -> PathBuf {
-    let providers = scene.cx.work().join(".terraform/providers");
+fn dir(fixture: &Fixture, ty: &str, version: &str) -> PathBuf {
+    let providers = fixture.cx.work_dir().join(".terraform/providers");
     providers.join(format!("{HOST}/acme/{ty}/{version}/{LINUX}"))
 }
 
-fn plugin(scene: &Scene) -> PathBuf {
-    dir(scene, "net", "1.0.0").join("terraform-provider-net_v1.0.0_x5")
+fn plugin(fixture: &Fixture) -> PathBuf {
+    dir(fixture, "net", "1.0.0").join("terraform-provider-net_v1.0.0_x5")
 }
 
 /// Replaces a file, so that no other name of it changes.
@@ -39,9 +39,9 @@ fn replace(path: PathBuf, content: &str) {
     fs::write(path, content).unwrap();
 }
 
-fn edit_lock(scene: &Scene, change: impl FnOnce(String) -> String) {
-    let text = scene.lock_file().unwrap();
-    scene.cx.write(LOCK, change(text));
+fn edit_lock(fixture: &Fixture, change: impl FnOnce(String) -> String) {
+    let text = fixture.lock_file().unwrap();
+    fixture.cx.write(LOCK, change(text));
 }
 
 /// The lines of the lock file that fit.
@@ -51,66 +51,66 @@ fn without_lines(text: &str, is_dropped: impl Fn(&str) -> bool) -> String {
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Left {
+enum AfterFix {
     Nothing,
     All,
 }
 
-use Left::{All, Nothing};
+use AfterFix::{All, Nothing};
 use insta::assert_snapshot;
 
 /// A damage: its name, what does it, the problems expected, the exit code, and what `--fix` leaves.
-type Damage = (&'static str, fn(&Scene), &'static [&'static str], i32, Left);
+type Damage = (&'static str, fn(&Fixture), &'static [&'static str], i32, AfterFix);
 
 const DAMAGES: [Damage; 20] = [
     (
         "file changed",
-        |scene| replace(plugin(scene), "evil"),
+        |fixture| replace(plugin(fixture), "evil"),
         &["mismatch 1.0.0 linux_amd64"],
         10,
         Nothing,
     ),
     (
         "plugin that may not be executed",
-        |scene| fs::set_permissions(plugin(scene), Permissions::from_mode(0o644)).unwrap(),
+        |fixture| fs::set_permissions(plugin(fixture), Permissions::from_mode(0o644)).unwrap(),
         &["not-executable 1.0.0 linux_amd64"],
         11,
         Nothing,
     ),
     (
         "file added",
-        |scene| fs::write(dir(scene, "net", "1.0.0").join("extra"), "x").unwrap(),
+        |fixture| fs::write(dir(fixture, "net", "1.0.0").join("extra"), "x").unwrap(),
         &["mismatch 1.0.0 linux_amd64"],
         10,
         Nothing,
     ),
     (
         "file gone",
-        |scene| fs::remove_file(plugin(scene)).unwrap(),
+        |fixture| fs::remove_file(plugin(fixture)).unwrap(),
         &["mismatch 1.0.0 linux_amd64"],
         10,
         Nothing,
     ),
     (
         "package gone",
-        |scene| fs::remove_dir_all(dir(scene, "net", "1.0.0")).unwrap(),
+        |fixture| fs::remove_dir_all(dir(fixture, "net", "1.0.0")).unwrap(),
         &["missing 1.0.0 linux_amd64"],
         11,
         Nothing,
     ),
     (
         "everything gone",
-        |scene| fs::remove_dir_all(scene.cx.work().join(".terraform")).unwrap(),
+        |fixture| fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap(),
         &["missing 2.0.0 linux_amd64", "missing 1.0.0 linux_amd64"],
         11,
         Nothing,
     ),
     (
         "package a link that leads nowhere",
-        |scene| {
-            let dir = dir(scene, "net", "1.0.0");
+        |fixture| {
+            let dir = dir(fixture, "net", "1.0.0");
             fs::remove_dir_all(&dir).unwrap();
-            link(&scene.cx.work().join("nowhere"), &dir);
+            link(&fixture.cx.work_dir().join("nowhere"), &dir);
         },
         &["missing 1.0.0 linux_amd64"],
         11,
@@ -118,10 +118,10 @@ const DAMAGES: [Damage; 20] = [
     ),
     (
         "package a link to another package",
-        |scene| {
-            let net = dir(scene, "net", "1.0.0");
+        |fixture| {
+            let net = dir(fixture, "net", "1.0.0");
             fs::remove_dir_all(&net).unwrap();
-            link(&dir(scene, "dns", "2.0.0"), &net);
+            link(&dir(fixture, "dns", "2.0.0"), &net);
         },
         &["mismatch 1.0.0 linux_amd64"],
         10,
@@ -129,15 +129,15 @@ const DAMAGES: [Damage; 20] = [
     ),
     (
         "link out of the package",
-        |scene| link(&scene.cx.work(), &dir(scene, "net", "1.0.0").join("out")),
+        |fixture| link(&fixture.cx.work_dir(), &dir(fixture, "net", "1.0.0").join("out")),
         &["damaged 1.0.0 linux_amd64"],
         10,
         Nothing,
     ),
     (
         "older version that an upgrade left, which is no problem",
-        |scene| {
-            let other = dir(scene, "net", "1.1.0");
+        |fixture| {
+            let other = dir(fixture, "net", "1.1.0");
             fs::create_dir_all(&other).unwrap();
             fs::write(other.join("terraform-provider-net"), "x").unwrap();
         },
@@ -147,8 +147,8 @@ const DAMAGES: [Damage; 20] = [
     ),
     (
         "provider that is neither required nor locked, which is no problem",
-        |scene| {
-            let other = dir(scene, "vpn", "3.0.0");
+        |fixture| {
+            let other = dir(fixture, "vpn", "3.0.0");
             fs::create_dir_all(&other).unwrap();
             fs::write(other.join("terraform-provider-vpn"), "x").unwrap();
         },
@@ -158,9 +158,9 @@ const DAMAGES: [Damage; 20] = [
     ),
     (
         "lock file without its h1 hashes, whose archives are compared instead",
-        |scene| {
-            fs::remove_dir_all(scene.cx.cache()).unwrap();
-            edit_lock(scene, |text| without_lines(&text, |line| line.contains("h1:")));
+        |fixture| {
+            fs::remove_dir_all(fixture.cx.cache()).unwrap();
+            edit_lock(fixture, |text| without_lines(&text, |line| line.contains("h1:")));
         },
         &[],
         0,
@@ -168,9 +168,9 @@ const DAMAGES: [Damage; 20] = [
     ),
     (
         "lock file with nothing but an h1 hash that is another package's",
-        |scene| {
-            fs::remove_dir_all(scene.cx.cache()).unwrap();
-            edit_lock(scene, |text| {
+        |fixture| {
+            fs::remove_dir_all(fixture.cx.cache()).unwrap();
+            edit_lock(fixture, |text| {
                 let other = "    \"h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=\",";
                 let own = text.lines().find(|line| line.contains("h1:")).unwrap();
                 let zh: Vec<_> = text.lines().filter(|it| it.contains("zh:")).take(2).collect();
@@ -183,8 +183,8 @@ const DAMAGES: [Damage; 20] = [
     ),
     (
         "lock file with a zh hash in capitals, which `install` accepts",
-        |scene| {
-            edit_lock(scene, |text| {
+        |fixture| {
+            edit_lock(fixture, |text| {
                 let line = text.lines().find(|line| line.contains("zh:")).unwrap();
                 let (zh, hex) = line.split_once("zh:").unwrap();
                 let capitals = format!(
@@ -200,8 +200,8 @@ const DAMAGES: [Damage; 20] = [
     ),
     (
         "lock file whose hashes are not sorted, which `install` accepts",
-        |scene| {
-            edit_lock(scene, |text| {
+        |fixture| {
+            edit_lock(fixture, |text| {
                 let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
                 let first = lines.iter().position(|line| line.contains("h1:")).unwrap();
                 lines.swap(first, first + 1);
@@ -214,8 +214,8 @@ const DAMAGES: [Damage; 20] = [
     ),
     (
         "lock file with an unresolved merge",
-        |scene| {
-            edit_lock(scene, |text| {
+        |fixture| {
+            edit_lock(fixture, |text| {
                 text.replacen("  version", "<<<<<<< HEAD\n  version", 1) + ">>>>>>> theirs\n"
             });
         },
@@ -225,15 +225,15 @@ const DAMAGES: [Damage; 20] = [
     ),
     (
         "lock file with a version that no tool writes",
-        |scene| edit_lock(scene, |text| text.replacen("\"2.0.0\"", "\"2.0\"", 1)),
+        |fixture| edit_lock(fixture, |text| text.replacen("\"2.0.0\"", "\"2.0\"", 1)),
         &["bad-lock - -"],
         1,
         All,
     ),
     (
         "lock file with a provider twice",
-        |scene| {
-            edit_lock(scene, |text| {
+        |fixture| {
+            edit_lock(fixture, |text| {
                 let (_, block) = text.split_once("\nprovider").unwrap();
                 let block = format!("\nprovider{block}");
                 text.clone() + &block
@@ -245,15 +245,15 @@ const DAMAGES: [Damage; 20] = [
     ),
     (
         "lock file cut short",
-        |scene| edit_lock(scene, |text| text[..text.len() - 20].to_owned()),
+        |fixture| edit_lock(fixture, |text| text[..text.len() - 20].to_owned()),
         &["bad-lock - -"],
         1,
         All,
     ),
     (
         "lock file that does not have a provider that is installed",
-        |scene| {
-            edit_lock(scene, |text| {
+        |fixture| {
+            edit_lock(fixture, |text| {
                 let start = text.find("\nprovider \"registry.example.test/acme/net\"").unwrap();
                 text[..start].to_owned()
             });
@@ -271,57 +271,57 @@ fn link(to: &std::path::Path, at: &std::path::Path) {
 
 #[test]
 fn a_provider_under_another_spelling_is_reported_and_removed() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
     let plugin = "terraform-provider-net_v1.0.0";
     let second = format!(".terraform/providers/{HOST}/acme/NET/1.0.0/{LINUX}");
-    let in_place = |scene: &Scene| _ = scene.cx.write(&format!("{second}/{plugin}"), "evil");
-    let behind_a_link = |scene: &Scene| {
-        scene.cx.write(&format!("e/{plugin}"), "evil");
-        link(&scene.cx.work().join("e"), &scene.cx.work().join(&second));
+    let in_place = |fixture: &Fixture| _ = fixture.cx.write(&format!("{second}/{plugin}"), "evil");
+    let behind_a_link = |fixture: &Fixture| {
+        fixture.cx.write(&format!("e/{plugin}"), "evil");
+        link(&fixture.cx.work_dir().join("e"), &fixture.cx.work_dir().join(&second));
     };
-    for plant in [&in_place as &dyn Fn(&Scene), &behind_a_link] {
-        plant(&scene);
-        let outcome = scene.run(["verify", "--platform", LINUX]).expect_code(11);
+    for plant in [&in_place as &dyn Fn(&Fixture), &behind_a_link] {
+        plant(&fixture);
+        let outcome = fixture.run(["verify", "--platform", LINUX]).expect_code(11);
         assert!(outcome.stdout.contains("may run either"), "{outcome}");
-        scene.install(["--locked"]).expect_code(0);
-        assert!(scene.cx.work().join(&second).symlink_metadata().is_err());
-        scene.run(["verify", "--platform", LINUX]).expect_code(0);
+        fixture.install(["--locked"]).expect_code(0);
+        assert!(fixture.cx.work_dir().join(&second).symlink_metadata().is_err());
+        fixture.run(["verify", "--platform", LINUX]).expect_code(0);
     }
-    assert!(scene.cx.work().join("e").join(plugin).exists());
+    assert!(fixture.cx.work_dir().join("e").join(plugin).exists());
 }
 
 #[test]
 fn healthy_root_module_gives_no_finding() {
-    let scene = installed();
-    let before = tree::tree_with_digests(&scene.cx.work());
-    scene.registry.clear_requests();
-    assert_snapshot!(verify(&scene, &[]), @"
+    let fixture = installed();
+    let before = tree::tree_with_digests(&fixture.cx.work_dir());
+    fixture.registry.clear_requests();
+    assert_snapshot!(verify(&fixture, &[]), @"
     code: 0
     --- stdout
     verified 2 packages, no problems
     --- stderr
     ");
-    assert_eq!(tree::tree_with_digests(&scene.cx.work()), before);
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
+    assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir()), before);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
-fn keys_cannot_be_judged_where_no_signature_is_looked_at() {
-    let scene = installed();
+fn expired_keys_option_is_rejected_if_no_signature_is_checked() {
+    let fixture = installed();
     let reject = ["--expired-keys", "reject"];
     for more in [&[][..], &["--lock", ".terraform.lock.hcl", "--mirror", "."]] {
-        let outcome = verify(&scene, &[&reject, more].concat()).expect_code(2);
+        let outcome = verify(&fixture, &[&reject, more].concat()).expect_code(2);
         assert!(outcome.stderr.contains("no signatures are checked"), "{outcome}");
     }
-    verify(&scene, &[&reject[..], &["--registry"]].concat()).expect_code(0);
+    verify(&fixture, &[&reject[..], &["--registry"]].concat()).expect_code(0);
 }
 
 #[test]
 fn a_pipe_in_place_of_the_lock_file_is_not_waited_for() {
-    let scene = installed();
-    let path = scene.cx.work().join(".terraform.lock.hcl");
+    let fixture = installed();
+    let path = fixture.cx.work_dir().join(".terraform.lock.hcl");
     fs::remove_file(&path).unwrap();
     let made = std::process::Command::new("mkfifo").arg(&path).status();
     if !made.is_ok_and(|status| status.success()) {
@@ -329,24 +329,24 @@ fn a_pipe_in_place_of_the_lock_file_is_not_waited_for() {
         return;
     }
     for arguments in [&[][..], &["--registry"]] {
-        let outcome = verify(&scene, arguments).expect_code(1);
+        let outcome = verify(&fixture, arguments).expect_code(1);
         assert!(outcome.stderr.contains("a pipe or device"), "{outcome}");
     }
 }
 
 #[test]
-fn every_damage_of_a_root_module_is_found_named_and_mended_where_that_can_be() {
+fn every_damage_of_a_root_module_is_reported_and_repaired_if_possible() {
     let mut wrong = Vec::new();
     for (name, damage, expected, code, left) in DAMAGES {
-        let scene = installed();
-        damage(&scene);
-        let lock = scene.lock_file();
-        let outcome = verify(&scene, &["--json"]);
+        let fixture = installed();
+        damage(&fixture);
+        let lock = fixture.lock_file();
+        let outcome = verify(&fixture, &["--json"]);
         let found = problems(&outcome);
         if found != expected || outcome.code != code {
             wrong.push(format!("{name}: {} {found:?}, expected {code} {expected:?}", outcome.code));
         }
-        let outcome = verify(&scene, &["--fix", "--json"]);
+        let outcome = verify(&fixture, &["--fix", "--json"]);
         let fixed = if left == Nothing { " fixed" } else { "" };
         let expected: Vec<String> = expected.iter().map(|it| format!("{it}{fixed}")).collect();
         let code = if left == Nothing { 0 } else { code };
@@ -357,16 +357,16 @@ fn every_damage_of_a_root_module_is_found_named_and_mended_where_that_can_be() {
                 outcome.code, outcome.stderr
             ));
         }
-        assert_eq!(scene.lock_file(), lock, "{name}: the lock file is nobody's to change");
+        assert_eq!(fixture.lock_file(), lock, "{name}: the lock file is nobody's to change");
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 #[test]
-fn problems_are_shown_with_what_was_got_and_expected() {
-    let scene = installed();
-    fs::remove_dir_all(dir(&scene, "dns", "2.0.0")).unwrap();
-    assert_snapshot!(verify(&scene, &[]), @"
+fn problems_show_actual_and_expected_values() {
+    let fixture = installed();
+    fs::remove_dir_all(dir(&fixture, "dns", "2.0.0")).unwrap();
+    assert_snapshot!(verify(&fixture, &[]), @"
     code: 11
     --- stdout
     problem  address                         version  platform
@@ -383,13 +383,13 @@ fn problems_are_shown_with_what_was_got_and_expected() {
 
 #[test]
 fn every_lock_file_below_is_verified() {
-    let scene = Scene::usual();
+    let fixture = Fixture::standard();
     for root in ["a", "b/c"] {
-        scene.root_in(root, [("acme/net", "1.0.0")]);
-        scene.install_in(root, []).expect_code(0);
+        fixture.root_in(root, [("acme/net", "1.0.0")]);
+        fixture.install_in(root, []).expect_code(0);
     }
-    scene.root_in("without-providers", []);
-    let verify = |more: &[&str]| verify(&scene, &[&["--recursive"], more].concat());
+    fixture.root_in("without-providers", []);
+    let verify = |more: &[&str]| verify(&fixture, &[&["--recursive"], more].concat());
     let outcome = verify(&["--json"]).expect_code(0);
     let roots = |outcome: &crate::support::Outcome| -> Vec<(String, String)> {
         let report = outcome.json();
@@ -399,7 +399,7 @@ fn every_lock_file_below_is_verified() {
     };
     let verified = |root: &str| (root.to_owned(), "verified".to_owned());
     assert_eq!(roots(&outcome), [verified("a"), verified("b/c")]);
-    fs::remove_dir_all(scene.installed_in("b/c", "1.0.0", "")).unwrap();
+    fs::remove_dir_all(fixture.installed_in("b/c", "1.0.0", "")).unwrap();
     assert_snapshot!(verify(&[]), @"
     code: 11
     --- stdout
@@ -415,7 +415,7 @@ fn every_lock_file_below_is_verified() {
     ");
     assert_eq!(problems(&verify(&["--fix", "--json"])), ["missing 1.0.0 linux_amd64 fixed"]);
     verify(&[]).expect_code(0);
-    scene.root_in("unlocked", [("acme/net", "")]);
+    fixture.root_in("unlocked", [("acme/net", "")]);
     for more in [&[][..], &["--registry"]] {
         let outcome = verify(more).expect_code(1);
         let told = "the lock file `[TEMP]/place/unlocked/.terraform.lock.hcl` does not exist";
@@ -425,8 +425,8 @@ fn every_lock_file_below_is_verified() {
 
 #[test]
 fn lock_file_has_to_be_there() {
-    let scene = Scene::usual();
-    assert_snapshot!(scene.run(["verify"]), @"
+    let fixture = Fixture::standard();
+    assert_snapshot!(fixture.run(["verify"]), @"
     code: 1
     --- stdout
     verified 0 packages, 1 failure
@@ -435,7 +435,7 @@ fn lock_file_has_to_be_there() {
 
     hint: create it with `provender lock` or `provender install`, or use `--chdir DIR` to choose the root module's directory
     ");
-    let code = |arguments: &[&str]| scene.cx.run(arguments).code;
+    let code = |arguments: &[&str]| fixture.cx.run(arguments).code;
     assert_eq!(code(&["verify"]), 1);
     assert_eq!(code(&["verify", "--recursive"]), 1);
     assert_eq!(code(&["verify", "--lock", "x"]), 2);
@@ -449,13 +449,13 @@ fn lock_file_has_to_be_there() {
 
 #[test]
 fn no_file_behind_a_link_is_made_executable() {
-    let scene = installed();
-    let plugin = plugin(&scene);
+    let fixture = installed();
+    let plugin = plugin(&fixture);
     fs::set_permissions(&plugin, Permissions::from_mode(0o600)).unwrap();
-    let (package, outside) = (dir(&scene, "net", "1.0.0"), scene.cx.path("outside"));
+    let (package, outside) = (dir(&fixture, "net", "1.0.0"), fixture.cx.path("outside"));
     fs::rename(&package, &outside).unwrap();
     link(&outside, &package);
-    verify(&scene, &["--fix"]).expect_code(0);
+    verify(&fixture, &["--fix"]).expect_code(0);
     assert!(!package.is_symlink());
     assert_eq!(
         outside.join(plugin.file_name().unwrap()).metadata().unwrap().permissions().mode() & 0o777,

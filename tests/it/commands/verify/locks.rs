@@ -3,33 +3,33 @@
 use std::fs;
 
 use super::mirror::problems;
-use crate::commands::scene::{HOST, LINUX, Scene};
-use crate::support::archive::{self, Member};
+use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::support::archive::{self, ArchiveEntry};
 use crate::support::{Outcome, ProviderSpec, TestRegistry, TestServer};
 
 const LOCK: &str = ".terraform.lock.hcl";
 const NET: &str = "registry.example.test/acme/net";
 
 /// A lock file of `acme/net` 1.0.0, and a mirror of it for two platforms.
-fn locked_and_mirrored(net: ProviderSpec) -> Scene {
-    let scene = Scene::of([net]);
-    scene.root([("acme/net", "1.0.0")]);
-    scene.install([]).expect_code(0);
-    scene.mirror(["--platform", "darwin_arm64", "--lock", LOCK]).expect_code(0);
-    scene
+fn locked_and_mirrored(net: ProviderSpec) -> Fixture {
+    let fixture = Fixture::with_providers([net]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    fixture.mirror(["--platform", "darwin_arm64", "--lock", LOCK]).expect_code(0);
+    fixture
 }
 
 fn net() -> ProviderSpec {
     ProviderSpec::new("acme/net").version("1.0.0")
 }
 
-fn verify(scene: &Scene, more: &[&str]) -> Outcome {
+fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
     let usual = ["verify", "--lock", LOCK, "--platform", LINUX];
-    scene.cx.run(usual.iter().chain(more))
+    fixture.cx.run(usual.iter().chain(more))
 }
 
-fn edit_lock(scene: &Scene, change: impl FnOnce(String) -> String) {
-    scene.cx.write(LOCK, change(scene.lock_file().unwrap()));
+fn edit_lock(fixture: &Fixture, change: impl FnOnce(String) -> String) {
+    fixture.cx.write(LOCK, change(fixture.lock_file().unwrap()));
 }
 
 fn without_lines(text: &str, is_dropped: impl Fn(&str) -> bool) -> String {
@@ -39,33 +39,33 @@ fn without_lines(text: &str, is_dropped: impl Fn(&str) -> bool) -> String {
 
 /// An archive with a directory entry, which counts for one form of `h1` alone.
 fn with_directory_entry() -> Vec<u8> {
-    let mut members = archive::release("net", "1.0.0", "5", 100);
-    members.push(Member { name: "docs/".to_owned(), mode: 0o755, content: Vec::new() });
+    let mut members = archive::release_entries("net", "1.0.0", "5", 100);
+    members.push(ArchiveEntry { name: "docs/".to_owned(), mode: 0o755, content: Vec::new() });
     archive::zip(&members).to_vec()
 }
 
 #[test]
 fn mirror_directory_and_network_mirror_have_what_is_locked() {
-    let scene = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net());
     let healthy = "code: 0\n--- stdout\nverified 2 packages (2.7 KiB), no problems\n--- stderr\n";
     let both = ["--platform", "darwin_arm64", "--mirror"];
-    assert_eq!(verify(&scene, &[&both[..], &["mirror"]].concat()).to_string(), healthy);
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
+    assert_eq!(verify(&fixture, &[&both[..], &["mirror"]].concat()).to_string(), healthy);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let url = server.url("/");
-    assert_eq!(verify(&scene, &[&both[..], &[&url]].concat()).to_string(), healthy);
+    assert_eq!(verify(&fixture, &[&both[..], &[&url]].concat()).to_string(), healthy);
 }
 
 #[test]
 fn what_a_mirror_lacks_or_has_wrong_is_found() {
-    let scene = locked_and_mirrored(net());
-    let mirror = scene.cx.work().join("mirror");
-    let server = TestServer::of_directory(&mirror);
+    let fixture = locked_and_mirrored(net());
+    let mirror = fixture.cx.work_dir().join("mirror");
+    let server = TestServer::serve_directory(&mirror);
     let url = server.url("/");
-    let archive = scene.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
+    let archive = fixture.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
     let healthy = fs::read(&archive).unwrap();
     let found = |expected: &str, code: i32| {
         for place in ["mirror", &url] {
-            let outcome = verify(&scene, &["--json", "--mirror", place]);
+            let outcome = verify(&fixture, &["--json", "--mirror", place]);
             assert_eq!(
                 (problems(&outcome), outcome.code),
                 (vec![expected.to_owned()], code),
@@ -74,9 +74,9 @@ fn what_a_mirror_lacks_or_has_wrong_is_found() {
         }
     };
     // Another sound package, that the index knows as well.
-    let other = archive::zip(&archive::release("net", "1.0.0", "5", 77));
+    let other = archive::zip(&archive::release_entries("net", "1.0.0", "5", 77));
     fs::write(&archive, &other).unwrap();
-    let index = scene.mirrored("net").join("1.0.0.json");
+    let index = fixture.mirrored("net").join("1.0.0.json");
     let text = fs::read_to_string(&index).unwrap();
     let hash = |bytes: &[u8]| (archive::zh(bytes), archive::h1(bytes).unwrap());
     let ((zh, h1), (other_zh, other_h1)) = (hash(&healthy), hash(&other));
@@ -92,21 +92,21 @@ fn what_a_mirror_lacks_or_has_wrong_is_found() {
     fs::write(&index, text.replace(LINUX, "plan9_386")).unwrap();
     found("missing 1.0.0 linux_amd64", 11);
     // A directory is mended from the registry, and is then what it was.
-    let outcome = verify(&scene, &["--json", "--fix", "--mirror", "mirror"]);
+    let outcome = verify(&fixture, &["--json", "--fix", "--mirror", "mirror"]);
     assert_eq!(problems(&outcome), ["missing 1.0.0 linux_amd64 fixed"], "{outcome}");
     assert_eq!(fs::read(&archive).unwrap(), healthy);
 }
 
 #[test]
-fn a_platform_that_was_never_locked_is_told_from_a_changed_package() {
-    let scene = locked_and_mirrored(net());
+fn a_platform_that_was_never_locked_is_distinguished_from_a_changed_package() {
+    let fixture = locked_and_mirrored(net());
     let macos = "darwin_arm64";
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let url = server.url("/");
-    edit_lock(&scene, |text| without_lines(&text, |line| line.contains("zh:")));
+    edit_lock(&fixture, |text| without_lines(&text, |line| line.contains("zh:")));
     let verify = |place: &str| {
         let platforms = ["--platform", macos];
-        verify(&scene, &[&platforms[..], &["--json", "--mirror", place]].concat())
+        verify(&fixture, &[&platforms[..], &["--json", "--mirror", place]].concat())
     };
     let unlocked = [format!("unlocked 1.0.0 {macos}")];
     for place in ["mirror", &url] {
@@ -117,7 +117,7 @@ fn a_platform_that_was_never_locked_is_told_from_a_changed_package() {
     }
     // A hash that no package accounts for may be that of this platform.
     let lost = format!("    \"zh:{}\",\n  ]", "f".repeat(64));
-    edit_lock(&scene, |text| text.replacen("  ]", &lost, 1));
+    edit_lock(&fixture, |text| text.replacen("  ]", &lost, 1));
     let mismatch = format!("mismatch 1.0.0 {macos}");
     for place in ["mirror", &url] {
         let outcome = verify(place).expect_code(10);
@@ -127,79 +127,85 @@ fn a_platform_that_was_never_locked_is_told_from_a_changed_package() {
 
 #[test]
 fn a_locked_package_in_the_place_of_another_platform_hides_no_change() {
-    let mut scene = locked_and_mirrored(net());
+    let mut fixture = locked_and_mirrored(net());
     // Where it is not known who signs the provider, the lock file decides.
-    scene.cx.env("XDG_DATA_HOME", scene.cx.path("data"));
-    let other = archive::zip(&archive::release("net", "1.0.0", "5", 77));
-    let published = |platform| scene.registry.archive_bytes("acme/net", "1.0.0", platform);
+    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data"));
+    let other = archive::zip(&archive::release_entries("net", "1.0.0", "5", 77));
+    let published = |platform| fixture.registry.archive_bytes("acme/net", "1.0.0", platform);
     for (platform, bytes) in [
         (LINUX, other),
         ("plan9_386", published(LINUX)),
         ("darwin_arm64", published("darwin_arm64")),
     ] {
         let name = format!("terraform-provider-net_1.0.0_{platform}.zip");
-        scene.cx.write(&format!("plain/{HOST}/acme/net/{name}"), bytes);
+        fixture.cx.write(&format!("plain/{HOST}/acme/net/{name}"), bytes);
     }
-    let outcome = verify(&scene, &["--json", "--mirror", "plain"]).expect_code(10);
+    let outcome = verify(&fixture, &["--json", "--mirror", "plain"]).expect_code(10);
     assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64"]);
 }
 
 #[test]
 fn network_mirror_that_contradicts_itself_is_found() {
-    let scene = locked_and_mirrored(net());
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    let archive = scene.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
+    let fixture = locked_and_mirrored(net());
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    let archive = fixture.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
     fs::write(archive, "other bytes").unwrap();
-    let outcome = verify(&scene, &["--json", "--mirror", &server.url("/")]);
+    let outcome = verify(&fixture, &["--json", "--mirror", &server.url("/")]);
     assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64"], "{outcome}");
 }
 
 #[test]
-fn both_forms_of_h1_are_told_apart() {
-    let scene = locked_and_mirrored(net().archive(LINUX, with_directory_entry()));
-    verify(&scene, &["--mirror", "mirror"]).expect_code(0);
-    edit_lock(&scene, |text| without_lines(&text, |line| line.contains("zh:")));
-    let outcome = verify(&scene, &["--mirror", "mirror"]);
+fn both_forms_of_h1_are_distinguished() {
+    let fixture = locked_and_mirrored(net().archive(LINUX, with_directory_entry()));
+    verify(&fixture, &["--mirror", "mirror"]).expect_code(0);
+    edit_lock(&fixture, |text| without_lines(&text, |line| line.contains("zh:")));
+    let outcome = verify(&fixture, &["--mirror", "mirror"]);
     assert_eq!(outcome.code, 11, "{outcome}");
     assert!(outcome.stdout.starts_with("problem       address"), "{outcome}");
     assert!(outcome.stdout.contains("\nincomparable  registry.example.test/acme/net"), "{outcome}");
     assert!(outcome.stdout.contains("the archive unpacks to the locked directory"), "{outcome}");
     // The other way round: the lock file has the hash of the archive, the directory is installed.
-    let directory =
-        scene.lock_file().unwrap().split('"').find(|it| it.starts_with("h1:")).unwrap().to_owned();
+    let directory = fixture
+        .lock_file()
+        .unwrap()
+        .split('"')
+        .find(|it| it.starts_with("h1:"))
+        .unwrap()
+        .to_owned();
     let zip = archive::h1(&with_directory_entry()).unwrap();
     assert_ne!(directory, zip);
-    edit_lock(&scene, |text| text.replace(&directory, &zip));
-    verify(&scene, &["--mirror", "mirror"]).expect_code(0);
-    let outcome = scene.cx.run(["verify", "--platform", LINUX]).expect_code(0);
+    edit_lock(&fixture, |text| text.replace(&directory, &zip));
+    verify(&fixture, &["--mirror", "mirror"]).expect_code(0);
+    let outcome = fixture.cx.run(["verify", "--platform", LINUX]).expect_code(0);
     assert!(outcome.stderr.contains("only has a hash of the archive"), "{outcome}");
-    verify(&scene, &["--registry"]).expect_code(0);
+    verify(&fixture, &["--registry"]).expect_code(0);
 }
 
 #[test]
 fn packed_and_unpacked_mirrors_are_read_as_the_tools_read_them() {
-    let mut scene = locked_and_mirrored(net());
+    let mut fixture = locked_and_mirrored(net());
     // Where it is not known who signs the provider, the lock file decides.
-    scene.cx.env("XDG_DATA_HOME", scene.cx.path("data"));
-    fs::remove_dir_all(scene.cx.work().join("mirror")).unwrap();
+    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data"));
+    fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
     let place = format!("plain/{HOST}/acme/net/1.0.0");
-    let installed = scene.cx.work().join(format!(".terraform/providers/{HOST}/acme/net/1.0.0"));
-    fs::create_dir_all(scene.cx.work().join(&place)).unwrap();
-    fs::rename(installed.join(LINUX), scene.cx.work().join(&place).join(LINUX)).unwrap();
-    verify(&scene, &["--mirror", "plain"]).expect_code(0);
-    scene.cx.write(&format!("{place}/{LINUX}/extra"), "x");
-    let outcome = verify(&scene, &["--json", "--mirror", "plain"]);
+    let installed =
+        fixture.cx.work_dir().join(format!(".terraform/providers/{HOST}/acme/net/1.0.0"));
+    fs::create_dir_all(fixture.cx.work_dir().join(&place)).unwrap();
+    fs::rename(installed.join(LINUX), fixture.cx.work_dir().join(&place).join(LINUX)).unwrap();
+    verify(&fixture, &["--mirror", "plain"]).expect_code(0);
+    fixture.cx.write(&format!("{place}/{LINUX}/extra"), "x");
+    let outcome = verify(&fixture, &["--json", "--mirror", "plain"]);
     assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64"], "{outcome}");
-    edit_lock(&scene, |text| without_lines(&text, |line| line.contains("h1:")));
-    let outcome = verify(&scene, &["--json", "--mirror", "plain"]);
+    edit_lock(&fixture, |text| without_lines(&text, |line| line.contains("h1:")));
+    let outcome = verify(&fixture, &["--json", "--mirror", "plain"]);
     assert_eq!(problems(&outcome), ["incomparable 1.0.0 linux_amd64"], "{outcome}");
 }
 
 /// Points the host of the scene to another registry.
-fn publish(scene: &mut Scene, net: ProviderSpec) {
-    let registry = TestRegistry::of([net]);
-    scene.cx.config(&registry.host_block(HOST));
-    scene.registry = registry;
+fn publish(fixture: &mut Fixture, net: ProviderSpec) {
+    let registry = TestRegistry::new([net]);
+    fixture.cx.config(&registry.host_block(HOST));
+    fixture.registry = registry;
 }
 
 #[test]
@@ -209,7 +215,7 @@ fn what_a_registry_no_longer_publishes_is_found() {
         (ProviderSpec::new("acme/net").version("1.0.1"), &["not-published 1.0.0 -"], 12),
         (net().platforms(["darwin_arm64"]), &["not-published 1.0.0 linux_amd64"], 12),
         (
-            net().archive(LINUX, archive::zip(&archive::release("net", "1.0.0", "5", 77))),
+            net().archive(LINUX, archive::zip(&archive::release_entries("net", "1.0.0", "5", 77))),
             &["unpublished-hash 1.0.0 -"],
             10,
         ),
@@ -217,9 +223,9 @@ fn what_a_registry_no_longer_publishes_is_found() {
     ];
     let mut wrong = Vec::new();
     for (number, (published, expected, code)) in cases.into_iter().enumerate() {
-        let mut scene = locked_and_mirrored(net());
-        publish(&mut scene, published);
-        let outcome = verify(&scene, &["--json", "--registry"]);
+        let mut fixture = locked_and_mirrored(net());
+        publish(&mut fixture, published);
+        let outcome = verify(&fixture, &["--json", "--registry"]);
         let found = problems(&outcome);
         if found != expected || outcome.code != code {
             wrong.push(format!(
@@ -233,24 +239,24 @@ fn what_a_registry_no_longer_publishes_is_found() {
 
 #[test]
 fn version_that_is_no_longer_listed_is_withdrawn_although_its_documents_are_there() {
-    let scene = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net());
     let others = serde_json::json!({ "versions": [{ "version": "9.9.9" }] });
     let path = crate::support::registry::paths::versions("acme/net");
-    scene.registry.route(&path, crate::support::Reply::json(&others));
-    let outcome = verify(&scene, &["--json", "--registry"]);
+    fixture.registry.route(&path, crate::support::Reply::json(&others));
+    let outcome = verify(&fixture, &["--json", "--registry"]);
     assert_eq!((problems(&outcome), outcome.code), (vec!["not-published 1.0.0 -".to_owned()], 12));
 }
 
 #[test]
-fn a_list_of_versions_that_cannot_be_had_is_no_good_news() {
-    let scene = locked_and_mirrored(net());
+fn unavailable_version_list_is_a_failure() {
+    let fixture = locked_and_mirrored(net());
     let path = crate::support::registry::paths::versions("acme/net");
     for (status, found, code) in
         [(404, &["not-published 1.0.0 -"][..], 12), (403, &[], 4), (400, &[], 13)]
     {
         let answer = crate::support::Reply::status(status);
-        scene.registry.route(&path, answer);
-        let outcome = verify(&scene, &["--json", "--registry"]);
+        fixture.registry.route(&path, answer);
+        let outcome = verify(&fixture, &["--json", "--registry"]);
         assert_eq!(
             (problems(&outcome), outcome.code),
             (found.iter().map(|it| (*it).to_owned()).collect(), code),
@@ -261,14 +267,14 @@ fn a_list_of_versions_that_cannot_be_had_is_no_good_news() {
 
 #[test]
 fn metadata_that_contradicts_the_signed_document_is_found() {
-    let mut scene = locked_and_mirrored(net());
+    let mut fixture = locked_and_mirrored(net());
     publish(
-        &mut scene,
+        &mut fixture,
         net().edit_download(|document| {
             document["filename"] = "terraform-provider-net_9.9.9_linux_amd64.zip".into();
         }),
     );
-    let outcome = verify(&scene, &["--json", "--registry"]);
+    let outcome = verify(&fixture, &["--json", "--registry"]);
     assert_eq!(
         (problems(&outcome), outcome.code),
         (vec!["mismatch 1.0.0 linux_amd64".to_owned()], 10)
@@ -277,10 +283,10 @@ fn metadata_that_contradicts_the_signed_document_is_found() {
 
 #[test]
 fn a_network_mirror_whose_index_lacks_the_version_does_not_have_it_for_the_tools() {
-    let scene = locked_and_mirrored(net());
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    fs::write(scene.mirrored("net").join("index.json"), "{\"versions\":{\"1.0.1\":{}}}").unwrap();
-    let outcome = verify(&scene, &["--json", "--mirror", &server.url("/")]);
+    let fixture = locked_and_mirrored(net());
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    fs::write(fixture.mirrored("net").join("index.json"), "{\"versions\":{\"1.0.1\":{}}}").unwrap();
+    let outcome = verify(&fixture, &["--json", "--mirror", &server.url("/")]);
     assert_eq!(
         (problems(&outcome), outcome.code),
         (vec!["missing 1.0.0 linux_amd64".to_owned()], 11),
@@ -290,58 +296,58 @@ fn a_network_mirror_whose_index_lacks_the_version_does_not_have_it_for_the_tools
 
 #[test]
 fn hash_that_nobody_published_is_found() {
-    let scene = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net());
     let invented = format!("    \"zh:{}\",\n  ]", "f".repeat(64));
-    edit_lock(&scene, |text| text.replacen("  ]", &invented, 1));
+    edit_lock(&fixture, |text| text.replacen("  ]", &invented, 1));
     // A mirror's evidence tells as much, without anybody being asked.
-    let outcome = verify(&scene, &["--json", "--offline", "--mirror", "mirror"]);
+    let outcome = verify(&fixture, &["--json", "--offline", "--mirror", "mirror"]);
     assert_eq!(problems(&outcome), ["unpublished-hash 1.0.0 -"], "{outcome}");
-    let outcome = verify(&scene, &["--json", "--registry"]);
+    let outcome = verify(&fixture, &["--json", "--registry"]);
     assert_eq!(
         (problems(&outcome), outcome.code),
         (vec!["unpublished-hash 1.0.0 -".to_owned()], 10)
     );
-    edit_lock(&scene, |text| without_lines(&text, |line| line.contains("zh:")));
-    verify(&scene, &["--registry"]).expect_code(0);
+    edit_lock(&fixture, |text| without_lines(&text, |line| line.contains("zh:")));
+    verify(&fixture, &["--registry"]).expect_code(0);
 }
 
 #[test]
 fn hashes_that_no_tool_would_write_are_found() {
-    let scene = locked_and_mirrored(net());
-    edit_lock(&scene, |text| text.replacen("  ]", "    \"h1:short\",\n  ]", 1));
-    let outcome = verify(&scene, &["--json", "--registry"]).expect_code(10);
+    let fixture = locked_and_mirrored(net());
+    edit_lock(&fixture, |text| text.replacen("  ]", "    \"h1:short\",\n  ]", 1));
+    let outcome = verify(&fixture, &["--json", "--registry"]).expect_code(10);
     assert_eq!(problems(&outcome), ["unpublished-hash 1.0.0 -", "hand-edited 1.0.0 -"]);
 }
 
 #[test]
 fn every_lock_file_below_is_compared_and_each_package_fetched_once() {
-    let scene = locked_and_mirrored(net());
+    let fixture = locked_and_mirrored(net());
     for root in ["a", "b"] {
-        scene.cx.write(&format!("{root}/{LOCK}"), scene.lock_file().unwrap());
+        fixture.cx.write(&format!("{root}/{LOCK}"), fixture.lock_file().unwrap());
     }
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let url = server.url("/");
     let verify = |place: &[&str]| {
         let usual = ["verify", "--recursive", "--platform", LINUX];
-        scene.cx.run(usual.iter().chain(place))
+        fixture.cx.run(usual.iter().chain(place))
     };
     for place in [&["--mirror", "mirror"][..], &["--mirror", &url], &["--registry"]] {
         verify(place).expect_code(0);
     }
     let archives = server.request_lines().into_iter().filter(|line| line.contains(".zip"));
     assert_eq!(archives.count(), 1);
-    scene.cx.write(&format!("b/{LOCK}"), scene.lock_file().unwrap().replace("1.0.0", "1.0.1"));
+    fixture.cx.write(&format!("b/{LOCK}"), fixture.lock_file().unwrap().replace("1.0.0", "1.0.1"));
     let outcome = verify(&["--mirror", "mirror"]);
     assert_eq!(outcome.code, 11, "{outcome}");
     assert!(outcome.stdout.contains("linux_amd64  b\n"), "{outcome}");
 }
 
 #[test]
-fn nothing_is_asked_offline() {
-    let scene = locked_and_mirrored(net());
-    scene.registry.clear_requests();
-    verify(&scene, &["--offline", "--mirror", "mirror"]).expect_code(0);
-    verify(&scene, &["--offline", "--registry"]).expect_code(12);
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-    assert!(scene.lock_file().unwrap().contains(NET));
+fn offline_makes_no_request() {
+    let fixture = locked_and_mirrored(net());
+    fixture.registry.clear_requests();
+    verify(&fixture, &["--offline", "--mirror", "mirror"]).expect_code(0);
+    verify(&fixture, &["--offline", "--registry"]).expect_code(12);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    assert!(fixture.lock_file().unwrap().contains(NET));
 }

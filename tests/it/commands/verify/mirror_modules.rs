@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::commands::mirror::modules::{app, mirror_dir, repository, scene};
 use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{HOST, Scene, module};
+use crate::commands::scene::{Fixture, HOST, module};
 use crate::support::archive::zip;
 use crate::support::{Reply, tree};
 
@@ -21,7 +21,7 @@ fn rewrite(path: &Path, change: impl Fn(String) -> String) {
     fs::write(path, changed).unwrap();
 }
 
-fn flip(path: &Path) {
+fn flip_byte(path: &Path) {
     let mut bytes = fs::read(path).unwrap();
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
@@ -60,7 +60,7 @@ fn archive_in(mirror: &Path) -> std::path::PathBuf {
 const DAMAGES: &[Damage] = &[
     (
         "a module of other bytes",
-        |m| flip(&m.join(APP).join("1.0.0/module.zip")),
+        |m| flip_byte(&m.join(APP).join("1.0.0/module.zip")),
         "mismatch",
         "1.0.0/module.zip",
         10,
@@ -159,7 +159,7 @@ const DAMAGES: &[Damage] = &[
         "1.0.0/notes",
         11,
     ),
-    ("an archive of other bytes", |m| flip(&archive_in(m)), "mismatch", "", 10),
+    ("an archive of other bytes", |m| flip_byte(&archive_in(m)), "mismatch", "", 10),
     ("an archive that is gone", |m| fs::remove_file(archive_in(m)).unwrap(), "missing", "", 11),
     (
         "a command in the settings of git",
@@ -219,7 +219,7 @@ const DAMAGES: &[Damage] = &[
     ),
     (
         "an object of other bytes",
-        |m| flip(&only_file(&repository_in(m).join("objects/pack"), "pack")),
+        |m| flip_byte(&only_file(&repository_in(m).join("objects/pack"), "pack")),
         "damaged",
         ".git",
         10,
@@ -242,7 +242,7 @@ const DAMAGES: &[Damage] = &[
     ),
     (
         "an index that leads elsewhere in a pack",
-        |m| flip(&only_file(&repository_in(m).join("objects/pack"), "idx")),
+        |m| flip_byte(&only_file(&repository_in(m).join("objects/pack"), "idx")),
         "stale-index",
         ".idx",
         11,
@@ -268,29 +268,29 @@ const DAMAGES: &[Damage] = &[
 ];
 
 /// A mirror with a module, a repository, an archive and a server that sends on.
-fn filled() -> Scene {
-    let scene = scene();
+fn with_filled_mirror() -> Fixture {
+    let fixture = scene();
     let members = [file("top/main.tf", &module([("acme/net", "")]))];
-    scene.registry.route("/files/mod.zip", Reply::body(zip(&members)));
-    let archive = scene.registry.url("/files/mod.zip");
+    fixture.registry.route("/files/mod.zip", Reply::body(zip(&members)));
+    let archive = fixture.registry.url("/files/mod.zip");
     let page = Reply::status(200).header("X-Terraform-Get", &format!("{archive}//top"));
-    scene.registry.route("/vpc", page);
-    let repository = repository(&scene, "net", &[("main.tf", "# a module")]);
+    fixture.registry.route("/vpc", page);
+    let repository = repository(&fixture, "net", &[("main.tf", "# a module")]);
     let calls = call("app", &format!("{HOST}/acme/app/any"))
         + &call("net", &repository)
-        + &call("vpc", &scene.registry.url("/vpc"));
-    scene.cx.write("root/main.tf", calls);
-    scene.mirror(["--root", "root"]).expect_code(0);
-    scene
+        + &call("vpc", &fixture.registry.url("/vpc"));
+    fixture.cx.write("root/main.tf", calls);
+    fixture.mirror(["--root", "root"]).expect_code(0);
+    fixture
 }
 
 #[test]
 fn a_healthy_mirror_gives_no_finding() {
-    let scene = filled();
+    let fixture = with_filled_mirror();
     for depth in
         [&["verify", "--mirror", "mirror"][..], &["verify", "--mirror", "mirror", "--quick"]]
     {
-        let outcome = scene.cx.run(depth).expect_code(0);
+        let outcome = fixture.cx.run(depth).expect_code(0);
         assert!(outcome.stdout.contains("5 modules, no problems"), "{outcome}");
     }
     assert_eq!(app(), format!("{HOST}/acme/app/any"));
@@ -298,12 +298,12 @@ fn a_healthy_mirror_gives_no_finding() {
 
 #[test]
 fn every_damage_is_found_and_named() {
-    let scene = filled();
+    let fixture = with_filled_mirror();
     for (what, damage, kind, path, code) in DAMAGES {
-        let damaged = scene.cx.work().join("damaged");
-        tree::copy(&mirror_dir(&scene), &damaged);
+        let damaged = fixture.cx.work_dir().join("damaged");
+        tree::copy(&mirror_dir(&fixture), &damaged);
         damage(&damaged);
-        let outcome = scene.cx.run(["verify", "--mirror", "damaged", "--json"]);
+        let outcome = fixture.cx.run(["verify", "--mirror", "damaged", "--json"]);
         fs::remove_dir_all(&damaged).unwrap();
         let outcome = outcome.expect_code(*code);
         let json = outcome.json();
@@ -341,19 +341,19 @@ const MENDED_TOO: [&str; 9] = [
 ];
 
 #[test]
-fn fix_mends_what_can_be_had_again_and_nothing_else() {
-    let scene = filled();
+fn fix_repairs_what_can_be_fetched_again_and_nothing_else() {
+    let fixture = with_filled_mirror();
     for (what, damage, _, _, code) in DAMAGES {
-        let damaged = scene.cx.work().join("damaged");
-        tree::copy(&mirror_dir(&scene), &damaged);
+        let damaged = fixture.cx.work_dir().join("damaged");
+        tree::copy(&mirror_dir(&fixture), &damaged);
         damage(&damaged);
         let is_mended = MENDED.contains(what) || MENDED_TOO.contains(what);
         let fix =
-            scene.cx.run(["verify", "--mirror", "damaged", "--fix", "--allow-host=localhost"]);
+            fixture.cx.run(["verify", "--mirror", "damaged", "--fix", "--allow-host=localhost"]);
         let expected = if is_mended { 0 } else { *code };
         assert_eq!(fix.code, expected, "{what}: {fix}");
         if is_mended {
-            scene.cx.run(["verify", "--mirror", "damaged"]).expect_code(0);
+            fixture.cx.run(["verify", "--mirror", "damaged"]).expect_code(0);
         }
         fs::remove_dir_all(&damaged).unwrap();
     }
@@ -361,8 +361,8 @@ fn fix_mends_what_can_be_had_again_and_nothing_else() {
 
 #[test]
 fn redirect_out_of_the_mirror_is_reported() {
-    let scene = filled();
-    let mirror = mirror_dir(&scene);
+    let fixture = with_filled_mirror();
+    let mirror = mirror_dir(&fixture);
     let evidence = fs::read_dir(archive_in(&mirror).parent().unwrap()).unwrap();
     let mut evidence = evidence.map(|entry| entry.unwrap().path());
     let is_redirect = |path: &std::path::PathBuf| {
@@ -371,19 +371,19 @@ fn redirect_out_of_the_mirror_is_reported() {
     let redirect = evidence.find(is_redirect).unwrap();
     rewrite(&redirect, |text| text.replace("/files/mod.zip", "/files/evil.zip"));
     // Clients would ask the real server for it.
-    let outcome = scene.cx.run(["verify", "--mirror", "mirror"]).expect_code(10);
+    let outcome = fixture.cx.run(["verify", "--mirror", "mirror"]).expect_code(10);
     assert!(outcome.to_string().contains("clients would leave the mirror"), "{outcome}");
 }
 
 #[test]
-fn fix_takes_no_other_bytes_than_evidence_names() {
-    let scene = filled();
-    let archive = mirror_dir(&scene).join(APP).join("1.0.0/module.zip");
+fn fix_accepts_only_the_bytes_in_the_catalog_entry() {
+    let fixture = with_filled_mirror();
+    let archive = mirror_dir(&fixture).join(APP).join("1.0.0/module.zip");
     fs::remove_file(&archive).unwrap();
     let evil = zip(&[file("main.tf", "# evil")]);
     let place = "/v1/modules/acme/app/any/1.0.0/module.zip";
-    scene.registry.route(place, Reply::body(evil));
-    let outcome = scene
+    fixture.registry.route(place, Reply::body(evil));
+    let outcome = fixture
         .cx
         .run(["verify", "--mirror", "mirror", "--fix", "--allow-host=localhost"])
         .expect_code(10);

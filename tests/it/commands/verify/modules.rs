@@ -4,45 +4,45 @@ use std::fs;
 use std::path::PathBuf;
 
 use crate::commands::install::modules::{MANIFEST, call, far, file, scene};
-use crate::commands::lock::modules::{LOCK, change_archive, lock, locked, module_lock};
-use crate::commands::scene::{HOST, LINUX, Scene, module};
+use crate::commands::lock::modules::{LOCK, change_archive, lock, locked_value, module_lock};
+use crate::commands::scene::{Fixture, HOST, LINUX, module};
 use crate::support::archive::zip;
 use crate::support::{Outcome, Reply, tree};
 
 /// A root module with `far` and, in a module of another registry package, `outer.far`, locked and installed.
-fn installed() -> Scene {
-    let scene = scene();
+fn installed() -> Fixture {
+    let fixture = scene();
     let base = "/v1/modules/acme/outer/any";
     let versions = "{\"modules\":[{\"versions\":[{\"version\":\"2.0.0\"}]}]}";
-    scene.registry.route(&format!("{base}/versions"), Reply::body(versions));
+    fixture.registry.route(&format!("{base}/versions"), Reply::body(versions));
     let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
-    scene.registry.route(&format!("{base}/2.0.0/download"), location);
+    fixture.registry.route(&format!("{base}/2.0.0/download"), location);
     let members = [file("main.tf", &far()), file("x/y.tf", "")];
-    scene.registry.route(&format!("{base}/2.0.0/module.zip"), Reply::body(zip(&members)));
+    fixture.registry.route(&format!("{base}/2.0.0/module.zip"), Reply::body(zip(&members)));
     let outer = call("outer", &format!("{HOST}/acme/outer/any"));
-    scene.cx.write("main.tf", far() + &outer);
-    lock(&scene, &[]).expect_code(0);
-    scene.install(["--locked"]).expect_code(0);
-    scene
+    fixture.cx.write("main.tf", far() + &outer);
+    lock(&fixture, &[]).expect_code(0);
+    fixture.install(["--locked"]).expect_code(0);
+    fixture
 }
 
-fn verify(scene: &Scene, more: &[&str]) -> Outcome {
+fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
     let usual = ["verify", "--platform", LINUX];
-    scene.cx.run(usual.iter().chain(more))
+    fixture.cx.run(usual.iter().chain(more))
 }
 
-fn dir(scene: &Scene, key: &str) -> PathBuf {
-    scene.cx.work().join(".terraform/modules").join(key)
+fn dir(fixture: &Fixture, key: &str) -> PathBuf {
+    fixture.cx.work_dir().join(".terraform/modules").join(key)
 }
 
-fn edit(scene: &Scene, file: &str, from: &str, to: &str) {
-    let text = scene.cx.read(file);
+fn edit(fixture: &Fixture, file: &str, from: &str, to: &str) {
+    let text = fixture.cx.read(file);
     assert!(text.contains(from), "{from} in {text}");
-    scene.cx.write(file, text.replace(from, to));
+    fixture.cx.write(file, text.replace(from, to));
 }
 
 /// The findings as `KIND KEY`, those that are mended in parentheses.
-fn found(outcome: &Outcome) -> Vec<String> {
+fn findings(outcome: &Outcome) -> Vec<String> {
     let json = outcome.json();
     let findings = json["findings"].as_array().unwrap().iter();
     let word = |finding: &serde_json::Value| {
@@ -55,23 +55,23 @@ fn found(outcome: &Outcome) -> Vec<String> {
 
 /// What `--fix` leaves.
 #[derive(Clone, Copy, PartialEq)]
-enum Left {
+enum AfterFix {
     Nothing,
     All,
 }
 
-use Left::{All, Nothing};
+use AfterFix::{All, Nothing};
 use insta::assert_snapshot;
 
 /// A damage: its name, what does it, the problems expected, the exit code, and what `--fix` leaves.
-type Damage = (&'static str, fn(&Scene), &'static [&'static str], i32, Left);
+type Damage = (&'static str, fn(&Fixture), &'static [&'static str], i32, AfterFix);
 
 const DAMAGES: [Damage; 15] = [
     (
         "file changed",
-        |scene| {
+        |fixture| {
             // The file may share its bytes with others.
-            let main = dir(scene, "far").join("main.tf");
+            let main = dir(fixture, "far").join("main.tf");
             fs::remove_file(&main).unwrap();
             fs::write(main, "").unwrap();
         },
@@ -81,30 +81,30 @@ const DAMAGES: [Damage; 15] = [
     ),
     (
         "file added",
-        |scene| fs::write(dir(scene, "outer").join("x/z.tf"), "").unwrap(),
+        |fixture| fs::write(dir(fixture, "outer").join("x/z.tf"), "").unwrap(),
         &["mismatch outer"],
         10,
         Nothing,
     ),
     (
         "file gone",
-        |scene| fs::remove_file(dir(scene, "outer.far").join("main.tf")).unwrap(),
+        |fixture| fs::remove_file(dir(fixture, "outer.far").join("main.tf")).unwrap(),
         &["mismatch outer.far"],
         10,
         Nothing,
     ),
     (
         "hidden file added",
-        |scene| fs::write(dir(scene, "far").join(".internal.tf"), "").unwrap(),
+        |fixture| fs::write(dir(fixture, "far").join(".internal.tf"), "").unwrap(),
         &["mismatch far"],
         10,
         Nothing,
     ),
     (
         "file in place of which is a link to a copy",
-        |scene| {
-            let main = dir(scene, "far").join("main.tf");
-            let copy = scene.cx.work().join("copy.txt");
+        |fixture| {
+            let main = dir(fixture, "far").join("main.tf");
+            let copy = fixture.cx.work_dir().join("copy.txt");
             fs::rename(&main, &copy).unwrap();
             std::os::unix::fs::symlink(copy, main).unwrap();
         },
@@ -114,43 +114,43 @@ const DAMAGES: [Damage; 15] = [
     ),
     (
         "file whose name forges lines of what is hashed",
-        |scene| fs::write(dir(scene, "far").join("a\nb"), "").unwrap(),
+        |fixture| fs::write(dir(fixture, "far").join("a\nb"), "").unwrap(),
         &["damaged far"],
         10,
         Nothing,
     ),
     (
         "package gone",
-        |scene| fs::remove_dir_all(dir(scene, "outer")).unwrap(),
+        |fixture| fs::remove_dir_all(dir(fixture, "outer")).unwrap(),
         &["missing outer"],
         11,
         Nothing,
     ),
     (
         "everything gone",
-        |scene| fs::remove_dir_all(scene.cx.work().join(".terraform/modules")).unwrap(),
+        |fixture| fs::remove_dir_all(fixture.cx.work_dir().join(".terraform/modules")).unwrap(),
         &["missing far", "missing outer", "missing outer.far"],
         11,
         Nothing,
     ),
     (
         "record of another source",
-        |scene| edit(scene, MANIFEST, "acme/outer/any", "acme/other/any"),
+        |fixture| edit(fixture, MANIFEST, "acme/outer/any", "acme/other/any"),
         &["mismatch outer"],
         10,
         Nothing,
     ),
     (
         "record of another version",
-        |scene| edit(scene, MANIFEST, "2.0.0", "2.0.1"),
+        |fixture| edit(fixture, MANIFEST, "2.0.0", "2.0.1"),
         &["mismatch outer"],
         10,
         Nothing,
     ),
     (
         "record of another directory",
-        |scene| {
-            edit(scene, MANIFEST, ".terraform/modules/outer\"", ".terraform/modules/far\"");
+        |fixture| {
+            edit(fixture, MANIFEST, ".terraform/modules/outer\"", ".terraform/modules/far\"");
         },
         &["mismatch outer"],
         10,
@@ -158,10 +158,10 @@ const DAMAGES: [Damage; 15] = [
     ),
     (
         "call that is not locked, which `install` accepts",
-        |scene| {
-            let text = scene.cx.read("main.tf") + &far().replace("\"far\"", "\"more\"");
-            scene.cx.write("main.tf", text);
-            scene.install(["--modules-only"]).expect_code(0);
+        |fixture| {
+            let text = fixture.cx.read("main.tf") + &far().replace("\"far\"", "\"more\"");
+            fixture.cx.write("main.tf", text);
+            fixture.install(["--modules-only"]).expect_code(0);
         },
         &[],
         0,
@@ -169,10 +169,10 @@ const DAMAGES: [Damage; 15] = [
     ),
     (
         "record that no call uses, which the tools leave lying",
-        |scene| {
+        |fixture| {
             let unused =
                 "{\"Modules\":[{\"Key\":\"old\",\"Source\":\"git::https://h/x\",\"Dir\":\"near\"},";
-            edit(scene, MANIFEST, "{\"Modules\":[", unused);
+            edit(fixture, MANIFEST, "{\"Modules\":[", unused);
         },
         &[],
         0,
@@ -180,10 +180,10 @@ const DAMAGES: [Damage; 15] = [
     ),
     (
         "lock of another hash",
-        |scene| {
-            let hash = locked(scene, "hash");
+        |fixture| {
+            let hash = locked_value(fixture, "hash");
             let none = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
-            edit(scene, LOCK, &hash, none);
+            edit(fixture, LOCK, &hash, none);
         },
         &["mismatch far", "mismatch outer.far"],
         10,
@@ -191,9 +191,9 @@ const DAMAGES: [Damage; 15] = [
     ),
     (
         "lock with a merge conflict",
-        |scene| {
-            let text = module_lock(scene).unwrap();
-            scene.cx.write(LOCK, format!("<<<<<<< HEAD\n{text}"));
+        |fixture| {
+            let text = module_lock(fixture).unwrap();
+            fixture.cx.write(LOCK, format!("<<<<<<< HEAD\n{text}"));
         },
         &["bad-lock -"],
         1,
@@ -202,62 +202,62 @@ const DAMAGES: [Damage; 15] = [
 ];
 
 #[test]
-fn every_damage_is_found_and_mended_where_a_fetch_mends_it() {
+fn every_damage_is_found_and_repaired_if_a_fetch_can() {
     for (name, damage, problems, code, left) in DAMAGES {
-        let scene = installed();
-        damage(&scene);
-        let before = module_lock(&scene);
-        let outcome = verify(&scene, &["--json"]);
-        assert_eq!(found(&outcome), problems, "{name}\n{outcome}");
+        let fixture = installed();
+        damage(&fixture);
+        let before = module_lock(&fixture);
+        let outcome = verify(&fixture, &["--json"]);
+        assert_eq!(findings(&outcome), problems, "{name}\n{outcome}");
         assert_eq!(outcome.code, code, "{name}\n{outcome}");
-        let files = tree::tree_with_digests(&scene.cx.work());
-        assert_eq!(found(&verify(&scene, &["--json"])), problems, "{name}");
-        assert_eq!(tree::tree_with_digests(&scene.cx.work()), files, "{name}");
-        let outcome = verify(&scene, &["--json", "--fix"]);
+        let files = tree::tree_with_digests(&fixture.cx.work_dir());
+        assert_eq!(findings(&verify(&fixture, &["--json"])), problems, "{name}");
+        assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir()), files, "{name}");
+        let outcome = verify(&fixture, &["--json", "--fix"]);
         let expected: Vec<String> = match left {
             All => problems.iter().map(|&it| it.to_owned()).collect(),
             Nothing => problems.iter().map(|it| format!("({it})")).collect(),
         };
-        assert_eq!(found(&outcome), expected, "{name}\n{outcome}");
-        assert_eq!(module_lock(&scene), before, "{name}");
-        let again = verify(&scene, &[]);
+        assert_eq!(findings(&outcome), expected, "{name}\n{outcome}");
+        assert_eq!(module_lock(&fixture), before, "{name}");
+        let again = verify(&fixture, &[]);
         assert_eq!(again.code == 0, left == Nothing, "{name}\n{again}");
     }
 }
 
 #[test]
 fn record_of_a_local_call_cannot_lead_through_a_link() {
-    let scene = installed();
-    scene.cx.write("near.tf", call("near", "./near"));
-    scene.cx.write("real/main.tf", "");
-    scene.cx.write(".hidden/beside.tpl", "");
+    let fixture = installed();
+    fixture.cx.write("near.tf", call("near", "./near"));
+    fixture.cx.write("real/main.tf", "");
+    fixture.cx.write(".hidden/beside.tpl", "");
     for (link, target) in [("near", "real"), (".hidden/near", "../real")] {
-        std::os::unix::fs::symlink(target, scene.cx.work().join(link)).unwrap();
+        std::os::unix::fs::symlink(target, fixture.cx.work_dir().join(link)).unwrap();
     }
     for dir in [".hidden/near", "near"] {
-        scene.install([]).expect_code(0);
-        verify(&scene, &[]).expect_code(0);
-        edit(&scene, MANIFEST, "\"Dir\":\"real\"", &format!("\"Dir\":\"{dir}\""));
-        assert_eq!(found(&verify(&scene, &["--json"])), ["mismatch near"], "{dir}");
+        fixture.install([]).expect_code(0);
+        verify(&fixture, &[]).expect_code(0);
+        edit(&fixture, MANIFEST, "\"Dir\":\"real\"", &format!("\"Dir\":\"{dir}\""));
+        assert_eq!(findings(&verify(&fixture, &["--json"])), ["mismatch near"], "{dir}");
     }
 }
 
 #[test]
 fn a_tree_of_the_changed_archive_is_refused_with_both_hashes() {
-    let scene = scene();
-    scene.cx.write("main.tf", far());
-    lock(&scene, &[]).expect_code(0);
-    let expected = locked(&scene, "hash");
-    let lock_text = module_lock(&scene).unwrap();
-    change_archive(&scene);
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+    lock(&fixture, &[]).expect_code(0);
+    let expected = locked_value(&fixture, "hash");
+    let lock_text = module_lock(&fixture).unwrap();
+    change_archive(&fixture);
     // Installed by something that knows no module lock.
-    fs::remove_file(scene.cx.work().join(LOCK)).unwrap();
-    scene.install([]).expect_code(0);
-    scene.cx.write(LOCK, &lock_text);
-    let json = verify(&scene, &["--json"]).expect_code(10).json();
+    fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+    fixture.install([]).expect_code(0);
+    fixture.cx.write(LOCK, &lock_text);
+    let json = verify(&fixture, &["--json"]).expect_code(10).json();
     let got = json["findings"][0]["got"].as_str().unwrap().to_owned();
     assert!(got.starts_with("h1:") && got != expected);
-    assert_eq!(verify(&scene, &[]).to_string(), format!(
+    assert_eq!(verify(&fixture, &[]).to_string(), format!(
             "code: 10
 --- stdout
 problem   address                             version  platform
@@ -275,7 +275,7 @@ hint: after finding the cause, run with `--fix` to download damaged or missing p
         )
         .replace("1.0.0    \n", "1.0.0\n"));
     // What cannot be mended is told: the publisher has nothing else.
-    let outcome = verify(&scene, &["--fix", "--no-cache"]).expect_code(10);
+    let outcome = verify(&fixture, &["--fix", "--no-cache"]).expect_code(10);
     assert!(outcome.stderr.contains("has changed since it was locked"), "{outcome}");
     let finding = &json["findings"][0];
     assert_eq!(finding["key"], "far");
@@ -288,29 +288,29 @@ hint: after finding the cause, run with `--fix` to download damaged or missing p
 
 #[test]
 fn root_modules_without_providers_and_trees_are_verified() {
-    let scene = scene();
+    let fixture = scene();
     let members = [file("main.tf", "")];
-    scene.registry.route("/v1/modules/acme/far/any/1.0.0/module.zip", Reply::body(zip(&members)));
-    scene.cx.write("a/main.tf", far());
-    scene.cx.write("b/main.tf", far() + &module([("acme/net", "")]));
-    lock(&scene, &["--recursive", "--modules-only"]).expect_code(0);
-    let outcome = verify(&scene, &["--chdir", "a"]).expect_code(11);
+    fixture.registry.route("/v1/modules/acme/far/any/1.0.0/module.zip", Reply::body(zip(&members)));
+    fixture.cx.write("a/main.tf", far());
+    fixture.cx.write("b/main.tf", far() + &module([("acme/net", "")]));
+    lock(&fixture, &["--recursive", "--modules-only"]).expect_code(0);
+    let outcome = verify(&fixture, &["--chdir", "a"]).expect_code(11);
     assert!(outcome.stdout.contains("missing"), "{outcome}");
-    scene.install(["--recursive"]).expect_code(0);
-    assert_snapshot!(verify(&scene, &["--chdir", "a"]), @"
+    fixture.install(["--recursive"]).expect_code(0);
+    assert_snapshot!(verify(&fixture, &["--chdir", "a"]), @"
     code: 0
     --- stdout
     verified 0 packages, 1 module, no problems
     --- stderr
     ");
-    assert_snapshot!(verify(&scene, &["--recursive"]), @"
+    assert_snapshot!(verify(&fixture, &["--recursive"]), @"
     code: 0
     --- stdout
     verified 1 package, 2 modules, no problems
     --- stderr
     ");
-    fs::remove_file(scene.cx.work().join("a").join(LOCK)).unwrap();
-    fs::remove_file(scene.cx.work().join("a/.terraform.lock.hcl")).unwrap_or_default();
-    let outcome = verify(&scene, &["--chdir", "a"]).expect_code(0);
+    fs::remove_file(fixture.cx.work_dir().join("a").join(LOCK)).unwrap();
+    fs::remove_file(fixture.cx.work_dir().join("a/.terraform.lock.hcl")).unwrap_or_default();
+    let outcome = verify(&fixture, &["--chdir", "a"]).expect_code(0);
     assert!(outcome.stderr.contains("skipped modules"), "{outcome}");
 }

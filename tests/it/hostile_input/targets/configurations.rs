@@ -5,13 +5,13 @@ use std::fs;
 use provender::address::Tool;
 use provender::auth::Credentials;
 use provender::config::{
-    CliConfig, Environment, ModuleKind, environment, providers_in_state, scan_module,
+    CliConfig, Environment, ModuleKind, environment, read_state_providers, scan_module,
 };
-use provender::disk::Boundary;
+use provender::disk::ReadRoot;
 use provender::document::hcl1;
 use tempfile::TempDir;
 
-use super::told::told;
+use super::told::ok_or_render;
 
 pub(super) mod seeds {
     //! From the vectors, but for states.
@@ -47,7 +47,7 @@ pub(super) mod seeds {
 const TOOLS: [Tool; 2] = [Tool::Terraform, Tool::Tofu];
 
 /// A directory that holds `input` as each of these files.
-fn holding(input: &[u8], names: &[&str]) -> TempDir {
+fn dir_with_files(input: &[u8], names: &[&str]) -> TempDir {
     let directory = tempfile::tempdir().expect("a temporary directory can be made");
     for name in names {
         fs::write(directory.path().join(name), input).expect("it can be filled");
@@ -63,23 +63,23 @@ pub(super) fn module_configuration(input: &[u8]) {
         (Tool::Terraform, ["main.tf.json", "main.tftest.json"]),
         (Tool::Tofu, ["main.tofu.json", "main_override.tofu.json"]),
     ] {
-        let module = holding(input, &names);
-        let _ = told(scan_module(module.path(), tool, ModuleKind::Root));
+        let module = dir_with_files(input, &names);
+        let _ = ok_or_render(scan_module(module.path(), tool, ModuleKind::Root));
     }
 }
 
 pub(super) fn state(input: &[u8]) {
-    let directory = holding(input, &["terraform.tfstate"]);
+    let directory = dir_with_files(input, &["terraform.tfstate"]);
     let path = directory.path().join("terraform.tfstate");
     for tool in TOOLS {
-        let _ = told(providers_in_state(&path, &Boundary::of(directory.path()), tool));
+        let _ = ok_or_render(read_state_providers(&path, &ReadRoot::new(directory.path()), tool));
     }
 }
 
 /// The language, then the settings made of it.
 pub(super) fn cli_configuration(input: &[u8]) {
     let _ = hcl1::parse(input);
-    let directory = holding(input, &["a.tfrc"]);
+    let directory = dir_with_files(input, &["a.tfrc"]);
     let file = directory.path().join("a.tfrc");
     let file = file.to_str().expect("temporary directories have plain names");
     let named = (environment::TF_CLI_CONFIG_FILE.to_owned(), file.to_owned());

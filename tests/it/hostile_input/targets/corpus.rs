@@ -26,10 +26,10 @@ pub(super) fn literal(texts: &[&str]) -> Vec<Vec<u8>> {
 
 /// Every text and every object in these vector files.
 pub(super) fn texts_of(names: &[&str]) -> Vec<Vec<u8>> {
-    names.iter().flat_map(|name| of_vectors(name)).collect()
+    names.iter().flat_map(|name| from_vectors(name)).collect()
 }
 
-fn of_vectors(name: &str) -> Vec<Vec<u8>> {
+fn from_vectors(name: &str) -> Vec<Vec<u8>> {
     let text = fs::read(vectors().join(name)).expect("the vectors are there");
     let value = serde_json::from_slice(&text).expect("the vectors are JSON");
     let mut seeds = Vec::new();

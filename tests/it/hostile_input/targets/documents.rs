@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 use provender::address::{Hostname, Tool};
-use provender::document::lock_file::tool_of_header;
+use provender::document::lock_file::parse_header_tool;
 use provender::document::{
-    AvailableVersions, JsonError, Locks, MirrorIndex, PackageResponse, ProjectFile, Record,
-    RecordReader, Shasums, VersionDocument,
+    AvailableVersions, CatalogEntryReader, JsonError, Locks, MirrorIndex, PackageResponse,
+    ProjectFile, ProviderCatalogEntry, Shasums, VersionDocument,
 };
 use provender::registry::{ServiceId, Services};
 use provender::version::Version;
 use url::Url;
 
-use super::told::told;
+use super::told::ok_or_render;
 
 pub(super) mod seeds {
     //! From the vectors, but for records, which are our own format.
@@ -76,30 +76,30 @@ const PACKAGE: &str = "terraform-provider-net_1.0.0_linux_amd64.zip";
 /// What is read decides on any release.
 pub(super) fn project_file(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
-    let Some(file) = told(ProjectFile::parse(&text, "provender.hcl")) else {
+    let Some(file) = ok_or_render(ProjectFile::parse(&text, "provender.hcl")) else {
         return;
     };
     for tool in Tool::ALL {
         for (addr, wish) in file.providers(tool) {
-            assert_eq!(wish.addr.of(tool), Some(addr));
+            assert_eq!(wish.addr.get(tool), Some(addr));
             let denied = file.rules.check_provider(addr, &Version::new(1, 0, 0));
-            let _ = told(denied.map_err(|denied| *denied));
+            let _ = ok_or_render(denied.map_err(|denied| *denied));
         }
         for addr in file.modules(tool).keys() {
             let version = "1.0.0".parse().expect("it is a version");
-            let _ = told(file.rules.check_module(addr, &version).map_err(|denied| *denied));
+            let _ = ok_or_render(file.rules.check_module(addr, &version).map_err(|denied| *denied));
         }
     }
 }
 
 pub(super) fn lock_file(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
-    let _ = tool_of_header(&text);
+    let _ = parse_header_tool(&text);
     for tool in [Tool::Terraform, Tool::Tofu] {
-        let Some(locks) = told(Locks::parse(&text, tool)) else {
+        let Some(locks) = ok_or_render(Locks::parse(&text, tool)) else {
             continue;
         };
-        let _ = locks.clone().adopt_terraform_locks();
+        let _ = locks.clone().migrate_terraform_locks();
         let written = locks.render(tool);
         let again = Locks::parse(&written, tool).expect("what was written is a lock file");
         assert!(!again.is_outdated_by(&again), "{written}");
@@ -110,7 +110,7 @@ pub(super) fn lock_file(input: &[u8]) {
 
 pub(super) fn shasums(input: &[u8]) {
     let document = Shasums::parse(input);
-    let digest = told(document.digest_of(PACKAGE));
+    let digest = ok_or_render(document.file_digest(PACKAGE));
     let hashes = document.package_hashes();
     let listed = digest.map(provender::hash::PackageHash::zh);
     if let (Some(hashes), Some(listed)) = (hashes, listed) {
@@ -133,7 +133,7 @@ pub(super) fn discovery_answer(input: &[u8]) {
         return;
     };
     for id in ["providers.v1", "modules.v1", "login.v1"] {
-        if let Some(url) = told(services.url(ServiceId::new(id))) {
+        if let Some(url) = ok_or_render(services.url(ServiceId::new(id))) {
             assert!(matches!(url.scheme(), "http" | "https"));
             assert!(url.username().is_empty() && url.password().is_none());
         }
@@ -145,22 +145,22 @@ pub(super) fn mirror_documents(input: &[u8]) {
     let render = |versions: &BTreeSet<Version>| {
         MirrorIndex { versions: versions.clone(), ..MirrorIndex::default() }.render()
     };
-    let _ = same_again(input, versions, render);
-    let _ = same_again(input, VersionDocument::parse, VersionDocument::render);
+    let _ = assert_round_trip(input, versions, render);
+    let _ = assert_round_trip(input, VersionDocument::parse, VersionDocument::render);
 }
 
 pub(super) fn records(input: &[u8]) {
-    let read = |document: &[u8]| RecordReader::default().read(document);
-    let _ = same_again(input, read, Record::render);
+    let read = |document: &[u8]| CatalogEntryReader::default().read(document);
+    let _ = assert_round_trip(input, read, ProviderCatalogEntry::render);
 }
 
 /// What is read and written is read again as the same.
-fn same_again<T: PartialEq + Debug>(
+fn assert_round_trip<T: PartialEq + Debug>(
     input: &[u8],
     parse: impl Fn(&[u8]) -> Result<T, JsonError>,
     render: impl Fn(&T) -> String,
 ) -> Option<T> {
-    let document = told(parse(input))?;
+    let document = ok_or_render(parse(input))?;
     let again = parse(render(&document).as_bytes()).expect("what was written is a document");
     assert_eq!(again, document);
     Some(document)

@@ -5,11 +5,11 @@ use std::fs;
 use provender::address::{Hostname, Tool};
 use provender::auth::Credentials;
 use provender::config::{CliConfig, Environment, environment, read_netrc};
-use provender::document::oauth::{self, Callback, State, TokenResponse};
+use provender::document::oauth::{self, Callback, OAuthState, TokenResponse};
 use provender::document::{CredentialsFile, LoginService};
 use provender::secret::Secret;
 
-use super::told::told;
+use super::told::ok_or_render;
 
 pub(super) mod seeds {
     //! From the vectors, and odd ones.
@@ -60,9 +60,9 @@ pub(super) fn login_service(input: &[u8]) {
 /// Callbacks, pasted ones too, and the answers of token endpoints.
 pub(super) fn login_answers(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
-    let state = State::from_random([1; 32]);
+    let state = OAuthState::from_random([1; 32]);
     let _ = Callback::parse(&text, &state).map_err(|error| error.to_string());
-    let _ = oauth::pasted_callback(&text, 10_000, &state).map_err(|error| error.to_string());
+    let _ = oauth::parse_pasted_callback(&text, 10_000, &state).map_err(|error| error.to_string());
     let form = Some("application/x-www-form-urlencoded");
     for (status, content_type) in [(200, None), (200, form), (400, None), (302, form)] {
         let location = Some(text.as_ref());
@@ -75,9 +75,9 @@ pub(super) fn login_answers(input: &[u8]) {
 pub(super) fn credentials(input: &[u8]) {
     if let Ok(mut file) = CredentialsFile::parse(input) {
         let token = Secret::new("a token".to_owned());
-        file.store(&host(), &token);
+        file.insert(&host(), &token);
         let again = CredentialsFile::parse(file.render().as_bytes()).expect("our own file");
-        assert!(again.holds(&host()));
+        assert!(again.contains(&host()));
         assert_eq!(again.token(&host()), Some(token));
     }
     let directory = tempfile::tempdir().expect("a temporary directory can be made");
@@ -86,7 +86,7 @@ pub(super) fn credentials(input: &[u8]) {
     let named = |name: &str| (name.to_owned(), path.display().to_string());
     let environment =
         Environment::from_iter([named(environment::NETRC), named(environment::TF_CLI_CONFIG_FILE)]);
-    let _ = told(read_netrc(&environment));
+    let _ = ok_or_render(read_netrc(&environment));
     let config = CliConfig::load(Tool::Terraform, &environment, None, directory.path());
     let _ = Credentials::new(&environment, &config);
 }

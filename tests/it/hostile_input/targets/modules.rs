@@ -15,7 +15,7 @@ use provender::package::{
 };
 use provender::version::{ModuleConstraints, ModuleVersion};
 
-use super::told::told;
+use super::told::ok_or_render;
 
 pub(super) mod seeds {
     //! From the vectors, and archives made here.
@@ -81,7 +81,7 @@ pub(super) mod seeds {
 /// A module lock that is read is written and read again as the same.
 pub(super) fn module_lock(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
-    let Some(lock) = told(ModuleLock::parse(&text)) else {
+    let Some(lock) = ok_or_render(ModuleLock::parse(&text)) else {
         return;
     };
     let written = lock.render();
@@ -105,7 +105,7 @@ pub(super) fn module_source(input: &[u8]) {
     }
     let version = text.parse::<ModuleVersion>().ok();
     if let (Ok(constraints), Some(version)) = (text.parse::<ModuleConstraints>(), version) {
-        let _ = constraints.admits(&version);
+        let _ = constraints.allows(&version);
     }
 }
 
@@ -122,7 +122,7 @@ pub(super) fn module_answers(input: &[u8]) {
     }
     let text = String::from_utf8_lossy(input);
     let _ = ChecksumSource::parse(&text).map_err(|error| error.to_string());
-    let _ = ModuleChecksum::find(&text, "a.zip");
+    let _ = ModuleChecksum::from_checksum_file(&text, "a.zip");
 }
 
 /// As each format, and as a tar archive within a sound gzip stream: nothing comes to lie beside its place.
@@ -143,7 +143,7 @@ pub(super) fn module_archive(input: &[u8]) {
         let place = directory.path().join("place");
         fs::write(&path, bytes).expect("it can be filled");
         fs::create_dir(&place).expect("it can be made");
-        let _ = told(unpack_module(&path, format, &RootedPath::new(&place), limits));
+        let _ = ok_or_render(unpack_module(&path, format, &RootedPath::new(&place), limits));
         let names = fs::read_dir(directory.path()).expect("it is there");
         assert_eq!(names.count(), 2, "something beside the archive and its place");
     }

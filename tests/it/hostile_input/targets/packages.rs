@@ -8,10 +8,10 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use provender::disk::RootedPath;
 use provender::document::SigningKey;
-use provender::package::{h1_of_directory, h1_of_zip, inspect, unpack, verify_detached};
+use provender::package::{hash_directory, hash_zip, inspect, unpack, verify_detached};
 
 use super::corpus::files_ending;
-use super::told::told;
+use super::told::ok_or_render;
 
 pub(super) mod seeds {
     //! The files of the vectors.
@@ -50,9 +50,9 @@ pub(super) fn archive(input: &[u8]) {
     let path = directory.path().join("package.zip");
     let place = directory.path().join("place");
     fs::write(&path, input).expect("it can be filled");
-    let h1 = told(h1_of_zip(&path));
-    let inspected = told(inspect(&path, "demo"));
-    let unpacked = told(unpack(&path, &RootedPath::new(&place), "demo"));
+    let h1 = ok_or_render(hash_zip(&path));
+    let inspected = ok_or_render(inspect(&path, "demo"));
+    let unpacked = ok_or_render(unpack(&path, &RootedPath::new(&place), "demo"));
     assert_eq!(inspected, unpacked);
     let names = fs::read_dir(directory.path()).expect("it is there");
     assert!(names.count() <= 2, "something beside the archive and its place");
@@ -60,7 +60,7 @@ pub(super) fn archive(input: &[u8]) {
         return;
     };
     assert_eq!(h1.as_ref(), Some(&contents.h1_zip));
-    assert_eq!(told(h1_of_directory(&place)), Some(contents.h1_directory));
+    assert_eq!(ok_or_render(hash_directory(&place)), Some(contents.h1_directory));
 }
 
 /// After the keys were made and before they expire.
@@ -75,8 +75,8 @@ pub(super) fn signing_key(input: &[u8]) {
     let raw = key(String::from_utf8_lossy(input).into_owned());
     let armored = key(armor(input));
     for signature in SIGNATURES.iter().take(3) {
-        let _ = told(verify_detached(b"document", signature, &raw, now()));
-        let _ = told(verify_detached(b"document", signature, &armored, now()));
+        let _ = ok_or_render(verify_detached(b"document", signature, &raw, now()));
+        let _ = ok_or_render(verify_detached(b"document", signature, &armored, now()));
     }
 }
 
@@ -91,5 +91,5 @@ pub(super) fn signature(input: &[u8]) {
         let armored = armored.map(|key| String::from_utf8_lossy(&key).into_owned());
         armored.map(|ascii_armor| SigningKey { ascii_armor }).collect()
     });
-    let _ = told(verify_detached(b"document", input, &KEYS, now()));
+    let _ = ok_or_render(verify_detached(b"document", input, &KEYS, now()));
 }

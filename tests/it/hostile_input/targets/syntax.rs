@@ -3,7 +3,7 @@
 use hcl_edit::Span;
 use hcl_edit::structure::{BlockLabel, Body as TheirBody};
 use provender::document::hcl::{Body, parse_expression, parse_template, scan};
-use provender::document::on_deep_stack;
+use provender::document::with_large_stack;
 
 pub(super) mod seeds {
     //! Whole files, and expressions as arguments.
@@ -24,7 +24,7 @@ pub(super) fn native_syntax(input: &[u8]) {
     let Ok(text) = std::str::from_utf8(input) else {
         return;
     };
-    let outcome = on_deep_stack(|| {
+    let outcome = with_large_stack(|| {
         let _ = (parse_expression(text), parse_template(text));
         compare(text);
     });
@@ -42,9 +42,10 @@ fn compare(text: &str) {
     match ours {
         Ok(ours) => assert_eq!(outline(&ours), their_outline(&theirs)),
         Err(error) => assert!(
-            text[error.at..].starts_with('\n') || is_behind_line_end(&theirs, text, error.at),
+            text[error.offset..].starts_with('\n')
+                || is_behind_line_end(&theirs, text, error.offset),
             "{error} at {}",
-            error.at
+            error.offset
         ),
     }
 }
@@ -61,10 +62,10 @@ fn is_behind_line_end(body: &TheirBody, text: &str, at: usize) -> bool {
 
 fn outline(body: &Body<'_>) -> String {
     let attributes = body.attributes.iter();
-    let attributes = attributes.map(|it| format!("{} {}\n", it.at, it.name));
+    let attributes = attributes.map(|it| format!("{} {}\n", it.offset, it.name));
     let blocks = body.blocks.iter().map(|it| {
         let inner = outline(&it.body);
-        format!("{} {} {:?} {{\n{inner}}}\n", it.at, it.kind, it.labels)
+        format!("{} {} {:?} {{\n{inner}}}\n", it.offset, it.kind, it.labels)
     });
     attributes.chain(blocks).collect()
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::str::FromStr;
 
 use provender::address::{Hostname, Platform, ProviderAddr, ProviderSource, Tool};
-use provender::auth::{Credentials, variable_for};
+use provender::auth::{Credentials, token_variable_name};
 use provender::config::{CliConfig, Environment, ProviderRequest};
 use provender::disk::SafePath;
 use provender::failure::Classify;
@@ -15,7 +15,7 @@ use provender::secret::RedactedUrl;
 use provender::version::{Prereleases, Version, VersionConstraints};
 use url::Url;
 
-use super::told::told;
+use super::told::ok_or_render;
 
 pub(super) mod seeds {
     //! From the vectors.
@@ -51,11 +51,11 @@ fn text(input: &[u8]) -> Cow<'_, str> {
 }
 
 /// What parses prints a text that parses to the same.
-fn same_again<T>(text: &str) -> Option<T>
+fn assert_round_trip<T>(text: &str) -> Option<T>
 where
     T: FromStr<Err: Classify> + Display + PartialEq + std::fmt::Debug,
 {
-    let value: T = told(text.parse())?;
+    let value: T = ok_or_render(text.parse())?;
     let again = value.to_string().parse().ok();
     assert_eq!(again.as_ref(), Some(&value), "printed as `{value}`");
     Some(value)
@@ -64,9 +64,9 @@ where
 /// Lines, the first of which is the constraints.
 pub(super) fn versions(input: &[u8]) {
     let text = text(input);
-    let versions: Vec<Version> = text.lines().take(50).filter_map(same_again).collect();
+    let versions: Vec<Version> = text.lines().take(50).filter_map(assert_round_trip).collect();
     let first = text.lines().next().unwrap_or_default();
-    let Some(constraints) = told(first.parse::<VersionConstraints>()) else {
+    let Some(constraints) = ok_or_render(first.parse::<VersionConstraints>()) else {
         return;
     };
     let canonical = constraints.to_string();
@@ -81,34 +81,34 @@ pub(super) fn versions(input: &[u8]) {
 pub(super) fn addresses(input: &[u8]) {
     let text = text(input);
     let _ = Hostname::lenient_display(&text);
-    let host = same_again::<Hostname>(&text);
-    if let Some(variable) = host.as_ref().and_then(variable_for) {
+    let host = assert_round_trip::<Hostname>(&text);
+    if let Some(variable) = host.as_ref().and_then(token_variable_name) {
         let token = (variable, "t".to_owned());
         let environment = Environment::from_iter([token]);
         let credentials = Credentials::new(&environment, &CliConfig::default());
-        assert!(host.is_some_and(|host| credentials.configured(&host).is_some()));
+        assert!(host.is_some_and(|host| credentials.configured_token(&host).is_some()));
     }
-    let _ = same_again::<ProviderAddr>(&text);
-    let _ = told(ProviderAddr::parse_canonical(&text));
+    let _ = assert_round_trip::<ProviderAddr>(&text);
+    let _ = ok_or_render(ProviderAddr::parse_canonical(&text));
     for tool in [Tool::Terraform, Tool::Tofu] {
-        let _ = told(ProviderSource::parse(&text, tool));
-        let _ = told(ProviderRequest::parse(&text, tool));
+        let _ = ok_or_render(ProviderSource::parse(&text, tool));
+        let _ = ok_or_render(ProviderRequest::parse(&text, tool));
     }
 }
 
 pub(super) fn names(input: &[u8]) {
     let text = text(input);
-    let _ = same_again::<Platform>(&text);
-    let _ = same_again::<PackageHash>(&text);
-    let _ = same_again::<Sha256Digest>(&text);
+    let _ = assert_round_trip::<Platform>(&text);
+    let _ = assert_round_trip::<PackageHash>(&text);
+    let _ = assert_round_trip::<Sha256Digest>(&text);
     if let Ok(path) = text.parse::<SafePath>() {
         let root = Path::new("root");
-        let below = path.under(root);
+        let below = path.to_path(root);
         let below = below.strip_prefix(root).expect("it stays below its root");
         assert!(below.components().all(|part| part.as_os_str() != ".."));
     }
     if let Ok(url) = Url::parse(&text) {
-        let shown = RedactedUrl::of(&url).to_string();
+        let shown = RedactedUrl::new(&url).to_string();
         let password = url.password().filter(|password| password.len() > 8);
         assert!(!password.is_some_and(|password| shown.contains(password)));
     }

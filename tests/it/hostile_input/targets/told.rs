@@ -3,7 +3,7 @@
 use provender::failure::{Diagnostic, with_causes};
 
 /// The value, or nothing once the error has been told in full.
-pub(super) fn told<T, E: Into<Diagnostic>>(outcome: Result<T, E>) -> Option<T> {
+pub(super) fn ok_or_render<T, E: Into<Diagnostic>>(outcome: Result<T, E>) -> Option<T> {
     match outcome.map_err(Into::<Diagnostic>::into) {
         Ok(value) => Some(value),
         Err(error) => {

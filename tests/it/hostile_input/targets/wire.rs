@@ -8,7 +8,7 @@ use std::time::Duration;
 use provender::disk::{RootedPath, TempFile};
 use provender::hash::Sha256Digest;
 use provender::http::{
-    Client, ClientOptions, DownloadRequest, GetRequest, NoProgress, Overflow, RetryPolicy,
+    Client, ClientOptions, DownloadRequest, GetRequest, NoProgress, OverflowPolicy, RetryPolicy,
 };
 use sha2::{Digest, Sha256};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -16,7 +16,7 @@ use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use url::Url;
 
-use super::told::told;
+use super::told::ok_or_render;
 
 /// Stands between the answers to one request and the next.
 const NEXT: &[u8] = b"\n~~~\n";
@@ -49,14 +49,14 @@ pub(super) mod seeds {
 }
 
 /// A server that says what it is told to, and the client that asks it.
-struct Line {
+struct ScriptedServer {
     runtime: Runtime,
     client: Client,
     listener: TcpListener,
     url: Url,
 }
 
-impl Line {
+impl ScriptedServer {
     fn open() -> io::Result<Self> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0"))?;
@@ -71,7 +71,7 @@ impl Line {
     }
 
     /// Runs `ask` against a server that gives these answers, one a connection, then silence.
-    fn answer(&self, input: &[u8], ask: impl AsyncFnOnce()) {
+    fn exchange(&self, input: &[u8], ask: impl AsyncFnOnce()) {
         let mut answers = split(input);
         self.runtime.block_on(async {
             tokio::select! {
@@ -95,9 +95,9 @@ impl Line {
     fn retry() -> RetryPolicy {
         RetryPolicy {
             retries: 1,
-            base: Duration::ZERO,
-            cap: Duration::ZERO,
-            patience: Duration::ZERO,
+            base_delay: Duration::ZERO,
+            max_delay: Duration::ZERO,
+            max_retry_after: Duration::ZERO,
         }
     }
 }
@@ -115,25 +115,28 @@ fn split(input: &[u8]) -> VecDeque<&[u8]> {
 
 /// As a document, and as a package.
 pub(super) fn http_answers(input: &[u8]) {
-    static LINE: OnceLock<Mutex<Line>> = OnceLock::new();
-    let line = LINE.get_or_init(|| Mutex::new(Line::open().expect("loopback can be used")));
+    static LINE: OnceLock<Mutex<ScriptedServer>> = OnceLock::new();
+    let line =
+        LINE.get_or_init(|| Mutex::new(ScriptedServer::open().expect("loopback can be used")));
     let line = line.lock().expect("no other thread fails here");
-    line.answer(input, async || document(&line).await);
-    line.answer(input, async || package(&line).await);
+    line.exchange(input, async || document(&line).await);
+    line.exchange(input, async || package(&line).await);
 }
 
-async fn document(line: &Line) {
+async fn document(line: &ScriptedServer) {
     let request = GetRequest {
         max_redirects: MAX_REDIRECTS,
-        retry: Line::retry(),
-        overflow: Overflow::Cut,
+        retry: ScriptedServer::retry(),
+        overflow: OverflowPolicy::Truncate,
         ..GetRequest::new(line.url.clone(), CAP)
     };
-    let answer = told(line.client.get(&request).await);
-    assert!(answer.is_none_or(|answer| !answer.is_success() || answer.body.len() as u64 <= CAP));
+    let exchange = ok_or_render(line.client.get(&request).await);
+    assert!(
+        exchange.is_none_or(|exchange| !exchange.is_success() || exchange.body.len() as u64 <= CAP)
+    );
 }
 
-async fn package(line: &Line) {
+async fn package(line: &ScriptedServer) {
     let directory = tempfile::tempdir().expect("a temporary directory can be made");
     let target = RootedPath::new(directory.path()).join("package.zip");
     let target = TempFile::create_beside(&target).expect("it can be made");
@@ -142,12 +145,12 @@ async fn package(line: &Line) {
         digest: None,
         expected_size: None,
         bearer: None,
-        cap: CAP,
+        max_size: CAP,
         max_redirects: MAX_REDIRECTS,
-        retry: Line::retry(),
+        retry: ScriptedServer::retry(),
     };
     let download = line.client.download(&request, &target, &NoProgress);
-    let Some(downloaded) = told(download.await) else {
+    let Some(downloaded) = ok_or_render(download.await) else {
         return;
     };
     let bytes = std::fs::read(target.path()).expect("it is there");

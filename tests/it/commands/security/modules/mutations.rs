@@ -5,67 +5,67 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::commands::module_scene::ModuleScene;
+use crate::commands::module_scene::ModuleFixture;
 use crate::support::tree;
 
 const LOCK: &str = ".provender.lock.hcl";
 
 /// What it does, and how.
-type Change = (&'static str, fn(&ModuleScene));
+type Change = (&'static str, fn(&ModuleFixture));
 
 const CHANGES: [Change; 12] = [
-    ("lock names another commit", |scene| {
-        copy_value(scene, "commit");
+    ("lock names another commit", |fixture| {
+        copy_value(fixture, "commit");
     }),
-    ("lock names other files", |scene| {
-        copy_value(scene, "files");
+    ("lock names other files", |fixture| {
+        copy_value(fixture, "files");
     }),
-    ("lock without its call", |scene| {
-        scene.scene.cx.write(&format!("a/{LOCK}"), "");
+    ("lock without its call", |fixture| {
+        fixture.fixture.cx.write(&format!("a/{LOCK}"), "");
     }),
-    ("lock gone", |scene| remove(&dir(scene, "a").join(LOCK))),
-    ("installed file replaced", |scene| {
-        write(&scene.installed("a", "x"), "main.tf", "# evil\n");
+    ("lock gone", |fixture| remove(&dir(fixture, "a").join(LOCK))),
+    ("installed file replaced", |fixture| {
+        write(&fixture.installed("a", "x"), "main.tf", "# evil\n");
     }),
-    ("hidden file installed", |scene| {
-        write(&scene.installed("a", "x"), ".evil.tf", "# evil\n");
+    ("hidden file installed", |fixture| {
+        write(&fixture.installed("a", "x"), ".evil.tf", "# evil\n");
     }),
-    ("another module installed", |scene| {
-        exchange(&scene.installed("b", "x"), &scene.installed("a", "x"));
+    ("another module installed", |fixture| {
+        swap(&fixture.installed("b", "x"), &fixture.installed("a", "x"));
     }),
-    ("record leads elsewhere", |scene| {
-        let record = scene.installed("a", "modules.json");
+    ("record leads elsewhere", |fixture| {
+        let record = fixture.installed("a", "modules.json");
         let text = fs::read_to_string(&record).unwrap_or_default();
-        write(&dir(scene, "a"), "evil/main.tf", "# evil\n");
+        write(&dir(fixture, "a"), "evil/main.tf", "# evil\n");
         _ = fs::write(record, text.replace(".terraform/modules/x", "evil"));
     }),
-    ("installed modules gone", |scene| {
-        remove(&dir(scene, "a").join(".terraform"));
+    ("installed modules gone", |fixture| {
+        remove(&dir(fixture, "a").join(".terraform"));
     }),
-    ("cached file replaced", |scene| {
-        for tree in cached(scene) {
+    ("cached file replaced", |fixture| {
+        for tree in cached(fixture) {
             write(&tree, "main.tf", "# evil\n");
         }
     }),
-    ("cached modules exchanged", |scene| {
-        if let [one, other, ..] = &cached(scene)[..] {
-            exchange(other, one);
+    ("cached modules exchanged", |fixture| {
+        if let [one, other, ..] = &cached(fixture)[..] {
+            swap(other, one);
         }
     }),
-    ("cache gone", |scene| remove(&scene.scene.cx.cache())),
+    ("cache gone", |fixture| remove(&fixture.fixture.cx.cache())),
 ];
 
-fn dir(scene: &ModuleScene, root: &str) -> PathBuf {
-    scene.scene.cx.work().join(root)
+fn dir(fixture: &ModuleFixture, root: &str) -> PathBuf {
+    fixture.fixture.cx.work_dir().join(root)
 }
 
 /// The trees in the cache of modules.
-fn cached(scene: &ModuleScene) -> Vec<PathBuf> {
+fn cached(fixture: &ModuleFixture) -> Vec<PathBuf> {
     let below = |dir: PathBuf| {
         let entries = fs::read_dir(dir).into_iter().flatten();
         entries.map(|entry| entry.unwrap().path()).collect::<Vec<_>>()
     };
-    let keys = below(scene.scene.cx.cache().join("v1/modules"));
+    let keys = below(fixture.fixture.cx.cache().join("v1/modules"));
     let mut trees: Vec<_> = keys.into_iter().filter(|key| key.is_dir()).flat_map(below).collect();
     trees.retain(|path| path.is_dir());
     trees.sort();
@@ -80,11 +80,11 @@ fn line(text: &str, argument: &str) -> Option<String> {
 }
 
 /// Gives the lock of `a` a value from that of `b`.
-fn copy_value(scene: &ModuleScene, argument: &str) {
-    let read = |root| fs::read_to_string(dir(scene, root).join(LOCK)).unwrap_or_default();
+fn copy_value(fixture: &ModuleFixture, argument: &str) {
+    let read = |root| fs::read_to_string(dir(fixture, root).join(LOCK)).unwrap_or_default();
     let (own, other) = (read("a"), read("b"));
     if let (Some(from), Some(to)) = (line(&own, argument), line(&other, argument)) {
-        write(&dir(scene, "a"), LOCK, &own.replace(&from, &to));
+        write(&dir(fixture, "a"), LOCK, &own.replace(&from, &to));
     }
 }
 
@@ -95,7 +95,7 @@ fn write(dir: &Path, name: &str, text: &str) {
     fs::write(path, text).unwrap();
 }
 
-fn exchange(from: &Path, to: &Path) {
+fn swap(from: &Path, to: &Path) {
     remove(to);
     if from.is_dir() {
         tree::copy(from, to);
@@ -111,12 +111,12 @@ fn remove(path: &Path) {
 }
 
 /// What the tools would read as module `x` of the root module `a`.
-fn module(scene: &ModuleScene) -> Vec<String> {
-    let record = fs::read_to_string(scene.installed("a", "modules.json")).unwrap_or_default();
+fn module(fixture: &ModuleFixture) -> Vec<String> {
+    let record = fs::read_to_string(fixture.installed("a", "modules.json")).unwrap_or_default();
     let place = if record.contains("\"evil\"") {
-        dir(scene, "a").join("evil")
+        dir(fixture, "a").join("evil")
     } else {
-        scene.installed("a", "x")
+        fixture.installed("a", "x")
     };
     let mut files = tree::tree_with_digests(&place);
     files.retain(|file| !file.starts_with(".git/"));
@@ -124,52 +124,52 @@ fn module(scene: &ModuleScene) -> Vec<String> {
 }
 
 #[test]
-fn no_two_changes_of_modules_pass_off_other_files() {
-    let scene = ModuleScene::new();
-    let net = scene.repository("net");
+fn no_pair_of_mutations_gets_other_files_accepted() {
+    let fixture = ModuleFixture::new();
+    let net = fixture.repository("net");
     net.commit([("main.tf", "# one\n")], "v1");
     net.commit([("main.tf", "# two\n")], "v2");
     for (root, reference) in [("a", "?ref=v1"), ("b", "?ref=v2")] {
-        scene.root(root, [("x", &net.source(reference))]);
+        fixture.root(root, [("x", &net.source(reference))]);
         let lock = ["lock", "--modules-only", "-C", root];
-        scene.scene.cx.run(lock).expect_code(0);
-        scene.install(root, []).expect_code(0);
+        fixture.fixture.cx.run(lock).expect_code(0);
+        fixture.install(root, []).expect_code(0);
     }
-    let cache = scene.scene.cx.cache();
+    let cache = fixture.fixture.cx.cache();
     let healthy = [
-        (dir(&scene, "a"), scene.scene.cx.path("root")),
-        (cache, scene.scene.cx.path("old-cache")),
+        (dir(&fixture, "a"), fixture.fixture.cx.path("root")),
+        (cache, fixture.fixture.cx.path("old-cache")),
     ];
     for (place, copy) in &healthy {
         tree::copy(place, copy);
     }
-    let lock = fs::read_to_string(dir(&scene, "a").join(LOCK)).unwrap();
-    let expected = module(&scene);
+    let lock = fs::read_to_string(dir(&fixture, "a").join(LOCK)).unwrap();
+    let expected = module(&fixture);
     let pairs = (0..CHANGES.len()).flat_map(|one| (0..=one).map(move |other| [other, one]));
     let mut faults = Vec::new();
     for pair in pairs {
         let [one, other] = pair.map(|it| CHANGES[it]);
-        one.1(&scene);
+        one.1(&fixture);
         if one.0 != other.0 {
-            other.1(&scene);
+            other.1(&fixture);
         }
         let mut judge = |what: &str, code: i32, is_right: bool| {
             if code == 0 && !is_right {
                 faults.push(format!("{}, {}: {what}", one.0, other.0));
             }
         };
-        let locked = fs::read_to_string(dir(&scene, "a").join(LOCK)).unwrap_or_default();
-        let verified = scene.scene.cx.run(["verify", "-C", "a"]);
-        let there = module(&scene);
+        let locked = fs::read_to_string(dir(&fixture, "a").join(LOCK)).unwrap_or_default();
+        let verified = fixture.fixture.cx.run(["verify", "-C", "a"]);
+        let there = module(&fixture);
         let is_right = there.is_empty() || there == expected || !locked.contains("module \"x\"");
         judge("verified", verified.code, is_right);
         let checked = ["lock", "--check", "--modules-only", "-C", "a"];
-        let checked = scene.scene.cx.run(checked);
+        let checked = fixture.fixture.cx.run(checked);
         judge("lock checked", checked.code, locked == lock);
-        let outcome = scene.install("a", ["--locked"]);
-        judge("installed", outcome.code, module(&scene) == expected);
+        let outcome = fixture.install("a", ["--locked"]);
+        judge("installed", outcome.code, module(&fixture) == expected);
         for (place, copy) in &healthy {
-            exchange(copy, place);
+            swap(copy, place);
         }
     }
     assert!(faults.is_empty(), "{}", faults.join("\n"));

@@ -12,14 +12,14 @@ use std::thread;
 use provender::document::{KnownSigners, PackageId};
 use provender::hash::Sha256Digest;
 use provender::ops::{
-    KnownArchives, MirrorDepth, ProvedMirrorSource, SignaturePolicy, SilentReporter,
+    ArchiveHashCache, SignaturePolicy, SilentReporter, VerifiedMirrorSource, VerifyDepth,
     VerifyMirrorRequest, verify_mirror,
 };
-use provender::source::{LayoutUse, PackageLocation, Source};
-use provender::store::{MirrorStore, ProofRules};
+use provender::source::{AcceptedLayouts, PackageLocation, PackageSource};
+use provender::store::{MirrorStore, TrustPolicy};
 use tokio::runtime::Runtime;
 
-use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::{ProviderSpec, archive, tree};
 
 const VERSIONS: [&str; 2] = ["1.0.0", "1.1.0"];
@@ -38,25 +38,25 @@ fn mirrored() -> (Files, KnownSigners) {
         let spec = ProviderSpec::new(name);
         VERSIONS.iter().fold(spec, |spec, version| spec.version(version))
     };
-    let scene = Scene::of([provider("acme/net"), provider("acme/dns")]);
+    let fixture = Fixture::with_providers([provider("acme/net"), provider("acme/dns")]);
     let [net, dns] = ["net", "dns"].map(|ty| format!("{HOST}/acme/{ty}"));
     let other = ["--platform", PLATFORMS[1]];
-    scene
+    fixture
         .mirror(["--all-versions", "--keys", "keys.txt", other[0], other[1], &net, &dns])
         .expect_code(0);
-    let mirror = scene.cx.work().join("mirror");
+    let mirror = fixture.cx.work_dir().join("mirror");
     let read = |name: String| {
         let bytes = fs::read(mirror.join(&name)).unwrap();
         (PathBuf::from(name), bytes)
     };
     let names = tree::names(&mirror).into_iter();
     let files = names.filter(|name| name.starts_with(HOST)).map(read).collect();
-    let signers = KnownSigners::parse(&scene.cx.read("keys.txt")).unwrap();
+    let signers = KnownSigners::parse(&fixture.cx.read("keys.txt")).unwrap();
     (files, signers)
 }
 
 /// The files that differ in one respect: the provider, the version or the platform.
-fn relatives<'f>(path: &Path, files: &'f Files) -> impl Iterator<Item = &'f Vec<u8>> {
+fn similar_files<'f>(path: &Path, files: &'f Files) -> impl Iterator<Item = &'f Vec<u8>> {
     let name = label(path);
     let [old, new] = VERSIONS;
     let [linux, mac] = PLATFORMS;
@@ -83,7 +83,7 @@ fn changes(files: &Files) -> Vec<Change> {
         let mut flipped = bytes.clone();
         flipped[bytes.len() / 2] ^= 1;
         changes.extend([None, Some(flipped)].map(|it| (path.clone(), it)));
-        changes.extend(relatives(path, files).map(|it| (path.clone(), Some(it.clone()))));
+        changes.extend(similar_files(path, files).map(|it| (path.clone(), Some(it.clone()))));
         // The same package under another spelling of its version, with the bytes of the other one.
         let name = path.display().to_string();
         if name.ends_with(&format!("1.1.0_{LINUX}.zip")) {
@@ -109,15 +109,15 @@ fn is_of_net(path: &Path) -> bool {
 }
 
 /// A copy of the mirror, and who judges it.
-struct Judge<'f> {
+struct Verifier<'f> {
     root: tempfile::TempDir,
     healthy: &'f Files,
     packages: Vec<(PackageId, Sha256Digest)>,
-    rules: Arc<ProofRules>,
+    rules: Arc<TrustPolicy>,
     runtime: Runtime,
 }
 
-impl<'f> Judge<'f> {
+impl<'f> Verifier<'f> {
     fn new(healthy: &'f Files, signers: &KnownSigners) -> Self {
         let root = tempfile::tempdir().unwrap();
         for (path, bytes) in healthy.iter().filter(|(path, _)| is_of_net(path)) {
@@ -142,13 +142,13 @@ impl<'f> Judge<'f> {
             root,
             healthy,
             packages: packages.collect(),
-            rules: Arc::new(ProofRules { named: signers.clone(), ..ProofRules::default() }),
+            rules: Arc::new(TrustPolicy { named: signers.clone(), ..TrustPolicy::default() }),
             runtime: Runtime::new().unwrap(),
         }
     }
 
     /// What is wrong with how the mirror is judged after these changes.
-    fn fault(&self, changes: &[&Change]) -> Option<String> {
+    fn find_violation(&self, changes: &[&Change]) -> Option<String> {
         for (path, bytes) in changes {
             let path = self.root.path().join(path);
             match bytes {
@@ -156,7 +156,7 @@ impl<'f> Judge<'f> {
                 None => _ = fs::remove_file(path),
             }
         }
-        let fault = self.runtime.block_on(self.judged());
+        let find_violation = self.runtime.block_on(self.verify());
         for (path, _) in changes {
             let place = self.root.path().join(path);
             match self.healthy.get(path) {
@@ -167,17 +167,17 @@ impl<'f> Judge<'f> {
         let named =
             |(path, bytes): &&Change| format!("{path:?} {:?}", bytes.as_ref().map(Vec::len));
         let named: Vec<String> = changes.iter().map(named).collect();
-        fault.map(|fault| format!("{fault}: {}", named.join(", ")))
+        find_violation.map(|find_violation| format!("{find_violation}: {}", named.join(", ")))
     }
 
-    async fn judged(&self) -> Option<String> {
-        let is_sound = self.is_sound().await;
-        let store = MirrorStore::new(self.root.path()).judged_by(Arc::clone(&self.rules));
-        let source = ProvedMirrorSource::new(store.clone(), LayoutUse::Any);
+    async fn verify(&self) -> Option<String> {
+        let is_intact = self.is_intact().await;
+        let store = MirrorStore::new(self.root.path()).with_trust_policy(Arc::clone(&self.rules));
+        let source = VerifiedMirrorSource::new(store.clone(), AcceptedLayouts::Any);
         for (id, expected) in &self.packages {
             let archive = fs::read(&*store.fetch_archive(id).unwrap()).unwrap_or_default();
             let is_genuine = digest(&archive) == *expected;
-            if is_genuine && !is_sound && !self.has_double(id) {
+            if is_genuine && !is_intact && !self.has_duplicate(id) {
                 // Whether it is taken or not, it is the publisher's.
                 continue;
             }
@@ -185,12 +185,12 @@ impl<'f> Judge<'f> {
             if installed.is_some_and(|digest| digest != *expected) {
                 return Some(format!("{id} is installed with other bytes"));
             }
-            let proofs = store.proofs(&id.addr).ok();
-            let kept = proofs.and_then(|proofs| store.proved(id, &proofs).ok().flatten());
+            let proofs = store.verifier(&id.addr).ok();
+            let kept = proofs.and_then(|proofs| store.find_verified(id, &proofs).ok().flatten());
             if kept.is_some() && !is_genuine {
                 return Some(format!("{id} is kept with other bytes"));
             }
-            if is_sound && (installed.is_none() || kept.is_none()) {
+            if is_intact && (installed.is_none() || kept.is_none()) {
                 return Some(format!("{id} is verified and refused"));
             }
         }
@@ -198,19 +198,19 @@ impl<'f> Judge<'f> {
     }
 
     /// Whether the package is there under another spelling of its version.
-    fn has_double(&self, id: &PackageId) -> bool {
+    fn has_duplicate(&self, id: &PackageId) -> bool {
         let name = id.archive_name().replace("1.1.0", "1.1");
         let double = self.root.path().join(format!("{HOST}/acme/net/{name}"));
         name != id.archive_name() && double.exists()
     }
 
-    async fn is_sound(&self) -> bool {
+    async fn is_intact(&self) -> bool {
         let request = VerifyMirrorRequest {
-            store: MirrorStore::new(self.root.path()).judged_by(Arc::clone(&self.rules)),
-            depth: MirrorDepth::Contents,
-            signatures: SignaturePolicy::AsTheSourceRequires,
+            store: MirrorStore::new(self.root.path()).with_trust_policy(Arc::clone(&self.rules)),
+            depth: VerifyDepth::Contents,
+            signatures: SignaturePolicy::SourceDefault,
             jobs: 1,
-            known: KnownArchives::default(),
+            known: ArchiveHashCache::default(),
         };
         let verified = verify_mirror(&request, &SilentReporter).await;
         verified.is_ok_and(|it| it.exit_code().is_none())
@@ -218,13 +218,13 @@ impl<'f> Judge<'f> {
 }
 
 /// The digest of the archive that `install` would take; `None` if it would take none.
-async fn installed(source: &ProvedMirrorSource, id: &PackageId) -> Option<Sha256Digest> {
+async fn installed(source: &VerifiedMirrorSource, id: &PackageId) -> Option<Sha256Digest> {
     let meta = source.package_meta(id).await.ok()?;
     let PackageLocation::Archive(file) = &meta.location else {
         panic!("nothing is unpacked");
     };
     let found = digest(&fs::read(&*file.fetch().unwrap()).unwrap());
-    let announced = meta.announced();
+    let announced = meta.announced_digest();
     announced.is_none_or(|it| it == found).then_some(found)
 }
 
@@ -234,7 +234,7 @@ fn digest(bytes: &[u8]) -> Sha256Digest {
 }
 
 #[test]
-fn no_two_changes_of_a_mirror_pass_off_other_bytes() {
+fn no_pair_of_mutations_gets_other_bytes_accepted() {
     let (files, signers) = mirrored();
     let changes = changes(&files);
     let single = changes.iter().map(|it| vec![it]);
@@ -249,12 +249,12 @@ fn no_two_changes_of_a_mirror_pass_off_other_bytes() {
     let sets: Vec<Vec<&Change>> = single.chain(pairs).collect();
     let next = AtomicUsize::new(0);
     let work = || {
-        let judge = Judge::new(&files, &signers);
+        let judge = Verifier::new(&files, &signers);
         let mut faults = Vec::new();
         while let Some(set) = sets.get(next.fetch_add(1, Ordering::Relaxed)) {
-            faults.extend(judge.fault(set));
+            faults.extend(judge.find_violation(set));
         }
-        assert!(judge.runtime.block_on(judge.is_sound()), "the healthy mirror");
+        assert!(judge.runtime.block_on(judge.is_intact()), "the healthy mirror");
         faults
     };
     let faults: Vec<String> = thread::scope(|scope| {
