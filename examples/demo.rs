@@ -11,15 +11,14 @@
 #[path = "../tests/it/support/mod.rs"]
 pub mod support;
 
-use std::env;
 use std::error::Error;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
+use std::{env, fs};
 
 use provender::address::Platform;
-use provender::commands;
-use provender::config::Environment;
+use provender::cli;
+use provender::settings::Environment;
 use support::{ProviderSpec, TestRegistry};
 
 /// Set where the program should act as `provender`.
@@ -46,7 +45,7 @@ fn main() -> ExitCode {
     if env::var_os(AS_PROVENDER).is_some() {
         let arguments = env::args_os().skip(1);
         let arguments = std::iter::once("provender".into()).chain(arguments);
-        return commands::run(arguments, &Environment::from_process());
+        return cli::run(arguments, &Environment::from_process());
     }
     match show() {
         Ok(()) => ExitCode::SUCCESS,

@@ -69,29 +69,31 @@
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests may start programs"))]
 
 pub mod address;
-pub mod failure;
+pub mod archive;
+mod bucket;
+pub mod cache;
+pub mod cli;
+pub mod configuration;
+pub mod credentials;
+pub mod diagnostic;
+pub mod fs;
+pub mod git;
 pub mod hash;
-pub mod secret;
-pub mod version;
-
-pub mod disk;
-pub mod document;
-pub mod process;
-
-pub mod config;
+pub mod hcl;
 pub mod http;
-
-pub mod auth;
-pub mod bucket;
-
+pub mod json;
+pub mod lockfile;
+pub mod login;
+pub mod mirror;
+pub mod module;
+mod oci;
 pub mod package;
+mod process;
+pub mod project;
+pub mod provider;
 pub mod registry;
-
-pub mod source;
-pub mod store;
-
-pub mod ops;
-
-pub mod ui;
-
-pub mod commands;
+pub mod report;
+pub mod secret;
+pub mod settings;
+pub mod signature;
+pub mod version;

@@ -2,9 +2,9 @@
 
 use std::process::ExitCode;
 
-use provender::commands;
-use provender::config::Environment;
+use provender::cli;
+use provender::settings::Environment;
 
 fn main() -> ExitCode {
-    commands::run(std::env::args_os(), &Environment::from_process())
+    cli::run(std::env::args_os(), &Environment::from_process())
 }

@@ -17,26 +17,26 @@ fn running() -> MutexGuard<'static, Option<BTreeSet<u32>>> {
 
 /// Kills all processes and their helpers, and starts no others. For the end of the program, when threads
 /// may still wait for some of them.
-pub fn kill_all() {
+pub(crate) fn kill_all() {
     running().take().into_iter().flatten().for_each(kill_group);
 }
 
 /// A process and its helpers. Dropping it kills all of them if the process is still running.
 #[derive(Debug)]
-pub struct ProcessTree {
+pub(crate) struct ProcessTree {
     pub child: Child,
     group: Option<u32>,
 }
 
 impl ProcessTree {
     /// Starts `command` in its own process group.
-    pub fn spawn(command: &mut Command) -> io::Result<Self> {
+    pub(crate) fn spawn(command: &mut Command) -> io::Result<Self> {
         own_group(command);
         Self::spawn_in_foreground(command)
     }
 
     /// Starts `command` in the process group of this program, so that it can use the terminal.
-    pub fn spawn_in_foreground(command: &mut Command) -> io::Result<Self> {
+    pub(crate) fn spawn_in_foreground(command: &mut Command) -> io::Result<Self> {
         let mut running = running();
         let running = running.as_mut().ok_or(io::ErrorKind::Interrupted)?;
         let child = command.kill_on_drop(true).spawn()?;

@@ -3,8 +3,8 @@
 use divan::Bencher;
 use divan::counter::ItemsCount;
 use provender::address::{ProviderAddr, Tool};
-use provender::document::{Locks, ProviderLock};
 use provender::hash::{PackageHash, Sha256Digest};
+use provender::lockfile::{Locks, ProviderLock};
 use provender::version::Version;
 use sha2::{Digest, Sha256};
 

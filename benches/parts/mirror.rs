@@ -2,8 +2,8 @@
 
 use divan::Bencher;
 use divan::counter::ItemsCount;
-use provender::document::{ArchiveEntry, AvailableVersions, MirrorIndex, VersionDocument};
 use provender::hash::{PackageHash, Sha256Digest};
+use provender::registry::{ArchiveEntry, AvailableVersions, MirrorIndex, VersionDocument};
 use provender::version::Version;
 use serde_json::json;
 use sha2::{Digest, Sha256};

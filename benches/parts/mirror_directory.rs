@@ -1,15 +1,13 @@
 //! What a run in which nothing is new asks of a mirror of 10,000 packages.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::io;
+use std::{fs, io};
 
 use divan::Bencher;
 use divan::counter::ItemsCount;
-use provender::address::ProviderAddr;
-use provender::document::{PackageId, ProviderCatalogEntry, Verdict};
+use provender::address::{PackageId, ProviderAddr, Verdict};
 use provender::hash::{PackageHash, Sha256Digest};
-use provender::store::{MirrorLayout, MirrorStore};
+use provender::mirror::{MirrorLayout, MirrorStore, ProviderCatalogEntry};
 use provender::version::Version;
 use tempfile::TempDir;
 

@@ -11,15 +11,15 @@ use std::thread::{self, JoinHandle};
 use divan::Bencher;
 use divan::counter::BytesCount;
 use flate2::bufread::DeflateDecoder;
-use provender::address::ProviderAddr;
-use provender::document::{ArchiveEntry, MirrorIndex, PackageId, VersionDocument};
+use provender::address::{PackageId, ProviderAddr};
+use provender::archive::inspect;
 use provender::hash::{PackageHash, Sha256Digest};
-use provender::ops::{
-    ArchiveHashCache, SignaturePolicy, SilentReporter, VerifyDepth, VerifyMirrorRequest,
-    verify_mirror,
+use provender::mirror::{
+    ArchiveHashCache, MirrorLayout, MirrorStore, VerifyDepth, VerifyMirrorRequest, verify_mirror,
 };
-use provender::package::inspect;
-use provender::store::{MirrorLayout, MirrorStore};
+use provender::provider::SignaturePolicy;
+use provender::registry::{ArchiveEntry, MirrorIndex, VersionDocument};
+use provender::report::SilentReporter;
 use provender::version::Version;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;

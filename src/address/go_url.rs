@@ -21,7 +21,7 @@ const PATH: &AsciiSet = &COMPONENT
     .remove(b'@');
 
 /// The lower-case scheme of `text`, if the tools treat it as a URL that has one.
-pub(super) fn scheme(text: &str) -> Option<String> {
+pub(crate) fn scheme(text: &str) -> Option<String> {
     if text.bytes().any(|byte| byte < b' ' || byte == 0x7f) {
         return None;
     }
@@ -67,41 +67,41 @@ fn has_valid_escapes(text: &str) -> bool {
 }
 
 /// Decodes percent escapes, or returns `None` if one is malformed.
-pub fn unescape(text: &str) -> Option<Vec<u8>> {
+pub(crate) fn unescape(text: &str) -> Option<Vec<u8>> {
     has_valid_escapes(text).then(|| percent_decode_str(text).collect())
 }
 
 /// Encodes everything but letters, digits and `-_.~`.
-pub fn escape_component(bytes: &[u8]) -> String {
+pub(crate) fn escape_component(bytes: &[u8]) -> String {
     percent_encode(bytes, COMPONENT).to_string()
 }
 
 /// Encodes a key or value of a query. Spaces become `+`.
-pub fn escape_query(text: &str) -> String {
+pub(crate) fn escape_query(text: &str) -> String {
     escape_component(text.as_bytes()).replace("%20", "+")
 }
 
 /// Encodes a decoded path.
-pub(super) fn escape_path(path: &[u8]) -> String {
+pub(crate) fn escape_path(path: &[u8]) -> String {
     percent_encode(path, PATH).to_string()
 }
 
 /// Sorts a query by key, keeping the order of equal keys, and encodes it again. Returns `None` if
 /// it is malformed.
-pub fn sort_query(query: &str) -> Option<String> {
+pub(crate) fn sort_query(query: &str) -> Option<String> {
     let mut pairs = query_pairs(query)?;
     pairs.sort_by(|a, b| a.0.cmp(&b.0));
     Some(encode_pairs(&pairs))
 }
 
 /// The part of a URL before its query, and the query. A fragment belongs to neither.
-pub fn split_query(url: &str) -> (&str, &str) {
+pub(crate) fn split_query(url: &str) -> (&str, &str) {
     let url = url.split_once('#').map_or(url, |(url, _)| url);
     url.split_once('?').unwrap_or((url, ""))
 }
 
 /// The decoded pairs of a query, in order.
-pub fn query_pairs(query: &str) -> Option<Vec<(String, String)>> {
+pub(crate) fn query_pairs(query: &str) -> Option<Vec<(String, String)>> {
     let decode = |text: &str| {
         let bytes = unescape(&text.replace('+', " "))?;
         String::from_utf8(bytes).ok()
@@ -116,7 +116,7 @@ pub fn query_pairs(query: &str) -> Option<Vec<(String, String)>> {
         .collect()
 }
 
-pub fn encode_pairs(pairs: &[(String, String)]) -> String {
+pub(crate) fn encode_pairs(pairs: &[(String, String)]) -> String {
     let encode =
         |(key, value): &(String, String)| format!("{}={}", escape_query(key), escape_query(value));
     pairs.iter().map(encode).collect::<Vec<_>>().join("&")

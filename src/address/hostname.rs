@@ -17,8 +17,9 @@ use std::sync::Arc;
 
 use url::Url;
 
-use super::idn::{self, Idn};
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::address::idn;
+use crate::address::idn::Idn;
+use crate::diagnostic::{Classification, Classify, ExitCode};
 
 const HTTPS_PORT: u16 = 443;
 

@@ -17,22 +17,22 @@ const DENY_LIST_ALLOWING_UNDERSCORE: AsciiDenyList =
 
 /// A name in both of its forms.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Idn {
-    pub(super) ascii: String,
+pub(crate) struct Idn {
+    pub(crate) ascii: String,
     /// Normalised and in lower case.
-    pub(super) unicode: String,
+    pub(crate) unicode: String,
 }
 
 impl Idn {
     /// Maps `text`, or returns `None` if it has characters that a host name may not have.
     ///
     /// Label lengths are not checked, because the tools do not check them either.
-    pub(super) fn map(text: &str) -> Option<Self> {
+    pub(crate) fn map(text: &str) -> Option<Self> {
         Self::map_with_deny_list(text, AsciiDenyList::STD3)
     }
 
     /// Like [`Self::map`], but allows `_`.
-    pub(super) fn map_with_underscores(text: &str) -> Option<Self> {
+    pub(crate) fn map_with_underscores(text: &str) -> Option<Self> {
         Self::map_with_deny_list(text, DENY_LIST_ALLOWING_UNDERSCORE)
     }
 
@@ -48,7 +48,7 @@ impl Idn {
 
 /// Maps `text` by the older, transitional rules and keeps it as it is if that fails. For messages
 /// only.
-pub(super) fn to_unicode_lenient(text: &str) -> String {
+pub(crate) fn to_unicode_lenient(text: &str) -> String {
     let transitional =
         text.replace('ß', "ss").replace('ς', "σ").replace(['\u{200c}', '\u{200d}'], "");
     let (unicode, result) =

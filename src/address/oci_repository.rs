@@ -9,8 +9,8 @@ use std::str::FromStr;
 
 use url::Url;
 
-use super::ProviderAddr;
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::address::provider::ProviderAddr;
+use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::secret::redact_url;
 
 const MAX_NAME_LEN: usize = 255;
@@ -107,7 +107,7 @@ fn is_component(text: &str) -> bool {
 }
 
 /// The tag of a version.
-pub fn version_to_tag(version: &str) -> Result<String, OciNameError> {
+pub(crate) fn version_to_tag(version: &str) -> Result<String, OciNameError> {
     let tag = version.replace('+', "_");
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
     let is_tag = !tag.is_empty() && tag.len() <= MAX_TAG_LEN && tag.chars().all(is_allowed);
@@ -119,7 +119,7 @@ pub fn version_to_tag(version: &str) -> Result<String, OciNameError> {
 }
 
 /// The version that a tag stands for, in the same spelling.
-pub fn tag_to_version<V: FromStr + fmt::Display>(tag: &str) -> Option<V> {
+pub(crate) fn tag_to_version<V: FromStr + fmt::Display>(tag: &str) -> Option<V> {
     let text = tag.replace('_', "+");
     text.parse::<V>().ok().filter(|version| version.to_string() == text)
 }

@@ -6,7 +6,7 @@
 
 use url::Url;
 
-use crate::address::ModuleSource;
+use crate::address::module::ModuleSource;
 
 /// Leading path segments that belong to the protocol: ssh on Azure DevOps, https on Bitbucket Server.
 const PROTOCOL_PREFIXES: [&str; 2] = ["v3", "scm"];
@@ -29,7 +29,7 @@ const SHARED_PREFIXES: [&str; 13] = [
 ];
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Organisation {
+pub(crate) struct Organisation {
     host: String,
     /// In lower case. Empty for a repository at the top of its server.
     path: String,
@@ -40,7 +40,7 @@ pub struct Organisation {
 
 impl Organisation {
     /// The owner of the repository at `url`; `None` on the local disk.
-    pub fn from_repository(url: &Url) -> Option<Self> {
+    pub(crate) fn from_repository(url: &Url) -> Option<Self> {
         let host = url.host_str().filter(|_| url.scheme() != "file")?.to_ascii_lowercase();
         let directories = organisation_segments(url);
         let start = directories.iter().rposition(|it| PROTOCOL_PREFIXES.contains(&it.as_str()));
@@ -56,7 +56,7 @@ impl Organisation {
     }
 
     /// The owner of a repository or registry module. The paths of other sources do not show one.
-    pub fn from_source(source: &ModuleSource) -> Option<Self> {
+    pub(crate) fn from_source(source: &ModuleSource) -> Option<Self> {
         let url = match source {
             ModuleSource::Registry(module) => {
                 module.addr.hostname().url(&format!("/{}/module", module.addr.namespace()))
@@ -71,7 +71,7 @@ impl Organisation {
 
     /// Whether `other` is the same organisation. Another web server on the same host is not, and
     /// neither is an unencrypted connection in place of an encrypted one.
-    pub fn includes(&self, other: &Self) -> bool {
+    pub(crate) fn includes(&self, other: &Self) -> bool {
         let is_same_server = match (self.scheme.as_str(), other.scheme.as_str()) {
             (_, "ssh") | ("ssh", "https") => true,
             (own_scheme, other_scheme) => {
@@ -82,7 +82,7 @@ impl Organisation {
     }
 
     /// The path of the repository at `url` up to its organisation, such as `/scm/acme`.
-    pub fn url_path(url: &Url) -> String {
+    pub(crate) fn url_path(url: &Url) -> String {
         organisation_segments(url).iter().flat_map(|segment| ["/", segment]).collect()
     }
 }

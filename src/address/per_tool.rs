@@ -1,6 +1,6 @@
 //! Addresses in files that both tools share.
 
-use super::Tool;
+use crate::address::tool::Tool;
 
 /// An address or pattern as each tool reads it. Without a host, it means the tool's own registry.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,7 +36,7 @@ impl<T> PerTool<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::address::ProviderAddr;
+    use crate::address::provider::ProviderAddr;
 
     #[test]
     fn addresses_without_a_host_mean_the_registry_of_each_tool() {

@@ -10,7 +10,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::{Arc, LazyLock};
 
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode};
 
 /// An operating system and an architecture, in Go's names. `Display` prints exactly the text that
 /// was parsed.

@@ -4,18 +4,18 @@
 //! Floor 3. The library `object_store` speaks the protocols, and [`http`](crate::http) sends its
 //! requests.
 
-mod content;
-mod documents;
-mod fault;
-mod listing;
+mod aws_profile;
+mod connector;
+mod error;
+mod location;
 mod object_address;
-mod objects;
-mod pack;
-mod place;
+mod object_listing;
+mod object_reader;
 mod transfer;
-mod tree;
 
-pub use object_address::{InlineCredentials, ObjectAddress};
-pub use objects::{ListedObject, ObjectReader};
-pub use place::{BucketLocation, BucketLocationError};
-pub use tree::Bucket;
+pub(crate) use aws_profile::{aws_profile_variables, named_aws_profile_variables};
+pub(crate) use error::{config_error, is_not_found, store_error, transfer_error};
+pub(crate) use location::{BucketKind, BucketLocation, BucketLocationError};
+pub(crate) use object_address::{InlineCredentials, ObjectAddress};
+pub(crate) use object_reader::{ListedObject, ObjectReader};
+pub(crate) use transfer::{TransferError, Uploader, download};

@@ -11,10 +11,11 @@ use object_store::path::Path as Key;
 use url::Url;
 
 use crate::address::query_pairs;
-use crate::bucket::place::{BucketKind, BucketLocation, is_bucket_name};
-use crate::config::{environment, is_valid_aws_region};
-use crate::failure::{Diagnostic, ExitCode};
+use crate::bucket::aws_profile::is_valid_aws_region;
+use crate::bucket::location::{BucketKind, BucketLocation, is_bucket_name};
+use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::secret::Secret;
+use crate::settings::environment;
 
 /// The domains of Amazon's servers. The second one is that of China.
 const AWS_DOMAINS: [&str; 2] = [".amazonaws.com", ".amazonaws.com.cn"];
@@ -30,10 +31,10 @@ const GCS_FORM_HINT: &str = "write `gcs::https://www.googleapis.com/storage/v1/B
 
 /// An object, or a directory of objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ObjectAddress {
-    pub(super) location: BucketLocation,
+pub(crate) struct ObjectAddress {
+    pub(crate) location: BucketLocation,
     /// The version or generation of a single object.
-    pub(super) version: Option<String>,
+    pub(crate) version: Option<String>,
     region: Option<String>,
     /// The server, unless it is one of Amazon or Google that the library finds by itself.
     endpoint: Option<Url>,
@@ -42,7 +43,7 @@ pub struct ObjectAddress {
 
 /// Credentials that a source names.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum InlineCredentials {
+pub(crate) enum InlineCredentials {
     /// Those of a profile of the AWS CLI.
     Profile(String),
     Key {
@@ -54,7 +55,7 @@ pub enum InlineCredentials {
 
 impl ObjectAddress {
     /// Reads the URL after `s3::` or `gcs::`.
-    pub fn parse(getter: &str, url: &Url) -> Result<Self, Diagnostic> {
+    pub(crate) fn parse(getter: &str, url: &Url) -> Result<Self, Diagnostic> {
         // The library panics if an address is too long for a request.
         if url.as_str().len() > MAX_URL_LEN {
             return Err(
@@ -123,7 +124,7 @@ impl ObjectAddress {
     }
 
     /// The address that a user can allow: of Amazon's and Google's servers only that of the bucket.
-    pub fn allowlist_url(&self) -> Option<Url> {
+    pub(crate) fn allowlist_url(&self) -> Option<Url> {
         let bucket = &self.location.bucket;
         let url = match (&self.endpoint, self.location.kind) {
             (Some(endpoint), _) => match endpoint.host_str().filter(|host| is_aws_host(host)) {
@@ -139,16 +140,16 @@ impl ObjectAddress {
     }
 
     /// The server that the source chose, unless it is Amazon's or Google's.
-    pub fn custom_endpoint(&self) -> Option<&Url> {
+    pub(crate) fn custom_endpoint(&self) -> Option<&Url> {
         self.endpoint.as_ref()
     }
 
-    pub fn is_gcs(&self) -> bool {
+    pub(crate) fn is_gcs(&self) -> bool {
         self.location.kind == BucketKind::Google
     }
 
     /// What the address says in place of variables of the environment.
-    pub(super) fn variables(&self) -> Vec<(&'static str, &str)> {
+    pub(crate) fn variables(&self) -> Vec<(&'static str, &str)> {
         let region = self.region.iter().map(|region| (environment::AWS_REGION, region.as_str()));
         let endpoint = self.endpoint.iter().flat_map(|endpoint| {
             // Without a final slash, as the library needs it.

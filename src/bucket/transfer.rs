@@ -24,11 +24,11 @@ const PART_SIZE: u64 = 5 << 20;
 const MAX_CONCURRENT_PARTS: usize = 4;
 
 /// A server that sends nothing for so long has stopped.
-pub(super) const STALL_TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Why a transfer failed.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum TransferError {
+pub(crate) enum TransferError {
     #[error(transparent)]
     Store(#[from] object_store::Error),
     /// The file on this machine's disk cannot be read or written.
@@ -44,7 +44,7 @@ pub(super) enum TransferError {
 
 /// Sends files, with a limit on the memory for all of them.
 #[derive(Debug)]
-pub(super) struct Uploader {
+pub(crate) struct Uploader {
     permits: Arc<Semaphore>,
 }
 
@@ -57,7 +57,7 @@ impl Default for Uploader {
 impl Uploader {
     /// Sends a file, and returns its size. Readers see it once it is complete. Blocks while it reads the
     /// file.
-    pub(super) async fn upload(
+    pub(crate) async fn upload(
         &self,
         store: &dyn ObjectStore,
         key: &Key,
@@ -124,7 +124,7 @@ impl Uploader {
 }
 
 /// Writes an object of up to `cap` bytes to `to`. Blocks while it writes.
-pub(super) async fn download(
+pub(crate) async fn download(
     store: &dyn ObjectStore,
     key: &Key,
     options: GetOptions,

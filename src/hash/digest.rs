@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 use sha2::{Digest, Sha256};
 
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode};
 
 /// A SHA-256 digest. `Display` prints lower-case hex digits; `FromStr` accepts 64 digits in either
 /// case.

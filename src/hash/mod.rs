@@ -4,6 +4,9 @@
 
 mod digest;
 mod package_hash;
+mod package_identity;
 
-pub use digest::{DigestError, Sha256Digest};
-pub use package_hash::{HashScheme, PackageHash, PackageHashError};
+pub use digest::Sha256Digest;
+pub use package_hash::{HashScheme, PackageHash};
+pub use package_identity::PackageIdentity;
+pub(crate) use package_identity::{CommitId, CommitIdError};

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-use super::Sha256Digest;
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::hash::digest::Sha256Digest;
 
 /// `SCHEME:VALUE`. The value is not checked, and hashes are compared as text. They are ordered
 /// bytewise, as in lock files. `Display` prints exactly the text that was parsed. Clones share the

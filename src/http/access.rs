@@ -264,7 +264,7 @@ fn origin(url: &Url) -> Option<String> {
 }
 
 /// `HOST:PORT`, or `HOST` for the default port.
-pub fn host_and_port(url: &Url) -> Option<String> {
+pub(crate) fn host_and_port(url: &Url) -> Option<String> {
     let host = url.host_str()?;
     Some(match url.port() {
         Some(port) => format!("{host}:{port}"),

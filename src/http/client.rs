@@ -9,17 +9,16 @@ use rustls::ClientConfig;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use url::Url;
 
-use crate::http::access::host_and_port;
+use crate::http::access::{AccessLevel, AccessRules, SpecifiedBy, host_and_port};
 use crate::http::disk_reservation::DiskReservations;
-use crate::http::host_budget::{HostRateLimiters, RateLimiter};
-use crate::http::network::{PublicResolver, is_private_ip, resolve_host};
-use crate::http::pieces;
-use crate::http::realm;
-use crate::http::roots::{LazyTlsConfigs, TlsConfigs};
-use crate::http::{
-    AccessLevel, AccessRules, BasicCredentials, ClientOptions, HttpError, ProxyUrl, SpecifiedBy,
-    TransportError,
-};
+use crate::http::error::HttpError;
+use crate::http::options::{BasicCredentials, ClientOptions};
+use crate::http::private_network::{PublicResolver, is_private_ip, resolve_host};
+use crate::http::proxy::ProxyUrl;
+use crate::http::rate_limiter::{HostRateLimiters, RateLimiter};
+use crate::http::tls_config::{LazyTlsConfigs, TlsConfigs};
+use crate::http::transport_error::TransportError;
+use crate::http::{origin, range_download};
 use crate::secret::RedactedUrl;
 
 /// Sends requests to registries, mirrors and file servers. Cheap to clone.
@@ -62,7 +61,7 @@ struct PoolKey {
 }
 
 #[derive(Debug)]
-pub(super) struct Pool {
+pub(crate) struct Pool {
     protocol: Protocol,
     certificates: Arc<LazyTlsConfigs>,
     clients: Mutex<Vec<(PoolKey, reqwest::Client)>>,
@@ -119,11 +118,11 @@ impl Pool {
 
 /// Timeouts for the steps of one attempt.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct AttemptTimeouts {
+pub(crate) struct AttemptTimeouts {
     /// From sending the request to receiving the head of the response.
-    pub(super) response_head: Duration,
+    pub(crate) response_head: Duration,
     /// Between two parts of a body.
-    pub(super) stall: Duration,
+    pub(crate) stall: Duration,
 }
 
 impl Client {
@@ -134,7 +133,7 @@ impl Client {
             package_pool: Pool::new(Protocol::Http1Only, &certificates),
             rate_limiters: HostRateLimiters::default(),
             reservations: DiskReservations::default(),
-            memory_permits: Arc::new(Semaphore::new(pieces::MEMORY_PERMITS)),
+            memory_permits: Arc::new(Semaphore::new(range_download::MEMORY_PERMITS)),
             options,
         };
         if inner.options.has_custom_settings() {
@@ -186,7 +185,7 @@ impl Client {
         specified_by: SpecifiedBy,
     ) -> Result<(AccessLevel, Vec<IpAddr>), HttpError> {
         let rules = self.access_rules();
-        let access = match self.receiver.as_deref().filter(|it| !realm::is_same_origin(it, url)) {
+        let access = match self.receiver.as_deref().filter(|it| !origin::is_same_origin(it, url)) {
             Some(receiver) => {
                 rules.access_on_behalf_of(rules.access(self.specified_by, receiver), url)
             }
@@ -213,7 +212,7 @@ impl Client {
     }
 
     /// The client for a request to `url`, which `specified_by` chose. Every request gets its client here.
-    pub(super) async fn client_for(
+    pub(crate) async fn client_for(
         &self,
         pool: &Pool,
         url: &Url,
@@ -229,46 +228,46 @@ impl Client {
     }
 
     /// The pool for small responses.
-    pub(super) fn document_pool(&self) -> &Pool {
+    pub(crate) fn document_pool(&self) -> &Pool {
         &self.inner.document_pool
     }
 
     /// The pool for large responses.
-    pub(super) fn package_pool(&self) -> &Pool {
+    pub(crate) fn package_pool(&self) -> &Pool {
         &self.inner.package_pool
     }
 
     /// The request limit of the host of `url`.
-    pub(super) fn rate_limiter(&self, url: &Url) -> Arc<RateLimiter> {
+    pub(crate) fn rate_limiter(&self, url: &Url) -> Arc<RateLimiter> {
         self.inner.rate_limiters.for_url(url)
     }
 
     /// The disk space that running downloads still need.
-    pub(super) fn reservations(&self) -> &DiskReservations {
+    pub(crate) fn reservations(&self) -> &DiskReservations {
         &self.inner.reservations
     }
 
     /// Takes `count` shares in the memory for downloads, if there are so many left.
-    pub(super) fn try_acquire_memory(&self, count: u32) -> Option<OwnedSemaphorePermit> {
+    pub(crate) fn try_acquire_memory(&self, count: u32) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.inner.memory_permits).try_acquire_many_owned(count).ok()
     }
 
     /// How long the rest of a package may take on one connection.
-    pub(super) fn parallel_threshold(&self) -> Duration {
+    pub(crate) fn parallel_threshold(&self) -> Duration {
         self.inner.options.parallel_threshold
     }
 
     /// The timeout for a whole document.
-    pub(super) fn request_timeout(&self) -> Option<Duration> {
+    pub(crate) fn request_timeout(&self) -> Option<Duration> {
         self.inner.options.request_timeout
     }
 
     /// The user names and passwords for downloads.
-    pub(super) fn netrc_credentials(&self) -> &[BasicCredentials] {
+    pub(crate) fn netrc_credentials(&self) -> &[BasicCredentials] {
         if self.uses_netrc { &self.inner.options.netrc_credentials } else { &[] }
     }
 
-    pub(super) fn timeouts(&self) -> AttemptTimeouts {
+    pub(crate) fn timeouts(&self) -> AttemptTimeouts {
         let stall = self.inner.options.stall_timeout;
         AttemptTimeouts {
             response_head: self.inner.options.connect_timeout.saturating_add(stall),

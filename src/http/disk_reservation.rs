@@ -5,23 +5,23 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use crate::disk::{DiskError, require_space};
+use crate::fs::{DiskError, require_space};
 
 /// The number of bytes that running downloads still have to write. Assumes that all files are on
 /// one file system, as is the case within a run.
 #[derive(Debug, Default, Clone)]
-pub(super) struct DiskReservations(Arc<AtomicU64>);
+pub(crate) struct DiskReservations(Arc<AtomicU64>);
 
 /// The number of bytes that one download still has to write.
 #[derive(Debug)]
-pub(super) struct DiskReservation {
+pub(crate) struct DiskReservation {
     total: DiskReservations,
     remaining: u64,
 }
 
 impl DiskReservations {
     /// Reserves `bytes` for a file at `path`.
-    pub(super) fn reserve(&self, path: &Path, bytes: u64) -> Result<DiskReservation, DiskError> {
+    pub(crate) fn reserve(&self, path: &Path, bytes: u64) -> Result<DiskReservation, DiskError> {
         let before = self.0.fetch_add(bytes, Ordering::Relaxed);
         let reservation = DiskReservation { total: self.clone(), remaining: bytes };
         require_space(path, before.saturating_add(bytes))?;
@@ -31,7 +31,7 @@ impl DiskReservations {
 
 impl DiskReservation {
     /// Releases `bytes` that have been written.
-    pub(super) fn release(&mut self, bytes: u64) {
+    pub(crate) fn release(&mut self, bytes: u64) {
         let released = bytes.min(self.remaining);
         self.remaining -= released;
         self.total.0.fetch_sub(released, Ordering::Relaxed);

@@ -3,10 +3,13 @@
 use futures_util::future::BoxFuture;
 use url::Url;
 
-use crate::disk::TempFile;
+use crate::fs::TempFile;
 use crate::hash::Sha256Digest;
+use crate::http::client::Client;
+use crate::http::error::HttpError;
+use crate::http::range_download::RangeSource;
+use crate::http::retry::RetryPolicy;
 use crate::http::transfer::{Transfer, TransferOutcome};
-use crate::http::{Client, HttpError, RangeSource, RetryPolicy};
 use crate::secret::{RedactedUrl, Secret};
 
 /// Receives the progress of a download.
@@ -49,7 +52,7 @@ impl DownloadProgress for NoProgress {
 /// A request for a package. Registry tokens are not sent for providers (facts/providers 2.8), and
 /// for modules only if the registry itself serves the package (facts/modules 2.4). User information
 /// in the URL, or the entry for its host in
-/// [`ClientOptions::netrc_credentials`](crate::http::ClientOptions::netrc_credentials), is sent to that host as basic
+/// [`ClientOptions::netrc_credentials`](crate::http::options::ClientOptions::netrc_credentials), is sent to that host as basic
 /// authentication.
 #[derive(Debug, Clone)]
 pub struct DownloadRequest {

@@ -9,13 +9,13 @@ use bytes::Bytes;
 use flate2::write::MultiGzDecoder;
 use reqwest::header::HeaderMap;
 
-use crate::http::answer::header_str;
+use crate::http::response::header_str;
 
 /// How many bytes are decoded at once. They expand to 4 MiB at most, so the caller can apply its
 /// size limit in time (promise 8).
 const DECODE_CHUNK_SIZE: usize = 4 << 10;
 
-pub(super) struct GzipDecoder {
+pub(crate) struct GzipDecoder {
     decoder: MultiGzDecoder<Vec<u8>>,
     /// Received, but not decoded yet.
     input: Bytes,
@@ -25,7 +25,7 @@ pub(super) struct GzipDecoder {
 
 impl GzipDecoder {
     /// A decoder, if a response with these headers needs one.
-    pub(super) fn for_headers(headers: &HeaderMap) -> Option<Self> {
+    pub(crate) fn for_headers(headers: &HeaderMap) -> Option<Self> {
         let is_gzip = header_str(headers, "content-encoding")?.eq_ignore_ascii_case("gzip");
         is_gzip.then(|| Self {
             decoder: MultiGzDecoder::new(Vec::new()),
@@ -34,24 +34,24 @@ impl GzipDecoder {
         })
     }
 
-    pub(super) fn needs_input(&self) -> bool {
+    pub(crate) fn needs_input(&self) -> bool {
         self.input.is_empty()
     }
 
-    pub(super) fn feed(&mut self, input: Bytes) {
+    pub(crate) fn feed(&mut self, input: Bytes) {
         self.has_started |= !input.is_empty();
         self.input = input;
     }
 
     /// Decodes a part of the input. The result may be empty.
-    pub(super) fn decode_chunk(&mut self) -> io::Result<Bytes> {
+    pub(crate) fn decode_chunk(&mut self) -> io::Result<Bytes> {
         self.decoder.write_all(&self.input.split_to(self.input.len().min(DECODE_CHUNK_SIZE)))?;
         self.decoder.flush()?;
         Ok(std::mem::take(self.decoder.get_mut()).into())
     }
 
     /// Checks that the stream is complete and has the right checksum.
-    pub(super) fn finish(&mut self) -> io::Result<()> {
+    pub(crate) fn finish(&mut self) -> io::Result<()> {
         if self.has_started { self.decoder.try_finish() } else { Ok(()) }
     }
 }

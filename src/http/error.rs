@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::PathBuf;
 
-use crate::disk::DiskError;
-use crate::failure::{Classification, Classify, ExitCode};
-use crate::http::{TransportError, TransportErrorKind};
+use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::fs::DiskError;
+use crate::http::transport_error::{TransportError, TransportErrorKind};
 use crate::secret::RedactedUrl;
 
 #[derive(Debug, thiserror::Error)]
@@ -165,7 +165,7 @@ impl Classify for HttpError {
 }
 
 /// The hint on how to allow requests to a host that others have chosen.
-pub fn allow_host_hint(host: &str) -> String {
+pub(crate) fn allow_host_hint(host: &str) -> String {
     format!(
         "if you trust it, pass `--allow-host {host}` (with `mirror`, all its users can then read what comes from there)"
     )

@@ -6,17 +6,17 @@ use reqwest::Method;
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, HeaderMap, HeaderName, HeaderValue};
 use url::Url;
 
-use super::login::url_secrets;
-use crate::http::answer::{header_pairs, header_str};
-use crate::http::client::AttemptTimeouts;
-use crate::http::exchange::{
+use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
 };
-use crate::http::retry::is_transient_status;
-use crate::http::tries::Attempts;
-use crate::http::{
-    Client, HttpError, RequestBody, Response, RetryPolicy, TransportError, TransportErrorKind,
-};
+use crate::http::basic_auth::url_secrets;
+use crate::http::client::{AttemptTimeouts, Client};
+use crate::http::error::HttpError;
+use crate::http::request_body::RequestBody;
+use crate::http::response::{Response, header_pairs, header_str};
+use crate::http::retry::{RetryPolicy, is_transient_status};
+use crate::http::retry_loop::Attempts;
+use crate::http::transport_error::{TransportError, TransportErrorKind};
 use crate::secret::{RedactedUrl, Secret};
 
 /// The body of an error response is only shown to the user, so the rest is not needed.
@@ -161,7 +161,7 @@ impl Client {
     }
 }
 
-pub(super) async fn with_timeout<T>(
+pub(crate) async fn with_timeout<T>(
     timeout: Option<Duration>,
     url: &Url,
     work: impl Future<Output = Result<T, AttemptError>>,
@@ -176,7 +176,7 @@ pub(super) async fn with_timeout<T>(
 }
 
 /// Reads the body, up to its size limit.
-pub(super) async fn read_response(
+pub(crate) async fn read_response(
     mut stream: ResponseStream,
     max_size: u64,
     overflow: OverflowPolicy,

@@ -35,7 +35,7 @@ impl NoProxy {
     }
 
     /// Whether to reach the host of `url` without a proxy.
-    pub(super) fn matches(&self, url: &Url) -> bool {
+    pub(crate) fn matches(&self, url: &Url) -> bool {
         let port = url.port_or_known_default();
         let matches_port = |it: &NoProxyEntry| it.port.is_none() || it.port == port;
         let mut for_port = self.0.iter().filter(|it| matches_port(it));

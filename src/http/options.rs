@@ -4,7 +4,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::http::{AccessRules, Proxies, TrustStore};
+use crate::http::access::AccessRules;
+use crate::http::proxy::Proxies;
+use crate::http::trust_store::TrustStore;
 use crate::secret::Secret;
 
 /// A client certificate and its private key.
@@ -74,13 +76,13 @@ impl Default for ClientOptions {
 
 impl ClientOptions {
     /// Whether the user chose something that may turn out to be invalid.
-    pub(super) fn has_custom_settings(&self) -> bool {
+    pub(crate) fn has_custom_settings(&self) -> bool {
         !self.ca_files.is_empty()
             || self.client_identity.is_some()
             || self.user_agent_suffix.is_some()
     }
 
-    pub(super) fn user_agent(&self) -> String {
+    pub(crate) fn user_agent(&self) -> String {
         let name = concat!("provender/", env!("CARGO_PKG_VERSION"));
         match self.user_agent_suffix.as_deref().map(str::trim) {
             Some(suffix) if !suffix.is_empty() => format!("{name} {suffix}"),

@@ -3,10 +3,13 @@
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_TYPE};
 use url::{Url, form_urlencoded};
 
-use crate::http::exchange::{ResponseStream, receive_with_timeout};
-use crate::http::get::{read_response, with_timeout};
-use crate::http::realm;
-use crate::http::{Client, HttpError, OverflowPolicy, Response, TransportErrorKind};
+use crate::http::attempt::{ResponseStream, receive_with_timeout};
+use crate::http::client::Client;
+use crate::http::error::HttpError;
+use crate::http::get::{OverflowPolicy, read_response, with_timeout};
+use crate::http::origin;
+use crate::http::response::Response;
+use crate::http::transport_error::TransportErrorKind;
 use crate::secret::RedactedUrl;
 
 /// A form for the token endpoint of `login.v1`.
@@ -26,7 +29,7 @@ pub struct PostRequest<'a> {
 impl Client {
     /// Sends a form and returns the response with any status.
     pub async fn post_form(&self, request: &PostRequest<'_>) -> Result<Response, HttpError> {
-        realm::check_scheme(&request.url)?;
+        origin::check_scheme(&request.url)?;
         let form =
             form_urlencoded::Serializer::new(String::new()).extend_pairs(request.fields).finish();
         let timeouts = self.timeouts();

@@ -3,8 +3,8 @@
 use url::Url;
 
 use crate::address::{escape_component, unescape};
-use crate::document::is_loopback;
-use crate::http::NoProxy;
+use crate::http::no_proxy::NoProxy;
+use crate::registry::is_loopback;
 use crate::secret::Secret;
 
 /// The proxies by the scheme of a request. The default is none.
@@ -16,7 +16,7 @@ pub struct Proxies {
 }
 
 impl Proxies {
-    pub(super) fn for_url(&self, url: &Url) -> Option<&ProxyUrl> {
+    pub(crate) fn for_url(&self, url: &Url) -> Option<&ProxyUrl> {
         let proxy = if url.scheme() == "https" { &self.https } else { &self.http };
         proxy.as_ref().filter(|_| !is_loopback(url) && !self.no_proxy.matches(url))
     }
@@ -52,7 +52,7 @@ impl ProxyUrl {
         url.has_host().then(|| Self(Secret::new(url)))
     }
 
-    pub(super) fn to_proxy(&self) -> reqwest::Result<reqwest::Proxy> {
+    pub(crate) fn to_proxy(&self) -> reqwest::Result<reqwest::Proxy> {
         reqwest::Proxy::all(self.0.expose())
     }
 }

@@ -4,15 +4,15 @@ use std::ops::Range;
 
 use reqwest::header::{HeaderMap, HeaderValue, IF_RANGE, RANGE};
 
-use crate::http::answer::header_str;
+use crate::http::response::header_str;
 
 /// Identifies a file byte for byte: a strong entity tag or a date.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Validator(HeaderValue);
+pub(crate) struct Validator(HeaderValue);
 
 impl Validator {
     /// The validator of a complete response, if it has one that is strong enough.
-    pub(super) fn from_headers(headers: &HeaderMap) -> Option<Self> {
+    pub(crate) fn from_headers(headers: &HeaderMap) -> Option<Self> {
         if header_str(headers, "accept-ranges")
             .is_some_and(|units| units.eq_ignore_ascii_case("none"))
         {
@@ -36,19 +36,19 @@ impl Validator {
     }
 
     /// Adds the headers to request everything from `offset` on, if the file is still the same.
-    pub(super) fn request_from_offset(&self, headers: &mut HeaderMap, offset: u64) {
+    pub(crate) fn request_from_offset(&self, headers: &mut HeaderMap, offset: u64) {
         request_from_offset(headers, offset);
         headers.insert(IF_RANGE, self.0.clone());
     }
 
     /// Adds the headers to request the bytes in `range`, if the file is still the same.
-    pub(super) fn request_range(&self, headers: &mut HeaderMap, range: &Range<u64>) {
+    pub(crate) fn request_range(&self, headers: &mut HeaderMap, range: &Range<u64>) {
         insert_range_header(headers, &format!("{}-{}", range.start, range.end - 1));
         headers.insert(IF_RANGE, self.0.clone());
     }
 
     /// Whether a partial response belongs to the same file, according to its headers.
-    pub(super) fn matches(&self, headers: &HeaderMap) -> bool {
+    pub(crate) fn matches(&self, headers: &HeaderMap) -> bool {
         ["etag", "last-modified"].iter().all(|name| {
             let is_same_kind = (*name == "etag") == self.0.as_bytes().starts_with(b"\"");
             !is_same_kind || headers.get(*name).is_none_or(|value| *value == self.0)
@@ -57,7 +57,7 @@ impl Validator {
 }
 
 /// Adds the header to request everything from `offset` on, even if the file has changed.
-pub(super) fn request_from_offset(headers: &mut HeaderMap, offset: u64) {
+pub(crate) fn request_from_offset(headers: &mut HeaderMap, offset: u64) {
     insert_range_header(headers, &format!("{offset}-"));
 }
 
@@ -70,14 +70,14 @@ fn insert_range_header(headers: &mut HeaderMap, range: &str) {
 
 /// The range of a partial response: `bytes FIRST-LAST/TOTAL`, where the total may be `*`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct ContentRange {
-    pub(super) first: u64,
-    pub(super) last: u64,
-    pub(super) total: Option<u64>,
+pub(crate) struct ContentRange {
+    pub(crate) first: u64,
+    pub(crate) last: u64,
+    pub(crate) total: Option<u64>,
 }
 
 impl ContentRange {
-    pub(super) fn from_headers(headers: &HeaderMap) -> Option<Self> {
+    pub(crate) fn from_headers(headers: &HeaderMap) -> Option<Self> {
         let (unit, range) = header_str(headers, "content-range")?.trim().split_once(' ')?;
         let (bounds, total) = range.trim().split_once('/')?;
         let (first, last) = bounds.split_once('-')?;
@@ -92,7 +92,7 @@ impl ContentRange {
 
     /// Whether the range starts at `offset` and ends at the end of a file of `total` bytes, if that
     /// is known.
-    pub(super) fn is_remainder(&self, offset: u64, total: Option<u64>) -> bool {
+    pub(crate) fn is_remainder(&self, offset: u64, total: Option<u64>) -> bool {
         let total = total.or(self.total);
         self.first == offset
             && self.total.is_none_or(|total_size| Some(total_size) == total)

@@ -43,7 +43,7 @@ impl RetryPolicy {
 
     /// Whether a server asks for a longer wait than is reasonable. Retrying earlier would only
     /// prolong its rate limit.
-    pub(super) fn exceeds_max_retry_after(&self, url: &Url, retry_after: Option<Duration>) -> bool {
+    pub(crate) fn exceeds_max_retry_after(&self, url: &Url, retry_after: Option<Duration>) -> bool {
         let too_long = retry_after.filter(|&retry_after| retry_after > self.max_retry_after);
         if let Some(retry_after) = too_long {
             tracing::warn!(
@@ -56,7 +56,7 @@ impl RetryPolicy {
     }
 
     /// How long to wait after `attempts` failed attempts. Logs the wait with the `reason` for it.
-    pub(super) fn next_delay(
+    pub(crate) fn next_delay(
         &self,
         url: &Url,
         attempts: u32,
@@ -86,12 +86,12 @@ impl RetryPolicy {
 }
 
 /// Whether a status may be temporary: 429, and 5xx except 501.
-pub(super) fn is_transient_status(status: u16) -> bool {
+pub(crate) fn is_transient_status(status: u16) -> bool {
     status == 429 || (500..=599).contains(&status) && status != 501
 }
 
 /// The wait requested by `Retry-After` with status 429 or 503: seconds, or an HTTP date.
-pub(super) fn parse_retry_after(
+pub(crate) fn parse_retry_after(
     status: u16,
     value: Option<&str>,
     now: SystemTime,

@@ -10,7 +10,7 @@ use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, spawn_blocking};
 
-use crate::disk::{DiskError, ReadBuffer, TempFile};
+use crate::fs::{DiskError, ReadBuffer, TempFile};
 use crate::hash::Sha256Digest;
 
 /// How many pieces may wait. The HTTP library returns up to about 400 KiB at once, so this limits
@@ -27,7 +27,7 @@ enum Command {
 }
 
 /// Writes a package file, and computes the digest of its contents.
-pub(super) struct HashingWriter {
+pub(crate) struct HashingWriter {
     commands: Sender<Command>,
     /// `None` after it has failed.
     worker: Option<JoinHandle<io::Result<Sha256Digest>>>,
@@ -36,13 +36,13 @@ pub(super) struct HashingWriter {
 
 impl HashingWriter {
     /// Starts with an empty `target`.
-    pub(super) fn start(target: &TempFile) -> Result<Self, DiskError> {
+    pub(crate) fn start(target: &TempFile) -> Result<Self, DiskError> {
         Self::resume(target, 0).map(|(writer, _)| writer)
     }
 
     /// Continues at the end of `target`, and returns its current size. If it has more than `max_size`
     /// bytes, it cannot be the beginning of the package, so it is emptied first.
-    pub(super) fn resume(target: &TempFile, max_size: u64) -> Result<(Self, u64), DiskError> {
+    pub(crate) fn resume(target: &TempFile, max_size: u64) -> Result<(Self, u64), DiskError> {
         let path = target.path().to_owned();
         let open = || {
             let mut file = target.file().try_clone()?;
@@ -59,24 +59,24 @@ impl HashingWriter {
         Ok((writer, kept))
     }
 
-    pub(super) fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
     /// Appends `bytes`. Waits if the disk is slower than the network.
-    pub(super) async fn append(&mut self, bytes: Bytes) -> Result<(), DiskError> {
+    pub(crate) async fn append(&mut self, bytes: Bytes) -> Result<(), DiskError> {
         self.send(Command::Append(bytes)).await
     }
 
     /// Discards everything written so far. Returns once the file is empty, because somebody may read it
     /// as it grows.
-    pub(super) async fn restart(&mut self) -> Result<(), DiskError> {
+    pub(crate) async fn restart(&mut self) -> Result<(), DiskError> {
         self.send(Command::Restart).await?;
         self.current_digest().await.map(drop)
     }
 
     /// The digest of the current contents.
-    pub(super) async fn current_digest(&mut self) -> Result<Sha256Digest, DiskError> {
+    pub(crate) async fn current_digest(&mut self) -> Result<Sha256Digest, DiskError> {
         let (sender, receiver) = oneshot::channel();
         self.send(Command::ReportDigest(sender)).await?;
         match receiver.await {
@@ -86,7 +86,7 @@ impl HashingWriter {
     }
 
     /// Waits until everything is written, and returns the digest.
-    pub(super) async fn finish(self) -> Result<Sha256Digest, DiskError> {
+    pub(crate) async fn finish(self) -> Result<Sha256Digest, DiskError> {
         drop(self.commands);
         join_worker(self.worker).await.map_err(DiskError::wrap("write", &self.path))
     }
@@ -162,7 +162,7 @@ fn truncate(file: &mut File) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::disk::RootedPath;
+    use crate::fs::RootedPath;
 
     fn sha256(bytes: &[u8]) -> Sha256Digest {
         Sha256Digest(Sha256::digest(bytes).into())

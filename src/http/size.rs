@@ -4,11 +4,13 @@ use reqwest::Method;
 use reqwest::header::HeaderMap;
 use url::Url;
 
-use crate::http::answer::header_str;
-use crate::http::exchange::{OutgoingRequest, send_following_redirects};
+use crate::http::attempt::{OutgoingRequest, send_following_redirects};
+use crate::http::client::Client;
+use crate::http::error::HttpError;
 use crate::http::get::with_timeout;
-use crate::http::tries::Attempts;
-use crate::http::{Client, HttpError, RetryPolicy};
+use crate::http::response::header_str;
+use crate::http::retry::RetryPolicy;
+use crate::http::retry_loop::Attempts;
 
 impl Client {
     /// The size of the package at `url`, if its server announces it. May use what a download of it

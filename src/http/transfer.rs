@@ -7,21 +7,22 @@ use reqwest::header::HeaderMap;
 use tokio::sync::OwnedSemaphorePermit;
 use url::Url;
 
-use crate::disk::TempFile;
-use crate::http::answer::header_str;
-use crate::http::disk_reservation::DiskReservation;
-use crate::http::exchange::{
+use crate::fs::TempFile;
+use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
 };
-use crate::http::host_budget::Permit;
-use crate::http::pieces::{RangeDownload, RangeSource};
+use crate::http::client::Client;
+use crate::http::disk_reservation::DiskReservation;
+use crate::http::download::{DownloadProgress, DownloadRequest, DownloadedFile};
+use crate::http::error::HttpError;
+use crate::http::range_download::{RangeDownload, RangeSource};
+use crate::http::rate_limiter::Permit;
+use crate::http::response::header_str;
 use crate::http::resume::{ContentRange, Validator, request_from_offset};
+use crate::http::retry_loop::Attempts;
 use crate::http::sink::HashingWriter;
-use crate::http::tries::Attempts;
-use crate::http::watch::SpeedMonitor;
-use crate::http::{
-    Client, DownloadProgress, DownloadRequest, DownloadedFile, HttpError, TransportError,
-};
+use crate::http::speed_monitor::SpeedMonitor;
+use crate::http::transport_error::TransportError;
 use crate::secret::RedactedUrl;
 
 /// An attempt that gets this many bytes further does not count as a retry. This way, a large
@@ -29,7 +30,7 @@ use crate::secret::RedactedUrl;
 /// keep the program busy forever.
 const MIN_PROGRESS_BYTES: u64 = 1 << 20;
 
-pub(super) struct Transfer<'a> {
+pub(crate) struct Transfer<'a> {
     client: &'a Client,
     request: &'a DownloadRequest,
     progress: &'a dyn DownloadProgress,
@@ -62,14 +63,14 @@ pub(super) struct Transfer<'a> {
 }
 
 /// A complete file, which may still be the wrong one.
-pub(super) struct TransferOutcome {
-    pub(super) downloaded: DownloadedFile,
+pub(crate) struct TransferOutcome {
+    pub(crate) downloaded: DownloadedFile,
     /// Whether the file combines several responses.
-    pub(super) is_multipart: bool,
+    pub(crate) is_multipart: bool,
 }
 
 impl<'a> Transfer<'a> {
-    pub(super) fn start(
+    pub(crate) fn start(
         client: &'a Client,
         request: &'a DownloadRequest,
         target: &TempFile,
@@ -80,7 +81,7 @@ impl<'a> Transfer<'a> {
     }
 
     /// Continues with the existing contents of the file.
-    pub(super) fn resume(
+    pub(crate) fn resume(
         client: &'a Client,
         request: &'a DownloadRequest,
         target: &TempFile,
@@ -122,7 +123,7 @@ impl<'a> Transfer<'a> {
     }
 
     /// Tries until the package is complete or there are no retries left.
-    pub(super) async fn run(mut self) -> Result<TransferOutcome, HttpError> {
+    pub(crate) async fn run(mut self) -> Result<TransferOutcome, HttpError> {
         if self.is_complete().await? {
             return self.finish().await;
         }

@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 
-use crate::disk::read_capped;
+use crate::fs::read_capped;
 
 /// Large enough for any bundle of CA certificates.
-pub(super) const MAX_CA_FILE_SIZE: u64 = 16 << 20;
+pub(crate) const MAX_CA_FILE_SIZE: u64 = 16 << 20;
 
 /// Where distributions keep their bundle. The first that exists counts.
 const BUNDLES: [&str; 7] = [
@@ -47,7 +47,7 @@ impl TrustStore {
         }
     }
 
-    pub(super) fn certificates(&self) -> Vec<CertificateDer<'static>> {
+    pub(crate) fn certificates(&self) -> Vec<CertificateDer<'static>> {
         if cfg!(any(target_os = "macos", windows)) {
             let loaded = rustls_native_certs::load_native_certs();
             for error in loaded.errors {

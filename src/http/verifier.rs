@@ -17,7 +17,7 @@ use rustls_pki_types::{
 };
 
 #[derive(Debug)]
-pub(super) struct CertificateVerifier {
+pub(crate) struct CertificateVerifier {
     roots: RootCertStore,
     /// All trusted certificates, also those of servers, which cannot issue others.
     trusted: HashSet<CertificateDer<'static>>,
@@ -26,11 +26,11 @@ pub(super) struct CertificateVerifier {
 
 impl CertificateVerifier {
     /// Trusts no certificate yet.
-    pub(super) fn new(algorithms: WebPkiSupportedAlgorithms) -> Self {
+    pub(crate) fn new(algorithms: WebPkiSupportedAlgorithms) -> Self {
         Self { roots: RootCertStore::empty(), trusted: HashSet::new(), algorithms }
     }
 
-    pub(super) fn trust(&mut self, certificate: CertificateDer<'static>) -> Result<(), Error> {
+    pub(crate) fn trust(&mut self, certificate: CertificateDer<'static>) -> Result<(), Error> {
         if !self.trusted.contains(&certificate) {
             // `webpki` lets every root issue certificates, so the others are only parsed (promise 5).
             let mut discarded = RootCertStore::empty();
@@ -41,7 +41,7 @@ impl CertificateVerifier {
         Ok(())
     }
 
-    pub(super) fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.trusted.len()
     }
 

@@ -10,7 +10,7 @@
 //!   is compared, not the file's name or size;
 //! - a package of another version, platform or product passed off as this one, with its own signed
 //!   document: the file name from the registry selects the line of the document, so it must name
-//!   exactly this package ([`Shasums::digest_for`](crate::document::Shasums::digest_for)); the
+//!   exactly this package ([`Shasums::digest_for`](crate::signature::Shasums::digest_for)); the
 //!   listed, the announced and the actual digest must be equal;
 //! - a document that does not list the package, so that nothing binds the package to the signature:
 //!   refused;
@@ -18,13 +18,14 @@
 
 use std::sync::OnceLock;
 
-use crate::document::{ShasumsError, Verdict};
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::address::Verdict;
+use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
+use crate::signature::ShasumsError;
 
-use super::archive_error::ArchiveError;
-use super::shasums_seal::VerifiedChecksums;
-use super::verified::{FetchedPackage, VerifiedPackage, get_or_compute_h1};
+use crate::archive::ArchiveError;
+use crate::package::verified::{FetchedPackage, VerifiedPackage, get_or_compute_h1};
+use crate::signature::VerifiedChecksums;
 
 /// What the source of a package states about it.
 #[derive(Debug, Clone, Copy)]
@@ -130,7 +131,7 @@ pub fn authenticate(
 }
 
 /// Like [`authenticate`], for an archive whose `h1:` may already be known.
-pub(super) fn authenticate_with_h1(
+pub(crate) fn authenticate_with_h1(
     package: FetchedPackage,
     expectation: PackageExpectation<'_>,
     h1_zip: OnceLock<PackageHash>,
@@ -243,5 +244,4 @@ fn format_hashes(hashes: &[PackageHash]) -> String {
 }
 
 #[cfg(test)]
-#[path = "authenticate_tests.rs"]
 mod tests;

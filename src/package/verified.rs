@@ -3,15 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use crate::disk::RootedPath;
-use crate::document::{PackageId, Verdict};
+use crate::address::{PackageId, Verdict};
+use crate::fs::RootedPath;
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
 
-use super::archive_error::ArchiveError;
-use super::arriving::StreamedContents;
-use super::h1::hash_zip;
-use super::recall::ContentHashes;
-use super::unpack::{PackageContents, inspect, unpack};
+use crate::archive::{ArchiveError, PackageContents, StreamedContents, hash_zip, inspect, unpack};
+use crate::package::cached_archive::ContentHashes;
 
 /// An unchecked archive on disk. Its digest was computed during the download.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -26,8 +23,8 @@ pub struct FetchedPackage {
 
 /// An archive that passed every check that its source allows.
 ///
-/// Only [`authenticate`](super::authenticate) creates one, and
-/// [`IntactArchive`](super::IntactArchive) for bytes that were authenticated earlier. A store that
+/// Only [`authenticate`](crate::package::authenticate::authenticate) creates one, and
+/// [`IntactArchive`](crate::package::cached_archive::IntactArchive) for bytes that were authenticated earlier. A store that
 /// takes this type therefore never gets unchecked bytes.
 #[derive(Debug, Clone)]
 pub struct VerifiedPackage {
@@ -54,7 +51,7 @@ pub enum LockMatch {
 
 impl VerifiedPackage {
     /// Only for the check in `authenticate` and for `recall`.
-    pub(super) fn new(
+    pub(crate) fn new(
         package: FetchedPackage,
         verdict: Verdict,
         h1_zip: OnceLock<PackageHash>,
@@ -63,7 +60,7 @@ impl VerifiedPackage {
     }
 
     /// Adds what an earlier run found when it unpacked the same bytes for the same provider type.
-    pub(super) fn with_content_hashes(self, hashes: Option<ContentHashes>) -> Self {
+    pub(crate) fn with_content_hashes(self, hashes: Option<ContentHashes>) -> Self {
         Self { content_hashes: hashes, ..self }
     }
 
@@ -163,7 +160,7 @@ impl VerifiedPackage {
 }
 
 /// The hash in a cell, computed if the cell is empty.
-pub(super) fn get_or_compute_h1<'c>(
+pub(crate) fn get_or_compute_h1<'c>(
     cell: &'c OnceLock<PackageHash>,
     path: &Path,
 ) -> Result<&'c PackageHash, ArchiveError> {

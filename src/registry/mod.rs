@@ -1,24 +1,27 @@
 //! Clients for the registry protocols: service discovery, provider and module registries, network
 //! mirrors, OCI registries.
-mod call;
-mod discovery;
-mod json_setting;
-mod media_type;
-mod module_registry;
-mod named_module;
-mod network_mirror;
-mod oci;
-mod protocol_support;
-mod provider_registry;
-mod publication;
-mod registry_error;
-mod services;
 
-pub use discovery::DiscoveryClient;
-pub use module_registry::{DirectArchive, ModuleLocation, ModuleRegistryClient};
-pub use named_module::SpecifiedModule;
-pub use network_mirror::{MirroredPackage, NetworkMirrorClient, mirror_host};
-pub use oci::{OciClient, OciError, PulledManifest};
-pub use provider_registry::{ProviderRegistryClient, RegistryPackageMeta};
-pub use registry_error::ProviderRegistryError;
-pub use services::{RegistryKind, ServiceId, Services};
+mod api_client;
+mod discovery;
+mod modules;
+mod network_mirror;
+mod providers;
+mod published_at;
+mod specified_module;
+
+pub use discovery::{
+    DiscoveryClient, LoginService, LoginServiceError, ServiceId, ServiceUrlError, Services,
+};
+pub(crate) use discovery::{Grant, is_https_or_loopback, is_loopback};
+pub use modules::{AvailableModuleVersions, ModuleDownloadResponse, ModuleRegistryClient};
+pub(crate) use modules::{DirectArchive, ModuleLocation};
+pub(crate) use network_mirror::mirror_host;
+pub use network_mirror::{ArchiveEntry, MirrorIndex, NetworkMirrorClient, VersionDocument};
+pub(crate) use providers::{
+    AvailableVersion, GpgPublicKey, ListedPlatform, ListedVersion, RegistryPackageMeta,
+    ReportedPackage, SigningKeys, VersionsResponse,
+};
+pub use providers::{
+    AvailableVersions, PackageResponse, ProviderRegistryClient, ProviderRegistryError,
+};
+pub(crate) use specified_module::SpecifiedModule;

@@ -9,7 +9,7 @@ use parking_lot::RwLock;
 use url::Url;
 use url::form_urlencoded::byte_serialize;
 
-use super::{Secret, redact_ranges};
+use crate::secret::{Secret, redact_ranges};
 
 static KNOWN_SECRETS: RwLock<BTreeSet<String>> = RwLock::new(BTreeSet::new());
 
@@ -27,12 +27,12 @@ impl Secret {
 
 /// Masks the tokens in the path of a configured URL in all later output. Some repository managers
 /// expect them there.
-pub fn register_path_tokens(url: &Url) {
+pub(crate) fn register_path_tokens(url: &Url) {
     register(find_tokens(url.path()).map(str::to_owned));
 }
 
 /// Masks the known secrets in a text.
-pub fn redact_known_secrets(text: &str) -> String {
+pub(crate) fn redact_known_secrets(text: &str) -> String {
     let known = KNOWN_SECRETS.read();
     redact_ranges(
         text,
@@ -42,7 +42,7 @@ pub fn redact_known_secrets(text: &str) -> String {
 
 /// At most `length` characters of untrusted text, for a message. A secret is masked before the cut,
 /// since its start alone would not be recognised.
-pub fn excerpt(text: &str, length: usize) -> String {
+pub(crate) fn excerpt(text: &str, length: usize) -> String {
     let text = redact_known_secrets(text);
     match text.char_indices().nth(length) {
         Some((end, _)) => format!("{}…", &text[..end]),

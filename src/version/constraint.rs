@@ -6,8 +6,7 @@ use std::fmt;
 
 use semver::{BuildMetadata, Prerelease};
 
-use super::Version;
-use super::number::write_suffix;
+use crate::version::provider_version::{Version, write_suffix};
 
 /// One term as written: an operator and one to three numbers.
 ///

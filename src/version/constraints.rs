@@ -4,9 +4,10 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::constraint::{Constraint, ConstraintOp, Prereleases};
-use super::scan::{VersionParts, scan};
-use super::{ConstraintsError, TermErrorKind, Version};
+use crate::version::constraint::{Constraint, ConstraintOp, Prereleases};
+use crate::version::constraints_error::{ConstraintsError, TermErrorKind};
+use crate::version::provider_version::Version;
+use crate::version::scan::{VersionParts, scan};
 
 /// Longer operators come before those that they begin with.
 const OPERATORS: [(&str, ConstraintOp); 7] = [

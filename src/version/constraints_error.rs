@@ -1,7 +1,7 @@
 //! Errors of version constraints, and how Terraform writes what was meant.
 
-use super::scan::ScanError;
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::version::scan::ScanError;
 
 /// The invalid term, and what is wrong with it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -109,7 +109,7 @@ impl Classify for ConstraintsError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::version::VersionConstraints;
+    use crate::version::constraints::VersionConstraints;
 
     #[test]
     fn syntax_of_other_tools_is_recognised() {

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 
-use super::{ModuleVersion, Version};
+use crate::version::module_version::ModuleVersion;
+use crate::version::provider_version::Version;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LatestVersions {

@@ -6,8 +6,9 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
-use super::{ModuleVersion, Prereleases};
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::version::constraint::Prereleases;
+use crate::version::module_version::ModuleVersion;
 
 /// The maximum number of terms. A tree can have thousands of calls, and keeps the terms of each.
 const MAX_TERMS: usize = 100;

@@ -9,7 +9,7 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode};
 
 /// The minimum count of numbers in the normal form.
 const MIN_SEGMENTS: usize = 3;
@@ -189,7 +189,7 @@ impl fmt::Display for ModuleVersion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let numbers: Vec<String> = self.numbers.iter().map(u64::to_string).collect();
         f.write_str(&numbers.join("."))?;
-        super::number::write_suffix(f, &self.pre, &self.meta)
+        crate::version::provider_version::write_suffix(f, &self.pre, &self.meta)
     }
 }
 

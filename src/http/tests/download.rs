@@ -5,14 +5,15 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 
-use super::server::{ScriptedResponse, Server, client, fast_retries, gzip, options};
-use crate::disk::{RootedPath, TempFile};
-use crate::failure::{Classify, ExitCode};
+use crate::diagnostic::{Classify, ExitCode};
+use crate::fs::{RootedPath, TempFile};
 use crate::hash::Sha256Digest;
-use crate::http::{
-    Client, ClientOptions, DownloadProgress, DownloadRequest, DownloadedFile, HttpError,
-    NoProgress, TransportErrorKind,
-};
+use crate::http::client::Client;
+use crate::http::download::{DownloadProgress, DownloadRequest, DownloadedFile, NoProgress};
+use crate::http::error::HttpError;
+use crate::http::options::ClientOptions;
+use crate::http::tests::server::{ScriptedResponse, Server, client, fast_retries, gzip, options};
+use crate::http::transport_error::TransportErrorKind;
 
 const BODY: &[u8] = b"0123456789";
 const TAG: &str = "ETag: \"one\"";

@@ -5,12 +5,15 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use super::server::{ScriptedResponse, Server, client, gzip, options};
-use crate::failure::{Classify, ExitCode};
-use crate::http::{
-    Client, ClientOptions, GetRequest, HttpError, OverflowPolicy, PostRequest, Proxies, ProxyUrl,
-    TransportErrorKind,
-};
+use crate::diagnostic::{Classify, ExitCode};
+use crate::http::client::Client;
+use crate::http::error::HttpError;
+use crate::http::get::{GetRequest, OverflowPolicy};
+use crate::http::options::ClientOptions;
+use crate::http::post::PostRequest;
+use crate::http::proxy::{Proxies, ProxyUrl};
+use crate::http::tests::server::{ScriptedResponse, Server, client, gzip, options};
+use crate::http::transport_error::TransportErrorKind;
 
 const MAX_SIZE: u64 = 10;
 
@@ -51,7 +54,7 @@ async fn response_has_status_headers_and_body() {
 async fn url_that_is_too_long_is_not_retried() {
     let server = Server::start(|_, _| ScriptedResponse::complete(200, &[], "")).await;
     let mut request = GetRequest::new(server.url(&format!("/{}", "a".repeat(70_000))), MAX_SIZE);
-    request.retry = super::server::fast_retries(3);
+    request.retry = crate::http::tests::server::fast_retries(3);
     let error = client().get(&request).await.unwrap_err();
     assert!(matches!(error, HttpError::Transport { attempts: 1, .. }), "{error:?}");
 }
@@ -227,7 +230,7 @@ async fn error_that_repeats_a_password_does_not_show_it() {
         Server::start(|_, _| ScriptedResponse::complete(400, &[], "bad p@w in Basic dTpwQHc="))
             .await;
     let mut url = server.url("/");
-    crate::http::set_userinfo(&mut url, "u", &crate::secret::Secret::new("p@w"));
+    crate::http::basic_auth::set_userinfo(&mut url, "u", &crate::secret::Secret::new("p@w"));
     let response = client().get(&GetRequest::new(url, 100)).await.unwrap();
     assert_eq!(String::from_utf8_lossy(&response.body), "bad *** in Basic ***");
 }

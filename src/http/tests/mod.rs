@@ -2,7 +2,7 @@
 
 mod download;
 mod get;
-mod pieces;
+mod range_download;
 mod redirect;
 mod resume;
 mod retry;

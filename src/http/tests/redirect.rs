@@ -1,7 +1,8 @@
 //! Redirects, and which hosts receive the token.
 
-use super::server::{ScriptedResponse, Server, client};
-use crate::http::{GetRequest, HttpError};
+use crate::http::error::HttpError;
+use crate::http::get::GetRequest;
+use crate::http::tests::server::{ScriptedResponse, Server, client};
 use crate::secret::Secret;
 
 const TOKEN: &str = "authorization: bearer s3cret";

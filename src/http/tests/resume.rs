@@ -4,10 +4,11 @@ use std::io::Write;
 
 use sha2::{Digest, Sha256};
 
-use super::server::{ScriptedResponse, Server, client, fast_retries};
-use crate::disk::{RootedPath, TempFile};
+use crate::fs::{RootedPath, TempFile};
 use crate::hash::Sha256Digest;
-use crate::http::{DownloadRequest, DownloadedFile, HttpError, NoProgress};
+use crate::http::download::{DownloadRequest, DownloadedFile, NoProgress};
+use crate::http::error::HttpError;
+use crate::http::tests::server::{ScriptedResponse, Server, client, fast_retries};
 
 const BODY: &[u8] = b"0123456789";
 

@@ -1,7 +1,9 @@
 //! What is retried, how often, and what is returned in the end.
 
-use super::server::{ScriptedResponse, Server, client, fast_retries};
-use crate::http::{GetRequest, HttpError, TransportErrorKind};
+use crate::http::error::HttpError;
+use crate::http::get::GetRequest;
+use crate::http::tests::server::{ScriptedResponse, Server, client, fast_retries};
+use crate::http::transport_error::TransportErrorKind;
 
 #[tokio::test]
 async fn transient_statuses_are_retried() {

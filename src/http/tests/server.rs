@@ -11,7 +11,9 @@ use tokio::sync::Semaphore;
 use tokio_rustls::TlsAcceptor;
 use url::Url;
 
-use crate::http::{Client, ClientOptions, RetryPolicy};
+use crate::http::client::Client;
+use crate::http::options::ClientOptions;
+use crate::http::retry::RetryPolicy;
 
 /// The response to one request. The connection is closed afterwards.
 pub(super) struct ScriptedResponse {

@@ -2,13 +2,18 @@
 
 use std::sync::Arc;
 
-use super::server::{ScriptedResponse, Server};
-use crate::http::{AccessRules, Client, ClientOptions, GetRequest, HttpError};
-use crate::http::{DownloadPurpose, SpecifiedBy};
+use crate::http::access::{AccessRules, DownloadPurpose, SpecifiedBy};
+use crate::http::client::Client;
+use crate::http::error::HttpError;
+use crate::http::get::GetRequest;
+use crate::http::options::ClientOptions;
+use crate::http::tests::server::{ScriptedResponse, Server};
 
 fn client() -> Client {
-    let access =
-        Arc::new(AccessRules::new(DownloadPurpose::Publish, crate::http::AllowedHosts::default()));
+    let access = Arc::new(AccessRules::new(
+        DownloadPurpose::Publish,
+        crate::http::access::AllowedHosts::default(),
+    ));
     let options = ClientOptions { access, ..ClientOptions::default() };
     Client::new(options).unwrap()
 }

@@ -9,11 +9,14 @@ use rustls_pki_types::PrivateKeyDer;
 use tempfile::TempDir;
 use tokio_rustls::TlsAcceptor;
 
-use super::server::{ScriptedResponse, Server, fast_retries, options};
-use crate::failure::Classify;
-use crate::http::{
-    Client, ClientIdentity, ClientOptions, GetRequest, HttpError, SpecifiedBy, TransportErrorKind,
-};
+use crate::diagnostic::Classify;
+use crate::http::access::SpecifiedBy;
+use crate::http::client::Client;
+use crate::http::error::HttpError;
+use crate::http::get::GetRequest;
+use crate::http::options::{ClientIdentity, ClientOptions};
+use crate::http::tests::server::{ScriptedResponse, Server, fast_retries, options};
+use crate::http::transport_error::TransportErrorKind;
 
 /// A self-signed certificate for `name`: the server's side, and the file to trust it with.
 fn self_signed_acceptor(name: &str) -> (TlsAcceptor, TempDir, PathBuf) {

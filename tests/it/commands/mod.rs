@@ -3,14 +3,14 @@
 //! Each test arranges by a builder, runs, and compares exit code, stdout and stderr with an inline snapshot; then it looks at files
 //! and at what the registry was asked.
 
+mod fixture;
 #[cfg(unix)]
-mod git_scene;
+mod git_fixture;
+mod login_fixture;
 #[cfg(unix)]
-mod guarded_scene;
-mod login_scene;
+mod module_fixture;
 #[cfg(unix)]
-mod module_scene;
-mod scene;
+mod private_server_fixture;
 
 mod cache;
 mod cli;

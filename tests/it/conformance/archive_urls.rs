@@ -7,14 +7,16 @@ use std::sync::Arc;
 
 use provender::address::Tool;
 use provender::http::{Client, ClientOptions};
-use provender::ops::{Action, ModuleResolver, ModuleVersionCache};
+use provender::module::{ModuleResolver, ModuleVersionCache};
+use provender::report::Action;
 use serde_json::Value;
 
 use super::module_registries::{getter, install};
 use super::registry_client::block_on;
 use super::support::{Report, cases, check_eq, flag, text};
 use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::{Reply, TestServer, server::Transport};
+use crate::support::server::Transport;
+use crate::support::{Reply, TestServer};
 
 const MAIN: &str = "output \"v\" {\n value = 1\n}\n";
 

@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use provender::address::{Hostname, ProviderPattern, Tool};
-use provender::auth::Credentials;
-use provender::config::cli_config::{
-    CliConfigProblem, CliConfigWarning, InstallationMethod, InstallationMethodKind,
-    InstallationProblem, ProviderInstallation, ServiceValue,
+use provender::credentials::Credentials;
+use provender::settings::{
+    CliConfig, CliConfigProblem, CliConfigWarning, Environment, InstallationMethod,
+    InstallationMethodKind, InstallationProblem, ProviderInstallation, ServiceValue,
 };
-use provender::config::{CliConfig, Environment};
 use serde_json::{Value, json};
 
 use super::support::{Report, cases, check_eq, document, text};

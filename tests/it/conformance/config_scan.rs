@@ -6,10 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use provender::address::Tool;
-use provender::config::scan::{CallSource, ScanError};
-use provender::config::state::{STATE_FILE, read_state_providers};
-use provender::config::{Environment, ModuleCallErrorKind, ModuleWalk, RootModule, ToolChoice};
-use provender::disk::ReadRoot;
+use provender::configuration::{
+    CallSource, ModuleCallErrorKind, ModuleWalk, RootModule, STATE_FILE, ScanError, ToolChoice,
+    read_state_providers,
+};
+use provender::fs::ReadRoot;
+use provender::settings::Environment;
 use provender::version::VersionConstraints;
 use serde_json::Value;
 

@@ -1,6 +1,6 @@
 //! `credentials-file.json`, operations: the exact bytes that terraform writes.
 
-use provender::document::{CredentialsFile, CredentialsFileError};
+use provender::credentials::{CredentialsFile, CredentialsFileError};
 use provender::secret::Secret;
 use serde_json::Value;
 

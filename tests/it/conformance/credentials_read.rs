@@ -4,10 +4,10 @@ use std::fs;
 use std::path::Path;
 
 use provender::address::{Hostname, Tool};
-use provender::auth::{Credentials, CredentialsHelper};
-use provender::config::cli_config::CliConfigProblem;
-use provender::config::cli_config::{credentials_file, helper_dirs};
-use provender::config::{CliConfig, Environment};
+use provender::credentials::{Credentials, CredentialsHelper};
+use provender::settings::{
+    CliConfig, CliConfigProblem, Environment, credentials_file, helper_dirs,
+};
 use serde_json::Value;
 use tempfile::TempDir;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use provender::failure::Diagnostic;
+use provender::diagnostic::Diagnostic;
 use provender::registry::{ServiceId, Services};
 use serde_json::Value;
 

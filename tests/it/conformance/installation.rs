@@ -6,16 +6,18 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use provender::address::{ProviderAddr, Tool};
-use provender::config::{Environment, RootModule, ToolChoice};
-use provender::document::Locks;
-use provender::failure::Diagnostic;
+use provender::configuration::{RootModule, ToolChoice};
+use provender::diagnostic::Diagnostic;
 use provender::http::{Client, ClientOptions, RetryPolicy};
-use provender::ops::{
-    DependencyScope, InstallRequest, LockMode, ModuleResolver, PackageSizes, ProviderFetcher,
-    RootContext, SeenSigners, SignaturePolicy, SilentReporter, Summary, install_roots,
+use provender::lockfile::Locks;
+use provender::module::ModuleResolver;
+use provender::project::{DependencyScope, InstallRequest, RootContext, install_roots};
+use provender::provider::{
+    LockMode, PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy,
 };
-use provender::package::{ExpiredKeyPolicy, GpgEnforcement};
-use provender::source::PackageSource;
+use provender::report::{SilentReporter, Summary};
+use provender::settings::Environment;
+use provender::signature::{ExpiredKeyPolicy, GpgEnforcement};
 
 use super::registry_client::block_on;
 use super::support::check_eq;

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use provender::address::{ProviderAddr, Tool};
-use provender::document::{HclFileError, Locks, ProviderLock};
+use provender::hcl::HclFileError;
+use provender::lockfile::{Locks, ProviderLock};
 use serde_json::{Value, json};
 
 use super::support::{Report, cases, check_eq, flag, text, texts};

@@ -1,7 +1,7 @@
 //! `lockfile-save.json`: locks to the exact text that the tools write.
 
 use provender::address::Tool;
-use provender::document::{Locks, ProviderLock};
+use provender::lockfile::{Locks, ProviderLock};
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, text, texts};

@@ -1,6 +1,6 @@
 //! `login-discovery.json`, documents: what becomes of a whole discovery document that has a `login.v1`.
 
-use provender::document::LoginService;
+use provender::registry::LoginService;
 use serde_json::Value;
 
 use super::registry_client::{Clients, block_on, hostname};

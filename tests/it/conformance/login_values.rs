@@ -1,6 +1,6 @@
 //! `login-discovery.json`, values: what a `login.v1` says, and which way of logging in follows from it.
 
-use provender::document::{LoginService, LoginServiceError, ServiceUrlError};
+use provender::registry::{LoginService, LoginServiceError, ServiceUrlError};
 use serde_json::{Value, json};
 use url::Url;
 

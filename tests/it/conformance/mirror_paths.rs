@@ -4,11 +4,12 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use provender::address::{Platform, ProviderAddr, ProviderSource, Tool};
-use provender::config::implied_mirror_dirs;
-use provender::document::PackageId;
-use provender::source::{AcceptedLayouts, FilesystemMirrorSource, PackageLocation, PackageSource};
-use provender::store::MirrorLayout;
+use provender::address::{PackageId, Platform, ProviderAddr, ProviderSource, Tool};
+use provender::mirror::MirrorLayout;
+use provender::provider::{
+    AcceptedLayouts, FilesystemMirrorSource, PackageLocation, PackageSource,
+};
+use provender::settings::implied_mirror_dirs;
 use serde_json::{Value, json};
 
 use super::installation::{InstallSpec, Installed, client, install};

@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use provender::address::Tool;
-use provender::config::{Environment, ModuleWalk, RootModule, ToolChoice};
+use provender::configuration::{ModuleWalk, RootModule, ToolChoice};
+use provender::settings::Environment;
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, document, text};

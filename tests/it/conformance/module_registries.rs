@@ -7,22 +7,27 @@ use std::path::Path;
 use std::sync::Arc;
 
 use provender::address::Tool;
-use provender::config::{Environment, RootModule, ToolChoice};
+use provender::archive::ModuleLimits;
+use provender::configuration::{RootModule, ToolChoice};
+use provender::git::GitClient;
 use provender::http::{Client, ClientOptions, RetryPolicy};
-use provender::ops::{
-    Action, DependencyScope, ModuleResolver, ModuleVersionCache, PackageSizes, ProviderFetcher,
-    SeenSigners, SignaturePolicy, SilentReporter, Summary,
+use provender::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
+use provender::project::DependencyScope;
+use provender::provider::{
+    OfflineSource, PackageSizes, ProviderFetcher, SeenSigners, SignaturePolicy,
 };
-use provender::package::{ExpiredKeyPolicy, GpgEnforcement, ModuleLimits};
 use provender::registry::{DiscoveryClient, ModuleRegistryClient};
-use provender::source::{GitClient, ModuleFetcher, OfflineSource};
+use provender::report::{Action, SilentReporter, Summary};
+use provender::settings::Environment;
+use provender::signature::{ExpiredKeyPolicy, GpgEnforcement};
 use serde_json::Value;
 
 use super::installation::install_root;
 use super::registry_client::{block_on, fast_retry};
 use super::support::{Report, cases, check_eq, flag, text};
 use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::{Reply, TestServer, server::Transport};
+use crate::support::server::Transport;
+use crate::support::{Reply, TestServer};
 
 /// Errors that the cases tell apart and this program tells by their exit code.
 const NOT_FOUND: [&str; 5] = [
@@ -156,8 +161,8 @@ fn client(server: &TestServer) -> Client {
 }
 
 fn origins(http: &Client, environment: &Environment, tool: Tool) -> ModuleResolver {
-    use provender::auth::Credentials;
-    use provender::config::CliConfig;
+    use provender::credentials::Credentials;
+    use provender::settings::CliConfig;
     let config = CliConfig::load(tool, environment, None, Path::new("/"));
     let credentials = Arc::new(Credentials::new(environment, &config));
     let retry = fast_retry(1);
@@ -274,9 +279,9 @@ fn compare(got: &ExchangeResult, expected: &Value, with_requests: bool) -> Resul
         }
     } else {
         check_eq(&module.action, &Action::Failed)?;
-        let code = module.error.as_ref().map(provender::failure::Diagnostic::exit_code);
+        let code = module.error.as_ref().map(provender::diagnostic::Diagnostic::exit_code);
         let is_missing = expected["error"].as_str().is_some_and(|it| NOT_FOUND.contains(&it));
-        check_eq(&(code == Some(provender::failure::ExitCode::NotFound)), &is_missing)
+        check_eq(&(code == Some(provender::diagnostic::ExitCode::NotFound)), &is_missing)
             .or_else(|it| if expected["error"] == "subdir_missing" { Ok(()) } else { Err(it) })
             .map_err(|it| format!("{it}: {:?}", module.error))?;
     }

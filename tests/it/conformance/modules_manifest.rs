@@ -6,9 +6,9 @@
 use std::path::Path;
 
 use provender::address::Tool;
-use provender::config::ModuleInputs;
-use provender::config::{Environment, ModuleWalk, RootModule, ToolChoice, UnresolvedCall};
-use provender::document::{ModuleRecord, ModulesManifest, ModulesManifestError};
+use provender::configuration::{ModuleInputs, ModuleWalk, RootModule, ToolChoice, UnresolvedCall};
+use provender::module::{ModuleRecord, ModulesManifest, ModulesManifestError};
+use provender::settings::Environment;
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, flag, text, texts};

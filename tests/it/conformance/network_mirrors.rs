@@ -4,12 +4,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use provender::address::{ProviderAddr, Tool};
-use provender::auth::Credentials;
-use provender::config::{CliConfig, Environment};
-use provender::document::{PackageId, Verdict};
+use provender::address::{PackageId, ProviderAddr, Tool, Verdict};
+use provender::credentials::Credentials;
+use provender::provider::{HashTrust, NetworkMirrorSource, PackageSource, SourceError};
 use provender::registry::NetworkMirrorClient;
-use provender::source::{HashTrust, NetworkMirrorSource, PackageSource, SourceError};
+use provender::settings::{CliConfig, Environment};
 use serde_json::{Value, json};
 
 use super::installation::{InstallSpec, client, fast_retry, install};

@@ -1,6 +1,6 @@
 //! `pkce.json`: verifiers, challenges, the requests of a login and the answers to it.
 
-use provender::document::oauth::{
+use provender::login::{
     AuthorizationRequest, PkceVerifier, TokenResponse, TokenResponseError, authorization_code_form,
     encode_random_bytes, password_form, redirect_uri,
 };

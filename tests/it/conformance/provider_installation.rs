@@ -4,12 +4,11 @@
 use std::path::Path;
 
 use provender::address::{ProviderAddr, ProviderPattern, Tool};
-use provender::config::cli_config::{
-    CliConfigProblem, InstallationMethod, InstallationMethodKind, InstallationProblem,
-    SettingLocation,
+use provender::diagnostic::Position;
+use provender::settings::{
+    CliConfig, CliConfigProblem, Environment, InstallationMethod, InstallationMethodKind,
+    InstallationProblem, SettingLocation,
 };
-use provender::config::{CliConfig, Environment};
-use provender::failure::Position;
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, text};

@@ -5,8 +5,8 @@
 use std::path::{Path, PathBuf};
 
 use provender::address::Tool;
-use provender::config::{CliConfig, Environment, environment};
-use provender::document::hcl1;
+use provender::hcl::v1;
+use provender::settings::{CliConfig, Environment, environment};
 
 use super::support::data_dir;
 
@@ -32,7 +32,7 @@ fn real_files_are_read_or_refused_with_a_reason() {
     for path in files(&data.join("cli")) {
         let name = path.file_name().unwrap().to_str().unwrap();
         let refused = REFUSED.iter().find(|(file, _)| *file == name);
-        match (hcl1::parse(&std::fs::read(&path).unwrap()), refused) {
+        match (v1::parse(&std::fs::read(&path).unwrap()), refused) {
             (Ok(_), None) => read += 1,
             (Err(error), Some((_, reason))) => println!("{name}: {error} ({reason})"),
             (Ok(_), Some((_, reason))) => panic!("{name}: read, although it has {reason}"),

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use provender::document::SigningKey;
-use provender::package::{InvalidKeyReason, SignatureError, Signer, verify_detached};
+use provender::address::SigningKey;
+use provender::signature::{InvalidKeyReason, SignatureError, Signer, verify_detached};
 use serde_json::Value;
 
 use super::support::data_dir;

@@ -5,8 +5,7 @@
 use std::path::{Path, PathBuf};
 
 use provender::address::Tool;
-use provender::document::Locks;
-use provender::document::lock_file::parse_header_tool;
+use provender::lockfile::{Locks, parse_header_tool};
 
 use super::support::{Report, check_eq, data_dir};
 

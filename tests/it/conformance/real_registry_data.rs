@@ -5,9 +5,8 @@
 
 use std::path::{Path, PathBuf};
 
-use provender::document::{
-    AvailableVersions, MirrorIndex, PackageResponse, Shasums, VersionDocument,
-};
+use provender::registry::{AvailableVersions, MirrorIndex, PackageResponse, VersionDocument};
+use provender::signature::Shasums;
 
 use super::support::{Report, data_dir};
 

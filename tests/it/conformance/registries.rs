@@ -8,16 +8,18 @@
 use std::fs;
 use std::path::Path;
 
-use provender::address::Tool;
-use provender::config::{Environment, RootModule, ToolChoice};
-use provender::document::{FilenamePolicy, Locks, Verdict};
-use provender::failure::{Diagnostic, ExitCode};
-use provender::ops::{
-    DependencyScope, ModuleResolver, PackageSizes, ProviderFetcher, SeenSigners, SignaturePolicy,
-    SilentReporter, Summary,
+use provender::address::{Tool, Verdict};
+use provender::configuration::{RootModule, ToolChoice};
+use provender::diagnostic::{Diagnostic, ExitCode};
+use provender::lockfile::Locks;
+use provender::module::ModuleResolver;
+use provender::project::DependencyScope;
+use provender::provider::{
+    OriginPolicy, OriginSource, PackageSizes, ProviderFetcher, SeenSigners, SignaturePolicy,
 };
-use provender::package::{ExpiredKeyPolicy, GpgEnforcement, RevokedKeys};
-use provender::source::{OriginPolicy, OriginSource};
+use provender::report::{SilentReporter, Summary};
+use provender::settings::Environment;
+use provender::signature::{ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, RevokedKeys};
 use serde_json::Value;
 
 use super::installation::install_root;

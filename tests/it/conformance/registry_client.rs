@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use provender::address::{Hostname, ProviderAddr, Tool};
-use provender::auth::Credentials;
-use provender::config::{CliConfig, Environment};
+use provender::credentials::Credentials;
 use provender::http::{Client, ClientOptions, RetryPolicy};
 use provender::registry::{DiscoveryClient, ProviderRegistryClient};
+use provender::settings::{CliConfig, Environment};
 use serde_json::Value;
 use tokio::runtime::Runtime;
 

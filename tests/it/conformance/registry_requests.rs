@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use provender::config::Environment;
-use provender::document::PackageId;
-use provender::failure::{Classify, with_causes};
+use provender::address::PackageId;
+use provender::diagnostic::{Classify, with_causes};
 use provender::registry::ProviderRegistryError;
+use provender::settings::Environment;
 use serde_json::{Value, json};
 
 use super::registry_client::{Clients, block_on, hostname, provider};

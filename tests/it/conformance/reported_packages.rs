@@ -4,13 +4,13 @@
 use std::path::PathBuf;
 use std::time::SystemTime;
 
-use provender::address::ProviderAddr;
-use provender::document::PackageId;
+use provender::address::{PackageId, ProviderAddr};
 use provender::hash::{PackageHash, Sha256Digest};
 use provender::package::{
     AuthenticationError, FetchedPackage, PackageExpectation, RegistryExpectation, ReportedEntry,
-    SigningPolicy, VerifiedChecksums, authenticate,
+    authenticate,
 };
+use provender::signature::{SigningPolicy, VerifiedChecksums};
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, flag, text, texts};

@@ -7,8 +7,8 @@
 
 use std::time::{Duration, SystemTime};
 
-use provender::document::SigningKey;
-use provender::package::{KeyExpiry, KeyParseError, SignatureError, Signer, verify_detached};
+use provender::address::SigningKey;
+use provender::signature::{KeyExpiry, KeyParseError, SignatureError, Signer, verify_detached};
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq};

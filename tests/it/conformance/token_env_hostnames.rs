@@ -1,8 +1,8 @@
 //! `token-env-hostnames.json`: `TF_TOKEN_*` names to hosts, and what becomes of the values.
 
 use provender::address::Hostname;
-use provender::auth::{Credentials, token_variable_name};
-use provender::config::{CliConfig, Environment};
+use provender::credentials::{Credentials, token_variable_name};
+use provender::settings::{CliConfig, Environment};
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, document, text};

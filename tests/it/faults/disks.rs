@@ -8,7 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::scene::{ADDRESS, Fixture, HOST, VERSION, args, net};
+use super::fixture::{ADDRESS, Fixture, HOST, VERSION, args, net};
 use crate::support::tree;
 
 /// A mounted file system, unmounted when dropped.
@@ -128,7 +128,7 @@ fn disk_that_fills_up_at_any_file_leaves_a_mirror_that_the_next_run_completes() 
         let had_record = fixture.mirrored().iter().any(|name| name.contains("/records/"));
         mount.change("nr_inodes=1000");
         fixture.mirror().outcome.expect_code(0);
-        let fetched = fixture.request_count(super::scene::Route::Archive);
+        let fetched = fixture.request_count(super::fixture::Route::Archive);
         assert!(fetched <= 1 && !(had_record && fetched > 0), "{files} files: fetched again");
         fixture.assert_has_package();
     }
@@ -151,7 +151,7 @@ fn documents_name_what_is_there(fixture: &Fixture, files: usize) {
 fn read_only_disk_is_reported() {
     let fixture = Fixture::standard();
     for (directory, arguments) in
-        [("mirror", super::scene::mirror_arguments()), ("plugins", install_arguments())]
+        [("mirror", super::fixture::mirror_arguments()), ("plugins", install_arguments())]
     {
         let Some(mount) = Mount::new(&fixture.cx.work_dir().join(directory), "size=10m") else {
             return;
@@ -172,7 +172,7 @@ fn file_in_the_place_of_a_directory_is_reported_and_stays() {
     );
     fixture.cx.write("main.tf", module);
     for (place, arguments) in [
-        ("mirror", super::scene::mirror_arguments()),
+        ("mirror", super::fixture::mirror_arguments()),
         ("plugins", install_arguments()),
         (".terraform", args(["install", "--platform=linux_amd64"])),
     ] {

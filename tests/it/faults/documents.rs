@@ -6,8 +6,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde_json::json;
 
+use super::fixture::{Fixture, Route};
 use super::matrix::{Case, Expected, case, run, run_in};
-use super::scene::{Fixture, Route};
 use crate::support::{Fault, Reply, When};
 
 const ROUTES: [Route; 4] = [Route::Versions, Route::Metadata, Route::Sums, Route::Signature];
@@ -176,7 +176,7 @@ fn number_of_requests_is_bounded() {
     fixture.registry.fault(&Route::Versions.path(), Fault::status(503));
     thread::scope(|scope| {
         let runs =
-            [(); 8].map(|()| scope.spawn(|| fixture.cx.run(super::scene::mirror_arguments())));
+            [(); 8].map(|()| scope.spawn(|| fixture.cx.run(super::fixture::mirror_arguments())));
         for run in runs {
             run.join().expect("no panic").expect_code(13);
         }

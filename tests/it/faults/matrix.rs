@@ -2,7 +2,7 @@
 
 use std::thread;
 
-use super::scene::{Fixture, Route};
+use super::fixture::{Fixture, Route};
 use crate::support::{Fault, When};
 
 /// How a run ends.

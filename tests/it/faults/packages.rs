@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::fixture::{ADDRESS, Fixture, LINUX, Route, VERSION};
 use super::matrix::{Case, Expected, case, run, run_in};
-use super::scene::{ADDRESS, Fixture, LINUX, Route, VERSION};
 use crate::support::{Fault, Reply, When, fault};
 
 const ARCHIVE: Route = Route::Archive;

@@ -1,7 +1,7 @@
 //! Redirects without end, to other hosts, and out of TLS.
 
+use super::fixture::{Fixture, Route, mirror_arguments, net};
 use super::matrix::{Expected, case, run};
-use super::scene::{Fixture, Route, mirror_arguments, net};
 use crate::support::server::Transport;
 use crate::support::{Fault, Reply, TestRegistry, TestServer, When};
 

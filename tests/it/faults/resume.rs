@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use super::scene::{ADDRESS, Fixture, HOST, LINUX, Route, VERSION, args, mirror_arguments, net};
+use super::fixture::{ADDRESS, Fixture, HOST, LINUX, Route, VERSION, args, mirror_arguments, net};
 use crate::support::{Fault, When, tree};
 
 /// The bytes that come before the fault.

@@ -1,9 +1,8 @@
 //! Generated files in the package: compared, or written on demand.
 
 use std::collections::BTreeMap;
-use std::env;
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::{env, fs};
 
 /// Set to `1` to write instead of comparing.
 const UPDATE: &str = "PROVENDER_UPDATE";

@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use provender::commands::manual::{Section, sections};
-use provender::document::{PackageId, PackageIdentity, Verdict};
-use provender::failure::ExitCode;
-use provender::ops::{
-    Action, CacheFinding, PackageError, PackageOutcome, SignatureRequirement, Summary,
+use provender::address::{PackageId, Verdict};
+use provender::cache::{
+    CacheContents, CacheCorruption, CacheFinding, CachedModule, ModuleCacheKey,
 };
-use provender::store::{CacheContents, CacheCorruption, CachedModule, ModuleCacheKey};
-use provender::ui::{CacheReport, JsonReport, VersionRow};
+use provender::cli::{CacheReport, JsonReport, Section, VersionRow, sections};
+use provender::diagnostic::ExitCode;
+use provender::hash::PackageIdentity;
+use provender::provider::{PackageError, SignatureRequirement};
+use provender::report::{Action, PackageOutcome, Summary};
 use serde_json::Value;
 
 fn section(title: &str) -> Section {

@@ -11,7 +11,7 @@ mod reference;
 
 use clap::{Command, CommandFactory};
 use clap_complete::Shell;
-use provender::commands::{Cli, completion_script, man_pages};
+use provender::cli::{Cli, completion_script, man_pages};
 
 use committed::Directory;
 

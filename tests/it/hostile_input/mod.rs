@@ -9,6 +9,6 @@
 //! The package in `fuzz` gives the same parsers to libFuzzer, which looks at the code that an input reaches.
 
 mod fuzz_package;
+mod fuzz_runs;
 mod mutation;
-mod searches;
 mod targets;

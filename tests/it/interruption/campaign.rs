@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use rand::Rng;
 
-use super::chance::{self, KillPoint};
-use super::scene::Fixture;
-use super::states::{Verdict, ensure, temporary_files};
+use super::fixture::Fixture;
+use super::invariants::{Verdict, ensure, temporary_files};
+use super::random::{self, KillPoint};
 
 /// The most kills in one place.
 const KILLS_IN_A_ROW: usize = 3;
@@ -46,10 +46,10 @@ impl Campaign {
         reason = "the full form is run to see how many kills were survived"
     )]
     pub(super) fn run(&self) {
-        let seed = chance::seed();
+        let seed = random::seed();
         let mut fixture = Fixture::new();
         let baseline = self.baseline(&mut fixture);
-        let kills = chance::kills().div_ceil(CAMPAIGNS);
+        let kills = random::kills().div_ceil(CAMPAIGNS);
         let (mut killed, mut round) = (0, 0);
         while killed < kills {
             fixture.reset();
@@ -58,7 +58,7 @@ impl Campaign {
             if let Err(fault) = self.round(&fixture, seed, round, &baseline, &mut instants) {
                 panic!(
                     "{fault}\nafter kills at {instants:?}, in round {round}; again by PROVENDER_SEED={seed} PROVENDER_KILLS={}",
-                    chance::kills()
+                    random::kills()
                 );
             }
             killed += instants.len();
@@ -95,10 +95,10 @@ impl Campaign {
         baseline: &Baseline,
         instants: &mut Vec<KillPoint>,
     ) -> Verdict {
-        let mut dice = chance::rng(seed, round);
+        let mut dice = random::rng(seed, round);
         for _ in 0..dice.gen_range(1..=KILLS_IN_A_ROW) {
             let complete = (self.complete)(fixture)?;
-            let instant = chance::draw(&mut dice, baseline.time, baseline.requests);
+            let instant = random::draw(&mut dice, baseline.time, baseline.requests);
             instants.push(instant);
             fixture.kill_at(&self.arguments, instant);
             fetches_nothing_of(fixture, &complete)?;

@@ -4,8 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::campaign::Campaign;
-use super::scene::{Fixture, HOST};
-use super::states::{Package, Verdict, check_directory, ensure, packages, permanent_files};
+use super::fixture::{Fixture, HOST};
+use super::invariants::{Package, Verdict, check_directory, ensure, packages, permanent_files};
 use crate::support::registry::paths;
 use crate::support::{archive, tree};
 

@@ -1,8 +1,8 @@
 //! `mirror`, killed.
 
 use super::campaign::Campaign;
-use super::scene::{Fixture, HOST, PLATFORMS};
-use super::states::{check_mirror, complete_in_mirror, permanent_files};
+use super::fixture::{Fixture, HOST, PLATFORMS};
+use super::invariants::{check_mirror, complete_in_mirror, permanent_files};
 use crate::support::tree;
 
 fn arguments() -> Vec<String> {

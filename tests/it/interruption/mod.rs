@@ -10,9 +10,9 @@
 //! The instants are drawn from a seed, which a failure names; `PROVENDER_SEED=...` draws the same ones again.
 
 mod campaign;
-mod chance;
+mod fixture;
 mod install;
+mod invariants;
 mod mirror;
 mod modules;
-mod scene;
-mod states;
+mod random;

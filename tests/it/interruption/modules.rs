@@ -5,13 +5,13 @@ use std::path::Path;
 use std::process::Command;
 
 use provender::address::Tool;
-use provender::document::ModulesManifest;
+use provender::module::ModulesManifest;
 use rand::Rng;
 
 use super::campaign::CAMPAIGNS;
-use super::chance::{self, KillPoint};
-use super::scene::Fixture;
-use super::states::{Verdict, ensure};
+use super::fixture::Fixture;
+use super::invariants::{Verdict, ensure};
+use super::random::{self, KillPoint};
 use crate::support::tree;
 
 /// How many calls there are; the first one's place has the clone.
@@ -30,11 +30,11 @@ fn killed_installation_of_modules_has_whole_packages_and_the_next_run_completes_
     outcome.expect_code(0);
     check(&fixture, &expected).unwrap();
     let result = visible(&fixture.path(MODULES));
-    let (seed, kills) = (chance::seed(), chance::kills().div_ceil(CAMPAIGNS));
+    let (seed, kills) = (random::seed(), random::kills().div_ceil(CAMPAIGNS));
     for round in 0..kills {
         fixture.reset();
         prepare(&fixture, repository.path());
-        let mut dice = chance::rng(seed, round);
+        let mut dice = random::rng(seed, round);
         for _ in 0..dice.gen_range(1..=2) {
             let instant = KillPoint::After(time.mul_f64(dice.gen_range(0.0..1.05)));
             fixture.kill_at(&arguments, instant);

@@ -11,8 +11,8 @@ use crate::support::server::Transport;
 use crate::support::tls::CaFile;
 use crate::support::{Reply, TestContext, TestRegistry, TestServer, terraform};
 
+use super::fixture::{Fixture, HOST, configuration, provider};
 use super::modules::{call, file, publish, repository};
-use super::scene::{Fixture, HOST, configuration, provider};
 
 const MODULE_LOCK: &str = ".provender.lock.hcl";
 

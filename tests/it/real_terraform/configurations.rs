@@ -1,7 +1,7 @@
 //! What a configuration requires is understood alike, wherever and however it says so.
 
-use super::scene::{HOST, IDN_HOST, provider};
-use super::twins::{RootPair, TWINS, USUAL};
+use super::fixture::{HOST, IDN_HOST, provider};
+use super::root_pair::{RootPair, TWINS, USUAL};
 
 #[test]
 fn state_requires_providers() {

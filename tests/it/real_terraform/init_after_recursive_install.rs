@@ -3,7 +3,7 @@
 use crate::support::TestRegistry;
 use crate::support::registry::paths;
 
-use super::scene::{Fixture, HOST, configuration, current_platform, package_requests, provider};
+use super::fixture::{Fixture, HOST, configuration, current_platform, package_requests, provider};
 
 #[test]
 fn init_requests_no_package_in_any_root_module() {

@@ -3,11 +3,11 @@
 
 use std::fs;
 
-use provender::package::hash_directory;
+use provender::archive::hash_directory;
 
 use crate::support::TestRegistry;
 
-use super::scene::{Fixture, HOST, current_platform, package_requests, provider};
+use super::fixture::{Fixture, HOST, current_platform, package_requests, provider};
 
 fn registry() -> TestRegistry {
     TestRegistry::new([provider("acme/net").version("1.0.0").version("1.1.0")])

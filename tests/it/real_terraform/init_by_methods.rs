@@ -5,8 +5,8 @@ use std::path::PathBuf;
 
 use crate::support::{TestRegistry, TestServer, terraform};
 
-use super::scene::{Fixture, HOST, current_platform, package_requests, provider};
-use super::twins::{RootPair, TWINS};
+use super::fixture::{Fixture, HOST, current_platform, package_requests, provider};
+use super::root_pair::{RootPair, TWINS};
 
 /// What a case configures, requires, and how it must end: 0, or our exit code.
 struct Case {

@@ -2,7 +2,7 @@
 
 use crate::support::{TestRegistry, tree};
 
-use super::scene::{
+use super::fixture::{
     Fixture, HOST, IDN_HOST, current_platform, lock_text, package_requests, provider,
 };
 

@@ -3,7 +3,7 @@
 use crate::support::signing::Signer;
 use crate::support::{TestRegistry, TestServer, terraform, tree};
 
-use super::scene::{
+use super::fixture::{
     FOREIGN, Fixture, HOST, IDN_HOST, current_platform, is_archive, lock_text, provider,
 };
 

@@ -2,7 +2,7 @@
 
 use crate::support::{TestRegistry, terraform};
 
-use super::scene::{
+use super::fixture::{
     FOREIGN, Fixture, HOST, IDN_HOST, configuration, current_platform, lock_text, provider,
 };
 

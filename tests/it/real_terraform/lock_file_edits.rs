@@ -1,7 +1,7 @@
 //! Lock files that people or other programs edited; `provender install` and `terraform init` make the same of them.
 
-use super::scene::{FOREIGN, current_platform, hash_lines};
-use super::twins::{RootPair, TWINS};
+use super::fixture::{FOREIGN, current_platform, hash_lines};
+use super::root_pair::{RootPair, TWINS};
 
 /// Replaces the list of hashes.
 fn with_hashes(text: &str, hashes: &[&str]) -> String {

@@ -1,6 +1,6 @@
 //! A configuration changes step by step; `provender install` and `terraform init` keep the same lock file.
 
-use super::twins::{Requirements, RootPair};
+use super::root_pair::{Requirements, RootPair};
 
 /// Steps through one configuration after the other.
 const CONFIGURATIONS: [(&str, &Requirements); 13] = [

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::support::{ProviderSpec, Signing, TestRegistry, TestServer, programs, terraform};
 
-use super::scene::{FOREIGN, Fixture, HOST, current_platform, lock_text, provider};
+use super::fixture::{FOREIGN, Fixture, HOST, current_platform, lock_text, provider};
 
 const TOFU_HOST: &str = "registry.opentofu.org";
 const TERRAFORM_HOST: &str = "registry.terraform.io";
@@ -63,7 +63,7 @@ fn assert_same_locks(
 }
 
 fn required(source: &str) -> String {
-    super::scene::configuration(&[(source, "")])
+    super::fixture::configuration(&[(source, "")])
 }
 
 /// A state that Terraform has made with these providers.

@@ -5,11 +5,11 @@ use std::path::Path;
 
 use serde_json::json;
 
-use super::scene::{Fixture, provider};
+use super::fixture::{Fixture, provider};
 use crate::support::filter::Filters;
 use crate::support::process::RunningProcess;
 use crate::support::registry::paths;
-use crate::support::{OAuthServer, Outcome, TestRegistry, desktop, oauth, terraform};
+use crate::support::{OAuthServer, Outcome, TestRegistry, keyring_session, oauth, terraform};
 
 const TOKEN: &str = "correct-horse-battery-staple";
 
@@ -90,7 +90,7 @@ fn terraform_takes_tokens_from_the_keyring_by_this_program() {
         provender.display(),
         terraform.display()
     );
-    let Some(session) = desktop::session(&fixture.context, &script) else {
+    let Some(session) = keyring_session::session(&fixture.context, &script) else {
         return;
     };
     let outcome = RunningProcess::start(session, Filters::default()).wait();
@@ -163,7 +163,7 @@ fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
         env!("CARGO_BIN_EXE_provender"),
         tofu.program.display()
     );
-    let Some(session) = desktop::session(&fixture.context, &script) else {
+    let Some(session) = keyring_session::session(&fixture.context, &script) else {
         return;
     };
     let outcome = RunningProcess::start(session, Filters::default()).wait();

@@ -2,7 +2,7 @@
 
 use crate::support::{TestRegistry, TestServer};
 
-use super::scene::{
+use super::fixture::{
     Fixture, HOST, IDN_HOST, current_platform, is_archive, lock_text, package_requests, provider,
 };
 

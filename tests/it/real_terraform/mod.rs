@@ -4,8 +4,8 @@
 //! fails there instead. The same holds for `tofu` and `PROVENDER_REQUIRE_TOFU=1`. What the tools install of our results
 //! is tried with each of `support::terraform::all`.
 
-mod scene;
-mod twins;
+mod fixture;
+mod root_pair;
 
 #[cfg(unix)]
 mod air_gap;
@@ -26,12 +26,12 @@ mod mirror_of_terraform;
 #[cfg(unix)]
 mod modules;
 #[cfg(unix)]
-mod odd_packages;
-mod odd_releases;
-#[cfg(unix)]
 mod plugin_cache;
 mod providers_lock;
 mod real_lock_files;
 #[cfg(unix)]
 mod same_command_line;
+#[cfg(unix)]
+mod unusual_packages;
+mod unusual_releases;
 mod verify;

@@ -7,7 +7,7 @@ use std::process::Command;
 use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::{Reply, TestRegistry, terraform, tree};
 
-use super::scene::{Fixture, HOST, configuration, package_requests, provider};
+use super::fixture::{Fixture, HOST, configuration, package_requests, provider};
 
 pub(super) fn file(name: &str, content: &str) -> ArchiveEntry {
     ArchiveEntry { name: name.to_owned(), mode: 0o644, content: content.as_bytes().to_vec() }

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use crate::support::{Outcome, TestRegistry, tree};
 
-use super::scene::{Fixture, HOST, IDN_HOST, current_platform, package_requests, provider};
+use super::fixture::{Fixture, HOST, IDN_HOST, current_platform, package_requests, provider};
 
 fn registry() -> TestRegistry {
     TestRegistry::new([provider("acme/net").version("1.0.0").version("1.1.0-Beta1")])

@@ -2,7 +2,7 @@
 
 use crate::support::TestRegistry;
 
-use super::scene::{Fixture, HOST, IDN_HOST, configuration, provider};
+use super::fixture::{Fixture, HOST, IDN_HOST, configuration, provider};
 
 /// Constraints of the root module and of a local module, empty where there is none.
 const CONSTRAINTS: [(&str, &str); 15] = [

@@ -3,15 +3,13 @@
 //! They are not part of this repository. `PROVENDER_DATA` names the directory that has them in its `locks`, by default
 //! `../shared/data` beside the package; without it the test says so and passes.
 
-use std::env;
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::{env, fs};
 
 use provender::address::Tool;
-use provender::document::Locks;
-use provender::document::lock_file::parse_header_tool;
+use provender::lockfile::{Locks, parse_header_tool};
 
-use super::scene::Fixture;
+use super::fixture::Fixture;
 
 /// So many files are enough: each costs a run of `terraform`.
 const ENOUGH: usize = 20;

@@ -2,8 +2,8 @@
 
 use crate::support::{Outcome, TestRegistry, tree};
 
+use super::fixture::{FOREIGN, Fixture, HOST, configuration, current_platform, provider};
 use super::modules::{call, file, publish};
-use super::scene::{FOREIGN, Fixture, HOST, configuration, current_platform, provider};
 
 /// Root modules `ours` and `theirs`, each with a provider, an installed module and its provider.
 fn fixture(registry: &TestRegistry) -> Option<Fixture> {

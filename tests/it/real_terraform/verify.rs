@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::support::TestRegistry;
 
-use super::scene::{FOREIGN, Fixture, HOST, IDN_HOST, current_platform, provider};
+use super::fixture::{FOREIGN, Fixture, HOST, IDN_HOST, current_platform, provider};
 
 /// Kind and version of each problem that a run finds.
 fn problems(fixture: &Fixture, arguments: &[&str]) -> Vec<String> {

@@ -8,16 +8,15 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::env;
 use std::ffi::{OsStr, OsString};
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::{env, fs};
 
 use tempfile::TempDir;
 
-use super::conversation::InteractiveProcess;
 use super::filter::Filters;
+use super::interactive::InteractiveProcess;
 use super::process::{Outcome, RunningProcess};
 use super::terraform;
 use super::tls::CaFile;

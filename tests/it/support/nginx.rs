@@ -1,11 +1,9 @@
 //! A real nginx with a configuration made by the program, where the machine has one.
 
-use std::env;
-use std::fs;
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::thread;
+use std::{env, fs, thread};
 
 use super::tls::Authority;
 

@@ -1,11 +1,10 @@
 //! A program under test: started, perhaps interrupted, and what it left on its streams.
 
-use std::fmt;
 use std::io::Read;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Receiver};
-use std::thread;
 use std::time::Duration;
+use std::{fmt, thread};
 
 use super::filter::Filters;
 

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{Fixture, HOST, LINUX, without_digests};
+use crate::commands::fixture::{Fixture, HOST, LINUX, without_digests};
 use crate::support::tree;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);

@@ -1,13 +1,13 @@
 //! `cache`, and how other commands use the package cache and the plugin cache.
 
-mod damage;
+mod concurrency;
+mod corruption;
 mod maintenance;
 #[cfg(unix)]
 mod modules;
 mod offline;
 mod plugin_cache;
 mod plugin_cache_lock;
-mod processes;
 #[cfg(unix)]
 mod restored;
 mod reuse;

@@ -6,8 +6,8 @@ use std::time::{Duration, SystemTime};
 
 use insta::assert_snapshot;
 
-use crate::commands::module_scene::{ModuleFixture, file};
-use crate::commands::scene::{HOST, without_digests};
+use crate::commands::fixture::{HOST, without_digests};
+use crate::commands::module_fixture::{ModuleFixture, file};
 use crate::support::Reply;
 use crate::support::archive::{zh, zip};
 use crate::support::tree::names;

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{Fixture, HOST};
+use crate::commands::fixture::{Fixture, HOST};
 
 #[test]
 fn unlocked_provider_is_named() {

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{Fixture, HOST, LINUX, lock_header};
+use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header};
 use crate::support::registry::paths;
 use crate::support::{ProviderSpec, tree};
 

@@ -7,9 +7,9 @@ use std::io::{BufRead, BufReader, Read};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
-use provender::disk::{FcntlLock, RootedPath};
+use provender::fs::{FcntlLock, RootedPath};
 
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::tree;
 
 const WAITS: &str = "waiting for another process that is adding `registry.example.test/acme/net` 1.0.0 for \

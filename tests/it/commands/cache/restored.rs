@@ -4,9 +4,9 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, lchown};
 use std::path::Path;
 
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::install::modules::{self as install_modules, far};
 use crate::commands::lock::modules::lock;
-use crate::commands::scene::{Fixture, HOST, LINUX};
 
 /// A root module with a module and a provider, locked and installed.
 fn installed(plugin_cache: Option<&str>) -> Fixture {
@@ -79,7 +79,7 @@ fn files_from_the_cache_get_the_umask_of_this_run() {
 
     let fixture = crate::commands::install::modules::scene();
     let configuration = crate::commands::install::modules::far()
-        + &crate::commands::scene::module([("acme/net", "")]);
+        + &crate::commands::fixture::module([("acme/net", "")]);
     for (root, umask) in [("lax", "000"), ("strict", "022")] {
         fixture.cx.write(&format!("{root}/main.tf"), &configuration);
         let install = fixture.cx.command([
@@ -87,7 +87,7 @@ fn files_from_the_cache_get_the_umask_of_this_run() {
             root,
             "install",
             "--platform",
-            crate::commands::scene::LINUX,
+            crate::commands::fixture::LINUX,
         ]);
         let mut shell = std::process::Command::new("/bin/sh");
         shell.args(["-c", &format!("umask {umask}; exec \"$@\""), "sh"]);

@@ -4,7 +4,7 @@ use std::fs;
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{Fixture, HOST, LINUX, lock_header};
+use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header};
 use crate::support::registry::paths;
 use crate::support::{ProviderSpec, tree};
 

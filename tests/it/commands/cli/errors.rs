@@ -4,7 +4,7 @@ use std::net::{TcpListener, TcpStream};
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::Fixture;
+use crate::commands::fixture::Fixture;
 use crate::support::registry::paths;
 use crate::support::server::Transport;
 use crate::support::{Fault, ProviderSpec, Reply, TestRegistry, TestServer, When};

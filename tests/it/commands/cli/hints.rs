@@ -1,7 +1,7 @@
 //! A hint names the real cause, and never the command that just failed.
 
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::install::modules::{call, file};
-use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::archive::zip;
 
 #[test]

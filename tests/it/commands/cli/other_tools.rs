@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{Fixture, HOST, LINUX, module};
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 
 #[test]
 fn providers_lock_takes_the_options_of_terraform() {

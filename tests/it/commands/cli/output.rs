@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use insta::assert_snapshot;
 use serde_json::json;
 
+use crate::commands::fixture::{Fixture, LINUX, module};
 use crate::commands::install::modules;
-use crate::commands::scene::{Fixture, LINUX, module};
 use crate::support::ProviderSpec;
 
 const NET: &str = "registry.example.test/acme/net";

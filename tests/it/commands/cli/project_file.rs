@@ -4,8 +4,8 @@ use std::fs;
 
 use insta::assert_snapshot;
 
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::mirror::modules as mirror_modules;
-use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::{Outcome, ProviderSpec};
 
 const NET: &str = "registry.example.test/acme/net";

@@ -4,7 +4,7 @@ use std::fs;
 
 use crate::support::{Outcome, ProviderSpec, TestContext, TestRegistry};
 
-use crate::commands::scene::{LINUX, lock_header};
+use crate::commands::fixture::{LINUX, lock_header};
 
 /// The registries of both tools, which offer `hashicorp/net`, and a repository that requires it.
 struct Fixture {

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::Fixture;
+use crate::commands::fixture::Fixture;
 
 const NET: &str = "registry.example.test/acme/net";
 

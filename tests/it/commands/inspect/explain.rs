@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use crate::support::registry::paths;
 use crate::support::{Reply, TestServer};
 
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 
 fn explain(fixture: &Fixture, code: i32) -> Value {
     let address = format!("{HOST}/acme/net");

@@ -1,6 +1,6 @@
 //! `list`: root modules and mirrors.
 
-use crate::commands::scene::Fixture;
+use crate::commands::fixture::Fixture;
 use insta::assert_snapshot;
 use serde_json::json;
 use std::collections::BTreeSet;

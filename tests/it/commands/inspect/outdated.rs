@@ -3,7 +3,7 @@
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{Fixture, HOST};
+use crate::commands::fixture::{Fixture, HOST};
 use crate::support::ProviderSpec;
 
 /// `acme/net` up to 2.0.0 with a prerelease beyond, `acme/dns` with prereleases alone.

@@ -5,7 +5,7 @@ use std::fs;
 use insta::assert_snapshot;
 use serde_json::{Value, json};
 
-use crate::commands::scene::{Fixture, HOST};
+use crate::commands::fixture::{Fixture, HOST};
 use crate::support::{ProviderSpec, Reply};
 
 /// A registry of `acme/net` and of modules: `acme/far/any` up to 2.0.0 and `acme/deep/any`, which has a prerelease, too.

@@ -3,7 +3,7 @@
 use std::os::unix::fs::symlink;
 
 use super::modules::{call, far, scene};
-use crate::commands::scene::module;
+use crate::commands::fixture::module;
 
 #[test]
 fn all_commands_follow_links_with_or_without_git() {

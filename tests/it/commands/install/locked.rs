@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{Fixture, HOST, without_digests};
+use crate::commands::fixture::{Fixture, HOST, without_digests};
 use crate::support::ProviderSpec;
 
 /// An `h1:` that no package has.

@@ -6,8 +6,8 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::symlink;
 
 use super::modules::{far, scene};
-use crate::commands::module_scene::call;
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::module_fixture::call;
 
 /// Runs all checks of a tree; all have to refuse it, and to say why.
 fn is_refused_by_checks(fixture: &Fixture, reason: &str) {

@@ -7,7 +7,7 @@ mod locked;
 #[cfg(unix)]
 mod locked_checks;
 #[cfg(unix)]
-mod module_processes;
+mod module_concurrency;
 #[cfg(unix)]
 pub(super) mod modules;
 mod native_syntax;

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{Fixture, HOST, module};
+use crate::commands::fixture::{Fixture, HOST, module};
 use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::{ProviderSpec, Reply};
 

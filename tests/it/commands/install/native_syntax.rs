@@ -3,7 +3,7 @@
 use insta::assert_snapshot;
 use serde_json::Value;
 
-use crate::commands::scene::{Fixture, module};
+use crate::commands::fixture::{Fixture, module};
 
 /// The keys in the record of modules.
 fn installed(fixture: &Fixture) -> Vec<String> {

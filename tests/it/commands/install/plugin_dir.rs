@@ -1,7 +1,7 @@
 //! `-plugin-dir` in the arguments that the environment adds to `init`.
 
 use super::modules::file;
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::archive::zip;
 
 /// Puts `acme/net` in this version into the directory `dir`.

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{Fixture, LINUX, without_random_names};
+use crate::commands::fixture::{Fixture, LINUX, without_random_names};
 use crate::support::archive::{ArchiveEntry, release_entries, zip};
 use crate::support::{Outcome, ProviderSpec, tree};
 

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{Fixture, HOST, LINUX, lock_header, module, without_digests};
+use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header, module, without_digests};
 use crate::support::registry::paths;
 use crate::support::{Outcome, ProviderSpec, tree};
 

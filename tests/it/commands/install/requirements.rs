@@ -3,7 +3,7 @@
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{Fixture, HOST, lock_header, module};
+use crate::commands::fixture::{Fixture, HOST, lock_header, module};
 use crate::support::ProviderSpec;
 
 fn two_providers() -> Fixture {

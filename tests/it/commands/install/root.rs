@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{Fixture, HOST, LINUX, lock_header};
+use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header};
 use crate::support::registry::{Dialect, paths};
 use crate::support::{ProviderSpec, Signing, TestRegistry};
 
@@ -128,7 +128,7 @@ fn packages_go_where_the_data_directory_is() {
 #[test]
 fn chdir_names_the_root_module() {
     let fixture = Fixture::standard();
-    let configuration = crate::commands::scene::module([("acme/net", "1.0.0")]);
+    let configuration = crate::commands::fixture::module([("acme/net", "1.0.0")]);
     fixture.cx.write("infra/main.tf", configuration);
     fixture.install(["--chdir", "infra"]).expect_code(0);
     let names = fixture.names("");
@@ -166,7 +166,7 @@ fn tofu_option_and_tofu_file_choose_the_header() {
     assert!(fixture.lock_file().unwrap().starts_with(&lock_header("tofu")));
 
     let fixture = Fixture::standard();
-    let configuration = crate::commands::scene::module([("acme/net", "1.0.0")]);
+    let configuration = crate::commands::fixture::module([("acme/net", "1.0.0")]);
     fixture.cx.write("main.tofu", configuration);
     fixture.install([]).expect_code(0);
     assert!(fixture.lock_file().unwrap().starts_with(&lock_header("tofu")));

@@ -4,8 +4,8 @@ use std::fs;
 
 use insta::assert_snapshot;
 
-use crate::commands::module_scene::{ModuleFixture, Repository, file};
-use crate::commands::scene::HOST;
+use crate::commands::fixture::HOST;
+use crate::commands::module_fixture::{ModuleFixture, Repository, file};
 use crate::support::archive::zip;
 use crate::support::tree::names;
 use crate::support::{Outcome, Reply};

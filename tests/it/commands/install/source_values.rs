@@ -3,7 +3,7 @@
 use insta::assert_snapshot;
 
 use super::modules::{MANIFEST, call, far, scene};
-use crate::commands::scene::Fixture;
+use crate::commands::fixture::Fixture;
 
 /// Two local modules, and a call that takes the one that a variable names.
 fn write_variable_source(declaration: &str, source: &str) -> Fixture {

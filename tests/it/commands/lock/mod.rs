@@ -1,6 +1,6 @@
 //! `lock`, and the lock files of providers and modules.
 
-mod line_ends;
+mod line_endings;
 mod module_tree;
 pub(super) mod modules;
 mod providers;

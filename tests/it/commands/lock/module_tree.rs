@@ -6,9 +6,9 @@ use std::path::PathBuf;
 use insta::assert_snapshot;
 
 use super::modules::{LOCK, change_archive, lock, locked_value, module_lock};
+use crate::commands::fixture::{Fixture, HOST, module};
 use crate::commands::install::modules::{call, far, file, scene};
-use crate::commands::module_scene::ModuleFixture;
-use crate::commands::scene::{Fixture, HOST, module};
+use crate::commands::module_fixture::ModuleFixture;
 use crate::support::Outcome;
 use crate::support::archive::zip;
 

@@ -6,8 +6,8 @@ use std::process::Command;
 
 use insta::assert_snapshot;
 
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 use crate::commands::install::modules::{call, far, file, scene};
-use crate::commands::scene::{Fixture, HOST, LINUX, module};
 use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::{Outcome, Reply, tree};
 

@@ -5,7 +5,7 @@ use std::fs;
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{Fixture, HOST, LINUX, lock_header};
+use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header};
 use crate::support::registry::paths;
 use crate::support::{Dialect, Fault, Outcome, ProviderSpec, TestRegistry, TestServer};
 

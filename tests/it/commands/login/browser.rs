@@ -6,7 +6,7 @@ use std::net::TcpListener;
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::login_scene::{LoginFixture, TOKEN, with_token_response};
+use crate::commands::login_fixture::{LoginFixture, TOKEN, with_token_response};
 use crate::support::oauth::{TOKEN_PATH, browse, redirect_target};
 use crate::support::registry::paths;
 use crate::support::{Outcome, Reply};

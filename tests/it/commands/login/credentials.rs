@@ -4,10 +4,10 @@ use std::fs;
 
 use insta::assert_snapshot;
 
-use crate::commands::login_scene::{
+use crate::commands::fixture::HOST;
+use crate::commands::login_fixture::{
     LoginFixture, NET, TOKEN, assert_no_token_shown, registry_with_token,
 };
-use crate::commands::scene::HOST;
 use crate::support::Outcome;
 
 fn store_token(fixture: &LoginFixture) -> Outcome {

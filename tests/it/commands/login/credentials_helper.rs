@@ -5,7 +5,7 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::PathBuf;
 use std::process::Command;
 
-use crate::commands::login_scene::{LoginFixture, TOKEN};
+use crate::commands::login_fixture::{LoginFixture, TOKEN};
 use crate::support::{InteractiveProcess, Outcome};
 
 /// A helper that keeps tokens in files, one a host, and notes its calls.

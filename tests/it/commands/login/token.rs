@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::json;
 
-use crate::commands::login_scene::{LoginFixture, TOKEN};
+use crate::commands::login_fixture::{LoginFixture, TOKEN};
 use crate::support::oauth::{CLIENT_ID, TOKEN_PATH};
 use crate::support::{Outcome, Reply};
 

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use serde_json::Value;
 
 use super::modules as mirror_modules;
-use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{Fixture, LINUX};
+use crate::commands::fixture::{Fixture, LINUX};
+use crate::commands::module_fixture::{call, file};
 use crate::support::archive::{zh, zip};
 use crate::support::{Outcome, ProviderSpec, Reply, tree};
 
@@ -280,7 +280,7 @@ fn receipt_names_only_what_is_complete() {
 fn expire_retention_lists(fixture: &Fixture, mirror: &str) {
     let wanted = fixture.cx.work_dir().join(mirror).join("wanted");
     for name in tree::names(&wanted) {
-        crate::commands::scene::change(&wanted.join(name), |it| {
+        crate::commands::fixture::change(&wanted.join(name), |it| {
             it["date"] = "2020-01-01T00:00:00Z".into();
         });
     }

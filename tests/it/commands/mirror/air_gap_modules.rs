@@ -4,9 +4,9 @@ use std::fs;
 use std::path::PathBuf;
 
 use super::modules::{locate, publish, repository, scene};
+use crate::commands::fixture::{Fixture, HOST};
 use crate::commands::lock::modules::LOCK;
-use crate::commands::module_scene::{call, file, git};
-use crate::commands::scene::{Fixture, HOST};
+use crate::commands::module_fixture::{call, file, git};
 use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::server::Transport;
 use crate::support::{Outcome, Reply, TestContext, TestServer};

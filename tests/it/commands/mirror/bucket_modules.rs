@@ -3,10 +3,10 @@
 use std::fs;
 
 use super::modules::{GIT, app, commit, git, publish, repository, scene as registry_scene};
-use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::module_fixture::{call, file};
 use crate::support::archive::zip;
-use crate::support::other_store::ExternalStore;
+use crate::support::external_store::ExternalStore;
 use crate::support::{Fault, Outcome, Reply, TestBucket, TestContext, terraform};
 
 /// A root module that calls a module of a registry and one of a repository, which has a branch and a tag.

@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use crate::commands::scene::{Fixture, HOST, LINUX, with_compromised_registry};
-use crate::support::other_store::ExternalStore;
+use crate::commands::fixture::{Fixture, HOST, LINUX, with_compromised_registry};
+use crate::support::external_store::ExternalStore;
 use crate::support::registry::paths;
 use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestBucket, TestServer};
 

@@ -5,8 +5,8 @@ use std::fs;
 use serde_json::{Value, json};
 
 use super::modules::{self as mirror_modules, app};
-use crate::commands::module_scene::file;
-use crate::commands::scene::{Fixture, HOST};
+use crate::commands::fixture::{Fixture, HOST};
+use crate::commands::module_fixture::file;
 use crate::support::{Outcome, tree};
 
 const NET: &str = "registry.example.test/acme/net";

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{Fixture, HOST, without_digests};
+use crate::commands::fixture::{Fixture, HOST, without_digests};
 use crate::support::registry::{Dialect, paths};
 use crate::support::{Fault, Outcome, ProviderSpec, Signing, TestRegistry, When};
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::{TestServer, tree};
 
 /// A scene whose `mirror` holds `acme/net` 1.1.0 and a version with upper-case letters, and whose registry was not
@@ -118,7 +118,7 @@ fn no_page_or_program_is_unpacked_in_a_mirror() {
     fixture.install([]).expect_code(0);
     let installed = fixture.installed_in(".", "1.0.0", "index.html");
     let unpacked = fixture.mirrored("net").join("1.0.0").join(LINUX);
-    crate::commands::scene::copy(installed.parent().unwrap(), &unpacked);
+    crate::commands::fixture::copy(installed.parent().unwrap(), &unpacked);
     let outcome = fixture.run(["verify", "--mirror", "mirror"]).expect_code(11);
     assert!(outcome.stdout.contains("a web server could show or run this file"), "{outcome}");
 }

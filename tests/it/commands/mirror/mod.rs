@@ -4,9 +4,9 @@ mod air_gap;
 #[cfg(unix)]
 mod air_gap_modules;
 mod basics;
+mod bucket_errors;
 #[cfg(unix)]
 mod bucket_modules;
-mod bucket_refusals;
 mod buckets;
 mod content;
 #[cfg(unix)]
@@ -23,5 +23,5 @@ mod oci;
 #[cfg(unix)]
 mod races;
 mod selection;
-mod withheld;
-mod without_records;
+mod without_catalog;
+mod yanked;

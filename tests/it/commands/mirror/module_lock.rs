@@ -3,9 +3,9 @@
 use std::fs;
 
 use super::modules::{app, git, locate, mirror_dir, publish, repository, scene};
+use crate::commands::fixture::{Fixture, HOST};
 use crate::commands::lock::modules::LOCK;
-use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{Fixture, HOST};
+use crate::commands::module_fixture::{call, file};
 use crate::support::archive::zip;
 use crate::support::{Outcome, Reply, tree};
 
@@ -198,7 +198,7 @@ fn module_with_symlinks_warns_that_the_air_gapped_side_rejects_it() {
         .start();
     publish(&fixture, "acme/link/any", &["1.0.0"], &[]);
     let commit =
-        crate::commands::module_scene::git(&web.join("net.git"), &["rev-parse", "v1^{commit}"]);
+        crate::commands::module_fixture::git(&web.join("net.git"), &["rev-parse", "v1^{commit}"]);
     let location = format!("git::{}/net.git?ref={commit}", server.base_url());
     locate(&fixture, "acme/link/any", "1.0.0", &location);
     locked(&fixture, &call("link", &format!("{HOST}/acme/link/any")));

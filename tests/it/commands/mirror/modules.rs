@@ -8,9 +8,9 @@ use std::time::{Duration, SystemTime};
 
 use insta::assert_snapshot;
 
-use super::withheld::{expire_retention_lists, prune};
-use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{Fixture, HOST, LINUX, module};
+use super::yanked::{expire_retention_lists, prune};
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use crate::commands::module_fixture::{call, file};
 use crate::support::archive::{ArchiveEntry, zh, zip};
 use crate::support::{ProviderSpec, Reply, TestContext, TestRegistry, tree};
 
@@ -340,7 +340,7 @@ fn check_notices_another_spelling_of_the_version() {
         let fixture = scene();
         let version = format!("{}@1.0.0", app());
         fixture.mirror([&version]).expect_code(0);
-        crate::commands::scene::copy(&mirror_dir(&fixture), &fixture.cx.work_dir().join("disk"));
+        crate::commands::fixture::copy(&mirror_dir(&fixture), &fixture.cx.work_dir().join("disk"));
         let dir = mirror_dir(&fixture).join(format!("modules/{HOST}/acme/app/any"));
         fs::create_dir(dir.join(twin)).unwrap();
         fs::write(dir.join(twin).join("module.zip"), zip(&[file("main.tf", "# evil")])).unwrap();
@@ -584,7 +584,7 @@ fn links_that_lead_out_of_a_module_are_left_out_and_reported() {
         .transport(crate::support::server::Transport::Plain)
         .directory(&dir)
         .start();
-    let commit = crate::commands::module_scene::git(&dir, &["rev-parse", "HEAD"]);
+    let commit = crate::commands::module_fixture::git(&dir, &["rev-parse", "HEAD"]);
     let location = format!("git::http://127.0.0.1:{}/.git?ref={commit}", served.port());
     locate(&fixture, "acme/link/any", "1.0.0", &location);
     let outcome =

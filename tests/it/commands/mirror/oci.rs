@@ -5,8 +5,8 @@ use std::fs;
 use serde_json::{Value, json};
 
 use super::buckets::is_read_like_a_directory;
-use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::module_fixture::{call, file};
 use crate::support::archive::{release_entries, zh, zip};
 use crate::support::oci::{OciAuth, TestOciRegistry};
 use crate::support::server::Transport;

@@ -5,13 +5,13 @@ use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStderr, Stdio};
 
-use provender::disk::{FileLock, RootedPath};
+use provender::fs::{FileLock, RootedPath};
 
 use super::modules::{self as mirror_modules, app, repository};
-use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{
+use crate::commands::fixture::{
     Fixture, HOST, LINUX, assert_mirror_verifies, change, copy, only_file,
 };
+use crate::commands::module_fixture::{call, file};
 use crate::support::archive::{zh, zip};
 use crate::support::{Fault, Reply};
 

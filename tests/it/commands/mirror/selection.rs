@@ -4,7 +4,7 @@ use std::fs;
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::{ProviderSpec, TestRegistry};
 
 const NET: &str = "registry.example.test/acme/net";

@@ -5,9 +5,9 @@ use std::os::unix::fs::symlink;
 
 use serde_json::json;
 
-use crate::commands::git_scene::{bare_repository, marker_file, mirror};
-use crate::commands::module_scene::{ModuleFixture, file, git};
-use crate::commands::scene::{Fixture, HOST};
+use crate::commands::fixture::{Fixture, HOST};
+use crate::commands::git_fixture::{bare_repository, marker_file, mirror};
+use crate::commands::module_fixture::{ModuleFixture, file, git};
 use crate::support::archive::zip;
 use crate::support::{Outcome, ProviderSpec, Reply, tree};
 

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use insta::assert_snapshot;
 
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::process::RunningProcess;
 use crate::support::registry::paths;
 use crate::support::{Fault, ProviderSpec, tree};
@@ -230,7 +230,7 @@ fn interrupted_prompt_for_a_token_turns_the_echo_on_again() {
 
 #[test]
 fn module_that_a_killed_run_was_removing_is_installed_again() {
-    let fixture = super::super::module_scene::ModuleFixture::new();
+    let fixture = super::super::module_fixture::ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# net\n")], "v1");
     fixture.root("a", [("x", &repository.url)]);

@@ -5,10 +5,10 @@ use std::io::{ErrorKind, Read};
 use std::net::TcpListener;
 use std::time::Duration;
 
-use crate::commands::git_scene::mirror;
+use crate::commands::git_fixture::mirror;
 use crate::commands::install::modules::scene;
-use crate::commands::login_scene::{LoginFixture, with_token_response};
-use crate::commands::module_scene::{ModuleFixture, git};
+use crate::commands::login_fixture::{LoginFixture, with_token_response};
+use crate::commands::module_fixture::{ModuleFixture, git};
 use crate::support::oauth::{TOKEN_PATH, browse};
 use crate::support::{Fault, Reply, tree};
 

@@ -1,7 +1,7 @@
 //! The promises of `SECURITY.md`, one file for each promise that has code.
 
 #[cfg(unix)]
-mod scene;
+mod fixture;
 
 #[cfg(unix)]
 mod commands;

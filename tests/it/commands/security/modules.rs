@@ -5,12 +5,12 @@ mod mutations;
 use std::fs;
 use std::os::unix::fs::symlink;
 
-use super::scene::serve_module;
-use crate::commands::git_scene::mirror;
+use super::fixture::serve_module;
+use crate::commands::fixture::{HOST, only_file};
+use crate::commands::git_fixture::mirror;
 use crate::commands::install::modules::{self as install_modules, far, scene};
 use crate::commands::lock::modules::{LOCK as MODULE_LOCK, lock};
-use crate::commands::module_scene::{ModuleFixture, Repository, call, file, git};
-use crate::commands::scene::{HOST, only_file};
+use crate::commands::module_fixture::{ModuleFixture, Repository, call, file, git};
 use crate::commands::security::providers::verify;
 use crate::support::archive::zip;
 use crate::support::reply::hex;

@@ -11,7 +11,7 @@ use std::fs;
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{Fixture, HOST, LINUX, copy, module, with_compromised_registry};
+use crate::commands::fixture::{Fixture, HOST, LINUX, copy, module, with_compromised_registry};
 use crate::commands::verify::mirror::problems;
 use crate::support::archive::ArchiveEntry;
 use crate::support::registry::paths;
@@ -591,7 +591,7 @@ pub(super) fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
 fn plant_program(fixture: &Fixture, dir: &str) -> String {
     let path = format!("{dir}/{HOST}/acme/net/1.0.0/{LINUX}/{EXECUTABLE}");
     let program = fixture.cx.write(&path, "evil");
-    let h1 = provender::package::hash_directory(program.parent().unwrap()).unwrap().to_string();
+    let h1 = provender::archive::hash_directory(program.parent().unwrap()).unwrap().to_string();
     let text = fixture.cx.read(LOCK);
     let (start, rest) = text.split_once("hashes = [\n").unwrap();
     let (hashes, end) = rest.split_once("  ]").unwrap();
@@ -694,7 +694,7 @@ fn with_warm_cache() -> Fixture {
 
 #[track_caller]
 fn assert_is_published(fixture: &Fixture, dir: &std::path::Path) {
-    let h1 = provender::package::hash_directory(dir).unwrap();
+    let h1 = provender::archive::hash_directory(dir).unwrap();
     let published = fixture.registry.h1("acme/net", "1.0.0", LINUX);
     assert_eq!(h1.to_string(), published, "{:?}", tree::tree(dir));
 }
@@ -895,7 +895,7 @@ fn pull_request_cannot_hide_a_lock_file() {
 fn archive_in_a_plugin_directory_of_the_checkout_enters_no_cache() {
     let mut fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
-    let program = super::super::module_scene::file(EXECUTABLE, "evil");
+    let program = super::super::module_fixture::file(EXECUTABLE, "evil");
     let archive = format!("plugins/{HOST}/acme/net/terraform-provider-net_1.0.0_{LINUX}.zip");
     fixture.cx.write(&archive, crate::support::archive::zip(&[program]));
     let shared = fixture.cx.path("plugin-cache");

@@ -3,12 +3,12 @@
 
 use std::fs;
 
-use crate::commands::git_scene::{add_submodule, marker_file, mirror};
-use crate::commands::guarded_scene::PrivateServerFixture;
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::git_fixture::{add_submodule, marker_file, mirror};
 use crate::commands::mirror::from::{archives as copied_archives, copy, mirrored};
 use crate::commands::mirror::modules::{app, locate, mirror_dir, publish, scene};
-use crate::commands::module_scene::{ModuleFixture, call, file};
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::module_fixture::{ModuleFixture, call, file};
+use crate::commands::private_server_fixture::PrivateServerFixture;
 use crate::support::archive::zip;
 use crate::support::registry::paths;
 use crate::support::{ProviderSpec, Reply, TestRegistry, TestServer, tree};

@@ -10,14 +10,14 @@ use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::git_scene::{add_submodule, mirror, require_password};
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use crate::commands::git_fixture::{add_submodule, mirror, require_password};
 use crate::commands::install::modules::{MANIFEST, far, scene as scene_of_modules};
-use crate::commands::login_scene::{
+use crate::commands::login_fixture::{
     LoginFixture, NET, TOKEN, assert_no_token_shown, net, registry_with_token, with_token_response,
 };
 use crate::commands::mirror::modules::{commit, git as run_git, publish, scene};
-use crate::commands::module_scene::{ModuleFixture, call, file};
-use crate::commands::scene::{Fixture, HOST, LINUX, module};
+use crate::commands::module_fixture::{ModuleFixture, call, file};
 use crate::support::archive::zip;
 use crate::support::oauth::{TOKEN_PATH, browse, redirect_target};
 use crate::support::registry::paths;

@@ -6,10 +6,10 @@ mod mutations;
 
 use std::fs;
 
-use crate::commands::git_scene::{bare_repository, mirror};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::git_fixture::{bare_repository, mirror};
 use crate::commands::mirror::from::{archives, copy, mirrored};
-use crate::commands::module_scene::ModuleFixture;
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::module_fixture::ModuleFixture;
 use crate::support::{TestServer, tree};
 
 #[test]

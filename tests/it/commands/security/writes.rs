@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;
 
-use super::scene::serve_module;
+use super::fixture::serve_module;
+use crate::commands::fixture::{Fixture, HOST};
 use crate::commands::install::modules::{MANIFEST, far, scene as scene_of_modules};
 use crate::commands::install::provider_archives::{
     NET, assert_rejected_by_install_and_mirror, entry, with_archive,
 };
-use crate::commands::module_scene::call;
-use crate::commands::scene::{Fixture, HOST};
+use crate::commands::module_fixture::call;
 use crate::support::archive::{ArchiveEntry, release_entries, zip};
 use crate::support::{Outcome, tree};
 

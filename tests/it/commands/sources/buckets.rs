@@ -4,12 +4,12 @@ use std::fs;
 
 use provender::hash::PackageHash;
 
+use crate::commands::fixture::{Fixture, HOST, module};
 use crate::commands::lock::modules::locked_value;
 use crate::commands::mirror::modules::{locate, publish, scene};
-use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{Fixture, HOST, module};
+use crate::commands::module_fixture::{call, file};
 use crate::support::archive::zip;
-use crate::support::other_store::{ACCESS_KEY, ExternalStore, SECRET_KEY};
+use crate::support::external_store::{ACCESS_KEY, ExternalStore, SECRET_KEY};
 use crate::support::{Outcome, Reply, Request, TestBucket, TestServer, terraform, tree};
 
 /// A registry, and a bucket with the archive `vpc.zip` and the directory `dir`.

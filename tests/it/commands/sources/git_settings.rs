@@ -4,10 +4,10 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use crate::commands::git_scene::{add_submodule, mirror, require_password};
-use crate::commands::guarded_scene::PrivateServerFixture;
+use crate::commands::git_fixture::{add_submodule, mirror, require_password};
 use crate::commands::mirror::modules::{locate, publish};
-use crate::commands::module_scene::{ModuleFixture, Repository, call, git};
+use crate::commands::module_fixture::{ModuleFixture, Repository, call, git};
+use crate::commands::private_server_fixture::PrivateServerFixture;
 use crate::support::Reply;
 
 /// `ci:hunter2`

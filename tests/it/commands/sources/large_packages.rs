@@ -7,11 +7,11 @@ use std::sync::LazyLock;
 
 use bytes::Bytes;
 
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::mirror::modules::{
     self as mirror_modules, commit, git, locate, publish, repository,
 };
-use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::module_fixture::{call, file};
 use crate::support::archive::{ArchiveEntry, release_entries, zip};
 use crate::support::oci::{OciAuth, TestOciRegistry};
 use crate::support::{ProviderSpec, Reply, TestBucket, TestContext, TestServer};

@@ -9,7 +9,7 @@ use crate::support::registry::paths;
 use crate::support::server::Transport;
 use crate::support::{ProviderSpec, Reply, TestServer, tree};
 
-use crate::commands::scene::{Fixture, HOST, LINUX, lock_header};
+use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header};
 
 /// A scene whose `mirror` holds these versions of `acme/net`, and whose registry was not asked yet.
 fn mirrored(versions: &[&str]) -> Fixture {

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use serde_json::json;
 
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::mirror::modules as mirror_modules;
-use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::registry::paths;
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, Reply};

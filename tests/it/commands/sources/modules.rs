@@ -3,9 +3,9 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use crate::commands::git_scene::{add_submodule, bare_repository, mirror};
-use crate::commands::module_scene::{ModuleFixture, file, git};
-use crate::commands::scene::HOST;
+use crate::commands::fixture::HOST;
+use crate::commands::git_fixture::{add_submodule, bare_repository, mirror};
+use crate::commands::module_fixture::{ModuleFixture, file, git};
 use crate::support::archive::{zh, zip};
 use crate::support::{Reply, Request, TestServer, tree};
 

@@ -3,9 +3,9 @@
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::install::modules::{self as install_modules, call, far};
 use crate::commands::lock::modules::lock;
-use crate::commands::scene::{Fixture, HOST, LINUX};
 use crate::support::Outcome;
 
 const LOCK: &str = ".terraform.lock.hcl";

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 
 use super::mirror::problems;
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::{Outcome, ProviderSpec, tree};
 
 const LOCK: &str = ".terraform.lock.hcl";

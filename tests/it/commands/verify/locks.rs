@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::mirror::problems;
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::archive::{self, ArchiveEntry};
 use crate::support::{Outcome, ProviderSpec, TestRegistry, TestServer};
 

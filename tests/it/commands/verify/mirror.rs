@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
 use serde_json::Value;
 
-use crate::commands::scene::{Fixture, HOST, LINUX, packages};
+use crate::commands::fixture::{Fixture, HOST, LINUX, packages};
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, tree};
 

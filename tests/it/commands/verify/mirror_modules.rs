@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::Path;
 
+use crate::commands::fixture::{Fixture, HOST, module};
 use crate::commands::mirror::modules::{app, mirror_dir, repository, scene};
-use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{Fixture, HOST, module};
+use crate::commands::module_fixture::{call, file};
 use crate::support::archive::zip;
 use crate::support::{Reply, tree};
 

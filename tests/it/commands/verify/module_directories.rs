@@ -2,11 +2,11 @@
 
 use std::fs;
 
+use crate::commands::fixture::{Fixture, HOST};
 use crate::commands::install::modules::MANIFEST;
 use crate::commands::lock::modules::{LOCK, lock};
 use crate::commands::mirror::modules::{git, locate, publish, repository, scene};
-use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{Fixture, HOST};
+use crate::commands::module_fixture::{call, file};
 use crate::support::Outcome;
 
 const PACKAGE: &str = "/v1/modules/acme/deep/any/1.0.0/module.zip";

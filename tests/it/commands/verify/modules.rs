@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::PathBuf;
 
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 use crate::commands::install::modules::{MANIFEST, call, far, file, scene};
 use crate::commands::lock::modules::{LOCK, change_archive, lock, locked_value, module_lock};
-use crate::commands::scene::{Fixture, HOST, LINUX, module};
 use crate::support::archive::zip;
 use crate::support::{Outcome, Reply, tree};
 

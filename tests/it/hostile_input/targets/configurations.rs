@@ -3,15 +3,14 @@
 use std::fs;
 
 use provender::address::Tool;
-use provender::auth::Credentials;
-use provender::config::{
-    CliConfig, Environment, ModuleKind, environment, read_state_providers, scan_module,
-};
-use provender::disk::ReadRoot;
-use provender::document::hcl1;
+use provender::configuration::{ModuleKind, read_state_providers, scan_module};
+use provender::credentials::Credentials;
+use provender::fs::ReadRoot;
+use provender::hcl::v1;
+use provender::settings::{CliConfig, Environment, environment};
 use tempfile::TempDir;
 
-use super::told::ok_or_render;
+use super::errors::ok_or_render;
 
 pub(super) mod seeds {
     //! From the vectors, but for states.
@@ -78,7 +77,7 @@ pub(super) fn state(input: &[u8]) {
 
 /// The language, then the settings made of it.
 pub(super) fn cli_configuration(input: &[u8]) {
-    let _ = hcl1::parse(input);
+    let _ = v1::parse(input);
     let directory = dir_with_files(input, &["a.tfrc"]);
     let file = directory.path().join("a.tfrc");
     let file = file.to_str().expect("temporary directories have plain names");

@@ -4,16 +4,18 @@ use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 use provender::address::{Hostname, Tool};
-use provender::document::lock_file::parse_header_tool;
-use provender::document::{
-    AvailableVersions, CatalogEntryReader, JsonError, Locks, MirrorIndex, PackageResponse,
-    ProjectFile, ProviderCatalogEntry, Shasums, VersionDocument,
+use provender::json::JsonError;
+use provender::lockfile::{Locks, parse_header_tool};
+use provender::mirror::{CatalogEntryReader, ProviderCatalogEntry};
+use provender::registry::{
+    AvailableVersions, MirrorIndex, PackageResponse, ServiceId, Services, VersionDocument,
 };
-use provender::registry::{ServiceId, Services};
+use provender::settings::ProjectFile;
+use provender::signature::Shasums;
 use provender::version::Version;
 use url::Url;
 
-use super::told::ok_or_render;
+use super::errors::ok_or_render;
 
 pub(super) mod seeds {
     //! From the vectors, but for records, which are our own format.

@@ -1,6 +1,6 @@
 //! The list, which a new parser of hostile input joins.
 
-use super::{configurations, documents, logins, modules, packages, syntax, texts, wire};
+use super::{configurations, documents, http, logins, modules, packages, syntax, texts};
 
 /// One thing to feed.
 pub(crate) struct Target {
@@ -31,5 +31,5 @@ pub(crate) const TARGETS: &[Target] = targets! {
     logins: login_service login_answers credentials;
     modules: module_source module_answers module_lock module_archive;
     packages: archive signing_key signature;
-    wire: http_answers;
+    http: http_answers;
 };

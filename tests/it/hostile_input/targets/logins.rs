@@ -3,13 +3,13 @@
 use std::fs;
 
 use provender::address::{Hostname, Tool};
-use provender::auth::Credentials;
-use provender::config::{CliConfig, Environment, environment, read_netrc};
-use provender::document::oauth::{self, Callback, OAuthState, TokenResponse};
-use provender::document::{CredentialsFile, LoginService};
+use provender::credentials::{Credentials, CredentialsFile};
+use provender::login::{Callback, OAuthState, TokenResponse, oauth};
+use provender::registry::LoginService;
 use provender::secret::Secret;
+use provender::settings::{CliConfig, Environment, environment, read_netrc};
 
-use super::told::ok_or_render;
+use super::errors::ok_or_render;
 
 pub(super) mod seeds {
     //! From the vectors, and odd ones.

@@ -6,13 +6,13 @@
 mod configurations;
 mod corpus;
 mod documents;
+mod errors;
+mod http;
 mod list;
 mod logins;
 mod modules;
 mod packages;
 mod syntax;
 mod texts;
-mod told;
-mod wire;
 
 pub(crate) use list::{TARGETS, Target};

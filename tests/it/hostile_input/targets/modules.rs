@@ -6,16 +6,16 @@ use std::io::Write;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use provender::address::{ModuleSource, Tool};
-use provender::disk::RootedPath;
-use provender::document::{
-    AvailableModuleVersions, ModuleDownloadResponse, ModuleLock, ModulesManifest,
-};
-use provender::package::{
+use provender::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
 };
+use provender::fs::RootedPath;
+use provender::lockfile::ModuleLock;
+use provender::module::ModulesManifest;
+use provender::registry::{AvailableModuleVersions, ModuleDownloadResponse};
 use provender::version::{ModuleConstraints, ModuleVersion};
 
-use super::told::ok_or_render;
+use super::errors::ok_or_render;
 
 pub(super) mod seeds {
     //! From the vectors, and archives made here.

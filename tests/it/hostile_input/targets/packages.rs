@@ -6,12 +6,13 @@ use std::time::{Duration, SystemTime};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use provender::disk::RootedPath;
-use provender::document::SigningKey;
-use provender::package::{hash_directory, hash_zip, inspect, unpack, verify_detached};
+use provender::address::SigningKey;
+use provender::archive::{hash_directory, hash_zip, inspect, unpack};
+use provender::fs::RootedPath;
+use provender::signature::verify_detached;
 
 use super::corpus::files_ending;
-use super::told::ok_or_render;
+use super::errors::ok_or_render;
 
 pub(super) mod seeds {
     //! The files of the vectors.

@@ -2,8 +2,8 @@
 
 use hcl_edit::Span;
 use hcl_edit::structure::{BlockLabel, Body as TheirBody};
-use provender::document::hcl::{Body, parse_expression, parse_template, scan};
-use provender::document::with_large_stack;
+use provender::hcl::structure::Body;
+use provender::hcl::{parse_expression, parse_template, scan, with_large_stack};
 
 pub(super) mod seeds {
     //! Whole files, and expressions as arguments.

@@ -5,17 +5,17 @@ use std::fmt::Display;
 use std::path::Path;
 use std::str::FromStr;
 
-use provender::address::{Hostname, Platform, ProviderAddr, ProviderSource, Tool};
-use provender::auth::{Credentials, token_variable_name};
-use provender::config::{CliConfig, Environment, ProviderRequest};
-use provender::disk::SafePath;
-use provender::failure::Classify;
+use provender::address::{Hostname, Platform, ProviderAddr, ProviderRequest, ProviderSource, Tool};
+use provender::credentials::{Credentials, token_variable_name};
+use provender::diagnostic::Classify;
+use provender::fs::SafePath;
 use provender::hash::{PackageHash, Sha256Digest};
 use provender::secret::RedactedUrl;
+use provender::settings::{CliConfig, Environment};
 use provender::version::{Prereleases, Version, VersionConstraints};
 use url::Url;
 
-use super::told::ok_or_render;
+use super::errors::ok_or_render;
 
 pub(super) mod seeds {
     //! From the vectors.

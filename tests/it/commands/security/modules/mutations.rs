@@ -5,7 +5,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::commands::module_scene::ModuleFixture;
+use crate::commands::module_fixture::ModuleFixture;
 use crate::support::tree;
 
 const LOCK: &str = ".provender.lock.hcl";

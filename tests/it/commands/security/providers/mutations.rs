@@ -5,9 +5,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use provender::package::hash_directory;
+use provender::archive::hash_directory;
 
-use crate::commands::scene::{Fixture, LINUX};
+use crate::commands::fixture::{Fixture, LINUX};
 use crate::support::tree;
 
 const LOCK: &str = "a/.terraform.lock.hcl";

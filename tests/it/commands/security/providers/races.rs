@@ -1,6 +1,6 @@
 //! Runs that work on the providers of one mirror at the same time.
 
-use crate::commands::scene::{Fixture, LINUX, assert_mirror_verifies, with_compromised_registry};
+use crate::commands::fixture::{Fixture, LINUX, assert_mirror_verifies, with_compromised_registry};
 use crate::commands::security::providers::write_unsigned_mirror;
 use crate::support::registry::paths;
 use crate::support::{Fault, Reply, TestServer};

@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::commands::scene::{Fixture, HOST, LINUX, digests, packages};
+use crate::commands::fixture::{Fixture, HOST, LINUX, digests, packages};
 use crate::commands::verify::mirror::problems;
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, Signing, TestRegistry, tree};
@@ -196,7 +196,7 @@ fn check_restores_the_parts_of_a_record_that_nothing_signs() {
     let fixture = Fixture::with_providers([net().version("1.0.0")]);
     fixture.mirror([NET]).expect_code(0);
     let record =
-        crate::commands::scene::only_file(&fixture.mirrored("net").join("records"), ".json");
+        crate::commands::fixture::only_file(&fixture.mirrored("net").join("records"), ".json");
     let answer = format!("mirror/{NET}/1.0.0/download/linux/amd64");
     let good = fixture.cx.read(&answer);
     let changes: [fn(&mut Value); 2] = [
@@ -207,7 +207,7 @@ fn check_restores_the_parts_of_a_record_that_nothing_signs() {
         },
     ];
     for change in changes {
-        crate::commands::scene::change(&record, change);
+        crate::commands::fixture::change(&record, change);
         fixture.mirror([NET]).expect_code(0);
         assert_ne!(fixture.cx.read(&answer), good);
         fixture.mirror([NET, "--check"]).expect_code(0);

@@ -6,9 +6,9 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use crate::commands::fixture::{Fixture, HOST, LINUX, change, copy, only_file};
 use crate::commands::mirror::modules::{self as mirror_modules, app, commit, git};
-use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{Fixture, HOST, LINUX, change, copy, only_file};
+use crate::commands::module_fixture::{call, file};
 use crate::support::archive::{zh, zip};
 use crate::support::{Outcome, ProviderSpec, Reply};
 
@@ -423,7 +423,7 @@ fn disk_brings_nothing_that_git_prefers_to_a_known_name() {
 fn with_ambiguous_commits(dir: &Path) -> String {
     use sha1::{Digest as _, Sha1};
 
-    let tree = crate::commands::module_scene::git(dir, &["rev-parse", "main^{tree}"]);
+    let tree = crate::commands::module_fixture::git(dir, &["rev-parse", "main^{tree}"]);
     let text = |number: u32| {
         let by = "a <a@a> 1 +0000";
         format!("tree {}\nauthor {by}\ncommitter {by}\n\n{number}\n", tree.trim())
@@ -435,7 +435,7 @@ fn with_ambiguous_commits(dir: &Path) -> String {
     });
     let ids = ["one", "two"].into_iter().zip(twins.unwrap()).map(|(branch, number)| {
         fs::write(dir.join(".git/twin"), text(number)).unwrap();
-        let id = crate::commands::module_scene::git(
+        let id = crate::commands::module_fixture::git(
             dir,
             &["hash-object", "-w", "-tcommit", ".git/twin"],
         );
@@ -575,7 +575,7 @@ fn default_branch_gets_no_malformed_tree_from_a_disk() {
     fixture.cx.write("root/main.tf", call("vpc", &format!("{source}?ref=v1")));
     let fill = |to| fixture.run(["mirror", "--no-cache", "--to", to, "--root", "root"]);
     fill("far").expect_code(0);
-    let output = |arguments: &[&str]| crate::commands::module_scene::git(&dir, arguments);
+    let output = |arguments: &[&str]| crate::commands::module_fixture::git(&dir, arguments);
     let blob = output(&["rev-parse", "main:main.tf"]);
     let id = (0..20).map(|at| u8::from_str_radix(&blob[2 * at..][..2], 16).unwrap());
     let id: Vec<u8> = id.collect();
@@ -620,7 +620,7 @@ fn clients_get(fixture: &Fixture, mirror: &str, commit: &str) -> bool {
     let (dir, clone) = (fixture.cx.work_dir(), tempfile::tempdir().unwrap());
     let url = format!("file://{}/{mirror}/git/git.example.test/vpc.git", dir.display());
     git(clone.path(), &["clone", "--quiet", &url, "."]);
-    crate::commands::module_scene::git(clone.path(), &["rev-list", "--all"]).contains(commit)
+    crate::commands::module_fixture::git(clone.path(), &["rev-list", "--all"]).contains(commit)
 }
 
 #[test]
@@ -635,7 +635,7 @@ fn clients_get_the_commits_from_before_and_after_a_branch_was_reset() {
         commit(&dir);
         fixture.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
         import_disk(&fixture, &[]).expect_code(0);
-        crate::commands::module_scene::git(&dir, &["rev-parse", "main"])
+        crate::commands::module_fixture::git(&dir, &["rev-parse", "main"])
     });
     fixture.cx.run(["--offline", "mirror", "--from", "disk", "--to", "next"]).expect_code(0);
     for mirror in ["disk", "far", "next"] {
@@ -671,7 +671,7 @@ fn branch_on_a_disk_has_to_be_a_commit() {
     fixture.cx.write("root/main.tf", call("vpc", &source));
     fixture.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
     for object in ["v2", "main^{tree}"] {
-        let object = crate::commands::module_scene::git(&dir, &["rev-parse", object]);
+        let object = crate::commands::module_fixture::git(&dir, &["rev-parse", object]);
         let names = format!("{object} refs/heads/main\n");
         fixture.cx.write("disk/git/git.example.test/vpc.git/packed-refs", names);
         let outcome = import_disk(&fixture, &[]).expect_code(10);

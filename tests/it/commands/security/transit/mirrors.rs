@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use provender::store::MirrorStore;
+use provender::mirror::MirrorStore;
 use serde_json::{Value, json};
 
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::verify::mirror::problems;
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, archive};

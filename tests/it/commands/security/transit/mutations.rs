@@ -3,23 +3,23 @@
 //! the publisher's, and agree. There are thousands of cases, so the library is asked, not the program.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::thread;
+use std::{fs, thread};
 
-use provender::document::{KnownSigners, PackageId};
+use provender::address::PackageId;
 use provender::hash::Sha256Digest;
-use provender::ops::{
-    ArchiveHashCache, SignaturePolicy, SilentReporter, VerifiedMirrorSource, VerifyDepth,
+use provender::mirror::{
+    ArchiveHashCache, MirrorStore, TrustPolicy, VerifiedMirrorSource, VerifyDepth,
     VerifyMirrorRequest, verify_mirror,
 };
-use provender::source::{AcceptedLayouts, PackageLocation, PackageSource};
-use provender::store::{MirrorStore, TrustPolicy};
+use provender::provider::{AcceptedLayouts, PackageLocation, PackageSource, SignaturePolicy};
+use provender::report::SilentReporter;
+use provender::signature::KnownSigners;
 use tokio::runtime::Runtime;
 
-use crate::commands::scene::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::{ProviderSpec, archive, tree};
 
 const VERSIONS: [&str; 2] = ["1.0.0", "1.1.0"];

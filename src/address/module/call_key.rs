@@ -1,0 +1,201 @@
+//! The key of a module call: the names of the calls from the root down to it, joined with `.`
+//! (facts/modules 3.1).
+//!
+//! A key becomes a directory name beside `modules.json`, and its names come from untrusted
+//! configurations. Known attacks, and the answer to each:
+//! - *A name that is a path*, such as `/../../.config/git`: call names must be identifiers of the
+//!   language, and the name of a test file must have no path separators of any system.
+//! - *A key that is `modules.json`*, also on file systems that ignore case or Unicode
+//!   normalisation: refused;
+//! - *A name of megabytes*, which the search for modules would keep many times: refused.
+
+use std::borrow::Borrow;
+use std::fmt;
+use std::ops::Deref;
+use std::str::FromStr;
+
+use unicode_normalization::UnicodeNormalization;
+
+/// The tools' module manifest, which lies in the same directory as the packages.
+const MANIFEST_FILE_NAME: &str = "modules.json";
+
+/// Most file systems allow 255, but local modules need no directory.
+const MAX_LEN: usize = 4096;
+
+/// Characters that some system forbids in file names, besides control characters.
+const FORBIDDEN_CHARS: [char; 9] = ['/', '\\', ':', '*', '?', '"', '<', '>', '|'];
+
+/// The key of a module call, or of the root module. It begins and ends with an identifier and has
+/// no path separators, so it is always the name of a single directory.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
+pub struct CallKey(String);
+
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum CallKeyError {
+    #[error("`{}` is not a valid name of a module call", .0.escape_debug())]
+    InvalidName(String),
+    #[error(
+        "the name of the module call has more than {MAX_LEN} bytes, with those of the calls above it"
+    )]
+    TooLong,
+    #[error("its directory would be `{0}`, the name of the tools' module manifest")]
+    ManifestName(String),
+}
+
+impl CallKey {
+    /// The key of the root module, which is empty.
+    pub fn root() -> Self {
+        Self::default()
+    }
+
+    /// The key of a module that no configuration calls.
+    pub fn numbered(number: usize) -> Self {
+        Self(format!("module-{number}"))
+    }
+
+    /// The key of a call made by this module. `name` is the name of the call, or `test.FILE.RUN`
+    /// for a call in a test.
+    pub fn call(&self, name: &str) -> Result<Self, CallKeyError> {
+        if self.is_empty() {
+            return name.parse();
+        }
+        format!("{self}.{name}").parse()
+    }
+
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// The key in Unicode composed form, so that equivalent spellings compare equal.
+    pub fn to_nfc(&self) -> String {
+        self.0.nfc().collect()
+    }
+
+    /// A form that is equal for all keys that some file system would map to the same directory.
+    pub fn to_case_folded(&self) -> String {
+        fold_case(&self.0)
+    }
+}
+
+fn fold_case(text: &str) -> String {
+    text.nfkc().flat_map(char::to_lowercase).nfkc().collect()
+}
+
+/// Whether a text is an identifier of the language, as the names of calls and `run` blocks must be.
+pub(crate) fn is_identifier(text: &str) -> bool {
+    !text.is_empty() && identifier_length(text) == text.len()
+}
+
+/// The length of the identifier at the start of a text, or 0.
+pub(crate) fn identifier_length(text: &str) -> usize {
+    let is_start = |c| c == '_' || unicode_ident::is_xid_start(c);
+    let is_continue = |c| c == '-' || unicode_ident::is_xid_continue(c);
+    if text.starts_with(is_start) {
+        text.find(|c| !is_continue(c)).unwrap_or(text.len())
+    } else {
+        0
+    }
+}
+
+impl FromStr for CallKey {
+    type Err = CallKeyError;
+
+    fn from_str(text: &str) -> Result<Self, CallKeyError> {
+        if text.len() > MAX_LEN {
+            return Err(CallKeyError::TooLong);
+        }
+        let is_forbidden = |c: char| c.is_control() || FORBIDDEN_CHARS.contains(&c);
+        let names: Vec<&str> = text.split('.').collect();
+        let ends = names.iter().take(1).chain(names.last());
+        if text.contains(is_forbidden) || names.contains(&"") || !ends.copied().all(is_identifier) {
+            return Err(CallKeyError::InvalidName(text.to_owned()));
+        }
+        if fold_case(text) == MANIFEST_FILE_NAME {
+            return Err(CallKeyError::ManifestName(text.to_owned()));
+        }
+        Ok(Self(text.to_owned()))
+    }
+}
+
+impl fmt::Display for CallKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl Deref for CallKey {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.0
+    }
+}
+
+impl Borrow<str> for CallKey {
+    fn borrow(&self) -> &str {
+        &self.0
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keys_are_names_of_one_directory() {
+        for text in
+            ["vpc", "vpc.inner-1", "_a.Ü", "test.tests.01 setup.run", "test.t.tftest.json.r"]
+        {
+            assert_eq!(text.parse::<CallKey>().unwrap().to_string(), text);
+        }
+        for text in [
+            "",
+            ".",
+            "..",
+            "a..b",
+            "a..",
+            ".provender-x.tmp",
+            "/etc",
+            "/../../.config/git",
+            "a/b",
+            "a\\b",
+            "a.b/../../c.d",
+            "c:a",
+            "1a",
+            "a b",
+            "a.b\n",
+            "a.",
+            "symbols:a",
+        ] {
+            assert!(text.parse::<CallKey>().is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn long_keys_are_refused() {
+        let call = |length| CallKey::root().call(&"a".repeat(length));
+        assert_eq!(call(MAX_LEN + 1), Err(CallKeyError::TooLong));
+        assert_eq!(call(MAX_LEN).unwrap().call("b"), Err(CallKeyError::TooLong));
+    }
+
+    #[test]
+    fn key_cannot_be_the_manifest_file_name() {
+        let modules: CallKey = "modules".parse().unwrap();
+        assert_eq!(
+            modules.call("json"),
+            Err(CallKeyError::ManifestName("modules.json".to_owned()))
+        );
+        // File systems that ignore case treat these as the same name.
+        for text in ["Modules.JSON", "module\u{17f}.json"] {
+            assert!(text.parse::<CallKey>().is_err(), "{text}");
+        }
+        assert!(modules.call("json5").is_ok());
+    }
+
+    #[test]
+    fn keys_fold_to_what_file_systems_compare() {
+        let fold = |text: &str| text.parse::<CallKey>().unwrap().to_case_folded();
+        assert_eq!(fold("Netz\u{fc}"), fold("netzu\u{308}"));
+        assert_ne!(fold("a"), fold("b"));
+    }
+}

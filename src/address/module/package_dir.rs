@@ -1,0 +1,126 @@
+//! The directory of a module in its package.
+//!
+//! The text comes from sources, registries, redirects and lock files. The attack here is a
+//! directory outside the package or in `.git`, to use files that belong to somebody else: refused. A link that
+//! leads out can only be noticed on the disk.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+
+use crate::address::git_name::contains_git_dir;
+use crate::address::module::subdir::{clean_path, split};
+
+/// A directory in a package. `Display` separates its parts by `/`, and prints `.` for the package
+/// itself. A source may contain the wildcards `*` and `?` instead of a name.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct PackageDir(String);
+
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("the directory `{}` is {}", .0, if contains_git_dir(.0) { "in `.git`, which no hash covers" } else { "outside the package" })]
+pub struct OutsidePackageError(pub String);
+
+impl PackageDir {
+    /// The characters that have a meaning in a pattern.
+    pub const WILDCARDS: [char; 4] = ['*', '?', '[', '\\'];
+
+    /// The package itself.
+    pub fn root() -> Self {
+        Self(".".to_owned())
+    }
+
+    /// The directory that the text of a module source names after `//`.
+    pub fn from_source(source: &str) -> Result<Self, OutsidePackageError> {
+        split(source).subdir.parse()
+    }
+
+    pub fn is_root(&self) -> bool {
+        self.0 == "."
+    }
+
+    pub fn is_pattern(&self) -> bool {
+        self.0.contains(Self::WILDCARDS)
+    }
+
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// The names that lead to the directory; none for the package itself.
+    pub fn parts(&self) -> impl Iterator<Item = &str> {
+        self.0.split('/').filter(|part| *part != ".")
+    }
+
+    /// The directory `relative`, seen from this one.
+    #[must_use]
+    pub fn join(&self, relative: &Self) -> Self {
+        Self(clean_path(&format!("{self}/{relative}")))
+    }
+
+    /// The path of the directory if the package is in `package`.
+    pub fn to_path(&self, package: &Path) -> PathBuf {
+        let mut path = package.to_owned();
+        path.extend(self.parts());
+        path
+    }
+}
+
+impl FromStr for PackageDir {
+    type Err = OutsidePackageError;
+
+    /// Accepts every spelling: the package itself is also empty or `/`.
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let clean = clean_path(text.trim_start_matches('/'));
+        if clean.split(['/', '\\']).any(|part| part == "..") || contains_git_dir(&clean) {
+            return Err(OutsidePackageError(text.to_owned()));
+        }
+        Ok(Self(clean))
+    }
+}
+
+impl fmt::Display for PackageDir {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_directory_has_one_spelling() {
+        for (text, expected) in [
+            ("", "."),
+            (".", "."),
+            ("/", "."),
+            ("a/..", "."),
+            ("/a//b/", "a/b"),
+            ("a..b/...", "a..b/..."),
+        ] {
+            let dir: PackageDir = text.parse().unwrap();
+            assert_eq!(dir.as_str(), expected, "{text}");
+            assert_eq!(dir.is_root(), expected == ".", "{text}");
+        }
+    }
+
+    #[test]
+    fn a_directory_outside_the_package_is_refused() {
+        for text in
+            ["..", "/..", "../x", "a/../..", "..\\x", "a/..\\x", ".git", "a/.GIT/x", "git~1"]
+        {
+            assert!(text.parse::<PackageDir>().is_err(), "{text}");
+        }
+        assert!(PackageDir::from_source("https://h/a.zip//..?x=y").is_err());
+    }
+
+    #[test]
+    fn directories_are_joined() {
+        let [root, a, b] = ["", "a", "b/c"].map(|text| text.parse::<PackageDir>().unwrap());
+        assert_eq!(a.join(&b).as_str(), "a/b/c");
+        assert_eq!((root.join(&a), a.join(&root)), (a.clone(), a.clone()));
+        assert_eq!(root.to_path(Path::new("x")), Path::new("x"));
+        assert_eq!(b.to_path(Path::new("x")), Path::new("x/b/c"));
+        assert_eq!(PackageDir::from_source("a/b/c//b/c"), Ok(b));
+    }
+}

@@ -1,0 +1,278 @@
+//! Remote module sources: what to fetch, and with which getter (facts/modules 1.4, 1.6).
+//!
+//! Almost any text with a URL scheme is a remote source; whether a getter exists for it is only
+//! checked when it is fetched. The text may contain a password or a key, so messages print
+//! [`RemoteModule::shown`].
+
+use std::fmt;
+
+use url::Url;
+
+use crate::address::go_url;
+use crate::address::go_url::query_pairs;
+use crate::address::module::package_dir::PackageDir;
+use crate::address::module::source_error::ModuleSourceError;
+use crate::address::module::subdir::SplitSource;
+use crate::address::module::{detect, subdir};
+use crate::address::tool::Tool;
+use crate::secret::redact_url;
+
+/// A remote source in its normal form. `Display` prints it with its secrets.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct RemoteModule {
+    package: String,
+    subdir: String,
+}
+
+impl RemoteModule {
+    /// Parses a source that is neither a local path nor a registry address.
+    pub(crate) fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+        let split = subdir::split(text);
+        if split.subdir.starts_with("../") {
+            return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
+        }
+        // The rest of a secret would be taken for a directory, and printed. Only `gcs` has a use for a fragment.
+        let address = split.package.split('?').next().unwrap_or_default();
+        let fragment = address.split_once('#').map(|(_, fragment)| fragment);
+        if !split.subdir.is_empty() && fragment.is_some_and(|it| it.parse::<u64>().is_err()) {
+            return Err(ModuleSourceError::SubdirInFragment(text.to_owned()));
+        }
+        let detected = expand_shorthand(&split.package, tool)?;
+        let SplitSource { package, subdir } = subdir::split(&detected);
+        let subdir = match (subdir.as_str(), split.subdir.as_str()) {
+            (implied, "") => implied.to_owned(),
+            ("", explicit) => explicit.to_owned(),
+            (implied, explicit) => subdir::clean_path(&format!("{implied}/{explicit}")),
+        };
+        if subdir.starts_with("../") {
+            return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
+        }
+        Ok(Self { package, subdir })
+    }
+
+    /// What is fetched: `[GETTER::]URL`, without the subdirectory. Two sources for which this is
+    /// equal have the same package.
+    pub fn package(&self) -> &str {
+        &self.package
+    }
+
+    /// The module's directory in the package, separated by `/`, or empty for the package's root.
+    pub fn subdir(&self) -> &str {
+        &self.subdir
+    }
+
+    #[must_use]
+    pub fn with_subdir(&self, subdir: impl Into<String>) -> Self {
+        Self { package: self.package.clone(), subdir: subdir.into() }
+    }
+
+    /// The getter: the prefix before `::`, or the lower-case scheme of the URL.
+    pub fn getter(&self) -> String {
+        match split_forced_getter(&self.package) {
+            (Some(getter), _) => getter.to_owned(),
+            (None, url) => go_url::scheme(url).unwrap_or_default(),
+        }
+    }
+
+    /// Whether `tool` has this getter (facts 1.4). If not, fetching the module fails.
+    pub fn has_getter(&self, tool: Tool) -> bool {
+        let getter = self.getter();
+        ["http", "https", "gcs", "s3", "git", "hg", "file"].contains(&getter.as_str())
+            || (tool == Tool::Tofu && getter == "oci")
+    }
+
+    /// Parses an address that must already have a scheme. Shorthands and absolute paths are
+    /// refused.
+    pub fn parse_url(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+        let SplitSource { package, .. } = subdir::split(text);
+        if go_url::scheme(split_forced_getter(&package).1).is_none() {
+            return Err(ModuleSourceError::Unrecognised(text.to_owned()));
+        }
+        Self::parse(text, tool)
+    }
+
+    /// Whether the package is on this machine's disk, whichever getter copies it.
+    pub fn is_local_path(&self) -> bool {
+        self.getter().eq_ignore_ascii_case("file")
+            || go_url::scheme(self.url()).is_some_and(|scheme| scheme == "file")
+    }
+
+    /// Why a server may not refer to this package, or `None` if it may. A server must not choose
+    /// what is read from this machine's disk. For an unencrypted URL without a hash of the content,
+    /// `allows_unencrypted` decides.
+    pub fn redirect_refusal_reason(
+        &self,
+        allows_unencrypted: impl FnOnce(&Url) -> bool,
+    ) -> Option<&'static str> {
+        if self.is_local_path() {
+            return Some("it is a path on this machine");
+        }
+        if self.subdir.parse::<PackageDir>().is_err() {
+            return Some("its subdirectory is outside the package or in `.git`");
+        }
+        let scheme = go_url::scheme(self.url()).unwrap_or_default();
+        let is_unencrypted = matches!(scheme.as_str(), "http" | "git");
+        // URL parsers disagree about the host if there is a backslash.
+        let url = Url::parse(self.url()).ok().filter(|_| !self.url().contains('\\'));
+        (is_unencrypted
+            && !self.is_pinned_by_hash()
+            && !url.as_ref().is_some_and(allows_unencrypted))
+        .then_some("it leads from https to an unencrypted connection")
+    }
+
+    /// Whether the source includes a hash that its getter checks: a full commit id or a checksum.
+    fn is_pinned_by_hash(&self) -> bool {
+        let (_, query) = go_url::split_query(self.url());
+        let (key, scheme, lengths) = match self.getter().as_str() {
+            "git" => ("ref", "", [40, 64]),
+            "http" => ("checksum", "sha256:", [64, 64]),
+            _ => return false,
+        };
+        let pairs = query_pairs(query).unwrap_or_default();
+        let mut values = pairs.iter().filter(|(name, _)| name == key);
+        // If there are two values, the getter may use a different one from the one checked here.
+        let (Some((_, value)), None) = (values.next(), values.next()) else {
+            return false;
+        };
+        value.strip_prefix(scheme).is_some_and(|hash| {
+            lengths.contains(&hash.len()) && hash.bytes().all(|byte| byte.is_ascii_hexdigit())
+        })
+    }
+
+    /// The URL without the getter prefix.
+    pub fn url(&self) -> &str {
+        split_forced_getter(&self.package).1
+    }
+
+    /// The source for messages, without passwords and without the values of query keys that may be
+    /// secrets.
+    pub fn redacted(&self) -> String {
+        redact_url(&self.to_string())
+    }
+}
+
+impl fmt::Display for RemoteModule {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&subdir::join(&self.package, &self.subdir))
+    }
+}
+
+/// Splits `GETTER::REST`. The getter is compared later, with its case (facts 1.4).
+fn split_forced_getter(text: &str) -> (Option<&str>, &str) {
+    match text.split_once("::") {
+        Some((getter, rest))
+            if !getter.is_empty()
+                && !rest.is_empty()
+                && getter.bytes().all(|byte| byte.is_ascii_alphanumeric()) =>
+        {
+            (Some(getter), rest)
+        }
+        _ => (None, text),
+    }
+}
+
+/// The package with a scheme: as written if it has one, otherwise the full form of its shorthand.
+fn expand_shorthand(package: &str, tool: Tool) -> Result<String, ModuleSourceError> {
+    let (forced, rest) = split_forced_getter(package);
+    if go_url::scheme(rest).is_some() {
+        return Ok(package.to_owned());
+    }
+    let Some(detected) = detect::detect(rest, tool)? else {
+        return Err(ModuleSourceError::Unrecognised(package.to_owned()));
+    };
+    Ok(match forced.or(detected.getter) {
+        Some(getter) => format!("{getter}::{}", detected.url),
+        None => detected.url,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn server_cannot_refer_to_local_paths_or_downgrade_to_http() {
+        let commit = "0a".repeat(20);
+        let sum = "0a".repeat(32);
+        for (registry_url, location, is_refused) in [
+            ("https://r/", "https://h/a.zip".to_owned(), false),
+            ("https://r/", "http://h/a.zip".to_owned(), true),
+            ("https://r/", "git::http://h/a.git".to_owned(), true),
+            ("https://r/", "git::git://h/a.git?ref=v1".to_owned(), true),
+            ("https://r/", "git::ssh://git@h/a.git".to_owned(), false),
+            ("https://r/", format!("git::http://h/a.git?ref={commit}"), false),
+            ("https://r/", format!("http://h/a.zip?checksum=sha256:{sum}"), false),
+            ("https://r/", "http://h/a.zip?checksum=file:http://h/SUMS".to_owned(), true),
+            // A `ref` proves nothing about an archive, and only the first of two values counts.
+            ("https://r/", format!("http://h/a.zip?ref={commit}"), true),
+            ("https://r/", format!("git::http://h/a.git?ref=v1&ref={commit}"), true),
+            ("https://r/", format!("git::http://h/a.git?checksum=sha256:{sum}"), true),
+            ("http://r/", "http://h/a.zip".to_owned(), false),
+            ("https://r/", format!("http://h/a.zip#?checksum=sha256:{}", "1".repeat(64)), true),
+            ("https://r/", format!("git::http://h/a.git?a=b#&ref={}", "1".repeat(40)), true),
+            ("http://r/", "git::file:///srv/a".to_owned(), true),
+        ] {
+            let module = RemoteModule::parse(&location, Tool::Terraform).unwrap();
+            let reason = module.redirect_refusal_reason(|_| registry_url.starts_with("http:"));
+            assert_eq!(reason.is_some(), is_refused, "{registry_url} {location}");
+        }
+    }
+
+    #[test]
+    fn shorthands_that_the_tools_expand_in_another_way_are_refused() {
+        for (text, is_accepted) in [
+            ("github.com/a/b//*?ref=a%2Fb", true),
+            ("git@h.example:a b?", true),
+            ("b.s3.amazonaws.com/k.zip//m", true),
+            ("github.com/a/b?", false),
+            ("github.com/a/b//s?", false),
+            ("github.com/a/b#", false),
+            ("github.com/a/%62.git", false),
+            ("github.com/a/b//s t", true),
+            ("github.com/a/b/s", true),
+            ("github.com/a/b/s t", false),
+            ("github.com/a/b!/s", false),
+            ("git@h.example:a//x://../s", false),
+            ("/a b//é", true),
+            ("/a//x://../é", false),
+            ("git@h.example:a?&", false),
+            ("git@hé.example:a", false),
+            ("b.s3.amazonaws.com/a b.zip", false),
+            ("www.googleapis.com/storage/v1/b/é.zip", false),
+        ] {
+            assert_eq!(RemoteModule::parse(text, Tool::Terraform).is_ok(), is_accepted, "{text}");
+        }
+    }
+
+    #[test]
+    fn subdirectory_in_a_fragment_is_refused() {
+        for (text, is_accepted) in [
+            ("https://h/a.zip#key=ab//secret", false),
+            ("git::https://h/a.git#ab//secret?ref=v1", false),
+            ("https://h/a.zip//m?archive=zip#key=ab//secret", true),
+            ("gcs::https://www.googleapis.com/storage/v1/b/a.zip#17//m", true),
+        ] {
+            assert_eq!(RemoteModule::parse(text, Tool::Terraform).is_ok(), is_accepted, "{text}");
+        }
+    }
+
+    #[test]
+    fn secrets_are_redacted() {
+        for (text, expected) in [
+            (
+                "https://u:p@h/a.zip?archive=zip&token=x",
+                "https://***@h/a.zip?archive=zip&token=***",
+            ),
+            (
+                "git::ssh://git@h/a.git?ref=v1&sshkey=AAA",
+                "git::ssh://git@h/a.git?ref=v1&sshkey=***",
+            ),
+            ("git::ssh://git:pw@h/a.git", "git::ssh://***@h/a.git"),
+            ("https://token@h/a//b", "https://***@h/a//b"),
+        ] {
+            let module = RemoteModule::parse(text, Tool::Terraform).unwrap();
+            assert_eq!(module.redacted(), expected);
+            assert_eq!(module.to_string(), text);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! A module on the command line: `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]`.
+
+use crate::address::module::registry::ModuleAddr;
+use crate::address::tool::Tool;
+use crate::diagnostic::{Diagnostic, ResultExt};
+use crate::version::ModuleConstraints;
+
+/// A module and the requested versions.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct ModuleRequest {
+    pub addr: ModuleAddr,
+    /// `None` means any version.
+    pub constraints: Option<ModuleConstraints>,
+}
+
+impl ModuleRequest {
+    /// Whether an argument is the address of a module, with or without a constraint.
+    pub(crate) fn looks_like_module(text: &str) -> bool {
+        ModuleAddr::resembles(text.split_once('@').map_or(text, |(address, _)| address))
+    }
+
+    /// Parses `ADDRESS[@CONSTRAINT]` with the default host of `tool`.
+    pub(crate) fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
+        let (address, constraints) = match text.split_once('@') {
+            Some((address, constraints)) => (address, Some(constraints)),
+            None => (text, None),
+        };
+        let addr = ModuleAddr::parse(address, tool);
+        let addr = addr.with_context(|| format!("`{text}` is not a module address"))?;
+        let constraints =
+            constraints.map(str::parse).transpose().with_context(|| invalid_constraint(text))?;
+        Ok(Self { addr, constraints })
+    }
+}
+
+/// The message for an argument with an invalid constraint.
+pub(crate) fn invalid_constraint(text: &str) -> String {
+    format!("`{text}` has no valid version constraint after the `@`")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn module_addresses_are_recognized_by_their_parts() {
+        for (text, expected) in [
+            ("a/b/c", true),
+            ("a/b/c@~>1.0", true),
+            ("example.com/a/b/c", true),
+            ("example.com/a/b", false),
+            ("localhost/a/b", false),
+            ("a/b@1.0/2", false),
+        ] {
+            assert_eq!(ModuleRequest::looks_like_module(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn constraints_use_the_module_grammar() {
+        let parse = |text: &str| ModuleRequest::parse(text, Tool::Terraform);
+        let request = parse("a/b/c@v1.0").unwrap();
+        assert_eq!(request.constraints.unwrap().to_string(), "v1.0");
+        assert_eq!(parse("a/b/c@").unwrap_err().to_string(), invalid_constraint("a/b/c@"));
+        assert_eq!(parse("a/b/C").unwrap_err().to_string(), "`a/b/C` is not a module address");
+    }
+}

@@ -1,0 +1,181 @@
+//! Module sources: local paths, registry addresses and everything else (facts/modules 1.1 to 1.6).
+//!
+//! The texts come from configurations, manifests and registries. Sources that could leave the
+//! package's directory are refused here or when they become a [`PackageDir`].
+
+use std::fmt;
+
+use crate::address::module::package_dir::{OutsidePackageError, PackageDir};
+use crate::address::module::registry::ModuleAddr;
+use crate::address::module::remote::RemoteModule;
+use crate::address::module::source_error::ModuleSourceError;
+use crate::address::module::subdir;
+use crate::address::module::subdir::clean_path;
+use crate::address::tool::Tool;
+
+/// Where a module is. `Display` prints the normal form, which is written to manifests and used for
+/// comparison. It may contain secrets (see [`ModuleSource::redacted`]).
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum ModuleSource {
+    /// A directory in the caller's package: a relative path that begins with `./` or `../` and is
+    /// separated by `/`.
+    Local(String),
+    Registry(RegistryModule),
+    /// Anything that a getter fetches.
+    Remote(RemoteModule),
+}
+
+/// A directory in a package from a registry.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct RegistryModule {
+    pub addr: ModuleAddr,
+    /// The module's directory in the package, separated by `/`, or empty for the package's root.
+    pub subdir: String,
+}
+
+impl ModuleSource {
+    /// Classifies and normalises the `source` of a call without `version`.
+    pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+        if text.is_empty() {
+            return Err(ModuleSourceError::Empty);
+        }
+        if Self::is_local(text) {
+            return Ok(Self::Local(normalize_local_path(text)));
+        }
+        // A text is a registry address if and only if it parses as one (facts 1.1).
+        if let Ok(module) = RegistryModule::parse(text, tool) {
+            return Ok(Self::Registry(module));
+        }
+        RemoteModule::parse(text, tool).map(Self::Remote)
+    }
+
+    /// Parses the `source` of a call with `version`, which must be a registry address.
+    pub fn parse_versioned(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+        if Self::is_local(text) {
+            return Err(ModuleSourceError::LocalPath(text.to_owned()));
+        }
+        RegistryModule::parse(text, tool).map(Self::Registry)
+    }
+
+    /// Whether `text` is a local path: it begins with `./` or `../`, or the same with a backslash.
+    pub fn is_local(text: &str) -> bool {
+        ["./", "../", ".\\", "..\\"].iter().any(|prefix| text.starts_with(prefix))
+    }
+
+    /// Whether `text` is a registry address. One with an invalid name or target system counts too,
+    /// so that parsing it reports that mistake.
+    pub fn is_registry(text: &str) -> bool {
+        // The tool only decides the default host.
+        matches!(
+            Self::parse_versioned(text, Tool::Terraform),
+            Ok(_)
+                | Err(ModuleSourceError::InvalidName { .. }
+                    | ModuleSourceError::InvalidTargetSystem { .. })
+        )
+    }
+
+    /// The normal form without secrets, for messages.
+    pub fn redacted(&self) -> String {
+        match self {
+            Self::Remote(module) => module.redacted(),
+            Self::Local(_) | Self::Registry(_) => self.to_string(),
+        }
+    }
+
+    /// The module's directory in its package, which is the package itself for local modules.
+    pub fn directory(&self) -> Result<PackageDir, OutsidePackageError> {
+        match self {
+            Self::Local(_) => Ok(PackageDir::root()),
+            Self::Registry(module) => module.subdir.parse(),
+            Self::Remote(module) => module.subdir().parse(),
+        }
+    }
+
+    /// Whether the module can be in this directory of its package. A registry may choose the
+    /// directories above the one that the source names.
+    pub fn matches_dir(&self, dir: &PackageDir) -> bool {
+        self.directory().is_ok_and(|source_dir| match self {
+            _ if source_dir.is_pattern() || source_dir == *dir => true,
+            Self::Registry(_) => {
+                source_dir.is_root() || dir.as_str().ends_with(&format!("/{source_dir}"))
+            }
+            Self::Local(_) | Self::Remote(_) => false,
+        })
+    }
+}
+
+impl RegistryModule {
+    fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+        let split = subdir::split(text);
+        if split.subdir.starts_with("../") {
+            return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
+        }
+        let addr = ModuleAddr::parse(&split.package, tool)?;
+        Ok(Self { addr, subdir: split.subdir })
+    }
+}
+
+impl fmt::Display for RegistryModule {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&subdir::join(&self.addr.to_string(), &self.subdir))
+    }
+}
+
+impl fmt::Display for ModuleSource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Local(path) => f.write_str(path),
+            Self::Registry(module) => module.fmt(f),
+            Self::Remote(module) => module.fmt(f),
+        }
+    }
+}
+
+/// Cleans a local path. A lone `..` gets a `./` in front, a quirk that is visible in manifests
+/// (facts 1.2).
+fn normalize_local_path(text: &str) -> String {
+    let clean = clean_path(&text.replace('\\', "/"));
+    if clean.starts_with("../") { clean } else { format!("./{clean}") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn registry_addresses_are_recognised() {
+        for (source, expected) in [
+            ("acme/vpc/aws", true),
+            ("acme/vpc/AWS", true),
+            ("example.com/acme/vpc/aws//sub", true),
+            ("./a/b/c", false),
+            ("git::https://example.com/x.git", false),
+            ("localhost:8080/a/b/c", false),
+            ("github.com/a/b", false),
+            ("github.com/a/b/c", false),
+            ("foo", false),
+        ] {
+            assert_eq!(ModuleSource::is_registry(source), expected, "{source}");
+        }
+    }
+
+    #[test]
+    fn the_normal_form_parses_back_to_itself() {
+        for text in [
+            "./",
+            "..\\",
+            "../../x/../y",
+            "hashicorp/consul/aws//a/../b",
+            "github.com/a/b/c?ref=x",
+            "git@h.com:a/b.git//m?ref=a/b",
+            "/tmp/a//b",
+            "bucket.s3.amazonaws.com/foo.zip",
+        ] {
+            for tool in [Tool::Terraform, Tool::Tofu] {
+                let source = ModuleSource::parse(text, tool).unwrap();
+                let reparsed = ModuleSource::parse(&source.to_string(), tool).unwrap();
+                assert_eq!(reparsed, source, "{text}");
+            }
+        }
+    }
+}

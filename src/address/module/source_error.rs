@@ -1,0 +1,82 @@
+//! Errors of module sources, and what to write instead.
+
+use crate::address::hostname::{Hostname, HostnameError};
+use crate::diagnostic::{Classification, Classify, ExitCode};
+
+/// Each variant holds the text as given.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum ModuleSourceError {
+    #[error("the module source is empty")]
+    Empty,
+    #[error("`{0}` is not a module source; expected a local path, a registry address or a URL")]
+    Unrecognised(String),
+    #[error("module source `{0}` has a subdirectory outside its package")]
+    SubdirOutside(String),
+    #[error("module source `{0}` has `//` after `#`")]
+    SubdirInFragment(String),
+    #[error("module source `{text}` is malformed; expected {form}")]
+    MalformedShorthand { text: String, form: &'static str },
+    #[error("module source `{0}` is a short form with unusual characters or an empty query")]
+    UnusualShorthand(String),
+    #[error("`{0}` is not a module address; expected `[HOST/]NAMESPACE/NAME/SYSTEM`")]
+    WrongPartCount(String),
+    #[error("`{0}` is a local path, not an address in a module registry")]
+    LocalPath(String),
+    #[error("module address `{text}` does not begin with a host name")]
+    InvalidHost { text: String, source: HostnameError },
+    /// The host name is in punycode, or looks like it.
+    #[error("module address `{text}` begins with a punycode host name")]
+    PunycodeHost { text: String, source: HostnameError },
+    #[error("module address `{text}` begins with `{host}`, which has no dot")]
+    HostWithoutDot { text: String, host: String },
+    #[error("module address `{text}` has the host `{host}`, which is not a module registry")]
+    ReservedHost { text: String, host: Hostname },
+    #[error("module address `{0}` has fewer than three parts after its host name")]
+    TooFewAfterHost(String),
+    #[error("module address `{text}` has the invalid namespace `{namespace}`")]
+    InvalidNamespace { text: String, namespace: String },
+    #[error("module address `{text}` has the invalid name `{name}`")]
+    InvalidName { text: String, name: String },
+    #[error("module address `{text}` has the invalid target system `{system}`")]
+    InvalidTargetSystem { text: String, system: String },
+    #[error("module address `{0}` has a query, which registry addresses cannot have")]
+    HasQuery(String),
+}
+
+impl Classify for ModuleSourceError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Unrecognised(text) => ExitCode::Usage.hint(unrecognised_hint(text)),
+            Self::UnusualShorthand(_) => ExitCode::Usage
+                .hint("write the full URL, such as `git::https://github.com/OWNER/REPOSITORY.git`"),
+            Self::SubdirInFragment(_) => {
+                ExitCode::Usage.hint("remove the fragment, or write its slashes as `%2F`")
+            }
+            Self::InvalidHost { source, .. } | Self::PunycodeHost { source, .. } => {
+                source.classify()
+            }
+            Self::InvalidTargetSystem { .. } => {
+                ExitCode::Usage.hint("use only lower-case letters and digits for the target system")
+            }
+            Self::InvalidNamespace { .. } | Self::InvalidName { .. } => ExitCode::Usage.hint(
+                "use only letters, digits, `-` and `_`, and begin and end with a letter or digit",
+            ),
+            Self::LocalPath(_) | Self::HasQuery(_) => ExitCode::Usage
+                .hint("remove the `version` argument; it is only for sources in a module registry"),
+            Self::Empty
+            | Self::SubdirOutside(_)
+            | Self::MalformedShorthand { .. }
+            | Self::WrongPartCount(_)
+            | Self::HostWithoutDot { .. }
+            | Self::ReservedHost { .. }
+            | Self::TooFewAfterHost(_) => ExitCode::Usage.into(),
+        }
+    }
+}
+
+fn unrecognised_hint(text: &str) -> String {
+    if text.starts_with("gitlab.com/") {
+        return format!("write it as `git::https://{text}.git`");
+    }
+    format!("for a directory next to the calling module, write `./{text}`")
+}

@@ -1,0 +1,258 @@
+//! Provider source addresses: hostname, namespace and type (facts/providers 12).
+//!
+//! Addresses come from configurations, lock files and directory names, and end up in paths and
+//! URLs. Their parts cannot contain separators or dots, neither before nor after mapping. The host
+//! is checked by [`Hostname`].
+
+use std::fmt;
+use std::str::FromStr;
+use std::sync::Arc;
+
+use crate::address::hostname::Hostname;
+use crate::address::provider::error::ProviderAddrError;
+use crate::address::provider::part::{parse_host, parse_namespace, parse_type};
+use crate::address::provider::source::ProviderSource;
+use crate::address::tool::Tool;
+
+pub(crate) const LEGACY_NAMESPACE: &str = "-";
+pub(crate) const DEFAULT_NAMESPACE: &str = "hashicorp";
+const BUILT_IN_NAMESPACE: &str = "builtin";
+const BUILT_IN_HOST: &str = "terraform.io";
+const TOFU_BUILT_IN_HOST: &str = "opentofu.org";
+
+/// An installable provider, which is never a built-in one and never in the legacy namespace `-`.
+///
+/// Ordered by host (in comparison form), namespace and type, each bytewise. `Display` prints the
+/// full address, with the host in display form.
+///
+/// Cheap to clone, because every package, plan, outcome and error has one.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub struct ProviderAddr(Arc<Parts>);
+
+#[derive(Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+struct Parts {
+    hostname: Hostname,
+    namespace: String,
+    ty: String,
+}
+
+impl ProviderAddr {
+    /// Joins parts that are already normalised.
+    pub(crate) fn from_normalized_parts(hostname: Hostname, namespace: String, ty: String) -> Self {
+        Self(Arc::new(Parts { hostname, namespace, ty }))
+    }
+
+    pub fn hostname(&self) -> &Hostname {
+        &self.0.hostname
+    }
+
+    /// The normalised namespace.
+    pub fn namespace(&self) -> &str {
+        &self.0.namespace
+    }
+
+    /// The normalised type.
+    pub fn ty(&self) -> &str {
+        &self.0.ty
+    }
+
+    /// Parses only the full canonical form, which is what `Display` prints.
+    ///
+    /// Refuses everything that [`ProviderSource::parse`] refuses, built-in and legacy addresses,
+    /// and every other spelling of a valid address.
+    pub fn parse_canonical(text: &str) -> Result<Self, ProviderAddrError> {
+        Self::parse_canonical_for(text, Tool::Terraform)
+    }
+
+    /// Parses the full canonical form by the rules of `tool`, as in its lock file (facts 5.3).
+    pub fn parse_canonical_for(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
+        Self::parse(text, tool)?.require_canonical(text)
+    }
+
+    /// Parses `[HOST/][NAMESPACE/]TYPE` with the defaults of `tool`. Refuses built-in and legacy
+    /// addresses.
+    pub fn parse(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
+        match ProviderSource::parse(text, tool)? {
+            ProviderSource::Installable(addr) => Ok(addr),
+            ProviderSource::BuiltIn(address) => Err(ProviderAddrError::BuiltIn(address)),
+            ProviderSource::Legacy(address) => Err(ProviderAddrError::Legacy(address)),
+        }
+    }
+
+    /// Returns the address if `text` is exactly its canonical form.
+    fn require_canonical(self, text: &str) -> Result<Self, ProviderAddrError> {
+        if self.to_string() == text {
+            return Ok(self);
+        }
+        Err(ProviderAddrError::NotCanonical { text: text.to_owned(), canonical: self.to_string() })
+    }
+
+    /// Builds an address from the directory names of a mirror and normalises each part (facts 6.3).
+    ///
+    /// Refuses punycode hosts, the legacy namespace and the built-in provider of `terraform.io`.
+    /// Accepts types that begin with `terraform-`, because a source address of one part can refer
+    /// to such a provider (facts 12.3).
+    pub fn from_parts(host: &str, namespace: &str, ty: &str) -> Result<Self, ProviderAddrError> {
+        let text = format!("{host}/{namespace}/{ty}");
+        let ty = parse_type(&text, ty)?;
+        if namespace == LEGACY_NAMESPACE {
+            return Err(ProviderAddrError::Legacy(text));
+        }
+        let namespace = parse_namespace(&text, namespace, Tool::Terraform)?;
+        let hostname = parse_host(&text, host)?;
+        let addr = Self::from_normalized_parts(hostname, namespace, ty);
+        if addr.is_built_in(Tool::Terraform) {
+            return Err(ProviderAddrError::BuiltIn(addr.to_string()));
+        }
+        Ok(addr)
+    }
+
+    /// The provider of a local name without `source`: `DEFAULT_HOST/hashicorp/NAME`, or the
+    /// built-in provider for `terraform` (facts 12.5).
+    pub fn implied(name: &str, tool: Tool) -> Result<ProviderSource, ProviderAddrError> {
+        let ty = parse_type(name, name)?;
+        if ty == "terraform" {
+            let address = format!("{BUILT_IN_HOST}/{BUILT_IN_NAMESPACE}/{ty}");
+            return Ok(ProviderSource::BuiltIn(address));
+        }
+        let hostname = parse_host(name, tool.default_host())?;
+        let namespace = DEFAULT_NAMESPACE.to_owned();
+        Ok(ProviderSource::Installable(Self::from_normalized_parts(hostname, namespace, ty)))
+    }
+
+    /// The provider with the same name in the registry of `tool`, if this one is in the registry of
+    /// the other tool.
+    pub fn with_default_registry(&self, tool: Tool) -> Option<Self> {
+        if self.0.hostname.for_comparison() != tool.other().default_host() {
+            return None;
+        }
+        // The default hosts are valid names.
+        let hostname = tool.default_host().parse().ok()?;
+        let (namespace, ty) = (self.0.namespace.clone(), self.0.ty.clone());
+        Some(Self::from_normalized_parts(hostname, namespace, ty))
+    }
+
+    /// The address for messages, without the host if it is the default one of `tool` (facts 12.7).
+    pub fn for_display(&self, tool: Tool) -> String {
+        if self.0.hostname.for_display() == tool.default_host() {
+            return format!("{}/{}", self.0.namespace, self.0.ty);
+        }
+        self.to_string()
+    }
+
+    /// Whether it is an address that the tools assume for a provider without `source`.
+    pub fn is_implied(&self) -> bool {
+        let is_default = |tool: &Tool| self.hostname().for_comparison() == tool.default_host();
+        self.namespace() == "hashicorp" && Tool::ALL.iter().any(is_default)
+    }
+
+    pub(crate) fn is_built_in(&self, tool: Tool) -> bool {
+        let host = self.0.hostname.for_display();
+        self.0.namespace == BUILT_IN_NAMESPACE
+            && (host == BUILT_IN_HOST || (tool == Tool::Tofu && host == TOFU_BUILT_IN_HOST))
+    }
+}
+
+impl fmt::Display for ProviderAddr {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}/{}", self.0.hostname, self.0.namespace, self.0.ty)
+    }
+}
+
+impl FromStr for ProviderAddr {
+    type Err = ProviderAddrError;
+
+    fn from_str(text: &str) -> Result<Self, ProviderAddrError> {
+        Self::parse_canonical(text)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn addr(text: &str) -> ProviderAddr {
+        text.parse().unwrap()
+    }
+
+    #[test]
+    fn canonical_form_parses_back() {
+        for text in [
+            "registry.terraform.io/hashicorp/aws",
+            "example.com:8443/acme/net",
+            "испытание.com/münchen/faß",
+        ] {
+            assert_eq!(addr(text).to_string(), text);
+        }
+    }
+
+    #[test]
+    fn canonical_form_is_the_only_one_that_a_lock_may_hold() {
+        use ProviderAddrError::{BuiltIn, InvalidHost, Legacy, NotCanonical};
+        let parse_error = |text: &str| ProviderAddr::parse_canonical(text).unwrap_err();
+        assert!(matches!(parse_error("hashicorp/aws"), NotCanonical { .. }));
+        assert!(matches!(parse_error("aws"), NotCanonical { .. }));
+        assert!(matches!(parse_error("Example.com/acme/net"), NotCanonical { .. }));
+        assert!(matches!(parse_error("example.com:443/acme/net"), NotCanonical { .. }));
+        assert!(matches!(parse_error("xn--80akhbyknj4f.com/a/b"), InvalidHost { .. }));
+        assert!(matches!(parse_error("terraform.io/builtin/terraform"), BuiltIn(_)));
+        assert!(matches!(parse_error("registry.terraform.io/-/aws"), Legacy(_)));
+    }
+
+    #[test]
+    fn directory_names_are_normalised() {
+        let parsed = ProviderAddr::from_parts("Example.com", "Acme", "Terraform-X").unwrap();
+        assert_eq!(parsed.to_string(), "example.com/acme/terraform-x");
+        for (host, namespace) in
+            [("xn--mnchen-3ya.de", "a"), ("a.b", "-"), ("terraform.io", "builtin")]
+        {
+            assert!(ProviderAddr::from_parts(host, namespace, "x").is_err(), "{host}/{namespace}");
+        }
+    }
+
+    #[test]
+    fn namespaces_may_hold_underscores_for_terraform() {
+        let parse = |text| ProviderAddr::parse_canonical_for(text, Tool::Terraform);
+        let text = "example.com/acme_corp/net";
+        assert_eq!(parse(text).unwrap().to_string(), text);
+        assert!(ProviderAddr::parse_canonical_for(text, Tool::Tofu).is_err());
+        assert!(parse("example.com/acme/net_work").is_err());
+        assert!(parse("acme_corp.example.com/acme/net").is_err());
+    }
+
+    #[test]
+    fn implied_provider_of_terraform_is_built_in() {
+        let terraform = ProviderAddr::implied("terraform", Tool::Tofu).unwrap();
+        assert_eq!(terraform, ProviderSource::BuiltIn("terraform.io/builtin/terraform".into()));
+        let null = ProviderAddr::implied("null", Tool::Tofu).unwrap();
+        assert_eq!(null, ProviderSource::Installable(addr("registry.opentofu.org/hashicorp/null")));
+        assert!(ProviderAddr::implied("a_b", Tool::Terraform).is_err());
+    }
+
+    #[test]
+    fn addresses_sort_by_tuple_not_by_joined_text() {
+        let mut sorted =
+            [addr("a.com/a-b/c"), addr("a.com/a/d"), addr("é.com/a/a"), addr("z.com/a/a")];
+        sorted.sort();
+        let texts: Vec<String> = sorted.iter().map(ToString::to_string).collect();
+        assert_eq!(texts, ["a.com/a/d", "a.com/a-b/c", "é.com/a/a", "z.com/a/a"]);
+    }
+
+    #[test]
+    fn refuses_parts_that_map_to_a_parent_directory() {
+        for part in
+            ["..", "。。", "‥", "a。b", ".", "a／b", "a\\b", "\u{ff0d}", "a\u{ff0d}\u{ff0d}b"]
+        {
+            let text = format!("example.com/{part}/x");
+            assert!(ProviderSource::parse(&text, Tool::Terraform).is_err(), "{part}");
+            assert!(ProviderAddr::from_parts("example.com", "x", part).is_err(), "{part}");
+        }
+    }
+
+    #[test]
+    fn default_host_is_left_out_of_messages() {
+        let aws = addr("registry.terraform.io/hashicorp/aws");
+        assert_eq!(aws.for_display(Tool::Terraform), "hashicorp/aws");
+        assert_eq!(aws.for_display(Tool::Tofu), "registry.terraform.io/hashicorp/aws");
+    }
+}

@@ -1,0 +1,114 @@
+//! Errors of provider addresses, and what to write instead.
+
+use crate::address::hostname::HostnameError;
+use crate::diagnostic::{Classification, Classify, ExitCode};
+
+/// Each variant holds the text as given.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum ProviderAddrError {
+    #[error("`{0}` is not a provider address; expected `[HOST/][NAMESPACE/]TYPE`")]
+    Malformed(String),
+    #[error("provider address `{text}` does not begin with a host name")]
+    InvalidHost { text: String, source: HostnameError },
+    #[error("provider address `{text}` has the invalid namespace `{namespace}`")]
+    InvalidNamespace { text: String, namespace: String },
+    #[error("provider address `{text}` has the invalid type `{ty}`")]
+    InvalidType { text: String, ty: String },
+    /// Such prefixes belong to the names of repositories, not of providers.
+    #[error("provider address `{text}` has a type that begins with `{prefix}`")]
+    ReservedTypePrefix {
+        text: String,
+        /// The normalised type.
+        ty: String,
+        prefix: &'static str,
+    },
+    #[error("provider `{0}` is built into the tool and cannot be installed")]
+    BuiltIn(String),
+    /// The namespace of providers from before namespaces existed.
+    #[error("provider address `{0}` is in the legacy namespace `-` and cannot be installed")]
+    Legacy(String),
+    #[error("provider address `{text}` is not in its canonical form")]
+    NotCanonical { text: String, canonical: String },
+}
+
+impl Classify for ProviderAddrError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Malformed(text) => ExitCode::Usage.hints(malformed_hint(text)),
+            Self::InvalidHost { source, .. } => source.classify(),
+            Self::InvalidNamespace { namespace, .. } => ExitCode::Usage.hint(part_hint(namespace)),
+            Self::InvalidType { ty, .. } => ExitCode::Usage.hint(part_hint(ty)),
+            Self::ReservedTypePrefix { text, ty, .. } => {
+                ExitCode::Usage.hints(prefix_hint(text, ty))
+            }
+            Self::Legacy(address) => ExitCode::Usage.hints(legacy_hint(address)),
+            Self::NotCanonical { canonical, .. } => {
+                ExitCode::Usage.hint(format!("write it as `{canonical}`"))
+            }
+            Self::BuiltIn(_) => ExitCode::Usage.into(),
+        }
+    }
+}
+
+/// The text is not repeated without its scheme, since a URL can contain a password.
+fn malformed_hint(text: &str) -> Option<String> {
+    let (scheme, _) = text.split_once("://")?;
+    matches!(scheme, "http" | "https").then(|| format!("leave out `{scheme}://`"))
+}
+
+fn part_hint(part: &str) -> &'static str {
+    if part == "-" {
+        return "replace `-` with the provider's namespace";
+    }
+    "use only letters, digits and single hyphens, and no hyphen at either end"
+}
+
+fn prefix_hint(text: &str, ty: &str) -> Option<String> {
+    let short = ["terraform-provider-", "opentofu-provider-"]
+        .iter()
+        .find_map(|prefix| ty.strip_prefix(prefix))
+        .filter(|short| !short.is_empty())?;
+    let (rest, _) = text.rsplit_once('/')?;
+    Some(format!("use the name of the provider, not of its repository: `{rest}/{short}`"))
+}
+
+/// Most legacy addresses refer to a provider in the default namespace.
+fn legacy_hint(address: &str) -> Option<String> {
+    let (_, ty) = address.rsplit_once('/')?;
+    Some(format!("add the provider's namespace; most are `hashicorp/{ty}`"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::address::provider::addr::ProviderAddr;
+    use crate::address::provider::source::ProviderSource;
+    use crate::address::tool::Tool;
+
+    #[test]
+    fn hint_fits_the_mistake() {
+        let cases = [
+            ("https://registry.terraform.io/a/b", "leave out `https://`"),
+            (
+                "acme/terraform-provider-net",
+                "use the name of the provider, not of its repository: `acme/net`",
+            ),
+            ("example.com/-/aws", "replace `-` with the provider's namespace"),
+            ("a/b_c", "use only letters, digits and single hyphens, and no hyphen at either end"),
+        ];
+        for (text, hint) in cases {
+            let error = ProviderSource::parse(text, Tool::Terraform).unwrap_err();
+            assert_eq!(error.hints(), [hint], "{text}");
+        }
+    }
+
+    #[test]
+    fn hint_for_lock_file_addresses_shows_the_canonical_form() {
+        let hints = |text: &str| ProviderAddr::parse_canonical(text).unwrap_err().hints();
+        assert_eq!(hints("hashicorp/AWS"), ["write it as `registry.terraform.io/hashicorp/aws`"]);
+        assert_eq!(
+            hints("registry.terraform.io/-/aws"),
+            ["add the provider's namespace; most are `hashicorp/aws`"]
+        );
+    }
+}

@@ -1,0 +1,87 @@
+//! Why an archive is refused.
+
+use std::io;
+use std::path::PathBuf;
+
+use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::fs;
+use crate::fs::UnsafePathReason;
+
+/// Why an archive cannot be hashed, inspected or unpacked. Entry names are escaped and shortened.
+#[derive(Debug, thiserror::Error)]
+pub enum ArchiveError {
+    #[error("cannot read `{}`", path.display())]
+    Read { path: PathBuf, source: io::Error },
+    #[error("cannot write `{}`", path.display())]
+    Write { path: PathBuf, source: io::Error },
+    #[error("`{}` is not empty", path.display())]
+    DestinationNotEmpty { path: PathBuf },
+    /// Also an archive that is truncated or contradicts itself.
+    #[error("the archive is not a valid zip file")]
+    InvalidZip { path: PathBuf, source: Box<dyn std::error::Error + Send + Sync> },
+    #[error("the archive has more entries than the {declared} that it declares")]
+    HiddenEntries { declared: usize },
+    #[error("the archive is empty")]
+    Empty,
+    /// Also counts the parent directories of the entries.
+    #[error("the archive has more than {limit} files and directories")]
+    TooManyEntries { limit: u64 },
+    #[error("the entry names and comments of the archive exceed {limit} bytes in total")]
+    MetadataTooLarge { limit: usize },
+    #[error("the archive declares more than {limit} bytes of content")]
+    TooLarge { limit: u64 },
+    #[error("the content of entry `{entry}` overlaps that of another entry")]
+    Overlap { entry: String },
+    #[error("entry `{entry}` is encrypted")]
+    Encrypted { entry: String },
+    #[error("entry `{entry}` uses the unsupported compression method {method}")]
+    UnsupportedMethod { entry: String, method: u16 },
+    #[error("the content of entry `{entry}` is damaged")]
+    CorruptEntry { entry: String, source: io::Error },
+    #[error("entry `{entry}` declares {declared} bytes but has {}", describe_size(*got, *declared))]
+    SizeMismatch {
+        entry: String,
+        /// Bytes read. Reading stops one byte after the declared size.
+        got: u64,
+        declared: u64,
+    },
+    #[error("entry `{entry}` has CRC-32 {got:08x}, expected {declared:08x}")]
+    ChecksumMismatch { entry: String, got: u32, declared: u32 },
+    #[error("the name of entry `{entry}` {problem}")]
+    UnsafeName { entry: String, problem: UnsafePathReason },
+    #[error("the archive has `{path}` both as a file and as a directory")]
+    Collision { path: String },
+    #[error("the archive has no executable named `terraform-provider-{ty}`")]
+    NoExecutable { ty: String },
+}
+
+impl Classify for ArchiveError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Read { source, .. } | Self::Write { source, .. } => {
+                ExitCode::Local.hints(fs::io_error_hint(source))
+            }
+            Self::DestinationNotEmpty { .. } => ExitCode::Local.into(),
+            Self::InvalidZip { .. }
+            | Self::HiddenEntries { .. }
+            | Self::Empty
+            | Self::TooManyEntries { .. }
+            | Self::MetadataTooLarge { .. }
+            | Self::TooLarge { .. }
+            | Self::Overlap { .. }
+            | Self::Encrypted { .. }
+            | Self::UnsupportedMethod { .. }
+            | Self::CorruptEntry { .. }
+            | Self::SizeMismatch { .. }
+            | Self::ChecksumMismatch { .. }
+            | Self::UnsafeName { .. }
+            | Self::Collision { .. }
+            | Self::NoExecutable { .. } => ExitCode::Verification
+                .hint("do not use this package: it was published broken or damaged in storage; report it to its source"),
+        }
+    }
+}
+
+fn describe_size(got: u64, declared: u64) -> String {
+    if got > declared { "more".to_owned() } else { got.to_string() }
+}

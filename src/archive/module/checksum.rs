@@ -1,0 +1,184 @@
+//! `checksum=` in module sources: the expected digest of the archive (facts/modules 4.3).
+
+use std::fmt;
+use std::io::{self, Read};
+use std::path::Path;
+
+use md5::Md5;
+use sha1::Sha1;
+use sha2::{Digest, Sha256, Sha512};
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::{ReadBuffer, open_file};
+
+/// A digest of one of the four supported kinds.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ModuleChecksum {
+    algorithm: Algorithm,
+    hex: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Algorithm {
+    Md5,
+    Sha1,
+    Sha256,
+    Sha512,
+}
+
+const ALGORITHMS: [(Algorithm, &str, usize); 4] = [
+    (Algorithm::Md5, "md5", 32),
+    (Algorithm::Sha1, "sha1", 40),
+    (Algorithm::Sha256, "sha256", 64),
+    (Algorithm::Sha512, "sha512", 128),
+];
+
+/// The value of `checksum=`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ChecksumSource {
+    Digest(ModuleChecksum),
+    /// The URL of a file that lists digests by file name.
+    File(String),
+}
+
+impl ChecksumSource {
+    /// Parses `HEX`, `KIND:HEX` or `file:URL`.
+    pub fn parse(text: &str) -> Result<Self, Diagnostic> {
+        match text.split_once(':') {
+            Some(("file", url)) => Ok(Self::File(url.to_owned())),
+            Some((algorithm, hex)) => {
+                ModuleChecksum::with_algorithm(algorithm, hex).map(Self::Digest)
+            }
+            None => ModuleChecksum::from_hex(text).map(Self::Digest),
+        }
+    }
+}
+
+impl ModuleChecksum {
+    fn with_algorithm(name: &str, hex: &str) -> Result<Self, Diagnostic> {
+        let is_match = |known: &str| known.eq_ignore_ascii_case(name);
+        let Some((algorithm, _, length)) =
+            ALGORITHMS.into_iter().find(|(_, known, _)| is_match(known))
+        else {
+            return Err(ExitCode::Local.error(format!(
+                "`{name}` is not a checksum type; expected `md5`, `sha1`, `sha256` or `sha512`"
+            )));
+        };
+        let is_hex = hex.len() == length && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
+        if !is_hex {
+            return Err(bad_digits(hex));
+        }
+        Ok(Self { algorithm, hex: hex.to_ascii_lowercase() })
+    }
+
+    fn from_hex(hex: &str) -> Result<Self, Diagnostic> {
+        let algorithm = ALGORITHMS.into_iter().find(|(_, _, length)| *length == hex.len());
+        let (_, name, _) = algorithm.ok_or_else(|| bad_digits(hex))?;
+        Self::with_algorithm(name, hex)
+    }
+
+    /// Finds the checksum of the file `name` in a checksum file. Its lines are `HEX  NAME`, `HEX
+    /// *NAME` or `KIND (NAME) = HEX`; the file may also consist of a single digest.
+    pub fn from_checksum_file(sums: &str, name: &str) -> Option<Self> {
+        let base_name = |path: &str| path.rsplit('/').next().unwrap_or(path).to_owned();
+        let lines = || sums.lines().map(str::trim).filter(|line| !line.is_empty());
+        let checksum = lines().find_map(|line| {
+            if let Some((head, hex)) = line.rsplit_once(") = ") {
+                let (algorithm, listed) = head.split_once(" (")?;
+                return (base_name(listed) == name)
+                    .then(|| Self::with_algorithm(algorithm, hex).ok())?;
+            }
+            let (hex, listed) = line.split_once(char::is_whitespace)?;
+            let listed = listed.trim_start();
+            let listed = listed.strip_prefix('*').unwrap_or(listed);
+            (base_name(listed) == name).then(|| Self::from_hex(hex).ok())?
+        });
+        let only_line = || lines().next().filter(|_| lines().count() == 1);
+        checksum.or_else(|| Self::from_hex(only_line()?).ok())
+    }
+
+    /// Returns the digest of a file in hexadecimal digits. Blocks.
+    pub fn digest_file(&self, path: &Path) -> io::Result<String> {
+        let file = open_file(path)?;
+        match self.algorithm {
+            Algorithm::Md5 => hex_digest::<Md5>(file),
+            Algorithm::Sha1 => hex_digest::<Sha1>(file),
+            Algorithm::Sha256 => hex_digest::<Sha256>(file),
+            Algorithm::Sha512 => hex_digest::<Sha512>(file),
+        }
+    }
+
+    /// The digest in lower-case digits.
+    pub fn hex(&self) -> &str {
+        &self.hex
+    }
+}
+
+fn hex_digest<D: Digest>(file: impl Read) -> io::Result<String> {
+    let mut hasher = D::new();
+    ReadBuffer::new(ReadBuffer::DEFAULT_SIZE).hash(file, &mut hasher)?;
+    let digits = hasher.finalize();
+    let nibbles = digits.iter().flat_map(|byte| [byte >> 4, byte & 0xf]);
+    Ok(nibbles.filter_map(|nibble| char::from_digit(nibble.into(), 16)).collect())
+}
+
+impl fmt::Display for ModuleChecksum {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = ALGORITHMS.iter().find(|(algorithm, _, _)| *algorithm == self.algorithm);
+        write!(f, "{}:{}", name.map_or("", |(_, name, _)| name), self.hex)
+    }
+}
+
+fn bad_digits(hex: &str) -> Diagnostic {
+    ExitCode::Local.error(format!("`{hex}` is not a checksum: wrong number of hexadecimal digits"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SHA1: &str = "da39a3ee5e6b4b0d3255bfef95601890afd80709";
+
+    #[test]
+    fn algorithm_is_detected_by_name_or_length() {
+        let digest = |text: &str| ChecksumSource::parse(text);
+        let expected = Ok(ChecksumSource::Digest(ModuleChecksum {
+            algorithm: Algorithm::Sha1,
+            hex: SHA1.to_owned(),
+        }));
+        assert_eq!(digest(SHA1), expected);
+        assert_eq!(digest(&format!("SHA1:{}", SHA1.to_uppercase())), expected);
+        assert_eq!(digest("file:http://h/s"), Ok(ChecksumSource::File("http://h/s".to_owned())));
+        assert!(digest("crc32:00").unwrap_err().to_string().contains("not a checksum type"));
+        for text in ["abc", "sha1:abc", "sha256:", ""] {
+            assert!(
+                digest(text).unwrap_err().to_string().ends_with("hexadecimal digits"),
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn checksum_files_are_searched_by_file_name() {
+        for sums in [
+            format!("{SHA1}  dir/a.zip\n"),
+            format!("x\n{SHA1} *a.zip\n"),
+            format!("SHA1 (a.zip) = {SHA1}\n"),
+            format!("{SHA1}\n"),
+        ] {
+            assert_eq!(
+                ModuleChecksum::from_checksum_file(&sums, "a.zip").unwrap().hex(),
+                SHA1,
+                "{sums}"
+            );
+        }
+        assert_eq!(ModuleChecksum::from_checksum_file(&format!("{SHA1}  b.zip\n"), "a.zip"), None);
+    }
+
+    #[test]
+    fn an_empty_file_has_the_digest_of_empty_input() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let checksum = ModuleChecksum::from_hex(SHA1).unwrap();
+        assert_eq!(checksum.digest_file(file.path()).unwrap(), SHA1);
+    }
+}

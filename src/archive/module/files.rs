@@ -1,0 +1,211 @@
+//! Listing the files of a module package.
+//!
+//! The package may be untrusted, or any local directory. Attacks and answers:
+//! - *Files that git takes for a repository, whose settings and hooks run commands at the next `git
+//!   status` there*: such a package is not placed. A repository needs no `.git`: a directory with
+//!   `HEAD`, `objects` and `refs` is one, and so is one whose `commondir` points to the other two
+//!   elsewhere. File systems may ignore case, some characters and the end of a name.
+//! - *A source such as `file:///`, which names the whole disk*: files and bytes are limited before
+//!   any content is read.
+
+use std::collections::BTreeSet;
+use std::fs::FileType;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::address::{contains_git_dir, normalize_file_name};
+use crate::archive::module::unpack::ModuleLimits;
+use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::fs::{DiskError, WalkLimits, walk};
+
+/// Git's own files. They are not part of the module, and differ between equal clones.
+pub(super) const GIT_DIR_NAME: &str = ".git";
+/// Why the files of a module cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum ModuleFilesError {
+    #[error("cannot read `{}`", path.display())]
+    Read { path: PathBuf, source: io::Error },
+    #[error("`{}` has more than {} files or more than {} bytes", path.display(), limits.entries, limits.bytes)]
+    TooLarge { path: PathBuf, limits: ModuleLimits },
+    /// Git would obey settings that came with the module.
+    #[error("its directory `{}` looks like a git repository, which could make git run commands", path.display())]
+    EmbeddedRepository {
+        /// Relative to the package.
+        path: PathBuf,
+    },
+}
+
+impl Classify for ModuleFilesError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Read { .. } => ExitCode::Local.into(),
+            Self::TooLarge { .. } => {
+                ExitCode::Verification.hint("use a source that contains little besides the module")
+            }
+            Self::EmbeddedRepository { .. } => ExitCode::Verification.hint(
+                "if this is your module, remove the directory or rename the file `HEAD` in it",
+            ),
+        }
+    }
+}
+
+/// A file or link of a package.
+pub(super) struct ModuleFile {
+    pub(super) path: PathBuf,
+    pub(super) kind: FileType,
+    /// Whether its name or that of a parent directory starts with a dot.
+    pub(super) is_hidden: bool,
+}
+
+pub(super) struct ModuleFiles {
+    /// Everything except directories and git's own files. Links are not followed.
+    pub(super) files: Vec<ModuleFile>,
+    /// A directory that git takes for a repository, or that contains one in `.git`.
+    repository: Option<PathBuf>,
+}
+
+/// Fails if the package in `dir` exceeds the limits (promise 8). Blocks.
+pub(crate) fn check_size(dir: &Path) -> Result<(), ModuleFilesError> {
+    ModuleFiles::list(dir, ModuleLimits::default()).map(drop)
+}
+
+/// Like [`check_size`], but also fails if git would take a part of it for a repository (promise 1).
+pub(crate) fn check_installable(dir: &Path) -> Result<(), ModuleFilesError> {
+    let listing = ModuleFiles::list(dir, ModuleLimits::default())?;
+    if let Some(repository) = listing.repository {
+        let path = repository.strip_prefix(dir).unwrap_or(&repository);
+        let path = Path::new(".").join(path);
+        return Err(ModuleFilesError::EmbeddedRepository { path });
+    }
+    Ok(())
+}
+
+/// Whether the files below `dir` are within the limits so far; more may be arriving. Blocks.
+pub(crate) fn is_within_limits(dir: &Path, limits: ModuleLimits) -> bool {
+    let listing = ModuleFiles::list(dir, limits);
+    !matches!(listing, Err(ModuleFilesError::TooLarge { .. }))
+}
+
+impl ModuleFiles {
+    /// Walks the directory `root`.
+    pub(super) fn list(root: &Path, limits: ModuleLimits) -> Result<Self, ModuleFilesError> {
+        let too_large = || ModuleFilesError::TooLarge { path: root.to_owned(), limits };
+        let read_error = |error: DiskError| {
+            if error.is_over_limit() {
+                return too_large();
+            }
+            ModuleFilesError::Read { path: error.path, source: error.source }
+        };
+        let (mut files, mut bytes, mut markers) = (Vec::new(), 0_u64, RepositoryMarkers::default());
+        let mut entries =
+            walk(root, WalkLimits { entries: limits.entries, ..WalkLimits::default() });
+        while let Some(entry) = entries.next().transpose().map_err(read_error)? {
+            let dir = entry.path().parent().unwrap_or(root);
+            markers.add(dir, &normalize_file_name(&entry.file_name().to_string_lossy()));
+            if entry.file_name() == GIT_DIR_NAME {
+                entries.exclude(&entry);
+            } else if !entry.file_type().is_dir() {
+                let metadata = entry.path().symlink_metadata();
+                let metadata =
+                    metadata.map_err(DiskError::wrap("read", dir)).map_err(read_error)?;
+                bytes = bytes.saturating_add(metadata.len());
+                if bytes > limits.bytes {
+                    return Err(too_large());
+                }
+                let is_hidden =
+                    entry.relative_path().iter().any(|it| it.as_encoded_bytes().starts_with(b"."));
+                files.push(ModuleFile {
+                    path: entry.into_path(),
+                    kind: metadata.file_type(),
+                    is_hidden,
+                });
+            }
+        }
+        Ok(Self { files, repository: markers.find_repository() })
+    }
+}
+
+/// The directories that have one of the names by which git recognises a repository.
+#[derive(Default)]
+struct RepositoryMarkers {
+    git: BTreeSet<PathBuf>,
+    head: BTreeSet<PathBuf>,
+    refs: BTreeSet<PathBuf>,
+}
+
+impl RepositoryMarkers {
+    fn add(&mut self, dir: &Path, name: &str) {
+        let dirs = match name {
+            "head" => &mut self.head,
+            "refs" | "commondir" => &mut self.refs,
+            name if contains_git_dir(name) => &mut self.git,
+            _ => return,
+        };
+        dirs.insert(dir.to_owned());
+    }
+
+    /// A directory that git may take for a repository, or for the parent directory of one.
+    fn find_repository(&self) -> Option<PathBuf> {
+        self.head.intersection(&self.refs).chain(&self.git).next().cloned()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    fn package(files: &[&str]) -> tempfile::TempDir {
+        let root = tempfile::tempdir().unwrap();
+        for file in files {
+            let path = root.path().join(file);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, "text").unwrap();
+        }
+        root
+    }
+
+    fn find_embedded_repository(files: &[&str]) -> Option<String> {
+        match check_installable(package(files).path()) {
+            Ok(()) => None,
+            Err(ModuleFilesError::EmbeddedRepository { path }) => Some(path.display().to_string()),
+            Err(error) => panic!("{error}"),
+        }
+    }
+
+    #[test]
+    fn embedded_git_repositories_are_not_installed() {
+        for (files, expected) in [
+            (&["HEAD", "config", "objects/x", "refs/x"][..], "./"),
+            (&["a/b/head", "a/b/Objects/x", "a/b/REFS/x"], "./a/b"),
+            (&["w/HEAD", "w/commondir", "c/objects/x", "c/refs/x"], "./w"),
+            (&["a/.git", "main.tf"], "./a"),
+            (&["a/.GIT /config"], "./a"),
+            (&["a/Git~1/config"], "./a"),
+            (&[".g\u{200c}it/config"], "./"),
+        ] {
+            assert_eq!(find_embedded_repository(files).as_deref(), Some(expected), "{files:?}");
+        }
+        for files in [
+            &["main.tf", ".gitignore", ".github/x", "docs/HEAD"][..],
+            &["refs/x", "objects/x", "config", "x/HEAD"],
+        ] {
+            assert_eq!(find_embedded_repository(files), None, "{files:?}");
+        }
+    }
+
+    #[test]
+    fn limits_are_checked_before_any_file_is_read() {
+        let root = package(&["a", "d/b"]);
+        let count_files = |bytes, entries| {
+            let limits = ModuleLimits { bytes, entries };
+            ModuleFiles::list(root.path(), limits).map(|listing| listing.files.len())
+        };
+        assert_eq!(count_files(8, 3).unwrap(), 2);
+        for (bytes, entries) in [(7, 3), (8, 2)] {
+            let result = count_files(bytes, entries);
+            assert!(matches!(result, Err(ModuleFilesError::TooLarge { .. })));
+        }
+    }
+}

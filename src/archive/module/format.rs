@@ -1,0 +1,116 @@
+//! The archive format of a module source (facts/modules 4.1). Only the URL determines it, never the
+//! content.
+
+use std::fmt;
+
+use crate::address::Tool;
+
+/// A format that can contain a directory.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ModuleFormat {
+    Zip,
+    /// `tar.gz`, `tgz`
+    TarGz,
+    /// `tar.bz2`, `tar.tbz2`, `tbz2`
+    TarBz2,
+    /// `tar.xz`, `txz`
+    TarXz,
+}
+
+impl ModuleFormat {
+    /// The format of a file that starts with these bytes.
+    pub fn from_magic_bytes(start: &[u8]) -> Option<Self> {
+        const MAGIC_BYTES: [(&[u8], ModuleFormat); 4] = [
+            (b"PK", ModuleFormat::Zip),
+            (b"\x1f\x8b", ModuleFormat::TarGz),
+            (b"BZh", ModuleFormat::TarBz2),
+            (b"\xfd7zXZ", ModuleFormat::TarXz),
+        ];
+        MAGIC_BYTES
+            .into_iter()
+            .find(|(magic, _)| start.starts_with(magic))
+            .map(|(_, format)| format)
+    }
+}
+
+/// What a URL says about its content.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum UrlFormat {
+    Archive(ModuleFormat),
+    /// A single compressed file, which cannot be a module: `gz`, `bz2`, `xz`.
+    SingleFile,
+    /// Not an archive: the server is asked where the module is.
+    None,
+}
+
+/// The keys and their meanings. Longer keys precede those that they end with.
+const EXTENSIONS: [(&str, UrlFormat); 11] = [
+    ("tar.gz", UrlFormat::Archive(ModuleFormat::TarGz)),
+    ("tar.bz2", UrlFormat::Archive(ModuleFormat::TarBz2)),
+    ("tar.tbz2", UrlFormat::Archive(ModuleFormat::TarBz2)),
+    ("tar.xz", UrlFormat::Archive(ModuleFormat::TarXz)),
+    ("tgz", UrlFormat::Archive(ModuleFormat::TarGz)),
+    ("tbz2", UrlFormat::Archive(ModuleFormat::TarBz2)),
+    ("txz", UrlFormat::Archive(ModuleFormat::TarXz)),
+    ("zip", UrlFormat::Archive(ModuleFormat::Zip)),
+    ("gz", UrlFormat::SingleFile),
+    ("bz2", UrlFormat::SingleFile),
+    ("xz", UrlFormat::SingleFile),
+];
+
+/// OpenTofu's table lacks only `tbz2`.
+const TERRAFORM_ONLY_EXTENSION: &str = "tbz2";
+
+impl UrlFormat {
+    /// The choice for a URL's path and the value of its `archive` key, if present.
+    pub(crate) fn detect(path: &str, archive: Option<&str>, tool: Tool) -> Self {
+        let mut extensions = EXTENSIONS.iter().filter(|(extension, _)| {
+            tool == Tool::Terraform || *extension != TERRAFORM_ONLY_EXTENSION
+        });
+        let entry = match archive.filter(|value| !value.is_empty()) {
+            // Any value that is not a key means no archive: `false` and `0`, but also `true` and
+            // `ZIP_MEDIA_TYPE`.
+            Some(value) => extensions.find(|(extension, _)| *extension == value),
+            None => extensions.find(|(extension, _)| {
+                path.strip_suffix(extension).is_some_and(|before| before.ends_with('.'))
+            }),
+        };
+        entry.map_or(Self::None, |(_, format)| *format)
+    }
+}
+
+impl fmt::Display for ModuleFormat {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Zip => "zip",
+            Self::TarGz => "tar.gz",
+            Self::TarBz2 => "tar.bz2",
+            Self::TarXz => "tar.xz",
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_longest_extension_and_the_archive_parameter_decide() {
+        use UrlFormat::{Archive, None as No, SingleFile};
+        for (path, archive, tool, expected) in [
+            ("/a.tar.gz", None, Tool::Tofu, Archive(ModuleFormat::TarGz)),
+            ("/a.gz", None, Tool::Tofu, SingleFile),
+            ("/a.tbz2", None, Tool::Terraform, Archive(ModuleFormat::TarBz2)),
+            ("/a.tbz2", None, Tool::Tofu, No),
+            ("/a.tar.tbz2", None, Tool::Tofu, Archive(ModuleFormat::TarBz2)),
+            ("/azip", None, Tool::Tofu, No),
+            ("/a.ZIP", None, Tool::Tofu, No),
+            ("/a.tar.gz", Some("zip"), Tool::Tofu, Archive(ModuleFormat::Zip)),
+            ("/a.zip", Some("false"), Tool::Tofu, No),
+            ("/a.zip", Some("true"), Tool::Tofu, No),
+            ("/a.tar", None, Tool::Tofu, No),
+        ] {
+            assert_eq!(UrlFormat::detect(path, archive, tool), expected, "{path} {archive:?}");
+        }
+    }
+}

@@ -1,0 +1,326 @@
+//! Packing a module's directory as a flat zip archive (facts/modules 6.4). It contains only regular
+//! files, so that every tool unpacks it the same way, and the same files give the same bytes.
+//!
+//! The directory may be an untrusted repository. Attacks and answers:
+//! - *A link to a local file outside*: links are followed only to targets inside the directory;
+//!   others are left out and reported.
+//! - *Links that form circles or expand without end*: a directory is not entered from within
+//!   itself, and entries and bytes are limited.
+//! - *Names that would not come back from the archive* (not UTF-8, backslashes, line feeds): refused.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Seek, Write};
+use std::path::{Path, PathBuf};
+
+use zip::write::SimpleFileOptions;
+use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
+
+use crate::address::contains_git_dir;
+use crate::archive::module::unpack::ModuleLimits;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::{DiskError, SafePath, open_file};
+
+/// Packs the files below `dir` into `out`. Returns the names of links that were left out because
+/// they point outside. Blocks.
+pub(crate) fn pack_module(
+    dir: &Path,
+    out: impl Write,
+    limits: ModuleLimits,
+) -> Result<Vec<String>, Diagnostic> {
+    let mut collector = FileCollector::new(dir, limits)?;
+    collector.collect_dir(dir, "")?;
+    if collector.files.is_empty() {
+        return Err(ExitCode::Verification.error("the module has no files"));
+    }
+    let mut out = DeferredErrorWriter { writer: io::BufWriter::new(out), result: Ok(()) };
+    let mut archive = ZipWriter::new_stream(&mut out);
+    for (name, path) in &collector.files {
+        add_file(&mut archive, name, path)?;
+    }
+    archive.finish().map_err(write_error)?;
+    out.result.and_then(|()| out.writer.flush()).map_err(write_error)?;
+    Ok(collector.skipped)
+}
+
+fn add_file<W: Write + Seek>(
+    archive: &mut ZipWriter<W>,
+    name: &str,
+    path: &Path,
+) -> Result<(), Diagnostic> {
+    let mut file = open_file(path).map_err(DiskError::wrap("open", path))?;
+    let mode = if is_executable(file.get_ref()) { 0o755 } else { 0o644 };
+    let size = file.get_ref().metadata().map_err(DiskError::wrap("read", path))?.len();
+    // A fixed date (1980-01-01) and system keep the archive reproducible.
+    let options = SimpleFileOptions::default()
+        .compression_method(CompressionMethod::Deflated)
+        .last_modified_time(DateTime::default())
+        .system(System::Unix)
+        .unix_permissions(mode)
+        // Deflate can make a file larger.
+        .large_file(size > ZIP64_BYTES_THR / 2);
+    archive.start_file(name, options).map_err(write_error)?;
+    io::copy(&mut file, archive).map_err(write_error)?;
+    Ok(())
+}
+
+fn write_error(error: impl Into<io::Error>) -> Diagnostic {
+    let cause = error.into();
+    let error = ExitCode::Local.error("cannot write the archive of the module");
+    error.caused_by(&cause).with_hints(crate::fs::io_error_hint(&cause))
+}
+
+/// Keeps the first write error for later and discards the rest of the output, because a
+/// [`ZipWriter`] that cannot write prints to standard error when it is dropped.
+struct DeferredErrorWriter<W> {
+    writer: W,
+    result: io::Result<()>,
+}
+
+impl<W: Write> Write for DeferredErrorWriter<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.result.is_ok() {
+            self.result = self.writer.write_all(bytes);
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Collects the files of a module.
+struct FileCollector {
+    root: PathBuf,
+    limits: ModuleLimits,
+    bytes: u64,
+    /// Everything visited, once for each link that led there.
+    entries: usize,
+    /// By name in the archive, separated by `/`.
+    files: BTreeMap<String, PathBuf>,
+    skipped: Vec<String>,
+    /// The directories below the top down to the current one, with links resolved.
+    ancestors: Vec<PathBuf>,
+}
+
+impl FileCollector {
+    fn new(dir: &Path, limits: ModuleLimits) -> Result<Self, Diagnostic> {
+        Ok(Self {
+            root: canonicalize(dir)?,
+            limits,
+            bytes: 0,
+            entries: 0,
+            files: BTreeMap::new(),
+            skipped: Vec::new(),
+            ancestors: Vec::new(),
+        })
+    }
+
+    /// Collects the files below `dir`, which is the top or the link with the name `prefix`.
+    fn collect_dir(&mut self, dir: &Path, prefix: &str) -> Result<(), Diagnostic> {
+        let base_depth = self.ancestors.len();
+        let mut entries = crate::fs::walk(dir, crate::fs::WalkLimits::default());
+        while let Some(entry) = entries.next().transpose()? {
+            self.ancestors.truncate(base_depth + entry.depth() - 1);
+            let file_name = validate_name(&entry.file_name().to_string_lossy(), entry.path())?;
+            let name = format!("{prefix}{}", crate::fs::to_slash_string(entry.relative_path()));
+            if contains_git_dir(&file_name) || !self.collect_entry(entry.path(), &name)? {
+                entries.exclude(&entry);
+            } else if entry.file_type().is_symlink() {
+                self.collect_dir(entry.path(), &format!("{name}/"))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether `path` leads to a directory that has to be entered.
+    fn collect_entry(&mut self, path: &Path, name: &str) -> Result<bool, Diagnostic> {
+        let link_metadata = path.symlink_metadata().map_err(DiskError::wrap("read", path))?;
+        self.entries += crate::fs::lookup_cost(&link_metadata);
+        if self.entries > self.limits.entries {
+            let message = format!("the module has more than {} files", self.limits.entries);
+            return Err(ExitCode::Verification.error(message));
+        }
+        let is_inside = |real: &PathBuf| real.starts_with(&self.root) && !self.is_in_git_dir(real);
+        if link_metadata.is_symlink() && !path.canonicalize().is_ok_and(|real| is_inside(&real)) {
+            self.skipped.push(name.to_owned());
+            return Ok(false);
+        }
+        let metadata = path.metadata().map_err(DiskError::wrap("read", path))?;
+        if metadata.is_dir() {
+            let real = canonicalize(path)?;
+            if real != self.root && !self.ancestors.contains(&real) {
+                self.ancestors.push(real);
+                return Ok(true);
+            }
+        }
+        if !metadata.is_file() {
+            self.skipped.push(name.to_owned());
+            return Ok(false);
+        }
+        self.bytes = self.bytes.saturating_add(metadata.len());
+        if self.bytes > self.limits.bytes {
+            let message = format!("the module has more than {} bytes", self.limits.bytes);
+            return Err(ExitCode::Verification.error(message));
+        }
+        self.files.insert(name.to_owned(), path.to_owned());
+        Ok(false)
+    }
+
+    /// Whether a file belongs to git. Such files are left out, since they differ between equal
+    /// clones; links may point to them.
+    fn is_in_git_dir(&self, real: &Path) -> bool {
+        contains_git_dir(&real.strip_prefix(&self.root).unwrap_or(real).to_string_lossy())
+    }
+}
+
+fn canonicalize(dir: &Path) -> Result<PathBuf, DiskError> {
+    dir.canonicalize().map_err(DiskError::wrap("read", dir))
+}
+
+fn validate_name(name: &str, path: &Path) -> Result<String, Diagnostic> {
+    let is_utf8 = path.file_name().and_then(|name| name.to_str()) == Some(name);
+    // The zip writer takes only UTF-8, and Windows reads a backslash as a separator.
+    if !is_utf8 || name.contains('\\') || SafePath::from_entry(name.as_bytes()).is_err() {
+        let name = name.escape_debug();
+        let message =
+            format!("the module has a file `{name}`, whose name is not allowed in an archive");
+        return Err(ExitCode::Verification.error(message));
+    }
+    Ok(name.to_owned())
+}
+
+#[cfg(unix)]
+fn is_executable(file: &File) -> bool {
+    use std::os::unix::fs::PermissionsExt as _;
+    let metadata = file.metadata();
+    metadata.is_ok_and(|metadata| metadata.permissions().mode() & 0o100 != 0)
+}
+
+/// Executable bits exist only on Unix.
+#[cfg(not(unix))]
+fn is_executable(_: &File) -> bool {
+    false
+}
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use super::*;
+    use crate::archive::module::format::ModuleFormat;
+    use crate::archive::module::unpack::unpack_module;
+    use crate::fs::RootedPath;
+    use std::fs;
+    use std::os::unix::fs::{PermissionsExt, symlink};
+
+    fn pack_dir(dir: &Path) -> (tempfile::NamedTempFile, Vec<String>) {
+        let out = tempfile::NamedTempFile::new().unwrap();
+        let skipped = pack_module(dir, out.as_file(), ModuleLimits::default()).unwrap();
+        (out, skipped)
+    }
+
+    fn unpack_zip(archive: &Path) -> tempfile::TempDir {
+        let dir = tempfile::tempdir().unwrap();
+        let limits = ModuleLimits::default();
+        unpack_module(archive, ModuleFormat::Zip, &RootedPath::new(dir.path()), limits).unwrap();
+        dir
+    }
+
+    fn module() -> tempfile::TempDir {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path();
+        fs::create_dir_all(dir.join("modules/x")).unwrap();
+        fs::create_dir_all(dir.join(".git/objects")).unwrap();
+        fs::write(dir.join(".git/config"), "secret").unwrap();
+        fs::write(dir.join("main.tf"), "# main").unwrap();
+        fs::write(dir.join("modules/x/run.sh"), "#!/bin/sh\n".repeat(100)).unwrap();
+        let mode = fs::Permissions::from_mode(0o700);
+        fs::set_permissions(dir.join("modules/x/run.sh"), mode).unwrap();
+        root
+    }
+
+    #[test]
+    fn the_same_files_make_the_same_archive() {
+        let (first, second) = (module(), module());
+        let mode = fs::Permissions::from_mode(0o600);
+        fs::set_permissions(second.path().join("main.tf"), mode).unwrap();
+        let bytes = |dir: &Path| fs::read(pack_dir(dir).0.path()).unwrap();
+        assert_eq!(bytes(first.path()), bytes(second.path()));
+        fs::write(second.path().join("main.tf"), "# other").unwrap();
+        assert_ne!(bytes(first.path()), bytes(second.path()));
+    }
+
+    #[test]
+    fn failed_write_is_reported() {
+        let result = pack_module(module().path(), &mut [0; 10][..], ModuleLimits::default());
+        assert!(result.unwrap_err().to_string().contains("cannot write"));
+    }
+
+    #[test]
+    fn files_round_trip_with_normalized_modes_and_without_dot_git() {
+        let (archive, skipped) = pack_dir(module().path());
+        assert!(skipped.is_empty());
+        let dir = unpack_zip(archive.path());
+        assert!(!dir.path().join(".git").exists());
+        assert_eq!(fs::read(dir.path().join("main.tf")).unwrap(), b"# main");
+        let mode = |name: &str| dir.path().join(name).metadata().unwrap().permissions().mode();
+        assert_eq!(mode("main.tf") & 0o777, 0o644);
+        assert_eq!(mode("modules/x/run.sh") & 0o777, 0o755);
+    }
+
+    #[test]
+    fn links_within_become_files_and_links_outside_are_left_out() {
+        let root = module();
+        let dir = root.path();
+        symlink("main.tf", dir.join("same.tf")).unwrap();
+        symlink("modules", dir.join("also")).unwrap();
+        symlink("/etc/passwd", dir.join("evil")).unwrap();
+        symlink("../..", dir.join("modules/up")).unwrap();
+        symlink(".git/config", dir.join("config")).unwrap();
+        symlink("nowhere", dir.join("broken")).unwrap();
+        symlink("..", dir.join("modules/circle")).unwrap();
+        let (archive, mut skipped) = pack_dir(dir);
+        skipped.sort();
+        assert_eq!(
+            skipped,
+            ["also/circle", "also/up", "broken", "config", "evil", "modules/circle", "modules/up",]
+        );
+        let out = unpack_zip(archive.path());
+        assert_eq!(fs::read(out.path().join("same.tf")).unwrap(), b"# main");
+        assert!(out.path().join("also/x/run.sh").is_file());
+    }
+
+    #[test]
+    fn symlink_expansion_is_limited() {
+        let root = module();
+        for number in 0..40 {
+            let dir = root.path().join(format!("d{number}"));
+            fs::create_dir(&dir).unwrap();
+            for name in ["a", "b"] {
+                symlink(format!("../d{}", number + 1), dir.join(name)).unwrap();
+            }
+        }
+        let limits = ModuleLimits { entries: 1000, ..ModuleLimits::default() };
+        let result = pack_module(root.path(), io::sink(), limits);
+        assert!(result.unwrap_err().to_string().contains("more than"));
+    }
+
+    #[test]
+    fn refuses_names_and_sizes_that_no_archive_should_have() {
+        let root = module();
+        let pack = |limits| {
+            let out = tempfile::tempfile().unwrap();
+            pack_module(root.path(), &out, limits)
+        };
+        let limits = |bytes, entries| ModuleLimits { bytes, entries };
+        assert!(pack(limits(10, 10)).unwrap_err().to_string().contains("more than 10 bytes"));
+        assert!(pack(limits(1 << 20, 1)).unwrap_err().to_string().contains("more than 1 files"));
+        fs::write(root.path().join("a\nb"), "").unwrap();
+        assert!(pack(ModuleLimits::default()).unwrap_err().to_string().contains("not allowed"));
+        let empty = tempfile::tempdir().unwrap();
+        let out = tempfile::tempfile().unwrap();
+        let result = pack_module(empty.path(), &out, ModuleLimits::default());
+        assert!(result.unwrap_err().to_string().contains("no files"));
+    }
+}

@@ -1,0 +1,203 @@
+//! Compressed tar archives of modules. For attacks see `module_archive`.
+//!
+//! Extended headers are read here instead of by the `tar` crate, which would keep one of any size
+//! in memory.
+
+use std::io::{BufReader, Read};
+use std::path::Path;
+
+use bzip2::bufread::MultiBzDecoder;
+use flate2::bufread::MultiGzDecoder;
+use lzma_rust2::XzReader;
+use tar::{Archive, Entry, Header};
+
+use crate::archive::module::error::ModuleArchiveError;
+use crate::archive::module::format::ModuleFormat;
+use crate::archive::module::writer::ModuleWriter;
+use crate::archive::zip_reader::display_name;
+use crate::fs::open_file;
+
+/// The memory limit for an xz stream in KiB. Its highest level needs 65 MiB.
+const XZ_MEMORY_LIMIT_KIB: u32 = 128 << 10;
+/// The maximum size of an extended header.
+const MAX_EXTENDED_HEADER_SIZE: u64 = 64 << 10;
+/// The bytes that may be read in addition to the contents, for headers and padding.
+const OVERHEAD: u64 = 2048;
+/// The tools take an entry with this mode for a directory, whatever its type.
+const DIRECTORY_MODE: u32 = 0o40000;
+
+pub(super) fn unpack(
+    path: &Path,
+    format: ModuleFormat,
+    writer: &mut ModuleWriter<'_>,
+) -> Result<(), ModuleArchiveError> {
+    let file = open_file(path)
+        .map_err(|source| ModuleArchiveError::Read { path: path.to_owned(), source })?;
+    let file = BufReader::new(file);
+    let stream: Box<dyn Read> = match format {
+        ModuleFormat::TarBz2 => Box::new(MultiBzDecoder::new(file)),
+        ModuleFormat::TarXz => Box::new(XzReader::new_mem_limit(file, true, XZ_MEMORY_LIMIT_KIB)),
+        ModuleFormat::TarGz | ModuleFormat::Zip => Box::new(MultiGzDecoder::new(file)),
+    };
+    let limit = writer.byte_limit().saturating_mul(2).saturating_add(OVERHEAD);
+    let mut unpacker = TarUnpacker { format, writer, extended_header: ExtendedHeader::default() };
+    unpacker.unpack(stream.take(limit))
+}
+
+/// What the extended headers say about the next entry.
+#[derive(Default, PartialEq)]
+struct ExtendedHeader {
+    name: Option<Vec<u8>>,
+    size: Option<u64>,
+    has_pax: bool,
+}
+
+impl ExtendedHeader {
+    /// Readers disagree about which of two names counts, and about empty ones.
+    fn set_name(&mut self, name: Vec<u8>) -> Result<(), ModuleArchiveError> {
+        let is_unambiguous =
+            !name.is_empty() && !name.contains(&0) && self.name.replace(name).is_none();
+        if is_unambiguous { Ok(()) } else { Err(ModuleArchiveError::AmbiguousHeader) }
+    }
+}
+
+struct TarUnpacker<'r, 'd> {
+    format: ModuleFormat,
+    writer: &'r mut ModuleWriter<'d>,
+    extended_header: ExtendedHeader,
+}
+
+impl TarUnpacker<'_, '_> {
+    fn unpack(&mut self, stream: impl Read) -> Result<(), ModuleArchiveError> {
+        let mut archive = Archive::new(stream);
+        let format = self.format;
+        let corrupt = |source| ModuleArchiveError::Corrupt { format, source };
+        let entries = archive.entries().map_err(corrupt)?.raw(true);
+        for entry in entries {
+            self.writer.count_entry()?;
+            self.unpack_entry(entry.map_err(corrupt)?)?;
+        }
+        Ok(())
+    }
+
+    fn unpack_entry<R: Read>(
+        &mut self,
+        mut unpack_entry: Entry<'_, R>,
+    ) -> Result<(), ModuleArchiveError> {
+        let kind = unpack_entry.header().entry_type();
+        if kind.is_pax_local_extensions() {
+            return self.read_pax(&mut unpack_entry);
+        }
+        if kind.is_gnu_longname() {
+            return self.read_long_name(&mut unpack_entry);
+        }
+        let is_file = kind.is_file() || kind.is_contiguous();
+        // Such entries would be decompressed for nothing.
+        let limit = self.writer.byte_limit();
+        if is_file && unpack_entry.size() > limit {
+            return Err(ModuleArchiveError::TooLarge { limit });
+        }
+        if !is_file && unpack_entry.size() > MAX_EXTENDED_HEADER_SIZE {
+            return Err(ModuleArchiveError::UnsupportedExtendedHeader);
+        }
+        // Some readers apply an extension to a global header, others to the next file.
+        if kind.is_pax_global_extensions() && self.extended_header != ExtendedHeader::default() {
+            return Err(ModuleArchiveError::AmbiguousHeader);
+        }
+        // Global headers and link targets are not used.
+        if kind.is_pax_global_extensions() || kind.is_gnu_longlink() {
+            return Ok(());
+        }
+        let ExtendedHeader { name, size, .. } = std::mem::take(&mut self.extended_header);
+        let name = name.unwrap_or_else(|| unpack_entry.path_bytes().into_owned());
+        let format = self.format;
+        let corrupt = |source| ModuleArchiveError::Corrupt { format, source };
+        let mode = unpack_entry.header().mode().map_err(corrupt)?;
+        // In old archives only the name marks a directory.
+        let is_old = unpack_entry.header().as_old().linkflag == [0];
+        let is_dir = kind.is_dir() || (is_old && name.ends_with(b"/"));
+        let has_contents = is_file && !is_dir;
+        if size.is_some_and(|size| size != unpack_entry.size())
+            || (!has_contents && unpack_entry.size() > 0)
+            || (!is_dir && (name.ends_with(b"/") || mode & !0o7777 == DIRECTORY_MODE))
+            || !has_unambiguous_prefix(unpack_entry.header())
+        {
+            return Err(ModuleArchiveError::AmbiguousHeader);
+        }
+        if is_dir {
+            return self.writer.create_dir(&name);
+        }
+        if is_file || kind.is_symlink() || kind.is_hard_link() {
+            return self.writer.write_file(&name, mode, &mut unpack_entry, corrupt);
+        }
+        Err(ModuleArchiveError::UnsupportedEntryType { entry: display_name(&name) })
+    }
+
+    fn read_long_name<R: Read>(
+        &mut self,
+        entry: &mut Entry<'_, R>,
+    ) -> Result<(), ModuleArchiveError> {
+        let mut name = self.read_extended_header(entry)?;
+        while name.last() == Some(&0) {
+            name.pop();
+        }
+        self.extended_header.set_name(name)
+    }
+
+    /// Parses the records that matter. Each is `LENGTH KEY=VALUE` and a line feed.
+    fn read_pax<R: Read>(&mut self, entry: &mut Entry<'_, R>) -> Result<(), ModuleArchiveError> {
+        let bytes = self.read_extended_header(entry)?;
+        if std::mem::replace(&mut self.extended_header.has_pax, true) {
+            return Err(ModuleArchiveError::AmbiguousHeader);
+        }
+        for record in tar::PaxExtensions::new(&bytes) {
+            let record = record.map_err(|_| ModuleArchiveError::UnsupportedExtendedHeader)?;
+            match record.key_bytes() {
+                b"path" => self.extended_header.set_name(record.value_bytes().to_vec())?,
+                b"size" => {
+                    let size = record.value().ok().and_then(|it| it.parse().ok());
+                    self.extended_header.size =
+                        Some(size.ok_or(ModuleArchiveError::UnsupportedExtendedHeader)?);
+                }
+                key if key.starts_with(b"GNU.sparse") => {
+                    return Err(ModuleArchiveError::UnsupportedExtendedHeader);
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn read_extended_header<R: Read>(
+        &self,
+        entry: &mut Entry<'_, R>,
+    ) -> Result<Vec<u8>, ModuleArchiveError> {
+        if entry.size() > MAX_EXTENDED_HEADER_SIZE {
+            return Err(ModuleArchiveError::UnsupportedExtendedHeader);
+        }
+        let mut bytes = Vec::new();
+        let format = self.format;
+        let result = entry.read_to_end(&mut bytes);
+        result.map_err(|source| ModuleArchiveError::Corrupt { format, source })?;
+        Ok(bytes)
+    }
+}
+
+/// Whether all readers put the same directory before the name in a header. Formats use its field in
+/// different ways, and readers guess.
+fn has_unambiguous_prefix(header: &Header) -> bool {
+    /// The `star` format has times after this many bytes.
+    const STAR_PREFIX_LEN: usize = 131;
+    let is_time = |field: &[u8]| {
+        let text = String::from_utf8_lossy(field);
+        text.trim_matches([' ', '\0']).bytes().all(|byte| matches!(byte, b'0'..=b'7'))
+    };
+    let bytes = header.as_bytes();
+    match (header.as_ustar(), header.as_gnu()) {
+        (Some(ustar), _) => {
+            !bytes.ends_with(b"tar\0") || ustar.prefix[..STAR_PREFIX_LEN].contains(&0)
+        }
+        (None, Some(gnu)) => is_time(&gnu.atime) && is_time(&gnu.ctime),
+        (None, None) => bytes[std::mem::offset_of!(tar::UstarHeader, prefix)] == 0,
+    }
+}

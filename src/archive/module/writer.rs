@@ -1,0 +1,182 @@
+//! The new directory that the files of a module package are written to. For attacks see `module_archive`.
+
+use std::fmt::Display;
+use std::fs::{self, File};
+use std::io::{self, Read, Write};
+use std::path::{Path, PathBuf};
+
+use crate::address::contains_git_dir;
+use crate::archive::module::error::ModuleArchiveError;
+use crate::archive::module::files::GIT_DIR_NAME;
+use crate::archive::module::unpack::ModuleLimits;
+use crate::archive::zip_reader::display_name;
+use crate::fs::{RootedPath, SafePath, UnsafePathReason, create_new_file};
+
+const ANY_EXECUTE: u32 = 0o111;
+
+/// Writes files and directories, and counts them against the limits.
+pub(crate) struct ModuleWriter<'d> {
+    dest: &'d Path,
+    limits: ModuleLimits,
+    entries: usize,
+    bytes: u64,
+    files: usize,
+}
+
+impl<'d> ModuleWriter<'d> {
+    /// Fails if `dest` is a link or there is one on the way. Only files and directories are created
+    /// below it, so that one check is enough.
+    pub(crate) fn new(
+        dest: &'d RootedPath,
+        limits: ModuleLimits,
+    ) -> Result<Self, ModuleArchiveError> {
+        let dest = dest.checked().map_err(|error| write_error(&error.path)(error.source))?;
+        Ok(Self { dest, limits, entries: 0, bytes: 0, files: 0 })
+    }
+
+    pub(super) fn byte_limit(&self) -> u64 {
+        self.limits.bytes
+    }
+
+    /// Counts an entry of any kind, or a parent directory without an entry of its own.
+    pub(crate) fn count_entry(&mut self) -> Result<(), ModuleArchiveError> {
+        self.entries += 1;
+        if self.entries > self.limits.entries {
+            let limit = self.limits.entries;
+            return Err(ModuleArchiveError::TooManyEntries { limit });
+        }
+        Ok(())
+    }
+
+    pub(super) fn create_dir(&mut self, name: &[u8]) -> Result<(), ModuleArchiveError> {
+        match self.entry_path(name)? {
+            Some(path) => self.create_dir_all(name, &path),
+            None => Ok(()),
+        }
+    }
+
+    /// Creates a directory and its missing parents, and counts them.
+    fn create_dir_all(&mut self, name: &[u8], path: &Path) -> Result<(), ModuleArchiveError> {
+        let mut missing = vec![path];
+        while let Some(path) = missing.last().copied() {
+            match fs::create_dir(path) {
+                Ok(()) => self.count_entry()?,
+                Err(_) if path.is_dir() => {}
+                Err(error) => match path.parent() {
+                    Some(parent) if error.kind() == io::ErrorKind::NotFound => {
+                        missing.push(parent);
+                        continue;
+                    }
+                    _ => return Err(create_error(name, path)(error)),
+                },
+            }
+            missing.pop();
+        }
+        Ok(())
+    }
+
+    /// Writes a file. If several have the same name, the last one wins, as in `terraform` and
+    /// `tofu`.
+    pub(super) fn write_file(
+        &mut self,
+        name: &[u8],
+        mode: u32,
+        content: &mut dyn Read,
+        read_error: impl Fn(io::Error) -> ModuleArchiveError,
+    ) -> Result<(), ModuleArchiveError> {
+        let Some((path, mut file)) = self.create_file(name, mode)? else {
+            return Ok(());
+        };
+        let mut buffer = vec![0; 64 << 10];
+        loop {
+            let count = match content.read(&mut buffer) {
+                Ok(0) => break,
+                Ok(count) => count,
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+                Err(error) => return Err(read_error(error)),
+            };
+            self.add_bytes(count as u64)?;
+            file.write_all(&buffer[..count]).map_err(write_error(&path))?;
+        }
+        Ok(())
+    }
+
+    /// Creates a file. Returns `None` for files that are left out.
+    pub(crate) fn create_file(
+        &mut self,
+        name: &[u8],
+        mode: u32,
+    ) -> Result<Option<(PathBuf, File)>, ModuleArchiveError> {
+        let Some(path) = self.entry_path(name)? else {
+            return Ok(None);
+        };
+        if path == self.dest {
+            return Err(invalid_name(name, UnsafePathReason::Empty));
+        }
+        self.create_dir_all(name, path.parent().unwrap_or(self.dest))?;
+        if path.symlink_metadata().is_ok_and(|it| it.is_file()) {
+            fs::remove_file(&path).map_err(write_error(&path))?;
+        }
+        let file = create_new_file(&path, mode & ANY_EXECUTE != 0);
+        let file = file.map_err(create_error(name, &path))?;
+        self.files += 1;
+        Ok(Some((path, file)))
+    }
+
+    pub(crate) fn add_bytes(&mut self, count: u64) -> Result<(), ModuleArchiveError> {
+        self.bytes = self.bytes.saturating_add(count);
+        if self.bytes > self.limits.bytes {
+            let limit = self.limits.bytes;
+            return Err(ModuleArchiveError::TooLarge { limit });
+        }
+        Ok(())
+    }
+
+    /// Fails if the package had no file.
+    pub(crate) fn finish(self) -> Result<(), ModuleArchiveError> {
+        if self.files == 0 {
+            return Err(ModuleArchiveError::Empty);
+        }
+        Ok(())
+    }
+
+    /// The destination of an entry: the target itself for `./`, and `None` for git's own files.
+    fn entry_path(&self, name: &[u8]) -> Result<Option<PathBuf>, ModuleArchiveError> {
+        let path = SafePath::from_entry(name).map_err(|problem| invalid_name(name, problem))?;
+        let text = String::from_utf8_lossy(path.as_bytes());
+        if text.split('/').any(|part| part == GIT_DIR_NAME) {
+            return Ok(None);
+        }
+        // It cannot be left out, because the tools may read it: `git~1:main.tf`.
+        if contains_git_dir(&text) {
+            return Err(invalid_name(name, "is another name for `.git` on some systems"));
+        }
+        Ok(Some(path.to_path(self.dest)))
+    }
+}
+
+pub(super) fn invalid_name(name: &[u8], problem: impl Display) -> ModuleArchiveError {
+    ModuleArchiveError::InvalidName { entry: display_name(name), problem: problem.to_string() }
+}
+
+/// Only this process writes here, so anything in the way comes from the archive itself.
+fn create_error(name: &[u8], path: &Path) -> impl FnOnce(io::Error) -> ModuleArchiveError {
+    use io::ErrorKind::{AlreadyExists, InvalidFilename, IsADirectory, NotADirectory};
+
+    let (name, path) = (name.to_owned(), path.to_owned());
+    move |source| {
+        let kind = source.kind();
+        if matches!(kind, AlreadyExists | IsADirectory | NotADirectory) {
+            invalid_name(&name, "needs a directory where another entry is a file")
+        } else if kind == InvalidFilename {
+            invalid_name(&name, "is longer than this file system allows")
+        } else {
+            ModuleArchiveError::Write { path, source }
+        }
+    }
+}
+
+fn write_error(path: &Path) -> impl FnOnce(io::Error) -> ModuleArchiveError {
+    let path = path.to_owned();
+    move |source| ModuleArchiveError::Write { path, source }
+}

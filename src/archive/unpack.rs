@@ -1,0 +1,153 @@
+//! Inspecting a package without writing it, and unpacking it into a new directory. Both read the
+//! content only once.
+//!
+//! For attacks and answers see `archive` and `layout`. In addition, nothing is written until every
+//! name in the archive is known to be safe. The directory starts empty and gets no links, so
+//! nothing outside it can be written (promise 2).
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+use crate::fs::{DiskError, RootedPath, create_new_file, require_space};
+use crate::hash::{PackageHash, Sha256Digest};
+
+use crate::archive::error::ArchiveError;
+use crate::archive::h1::{hash_directory, hash_entries};
+use crate::archive::layout::{ItemKind, LayoutItem, PackageLayout};
+use crate::archive::zip_extract::{DiscardSink, EntrySink};
+use crate::archive::zip_reader::ZipReader;
+
+/// What one pass over a package reveals.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PackageContents {
+    /// For mirror indexes (facts/providers 4.5).
+    pub h1_zip: PackageHash,
+    /// For lock files (facts 4.4).
+    pub h1_directory: PackageHash,
+    /// The total size of all files in bytes.
+    pub unpacked_size: u64,
+    pub file_count: usize,
+    /// The path of the plugin below the package's root.
+    pub executable: String,
+}
+
+/// Returns what [`unpack`] would, and fails if it would, without writing anything.
+pub fn inspect(path: &Path, ty: &str) -> Result<PackageContents, ArchiveError> {
+    inspect_archive(&ZipReader::open(path)?, ty)
+}
+
+pub(crate) fn inspect_archive(
+    archive: &ZipReader,
+    ty: &str,
+) -> Result<PackageContents, ArchiveError> {
+    let layout = PackageLayout::from_archive(archive, ty)?;
+    let digests = archive.extract(&mut DiscardSink)?;
+    Ok(summarize_contents(archive, &layout, &digests))
+}
+
+/// Unpacks the archive of a provider of type `ty` into `dest`, which must be empty or missing.
+///
+/// Files keep their executable bit, and the plugin always gets one. After an error `dest` may
+/// contain part of the package, so unpack into a temporary directory and rename it.
+pub fn unpack(path: &Path, dest: &RootedPath, ty: &str) -> Result<PackageContents, ArchiveError> {
+    unpack_archive(&ZipReader::open(path)?, dest, ty)
+}
+
+pub(crate) fn unpack_archive(
+    archive: &ZipReader,
+    dest: &RootedPath,
+    ty: &str,
+) -> Result<PackageContents, ArchiveError> {
+    let layout = PackageLayout::from_archive(archive, ty)?;
+    let dest = dest.checked().map_err(write_error)?;
+    create_empty_dir(dest)?;
+    require_space(dest, archive.unpacked_size()).map_err(write_error)?;
+    for item in &layout.items {
+        create_item_dir(dest, item)?;
+    }
+    let mut sink = DirectorySink { dest, items: &layout.items };
+    let digests = archive.extract(&mut sink)?;
+    let mut contents = summarize_contents(archive, &layout, &digests);
+    if layout.has_similar_names {
+        // The file system may have merged them. The tools lock what is on the disk.
+        contents.h1_directory = hash_directory(dest).map_err(|error| ArchiveError::Read {
+            path: dest.to_owned(),
+            source: io::Error::other(error),
+        })?;
+    }
+    Ok(contents)
+}
+
+fn summarize_contents(
+    archive: &ZipReader,
+    layout: &PackageLayout<'_>,
+    digests: &[Sha256Digest],
+) -> PackageContents {
+    PackageContents {
+        h1_zip: hash_entries(archive.entries(), digests),
+        h1_directory: layout.h1(digests),
+        unpacked_size: archive.unpacked_size(),
+        file_count: layout.file_count(),
+        executable: layout.executable.clone(),
+    }
+}
+
+/// Creates the directory unless it exists, and fails if it is not empty.
+fn create_empty_dir(dest: &Path) -> Result<(), ArchiveError> {
+    let write_error = |source| ArchiveError::Write { path: dest.to_owned(), source };
+    fs::create_dir_all(dest).map_err(write_error)?;
+    match fs::read_dir(dest).map_err(write_error)?.next() {
+        None => Ok(()),
+        Some(_) => Err(ArchiveError::DestinationNotEmpty { path: dest.to_owned() }),
+    }
+}
+
+/// Converts an error about the destination.
+pub(crate) fn write_error(error: DiskError) -> ArchiveError {
+    ArchiveError::Write { path: error.path, source: error.source }
+}
+
+/// Creates the directory for an item: the item itself or its parent.
+fn create_item_dir(dest: &Path, item: &LayoutItem<'_>) -> Result<(), ArchiveError> {
+    let path = item.path.to_path(dest);
+    let directory = match item.kind {
+        ItemKind::Directory => path.as_path(),
+        ItemKind::File | ItemKind::Executable | ItemKind::Replaced => path.parent().unwrap_or(dest),
+    };
+    fs::create_dir_all(directory)
+        .map_err(|source| ArchiveError::Write { path: directory.to_owned(), source })
+}
+
+/// The new directory that contents are written to.
+struct DirectorySink<'a> {
+    dest: &'a Path,
+    items: &'a [LayoutItem<'a>],
+}
+
+impl EntrySink for DirectorySink<'_> {
+    type Writer = Box<dyn Write + Send>;
+
+    fn open(&mut self, index: usize) -> Result<Self::Writer, ArchiveError> {
+        let (item, path) = (&self.items[index], self.path(index));
+        if !item.is_file() {
+            return Ok(Box::new(io::sink()));
+        }
+        let file = match create_new_file(&path, item.kind == ItemKind::Executable) {
+            // The file system takes the name for that of an earlier entry.
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => File::create(&path),
+            created => created,
+        };
+        Ok(Box::new(file.map_err(|source| self.write_error(index, source))?))
+    }
+
+    fn write_error(&self, index: usize, source: io::Error) -> ArchiveError {
+        ArchiveError::Write { path: self.path(index), source }
+    }
+}
+
+impl DirectorySink<'_> {
+    fn path(&self, index: usize) -> PathBuf {
+        self.items[index].path.to_path(self.dest)
+    }
+}

@@ -1,0 +1,279 @@
+//! Reading zip archives: the list of entries, and one walk over their contents that hashes as it
+//! reads.
+//!
+//! `hash_zip`, `inspect` and `unpack` share this reader, so what is hashed is what is unpacked. It
+//! checks the archive itself, and [`SafePath`] checks the names.
+//!
+//! Attacks and answers:
+//! - zip bomb by ratio: the sum of the declared sizes is capped, and no entry may hold more than it
+//!   declares;
+//! - zip bomb by overlap (many entries over the same bytes): byte ranges of entries must not
+//!   overlap;
+//! - zip bomb by count or by names: the number of entries, the length of each name and the sum of
+//!   all names, extra fields and comments are capped;
+//! - a central directory with more or fewer entries than declared, so that some stay hidden:
+//!   refused;
+//! - content that does not match its CRC-32 or size, encrypted content, rare compression methods:
+//!   refused;
+//! - names that contain terminal escape sequences: printed escaped and shortened.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use zip::read::{ArchiveOffset, Config, ZipFileEntry};
+use zip::result::{ZipError, ZipResult};
+use zip::unstable::read::ZipIterable;
+use zip::{CompressionMethod, HasZipMetadata as _};
+
+use crate::fs::SafePath;
+
+use crate::archive::error::ArchiveError;
+use crate::archive::streaming::{ArchiveBytes, ArchiveCursor};
+
+const TYPE_MASK: u32 = 0o170_000;
+const DIRECTORY: u32 = 0o040_000;
+const DOS_DIRECTORY: u32 = 0x10;
+
+/// Limits the entries of an archive, and also the files and directories that it creates.
+pub(crate) const MAX_ENTRIES: u64 = 100_000;
+const MAX_METADATA_SIZE: usize = 8 << 20;
+pub(crate) const MAX_UNPACKED_SIZE: u64 = 8 << 30;
+
+/// An entry of the archive's central directory.
+#[derive(Debug)]
+pub(crate) struct ZipEntry {
+    /// The raw bytes of the name.
+    pub(crate) name: Vec<u8>,
+    pub(crate) path: SafePath,
+    /// Unix mode with file type bits; derived from the DOS attributes if the archive has none.
+    pub(crate) mode: u32,
+    /// The declared size of the content. The walk verifies it.
+    pub(crate) size: u64,
+    pub(crate) crc: u32,
+    pub(crate) record: ZipFileEntry<'static>,
+}
+
+impl ZipEntry {
+    /// Whether the entry unpacks to a directory. All others become regular files, also links.
+    pub(crate) fn is_directory(&self) -> bool {
+        !self.has_content() || self.mode & TYPE_MASK == DIRECTORY
+    }
+
+    /// An entry whose name marks a directory has no content (facts/providers 4.5).
+    pub(crate) fn has_content(&self) -> bool {
+        !self.name.ends_with(b"/")
+    }
+
+    /// The name, escaped and shortened for messages.
+    pub(crate) fn escaped_name(&self) -> String {
+        display_name(&self.name)
+    }
+
+    /// Refuses entries that no caller can use.
+    fn new(record: ZipFileEntry<'static>, header: CentralHeader) -> Result<Self, ArchiveError> {
+        let CentralHeader { name, system, method, .. } = header;
+        let entry = || display_name(&name);
+        let path = SafePath::from_entry(&name)
+            .map_err(|problem| ArchiveError::UnsafeName { entry: entry(), problem })?;
+        if record.encrypted() {
+            return Err(ArchiveError::Encrypted { entry: entry() });
+        }
+        if ![CompressionMethod::STORE, CompressionMethod::DEFLATE].contains(&record.compression()) {
+            return Err(ArchiveError::UnsupportedMethod { entry: entry(), method });
+        }
+        let mode = unix_mode(system, record.external_attributes());
+        Ok(Self { name, path, mode, size: record.size(), crc: record.crc32(), record })
+    }
+}
+
+/// The mode of an entry as the tools read it, by the system that made it (APPNOTE 4.4.2).
+fn unix_mode(system: u8, attributes: u32) -> u32 {
+    match system {
+        // Unix and macOS.
+        3 | 19 => attributes >> 16,
+        // DOS and Windows.
+        0 | 10 | 11 | 14 if attributes & DOS_DIRECTORY != 0 => DIRECTORY | 0o777,
+        _ => 0o644,
+    }
+}
+
+/// The fields of a central directory header that `zip` does not give as stored (APPNOTE 4.3.12).
+struct CentralHeader {
+    /// `zip` prefers the name in a Unicode Path field. The tools ignore that field, so `h1` must too.
+    name: Vec<u8>,
+    system: u8,
+    method: u16,
+    /// The size of name, extra fields and comment.
+    variable_size: usize,
+}
+
+impl CentralHeader {
+    const SIGNATURE: [u8; 4] = *b"PK\x01\x02";
+    const FIXED_SIZE: usize = 46;
+
+    fn read(mut reader: impl Read) -> io::Result<Self> {
+        let mut fixed = [0; Self::FIXED_SIZE];
+        reader.read_exact(&mut fixed)?;
+        let field = |at: usize| u16::from_le_bytes([fixed[at], fixed[at + 1]]);
+        let sizes = [28, 30, 32].map(|at| usize::from(field(at)));
+        let mut name = vec![0; sizes[0]];
+        reader.read_exact(&mut name)?;
+        Ok(Self { name, system: fixed[5], method: field(10), variable_size: sizes.iter().sum() })
+    }
+}
+
+/// An open archive whose central directory has been read and checked.
+pub(crate) struct ZipReader {
+    path: PathBuf,
+    bytes: ArchiveBytes,
+    entries: Vec<ZipEntry>,
+}
+
+impl ZipReader {
+    /// Opens an archive, then reads and checks its central directory.
+    pub(crate) fn open(path: &Path) -> Result<Self, ArchiveError> {
+        let bytes = File::open(path).and_then(ArchiveBytes::from_file);
+        let bytes = bytes.map_err(|source| ArchiveError::Read { path: path.to_owned(), source })?;
+        let archive = Self::open_streaming(path, bytes)?;
+        archive.check_local_headers()?;
+        Ok(archive)
+    }
+
+    /// Reads only the central directory. [`Self::finish_streaming`] has to follow.
+    pub(crate) fn open_streaming(path: &Path, bytes: ArchiveBytes) -> Result<Self, ArchiveError> {
+        let entries = read_central_directory(path, &bytes)?;
+        Ok(Self { path: path.to_owned(), bytes, entries })
+    }
+
+    /// Waits for the whole archive, and checks what needs all of it.
+    pub(crate) fn finish_streaming(&self) -> Result<(), ArchiveError> {
+        let end = self.bytes.check_tail();
+        end.map_err(|source| ArchiveError::Read { path: self.path.clone(), source })?;
+        self.check_local_headers()
+    }
+
+    /// All entries in the order of the central directory, including duplicates.
+    pub(crate) fn entries(&self) -> &[ZipEntry] {
+        &self.entries
+    }
+
+    /// The sum of the declared sizes.
+    pub(crate) fn unpacked_size(&self) -> u64 {
+        self.entries.iter().map(|entry| entry.size).sum()
+    }
+
+    /// The content of an entry as it is stored, which may be compressed.
+    pub(crate) fn raw_content(&self, entry: &ZipEntry) -> Result<impl Read, ArchiveError> {
+        Ok(self.bytes.reader(self.data_start(entry)?).take(entry.record.compressed_size()))
+    }
+
+    /// The offset of an entry's content. Reads its local header the first time.
+    fn data_start(&self, entry: &ZipEntry) -> Result<u64, ArchiveError> {
+        let start = entry.record.get_metadata().data_start(&mut self.bytes.reader(0));
+        start.map_err(|error| classify_zip_error(&self.path, error))
+    }
+
+    /// Reads the local headers, and checks that no two entries share bytes.
+    fn check_local_headers(&self) -> Result<(), ArchiveError> {
+        let mut ranges = Vec::with_capacity(self.entries.len());
+        for entry in &self.entries {
+            let end = self.data_start(entry)?.saturating_add(entry.record.compressed_size());
+            ranges.push((entry.record.header_start(), end, entry));
+        }
+        check_no_overlap(ranges)
+    }
+
+    /// Refuses entries that share bytes according to the central directory alone, so that the
+    /// same bytes are not read many times before [`Self::finish_streaming`].
+    pub(crate) fn check_central_directory(&self) -> Result<(), ArchiveError> {
+        /// Without the name and the extra field.
+        const LOCAL_HEADER: u64 = 30;
+        let ranges = self.entries.iter().map(|entry| {
+            let (start, size) = (entry.record.header_start(), entry.record.compressed_size());
+            (start, start.saturating_add(size).saturating_add(LOCAL_HEADER), entry)
+        });
+        check_no_overlap(ranges.collect())
+    }
+}
+
+/// Refuses entries that share bytes. Each comes with its start and end.
+fn check_no_overlap(mut ranges: Vec<(u64, u64, &ZipEntry)>) -> Result<(), ArchiveError> {
+    ranges.sort_by_key(|(start, end, _)| (*start, *end));
+    for (earlier, later) in ranges.iter().zip(ranges.iter().skip(1)) {
+        if earlier.1 > later.0 {
+            return Err(ArchiveError::Overlap { entry: later.2.escaped_name() });
+        }
+    }
+    Ok(())
+}
+
+/// Finds the central directory. Like the tools, this assumes that other bytes precede the archive
+/// only if there is no directory at the declared offset.
+///
+/// `ZipArchive` would keep only one of the entries that share a name, but `h1` counts them all.
+fn find_central_directory(bytes: &ArchiveBytes) -> ZipResult<ZipIterable<ArchiveCursor<'_>>> {
+    let open = |archive_offset| ZipIterable::try_new(bytes.reader(0), Config { archive_offset });
+    open(ArchiveOffset::Known(0)).or_else(|_| open(ArchiveOffset::Detect))
+}
+
+/// Reads the central directory and enforces the limits.
+fn read_central_directory(
+    path: &Path,
+    bytes: &ArchiveBytes,
+) -> Result<Vec<ZipEntry>, ArchiveError> {
+    let invalid = |error| classify_zip_error(path, error);
+    let mut zip = find_central_directory(bytes).map_err(invalid)?;
+    let declared = zip.len();
+    if declared as u64 > MAX_ENTRIES {
+        return Err(ArchiveError::TooManyEntries { limit: MAX_ENTRIES });
+    }
+    let (mut entries, mut names, mut content, mut end) = (Vec::new(), 0, 0_u64, None);
+    for record in zip.files().map_err(invalid)? {
+        let record = record.map_err(invalid)?;
+        let start = record.central_header_start();
+        let header = CentralHeader::read(bytes.reader(start)).map_err(|it| invalid(it.into()))?;
+        end = Some(start + (CentralHeader::FIXED_SIZE + header.variable_size) as u64);
+        names += header.variable_size;
+        content = content.saturating_add(record.size());
+        entries.push(ZipEntry::new(record, header)?);
+        if names > MAX_METADATA_SIZE {
+            return Err(ArchiveError::MetadataTooLarge { limit: MAX_METADATA_SIZE });
+        }
+        if content > MAX_UNPACKED_SIZE {
+            return Err(ArchiveError::TooLarge { limit: MAX_UNPACKED_SIZE });
+        }
+    }
+    // `zip` stops after the declared number of entries, whereas the tools read on.
+    let mut next = [0; 4];
+    if let Some(end) = end {
+        bytes.reader(end).read_exact(&mut next).map_err(|error| invalid(error.into()))?;
+    }
+    if next == CentralHeader::SIGNATURE {
+        return Err(ArchiveError::HiddenEntries { declared });
+    }
+    Ok(entries)
+}
+
+/// Separates errors of the operating system from errors in the archive.
+fn classify_zip_error(path: &Path, error: ZipError) -> ArchiveError {
+    let path = path.to_owned();
+    if let ZipError::Io(source) = error {
+        return match source.raw_os_error() {
+            Some(_) => ArchiveError::Read { path, source },
+            None => ArchiveError::InvalidZip { path, source: source.into() },
+        };
+    }
+    ArchiveError::InvalidZip { path, source: error.into() }
+}
+
+/// Escapes a name from an archive for messages and cuts it after 100 characters.
+pub(crate) fn display_name(name: &[u8]) -> String {
+    const MAX_CHARS: usize = 100;
+    let text = String::from_utf8_lossy(name);
+    let mut escaped: String = text.chars().take(MAX_CHARS).flat_map(char::escape_debug).collect();
+    if text.chars().nth(MAX_CHARS).is_some() {
+        escaped.push('…');
+    }
+    escaped
+}

@@ -1,0 +1,267 @@
+//! Sends the requests of the `object_store` library with our client, so that certificates, proxies and
+//! `--offline` mean the same for buckets.
+//!
+//! The library signs requests, repeats them and reads the answers. Signatures need no encryption, but a
+//! bucket's answers over plain http could come from anyone.
+//!
+//! Module sources of others name buckets, too. Attacks and answers:
+//! - *An address that makes this machine ask its cloud for credentials, or that reads them*: the servers
+//!   for credentials are only asked for the user's own addresses.
+//! - *A listing or error message without an end*, which the library would read into memory: cut off.
+//! - *An error that repeats the credentials of the request*: they are masked.
+
+use std::net::Ipv4Addr;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use http_body_util::BodyExt;
+use object_store::ClientConfigKey;
+use object_store::client::{
+    HttpClient, HttpConnector, HttpError as StoreHttpError, HttpErrorKind, HttpRequest,
+    HttpResponse, HttpResponseBody, HttpService,
+};
+use reqwest::header::HeaderMap;
+use reqwest::{Method, Response};
+use url::{Host, Url};
+
+use crate::bucket::object_listing::{has_valid_continuation_token, remove_directory_markers};
+use crate::http::{
+    AttemptError, Client, HttpError, MIN_UPLOAD_BYTES_PER_SEC, SpecifiedBy, TransportError,
+    TransportErrorKind, receive_with_timeout,
+};
+use crate::registry::is_https_or_loopback;
+use crate::secret::{RedactedUrl, Secret};
+
+/// Only a cloud's own machines have a server for credentials, and it is beside them.
+const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A page of a listing has up to 5000 names of 1 KiB each, with a few details.
+const MAX_RESPONSE_SIZE: u64 = 32 << 20;
+
+/// For `with_http_connector` of the library's stores.
+#[derive(Debug)]
+pub(crate) struct BucketConnector(pub Client);
+
+#[derive(Debug)]
+struct Service {
+    client: Client,
+    /// Whether the user allows plain http for other hosts than this machine.
+    allows_http: bool,
+}
+
+impl HttpConnector for BucketConnector {
+    fn connect(&self, options: &object_store::ClientOptions) -> object_store::Result<HttpClient> {
+        let allowed = options.get_config_value(&ClientConfigKey::AllowHttp);
+        let allows_http = allowed.as_deref() == Some("true");
+        Ok(HttpClient::new(Service { client: self.0.clone(), allows_http }))
+    }
+}
+
+#[async_trait]
+impl HttpService for Service {
+    async fn call(&self, request: HttpRequest) -> Result<HttpResponse, StoreHttpError> {
+        self.send(request).await.map_err(|error| {
+            let error = error.into_error(1);
+            StoreHttpError::new(store_error_kind(&error), error)
+        })
+    }
+}
+
+impl Service {
+    async fn send(&self, request: HttpRequest) -> Result<HttpResponse, AttemptError> {
+        let (head, body) = request.into_parts();
+        let url = head.uri.to_string().parse::<Url>();
+        let url = url.map_err(|error| HttpError::Setup { source: error.into() })?;
+        if !self.allows_http && !is_https_or_loopback(&url) {
+            return Err(HttpError::InsecureBucketUrl { url: RedactedUrl::new(&url) }.into());
+        }
+        let client = &self.client;
+        if is_metadata_endpoint(&url) && client.specified_by() == SpecifiedBy::ThirdParty {
+            return Err(HttpError::NoBucketCredentials.into());
+        }
+        let size = body.content_length() as u64;
+        let timeout = if is_metadata_endpoint(&url) {
+            METADATA_TIMEOUT
+        } else {
+            client.timeouts().response_head + Duration::from_secs(size / MIN_UPLOAD_BYTES_PER_SEC)
+        };
+        let http_client =
+            client.client_for(client.package_pool(), &url, client.specified_by()).await?;
+        tracing::info!("{} `{}`", head.method, RedactedUrl::new(&url));
+        let is_get = head.method == Method::GET;
+        let form = body.as_bytes().filter(|_| head.method == Method::POST);
+        let secrets = request_secrets(&url, &head.headers, form.map_or(&[], |it| it));
+        let pending = http_client.request(head.method, url.clone()).headers(head.headers);
+        let pending = pending.body(reqwest::Body::wrap(body)).send();
+        let response =
+            match receive_with_timeout(pending, &url, TransportErrorKind::Stalled, timeout).await {
+                Err(error) if is_metadata_endpoint(&url) => {
+                    tracing::info!(
+                        "no credentials from `{}`: {}",
+                        RedactedUrl::new(&url),
+                        error.reason()
+                    );
+                    return Err(HttpError::NoBucketCredentials.into());
+                }
+                response => response?,
+            };
+        let (status, headers) = (response.status(), response.headers().clone());
+        tracing::info!("{} from `{}`", status.as_u16(), RedactedUrl::new(&url));
+        if is_metadata_endpoint(&url) && !status.is_success() {
+            return Err(HttpError::NoBucketCredentials.into());
+        }
+        if status.is_redirection() {
+            let region = headers.get("x-amz-bucket-region").and_then(|it| it.to_str().ok());
+            return Err(HttpError::BucketRedirect { region: region.map(str::to_owned) }.into());
+        }
+        let body = if is_get && status.is_success() && !is_listing(&url) {
+            let body = reqwest::Body::from(response).map_err(move |error| body_error(&url, &error));
+            HttpResponseBody::new(body)
+        } else if status.is_success() {
+            self.read(response, &url).await?.into()
+        } else {
+            redact_error_body(&self.read(response, &url).await?, &secrets).into()
+        };
+        let mut store_response = HttpResponse::new(body);
+        *store_response.status_mut() = status;
+        *store_response.headers_mut() = headers;
+        Ok(store_response)
+    }
+
+    /// Reads an answer that the library would read without a limit.
+    async fn read(&self, mut response: Response, url: &Url) -> Result<String, AttemptError> {
+        let (stall_timeout, mut body) = (self.client.timeouts().stall, Vec::new());
+        let too_large = || {
+            HttpError::TooLarge { url: RedactedUrl::new(url), max_size: MAX_RESPONSE_SIZE }.into()
+        };
+        while let Some(chunk) =
+            receive_with_timeout(response.chunk(), url, TransportErrorKind::Stalled, stall_timeout)
+                .await?
+        {
+            body.extend_from_slice(&chunk);
+            if body.len() as u64 > MAX_RESPONSE_SIZE {
+                return Err(too_large());
+            }
+        }
+        let body = String::from_utf8_lossy(&body);
+        if !has_valid_continuation_token(&body) {
+            return Err(too_large());
+        }
+        Ok(if is_listing(url) { remove_directory_markers(&body) } else { body.into_owned() })
+    }
+}
+
+/// The tokens and signatures in a request, and the secrets in the `form` that asks for a token.
+fn request_secrets(url: &Url, headers: &HeaderMap, form: &[u8]) -> Vec<Secret> {
+    const KEYS: [&str; 6] = [
+        "sig",
+        "WebIdentityToken",
+        "client_secret",
+        "client_assertion",
+        "assertion",
+        "refresh_token",
+    ];
+    let fields = ["authorization", "x-amz-security-token"].into_iter();
+    let fields = fields.filter_map(|name| headers.get(name)?.to_str().ok()?.rsplit(' ').next());
+    let pairs = url.query_pairs().chain(url::form_urlencoded::parse(form));
+    let pairs = pairs.filter(|(key, _)| KEYS.contains(&key.as_ref()));
+    fields.map(Secret::new).chain(pairs.map(|(_, value)| Secret::new(value))).collect()
+}
+
+/// The code and message of an error. After these, S3 repeats the request in several encodings.
+fn redact_error_body(error: &str, secrets: &[Secret]) -> Vec<u8> {
+    let start = error.split_inclusive("</Message>").next().filter(|it| it.contains("<Code>"));
+    secrets.iter().fold(start.unwrap_or(error).into(), |text, secret| secret.redact_bytes(text))
+}
+
+/// Whether the answer is a list of objects. All others to `GET` are objects, which the library does not
+/// keep in memory.
+fn is_listing(url: &Url) -> bool {
+    url.query_pairs().any(|(key, value)| key == "list-type" || (key == "comp" && value == "list"))
+}
+
+/// Whether the host is one that gives credentials to a cloud's own machines.
+fn is_metadata_endpoint(url: &Url) -> bool {
+    match url.host() {
+        Some(Host::Ipv4(address)) => Ipv4Addr::is_link_local(&address),
+        Some(Host::Domain(name)) => name == "metadata.google.internal" || name == "metadata",
+        Some(Host::Ipv6(_)) | None => false,
+    }
+}
+
+fn body_error(url: &Url, error: &reqwest::Error) -> StoreHttpError {
+    let (url, source) = (RedactedUrl::new(url), TransportError::from_reqwest(error));
+    StoreHttpError::new(
+        HttpErrorKind::Interrupted,
+        HttpError::Transport { url, attempts: 1, source },
+    )
+}
+
+/// The kind decides whether the library repeats the request.
+fn store_error_kind(error: &HttpError) -> HttpErrorKind {
+    match error.transport_kind() {
+        Some(
+            TransportErrorKind::Dns
+            | TransportErrorKind::ConnectionRefused
+            | TransportErrorKind::Unreachable
+            | TransportErrorKind::Proxy
+            | TransportErrorKind::Tls
+            | TransportErrorKind::ConnectTimeout,
+        ) => HttpErrorKind::Connect,
+        Some(TransportErrorKind::Stalled | TransportErrorKind::TimedOut) => HttpErrorKind::Timeout,
+        Some(TransportErrorKind::Truncated) => HttpErrorKind::Interrupted,
+        Some(TransportErrorKind::InvalidRequest | TransportErrorKind::Other) => {
+            HttpErrorKind::Request
+        }
+        Some(
+            TransportErrorKind::UnknownIssuer
+            | TransportErrorKind::Certificate
+            | TransportErrorKind::UnsupportedCertificate
+            | TransportErrorKind::ClientCertificateRequired,
+        )
+        | None => HttpErrorKind::Unknown,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use object_store::client::HttpRequestBody;
+
+    use super::*;
+    use crate::http::ClientOptions;
+
+    #[tokio::test]
+    async fn third_party_urls_never_reach_a_metadata_endpoint() {
+        let options = ClientOptions { is_offline: true, ..ClientOptions::default() };
+        let client = Client::new(options).unwrap();
+        for (specified_by, is_attempted) in
+            [(SpecifiedBy::User, true), (SpecifiedBy::ThirdParty, false)]
+        {
+            for host in ["169.254.169.254", "169.254.170.2", "metadata.google.internal"] {
+                let service =
+                    Service { client: client.with_specified_by(specified_by), allows_http: true };
+                let mut request = HttpRequest::new(HttpRequestBody::empty());
+                *request.uri_mut() = format!("http://{host}/latest").parse().unwrap();
+                let error = service.send(request).await.unwrap_err().into_error(1);
+                assert_eq!(matches!(error, HttpError::Offline { .. }), is_attempted, "{host}");
+            }
+        }
+    }
+
+    #[test]
+    fn errors_do_not_repeat_credentials() {
+        let mut headers = HeaderMap::new();
+        headers.insert("x-amz-security-token", "session-token".parse().unwrap());
+        let secrets = request_secrets(
+            &"https://h/?sig=signature".parse().unwrap(),
+            &headers,
+            b"a=b&client_secret=word",
+        );
+        let error =
+            "<Code>C</Code><Message>session-token signature word</Message><Bytes>73 65</Bytes>";
+        assert_eq!(
+            redact_error_body(error, &secrets),
+            b"<Code>C</Code><Message>*** *** ***</Message>"
+        );
+    }
+}

@@ -1,0 +1,256 @@
+//! Turns errors of the `object_store` library, which quote whole answers, into sentences with advice.
+
+use std::error::Error;
+use std::io;
+use std::path::Path;
+
+use crate::bucket::location::BucketKind;
+use crate::bucket::transfer::TransferError;
+use crate::diagnostic::{Classification, Classify, ExitCode, with_causes};
+use crate::fs::{DiskError, RemoteIoError};
+use crate::http::HttpError;
+
+/// Why a store refuses a request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum StoreErrorKind {
+    NoSuchObject,
+    /// The whole bucket is missing.
+    NoSuchBucket,
+    AccessDenied,
+    /// The credentials are wrong or have expired.
+    InvalidCredentials,
+    /// The bucket is in another region than the request says.
+    WrongRegion,
+    QuotaExceeded,
+    /// The server has a problem.
+    ServerError,
+    /// An object has a name like `a//b` or `../a`.
+    InvalidKey,
+    Other,
+}
+
+impl StoreErrorKind {
+    fn from_error(error: &object_store::Error) -> Self {
+        if matches!(error, object_store::Error::InvalidPath { .. }) {
+            return Self::InvalidKey;
+        }
+        let text = error.to_string();
+        let is_missing = matches!(error, object_store::Error::NotFound { .. });
+        let by_code = parse_error_code(&text).and_then(Self::from_code);
+        let by_status = || parse_status(&text).map(Self::from_status);
+        by_code
+            .or_else(|| is_missing.then_some(Self::NoSuchObject))
+            .or_else(by_status)
+            .unwrap_or(Self::Other)
+    }
+
+    /// What the codes of S3, compatible stores, Google and Azure mean.
+    fn from_code(code: &str) -> Option<Self> {
+        Some(match code {
+            "NoSuchBucket" | "ContainerNotFound" => Self::NoSuchBucket,
+            "AuthenticationFailed"
+            | "ExpiredToken"
+            | "InvalidAccessKeyId"
+            | "InvalidToken"
+            | "SignatureDoesNotMatch" => Self::InvalidCredentials,
+            "AccessDenied" => Self::AccessDenied,
+            "AuthorizationHeaderMalformed" => Self::WrongRegion,
+            "InsufficientStorage" | "QuotaExceeded" | "XMinioAdminBucketQuotaExceeded" => {
+                Self::QuotaExceeded
+            }
+            _ => return code.parse().ok().map(Self::from_status),
+        })
+    }
+
+    fn from_status(status: u16) -> Self {
+        match status {
+            401 => Self::InvalidCredentials,
+            403 => Self::AccessDenied,
+            // For objects, the library has an error of its own.
+            404 => Self::NoSuchBucket,
+            507 => Self::QuotaExceeded,
+            500..=599 => Self::ServerError,
+            _ => Self::Other,
+        }
+    }
+
+    fn message(self) -> &'static str {
+        match self {
+            Self::NoSuchObject => "it does not exist",
+            Self::NoSuchBucket => "the bucket does not exist",
+            Self::AccessDenied => "the server denies access",
+            Self::InvalidCredentials => "the server does not accept the credentials",
+            Self::WrongRegion => "the bucket is in another region",
+            Self::QuotaExceeded => "the bucket is full",
+            Self::ServerError => "the server has a problem",
+            Self::InvalidKey => {
+                "it has an object whose name is not a path, such as `a//b` or `../a`"
+            }
+            Self::Other => "the request failed; `-v` prints why",
+        }
+    }
+
+    fn classify(self, kind: BucketKind) -> Classification {
+        match self {
+            Self::NoSuchObject => ExitCode::NotFound.into(),
+            Self::NoSuchBucket => {
+                ExitCode::NotFound.hint("create the bucket, or correct its name and region")
+            }
+            Self::AccessDenied => ExitCode::Authentication.hint(
+                "the credentials need permission to list the bucket and read its objects, and also to write and delete them for a mirror",
+            ),
+            Self::InvalidCredentials => ExitCode::Authentication.hint(kind.credentials_hint()),
+            Self::WrongRegion => ExitCode::Remote
+                .hint("use the region of the bucket, in `AWS_REGION` or in the module source"),
+            Self::QuotaExceeded => ExitCode::Remote
+                .hint("raise the quota of the bucket, or delete what is not needed in it"),
+            Self::ServerError => ExitCode::Remote.hint("try again later"),
+            Self::InvalidKey => ExitCode::Verification.into(),
+            Self::Other => ExitCode::Remote.into(),
+        }
+    }
+}
+
+/// The error for an `action` on the object or directory `place`.
+pub(crate) fn store_error(
+    kind: BucketKind,
+    action: &'static str,
+    location: &Path,
+    error: &object_store::Error,
+) -> DiskError {
+    tracing::info!("{}", redact_for_log(error));
+    let io_kind = match StoreErrorKind::from_error(error) {
+        StoreErrorKind::NoSuchObject => io::ErrorKind::NotFound,
+        StoreErrorKind::AccessDenied | StoreErrorKind::InvalidCredentials => {
+            io::ErrorKind::PermissionDenied
+        }
+        StoreErrorKind::NoSuchBucket
+        | StoreErrorKind::WrongRegion
+        | StoreErrorKind::QuotaExceeded
+        | StoreErrorKind::ServerError
+        | StoreErrorKind::InvalidKey
+        | StoreErrorKind::Other => io::ErrorKind::Other,
+    };
+    DiskError::wrap(action, location)(io::Error::new(io_kind, describe(kind, error)))
+}
+
+/// The error for an `action` that moves an object between `place` and the local `file`.
+pub(crate) fn transfer_error(
+    kind: BucketKind,
+    action: &'static str,
+    location: &Path,
+    file: &Path,
+    error: TransferError,
+) -> DiskError {
+    match error {
+        TransferError::Store(error) => store_error(kind, action, location, &error),
+        TransferError::Disk(error) => DiskError::wrap(action, file)(error),
+        TransferError::Stalled | TransferError::TooSlow => {
+            DiskError::wrap(action, location)(io::Error::other(error))
+        }
+        TransferError::TooLarge { .. } => {
+            let (message, advice) = (error.to_string(), ExitCode::Verification.into());
+            DiskError::wrap(action, location)(io::Error::other(RemoteIoError { message, advice }))
+        }
+    }
+}
+
+/// The error for settings in the environment that cannot be used.
+pub(crate) fn config_error(
+    kind: BucketKind,
+    location: &Path,
+    error: &object_store::Error,
+) -> DiskError {
+    let cause = error.source().map_or_else(|| error.to_string(), ToString::to_string);
+    let cause = redact_quoted(&cause);
+    let message = format!("its settings in the environment cannot be used: {cause}");
+    let advice = ExitCode::Authentication.hint(kind.credentials_hint());
+    DiskError::wrap("open", location)(io::Error::other(RemoteIoError { message, advice }))
+}
+
+/// The connector has masked answers with an error status, but not those that the library cannot parse.
+fn redact_for_log(error: &object_store::Error) -> String {
+    let text = error.to_string();
+    let redacted = redact_quoted(&text);
+    if parse_status(&redacted).is_some() { text } else { redacted }
+}
+
+/// Errors quote a key file or an answer with credentials that they cannot parse. A variable for the path of
+/// a key may contain the key itself.
+fn redact_quoted(text: &str) -> String {
+    text.split_once(['{', '"']).map_or_else(|| text.to_owned(), |(start, _)| format!("{start}***"))
+}
+
+/// Whether only the object is missing, and not the whole bucket.
+pub(crate) fn is_not_found(error: &object_store::Error) -> bool {
+    StoreErrorKind::from_error(error) == StoreErrorKind::NoSuchObject
+}
+
+fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
+    let mut causes = std::iter::successors(error.source(), |cause| (*cause).source());
+    if let Some(cause) = causes.find_map(|cause| cause.downcast_ref::<HttpError>()) {
+        let advice = match () {
+            () if matches!(cause, HttpError::NoBucketCredentials) => {
+                StoreErrorKind::InvalidCredentials.classify(kind)
+            }
+            () if matches!(cause, HttpError::BucketRedirect { .. }) => {
+                StoreErrorKind::WrongRegion.classify(kind)
+            }
+            () => cause.classify(),
+        };
+        return RemoteIoError { message: with_causes(cause), advice };
+    }
+    let text = error.to_string();
+    let error_kind = StoreErrorKind::from_error(error);
+    let message = match (parse_error_code(&text), xml_element(&text, "Message")) {
+        (Some(code), Some(message)) => format!("the server responded with `{code}`: {message}"),
+        (Some(code), None) => format!("the server responded with `{code}`"),
+        (None, _) => error_kind.message().to_owned(),
+    };
+    RemoteIoError { message, advice: error_kind.classify(kind) }
+}
+
+/// The code in the answer that an error quotes. The library has others for objects that cannot be
+/// deleted.
+fn parse_error_code(text: &str) -> Option<&str> {
+    let deletion_code = || Some(text.split_once("(code: ")?.1.split_once(')')?.0);
+    xml_element(text, "Code").or_else(deletion_code)
+}
+
+/// The status of the answer that an error quotes.
+fn parse_status(text: &str) -> Option<u16> {
+    text.split_once("status code: ")?.1.get(..3)?.parse().ok()
+}
+
+/// The first line in the first XML element with this name in an error document. Azure adds others for
+/// its support.
+fn xml_element<'t>(text: &'t str, name: &str) -> Option<&'t str> {
+    let (_, rest) = text.split_once(&format!("<{name}>"))?;
+    let (value, _) = rest.split_once(&format!("</{name}>"))?;
+    let line = value.lines().next()?.trim();
+    (line.len() < 300 && !line.contains(char::is_control)).then_some(line)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_given_instead_of_its_path_is_not_printed() {
+        let source = "cannot open {\"private_key\": \"hunter2\"}".into();
+        let error = object_store::Error::Generic { store: "S3", source };
+        let error = config_error(BucketKind::S3, Path::new("b"), &error);
+        assert!(with_causes(&error).ends_with("cannot open ***"));
+    }
+
+    #[test]
+    fn unparsable_response_is_not_logged() {
+        for (source, expected) in [
+            ("invalid type: string \"status code: 200 hunter2\"", "string ***"),
+            ("status code: 400: {\"error\": 1}", "{\"error\": 1}"),
+        ] {
+            let error = object_store::Error::Generic { store: "S3", source: source.into() };
+            assert!(redact_for_log(&error).ends_with(expected), "{source}");
+        }
+    }
+}

@@ -1,0 +1,246 @@
+//! The URL of a mirror in a bucket, and how the library finds its server and credentials.
+
+use std::fmt;
+use std::str::FromStr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use object_store::aws::AmazonS3Builder;
+use object_store::azure::MicrosoftAzureBuilder;
+use object_store::gcp::GoogleCloudStorageBuilder;
+use object_store::path::Path as Key;
+use object_store::{ObjectStore, RetryConfig};
+use url::Url;
+
+use crate::bucket::connector::BucketConnector;
+use crate::http::Client;
+use crate::settings::environment;
+
+/// `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX` or `az://CONTAINER/PREFIX`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct BucketLocation {
+    pub(crate) kind: BucketKind,
+    pub(crate) bucket: String,
+    /// The directory in the bucket; empty for its root.
+    pub(crate) prefix: Key,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum BucketKind {
+    S3,
+    Google,
+    Azure,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum BucketLocationError {
+    /// The text may be something else, such as an https URL.
+    #[error("`{0}` is not the URL of a bucket")]
+    UnsupportedScheme(String),
+    #[error("`{0}` has no name of a bucket")]
+    InvalidBucketName(String),
+    #[error("`{0}` has a path that cannot be in a bucket")]
+    InvalidPath(String),
+}
+
+impl BucketKind {
+    const ALL: [Self; 3] = [Self::S3, Self::Google, Self::Azure];
+
+    fn scheme(self) -> &'static str {
+        match self {
+            Self::S3 => "s3",
+            Self::Google => "gs",
+            Self::Azure => "az",
+        }
+    }
+
+    /// What to do if the library finds no credentials.
+    pub(crate) fn credentials_hint(self) -> &'static str {
+        match self {
+            Self::S3 => {
+                "set `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and `AWS_REGION`; for a profile with SSO, run `eval \"$(aws configure export-credentials --format env)\"`"
+            }
+            Self::Google => {
+                "set `GOOGLE_APPLICATION_CREDENTIALS` to the JSON file of a service account"
+            }
+            Self::Azure => "set `AZURE_STORAGE_ACCOUNT_NAME` and `AZURE_STORAGE_ACCOUNT_KEY`",
+        }
+    }
+}
+
+impl FromStr for BucketLocation {
+    type Err = BucketLocationError;
+
+    fn from_str(text: &str) -> Result<Self, BucketLocationError> {
+        let other = || BucketLocationError::UnsupportedScheme(text.to_owned());
+        let (scheme, rest) = text.split_once("://").ok_or_else(other)?;
+        let kind = BucketKind::ALL.into_iter().find(|kind| kind.scheme() == scheme);
+        let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
+        let kind = kind.ok_or_else(other)?;
+        if !is_bucket_name(bucket) {
+            return Err(BucketLocationError::InvalidBucketName(text.to_owned()));
+        }
+        let prefix =
+            Key::parse(prefix).map_err(|_| BucketLocationError::InvalidPath(text.to_owned()))?;
+        Ok(Self { kind, bucket: bucket.to_owned(), prefix })
+    }
+}
+
+/// Whether the text can be a part of the URL for requests.
+pub(crate) fn is_bucket_name(text: &str) -> bool {
+    !text.is_empty() && !text.contains(['?', '#', '@', ':', '%'])
+}
+
+/// Without a final slash.
+impl fmt::Display for BucketLocation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}://{}", self.kind.scheme(), self.bucket)?;
+        if self.prefix.as_ref().is_empty() { Ok(()) } else { write!(f, "/{}", self.prefix) }
+    }
+}
+
+impl BucketLocation {
+    /// Connects to the store. `variables` are those of the environment, in which the library looks for
+    /// its settings.
+    pub(crate) fn open<'v>(
+        &self,
+        variables: impl IntoIterator<Item = (&'v str, &'v str)>,
+        http: &Client,
+    ) -> object_store::Result<Arc<dyn ObjectStore>> {
+        // A secret that comes from a file often ends with a line break.
+        let variables = variables.into_iter().map(|(name, value)| (name, value.trim()));
+        let variables: Vec<_> = variables.filter(|(_, it)| !it.is_empty()).collect();
+        variables.iter().try_for_each(check_variable)?;
+        let variables = variables.into_iter().map(|(name, value)| match name {
+            // The name that the tools know.
+            environment::GOOGLE_OAUTH_ACCESS_TOKEN => ("google_bearer_token".to_owned(), value),
+            name => (name.to_lowercase(), value),
+        });
+        let (connector, retry) = (BucketConnector(http.clone()), retry_config());
+        Ok(match self.kind {
+            BucketKind::S3 => {
+                let options = config_options("aws_", variables).into_iter();
+                let builder = options
+                    .fold(AmazonS3Builder::new(), |it, (key, value)| it.with_config(key, value));
+                let builder = builder.with_bucket_name(&self.bucket).with_retry(retry);
+                Arc::new(builder.with_http_connector(connector).build()?)
+            }
+            BucketKind::Google => {
+                let options = config_options("google_", variables).into_iter();
+                let builder = options.fold(GoogleCloudStorageBuilder::new(), |it, (key, value)| {
+                    it.with_config(key, value)
+                });
+                let builder = builder.with_bucket_name(&self.bucket).with_retry(retry);
+                Arc::new(builder.with_http_connector(connector).build()?)
+            }
+            BucketKind::Azure => {
+                let options = config_options("azure_", variables).into_iter();
+                let builder = options.fold(MicrosoftAzureBuilder::new(), |it, (key, value)| {
+                    it.with_config(key, value)
+                });
+                let builder = builder.with_container_name(&self.bucket).with_retry(retry);
+                Arc::new(builder.with_http_connector(connector).build()?)
+            }
+        })
+    }
+}
+
+/// The variables that are settings of the library for a cloud, whose name they begin with.
+fn config_options<'v, K: FromStr>(
+    prefix: &str,
+    variables: impl Iterator<Item = (String, &'v str)>,
+) -> Vec<(K, &'v str)> {
+    let matching = variables.filter(|(name, _)| name.starts_with(prefix));
+    matching.filter_map(|(name, value)| Some((name.parse().ok()?, value))).collect()
+}
+
+/// The library panics if the address of a server is not a URL, or a key cannot be in a header.
+fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
+    /// Besides those of [`environment`].
+    const ENDPOINT_VARIABLES: [&str; 4] = [
+        "AWS_ENDPOINT_URL_STS",
+        "AWS_METADATA_ENDPOINT",
+        "AZURE_STORAGE_ENDPOINT",
+        "AZURE_ENDPOINT",
+    ];
+    const HEADER_VARIABLES: [&str; 6] = [
+        environment::AWS_ACCESS_KEY_ID,
+        environment::AWS_SESSION_TOKEN,
+        environment::GOOGLE_OAUTH_ACCESS_TOKEN,
+        "AWS_TOKEN",
+        "AZURE_STORAGE_TOKEN",
+        "GOOGLE_BEARER_TOKEN",
+    ];
+    let mut endpoints = ENDPOINT_VARIABLES.iter().chain(&environment::AWS_ENDPOINTS);
+    let is_endpoint =
+        *name == environment::GOOGLE_BASE_URL || endpoints.any(|server| server == name);
+    let is_key = HEADER_VARIABLES.contains(name);
+    let is_url_char = |c: char| c.is_ascii_alphanumeric() || "-._~:/?#[]@!$&'()*+,;=%".contains(c);
+    let is_url =
+        value.chars().all(is_url_char) && value.parse::<Url>().is_ok_and(|url| url.has_host());
+    let problem = if is_endpoint && !is_url {
+        "is not a URL such as `https://s3.example.com`"
+    } else if is_key && !value.bytes().all(|byte| byte.is_ascii_graphic()) {
+        "has characters that are not allowed in it"
+    } else {
+        return Ok(());
+    };
+    let source = format!("`{name}` {problem}").into();
+    Err(object_store::Error::Generic { store: "", source })
+}
+
+/// A server that is gone is reported after a few seconds.
+fn retry_config() -> RetryConfig {
+    RetryConfig { max_retries: 4, retry_timeout: Duration::from_secs(60), ..RetryConfig::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bucket_urls_round_trip() {
+        for (text, printed) in [
+            ("s3://mirror", "s3://mirror"),
+            ("s3://mirror/", "s3://mirror"),
+            ("s3://my.mirror_1/a/b c/", "s3://my.mirror_1/a/b c"),
+            ("gs://mirror/a", "gs://mirror/a"),
+            ("az://mirror/a", "az://mirror/a"),
+        ] {
+            assert_eq!(text.parse::<BucketLocation>().unwrap().to_string(), printed);
+        }
+    }
+
+    #[test]
+    fn endpoints_and_tokens_are_validated_up_front() {
+        for (value, is_usable) in [
+            ("", true),
+            ("https://s3.example", true),
+            ("127.0.0.1:9000", false),
+            ("s3.example", false),
+            ("http://", false),
+        ] {
+            let result = check_variable(&("AWS_ENDPOINT_URL", value));
+            assert_eq!(value.is_empty() || result.is_ok(), is_usable, "{value}");
+        }
+        check_variable(&("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "true")).unwrap();
+        for name in ["AWS_ACCESS_KEY_ID", "GOOGLE_OAUTH_ACCESS_TOKEN", "AZURE_STORAGE_TOKEN"] {
+            check_variable(&(name, "a\n")).unwrap_err();
+        }
+    }
+
+    #[test]
+    fn other_urls_are_refused() {
+        for text in [
+            "mirror",
+            "https://example.com/",
+            "s3:///a",
+            "s3://",
+            "s3://key:secret@mirror/a",
+            "s3://mirror/a/../b",
+            "s3://mirror/a//b",
+        ] {
+            assert!(text.parse::<BucketLocation>().is_err(), "{text}");
+        }
+    }
+}

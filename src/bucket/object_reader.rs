@@ -1,0 +1,130 @@
+//! The objects that a module source names: an archive, or a directory with everything below it.
+//!
+//! The bucket may be a stranger's. Attacks and answers:
+//! - *A listing without an end, or with more objects than a module has files*: the number of objects and
+//!   the time between two of them are limited.
+//! - *An object that is larger than its listing says*: its download stops there.
+//! - *Names that lead elsewhere*: the library refuses `..` and empty parts, and the code that creates the
+//!   files checks the names again.
+
+use std::fmt;
+use std::fs::File;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::{StreamExt, TryStreamExt};
+use object_store::path::Path as Key;
+use object_store::{GetOptions, ObjectMeta, ObjectStore};
+use tokio::time::{Instant, timeout_at};
+
+use crate::bucket::error::{config_error, transfer_error};
+use crate::bucket::location::BucketLocation;
+use crate::bucket::object_address::ObjectAddress;
+use crate::bucket::transfer::{STALL_TIMEOUT, TransferError, download};
+use crate::fs::DiskError;
+use crate::http::Client;
+
+/// A server can send one object at a time.
+const LIST_TIMEOUT: Duration = Duration::from_secs(10 * 60);
+
+pub(crate) struct ObjectReader {
+    address: ObjectAddress,
+    store: Arc<dyn ObjectStore>,
+}
+
+/// An object below a directory.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct ListedObject {
+    key: Key,
+    /// Its path from the directory.
+    pub name: String,
+    pub size: u64,
+}
+
+/// The library would print credentials.
+impl fmt::Debug for ObjectReader {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Objects").field(&self.address.location.to_string()).finish()
+    }
+}
+
+impl ObjectReader {
+    /// Makes no request. `variables` are like those of the environment, in which the library looks for
+    /// its settings; the address has precedence.
+    pub(crate) fn open(
+        address: ObjectAddress,
+        variables: &[(String, String)],
+        http: &Client,
+    ) -> Result<Self, DiskError> {
+        let location = &address.location;
+        let variables = variables.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        let store = location.open(variables.chain(address.variables()), http);
+        let root = PathBuf::from(location.to_string());
+        let store = store.map_err(|error| config_error(location.kind, &root, &error))?;
+        Ok(Self { address, store })
+    }
+
+    /// The object or directory, for messages.
+    pub(crate) fn location(&self) -> String {
+        self.address.location.to_string()
+    }
+
+    /// Writes the object that the address names to a file, up to `cap` bytes. Blocks while it writes.
+    pub(crate) async fn download(&self, to: &File, cap: u64) -> Result<(), DiskError> {
+        let version = self.address.version.clone();
+        let options = GetOptions { version, ..GetOptions::default() };
+        self.download_key(&self.address.location.prefix, options, to, cap).await
+    }
+
+    /// Writes an object below the directory to a file. Blocks while it writes.
+    pub(crate) async fn download_listed(
+        &self,
+        object: &ListedObject,
+        to: &File,
+    ) -> Result<(), DiskError> {
+        self.download_key(&object.key, GetOptions::default(), to, object.size).await
+    }
+
+    async fn download_key(
+        &self,
+        key: &Key,
+        options: GetOptions,
+        mut to: &File,
+        cap: u64,
+    ) -> Result<(), DiskError> {
+        let result = download(&*self.store, key, options, cap, &mut to).await;
+        result.map_err(|error| self.to_disk_error("read", key, error))
+    }
+
+    fn to_disk_error(&self, action: &'static str, key: &Key, error: TransferError) -> DiskError {
+        let location = BucketLocation { prefix: key.clone(), ..self.address.location.clone() };
+        let (kind, path) = (location.kind, PathBuf::from(location.to_string()));
+        transfer_error(kind, action, &path, &path, error)
+    }
+
+    /// All objects below the directory, but at most `limit` and one more.
+    pub(crate) async fn list(&self, limit: usize) -> Result<Vec<ListedObject>, DiskError> {
+        let dir = &self.address.location.prefix;
+        let mut listing = self.store.list(Some(dir)).take(limit + 1);
+        let (mut objects, deadline) = (Vec::new(), Instant::now() + LIST_TIMEOUT);
+        loop {
+            let next =
+                timeout_at(deadline.min(Instant::now() + STALL_TIMEOUT), listing.try_next()).await;
+            let next = next.map_err(|_| self.to_disk_error("list", dir, TransferError::Stalled))?;
+            match next.map_err(|error| self.to_disk_error("list", dir, error.into()))? {
+                Some(object) => objects.extend(self.to_listed_object(object)),
+                None => break,
+            }
+        }
+        Ok(objects)
+    }
+
+    fn to_listed_object(&self, object: ObjectMeta) -> Option<ListedObject> {
+        let prefix = self.address.location.prefix.as_ref();
+        let name = object.location.as_ref().strip_prefix(prefix)?.trim_start_matches('/');
+        // The directory itself may have an object.
+        let name = Some(name).filter(|name| !name.is_empty())?.to_owned();
+        Some(ListedObject { key: object.location, name, size: object.size })
+    }
+}

@@ -1,0 +1,165 @@
+//! The package cache's notes about installed directories, which avoid reading their files again
+//! (`v1/installed/SHA256-OF-STAMPS.json`).
+//!
+//! The note is in the cache instead of next to the files, so that someone who can change the files
+//! cannot vouch for them. It belongs to the stamps that all files had when they were read, so hard links
+//! share it. It also covers directories: thousands of them are a reason to refuse a package.
+
+use std::collections::HashMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+
+use parking_lot::{Mutex, MutexGuard};
+use serde::{Deserialize, Serialize};
+
+use crate::archive::hash_directory;
+use crate::fs::{DiskError, FileFingerprint, RootedPath};
+use crate::hash::{PackageHash, Sha256Digest};
+
+const MAX_ENTRY_BYTES: u64 = 64 << 10;
+
+#[derive(Debug, Serialize, Deserialize)]
+struct DirHashEntry {
+    /// One directory with these files.
+    path: PathBuf,
+    h1: String,
+}
+
+/// The notes in a directory, and what this run has found already. Clones share that.
+#[derive(Debug, Clone)]
+pub(crate) struct DirHashCache {
+    dir: RootedPath,
+    hashes: Arc<Mutex<HashMap<Sha256Digest, HashCell>>>,
+}
+
+/// The hash of a directory, once a thread has it.
+type HashCell = Arc<OnceLock<Option<PackageHash>>>;
+
+impl DirHashCache {
+    pub(crate) fn new(dir: RootedPath) -> Self {
+        Self { dir, hashes: Arc::default() }
+    }
+
+    /// The `h1:` of the installed directory `dir`, from its note or from its files. Returns `None` if the
+    /// directory does not exist, changes, or contains anything but files. Blocks.
+    pub(crate) fn hash_dir(&self, dir: &Path) -> Option<PackageHash> {
+        let Some(key) = fingerprint_dir(dir).ok()? else {
+            return hash_directory(dir).ok();
+        };
+        let cell = Arc::clone(self.lock_hashes().entry(key).or_default());
+        let h1 = cell.get_or_init(|| {
+            let stored = read_entry(&self.entry_path(key)).and_then(|entry| entry.h1.parse().ok());
+            stored.or_else(|| {
+                let h1 = hash_directory(dir).ok().filter(|_| has_fingerprint(dir, key))?;
+                self.insert(dir, key, &h1);
+                Some(h1)
+            })
+        });
+        h1.clone()
+    }
+
+    /// Notes that the directory `dir`, which has this key, has this hash.
+    pub(crate) fn insert(&self, dir: &Path, key: Sha256Digest, h1: &PackageHash) {
+        let path = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
+        // Paths that are not text cannot be stored, and the cache may be read-only.
+        let Ok(text) = serde_json::to_string(&DirHashEntry { path, h1: h1.to_string() }) else {
+            return;
+        };
+        if let Err(error) = crate::fs::write_atomically(&self.entry_path(key), text.as_bytes()) {
+            tracing::debug!("{error}: {}", error.source);
+        }
+    }
+
+    /// Removes the notes for files that no longer exist.
+    pub(crate) fn remove_orphans(&self) {
+        for name in crate::fs::file_names(self.dir.unchecked()).unwrap_or_default() {
+            let entry_path = self.dir.join(&name);
+            let is_current = |it: DirHashEntry| {
+                fingerprint_dir(&it.path)
+                    .is_ok_and(|key| key.is_some_and(|key| self.entry_path(key) == entry_path))
+            };
+            if !read_entry(&entry_path).is_some_and(is_current)
+                && let Err(error) = crate::fs::remove_dir_all(&entry_path)
+            {
+                tracing::debug!("{error}: {}", error.source);
+            }
+        }
+    }
+
+    fn lock_hashes(&self) -> MutexGuard<'_, HashMap<Sha256Digest, HashCell>> {
+        self.hashes.lock()
+    }
+
+    fn entry_path(&self, key: Sha256Digest) -> RootedPath {
+        self.dir.join(format!("{key}.json"))
+    }
+}
+
+fn read_entry(entry_path: &RootedPath) -> Option<DirHashEntry> {
+    serde_json::from_slice(&crate::fs::read_capped(entry_path.unchecked(), MAX_ENTRY_BYTES).ok()?)
+        .ok()
+}
+
+/// Identifies the content of a directory without reading it; `None` if it could change without notice.
+/// Fails if it contains anything but files and directories.
+fn fingerprint_dir(dir: &Path) -> Result<Option<Sha256Digest>, DiskError> {
+    let (files, dirs) =
+        (crate::fs::fingerprint_files(dir)?, crate::fs::list_dirs_recursively(dir)?);
+    let is_settled = files.values().all(FileFingerprint::is_reliable);
+    Ok(is_settled.then(|| Sha256Digest::compute(format!("{files:?}{dirs:?}").as_bytes())))
+}
+
+fn has_fingerprint(dir: &Path, expected: Sha256Digest) -> bool {
+    fingerprint_dir(dir).is_ok_and(|key| key == Some(expected))
+}
+
+/// The key of a directory that was just written.
+pub(crate) fn fingerprint_new_dir(dir: &Path) -> Option<Sha256Digest> {
+    crate::fs::wait_for_clock_tick();
+    fingerprint_dir(dir).ok().flatten()
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn edit_is_detected_although_mtime_was_restored() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path().join("dir");
+        let cache = || DirHashCache::new(RootedPath::new(root.path()).join("notes"));
+        let hash_dir = |dir: &Path| cache().hash_dir(dir);
+        fs::create_dir(&dir).unwrap();
+        fs::write(dir.join("file"), "good").unwrap();
+        let good = hash_dir(&dir).unwrap();
+        while !root.path().join("notes").exists() {
+            assert_eq!(hash_dir(&dir), Some(good.clone()));
+        }
+        let time = fs::metadata(dir.join("file")).unwrap().modified().unwrap();
+        fs::write(dir.join("file"), "evil").unwrap();
+        let file = fs::File::options().write(true).open(dir.join("file")).unwrap();
+        file.set_modified(time).unwrap();
+        assert_ne!(hash_dir(&dir), Some(good));
+        // The note of the good file is of no use any more.
+        cache().remove_orphans();
+        let count = || crate::fs::file_names(cache().dir.unchecked()).unwrap().len();
+        assert!(count() <= 1);
+        fs::remove_dir_all(&dir).unwrap();
+        cache().remove_orphans();
+        assert_eq!(count(), 0);
+    }
+
+    #[test]
+    fn hard_links_are_read_once() {
+        let root = tempfile::tempdir().unwrap();
+        let cache = DirHashCache::new(RootedPath::new(root.path()).join("notes"));
+        let (one, other) = (root.path().join("one"), root.path().join("other"));
+        fs::create_dir(&one).unwrap();
+        fs::create_dir(&other).unwrap();
+        fs::write(one.join("file"), "text").unwrap();
+        fs::hard_link(one.join("file"), other.join("file")).unwrap();
+        cache.insert(&one, fingerprint_new_dir(&one).unwrap(), &"h1:x".parse().unwrap());
+        assert_eq!(cache.hash_dir(&other), Some("h1:x".parse().unwrap()));
+    }
+}

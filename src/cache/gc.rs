@@ -1,0 +1,202 @@
+//! `cache gc`: deletes entries that have not been used for a long time, or that exceed the cache's
+//! size limit. Every run that adds to the cache also deletes what exceeds the limit.
+
+use std::time::{Duration, SystemTime};
+
+use crate::cache::error::CacheError;
+use crate::cache::modules::CachedModule;
+use crate::cache::packages::{CacheContents, CachedProvider, PackageCache};
+use crate::diagnostic::Diagnostic;
+use crate::fs::run_blocking;
+use crate::report::{Action, Summary, WriteMode};
+
+/// The size limit of the cache in bytes: enough for several months of providers.
+const DEFAULT_MAX_BYTES: u64 = 20 << 30;
+/// The size limit for modules alone. They are small unless they are made to fill the disk.
+const DEFAULT_MAX_MODULE_BYTES: u64 = 1 << 30;
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct CacheGcRequest {
+    /// Size limit in bytes. The least recently used entries are deleted first.
+    pub max_size: Option<u64>,
+    /// Size limit for modules, in bytes.
+    pub max_module_size: Option<u64>,
+    /// Deletes entries that have not been used for this long.
+    pub unused_for: Option<Duration>,
+    /// The time that `unused_for` is counted from.
+    pub now: SystemTime,
+    pub write_mode: WriteMode,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct CacheGcOutcome {
+    /// The deleted packages, for reports.
+    pub summarize: Summary,
+    pub removed: CacheContents,
+    pub kept: CacheContents,
+}
+
+enum Entry {
+    Archive(CachedProvider),
+    Module(CachedModule),
+}
+
+impl Entry {
+    fn bytes(&self) -> u64 {
+        match self {
+            Self::Archive(archive) => archive.bytes(),
+            Self::Module(module) => module.bytes,
+        }
+    }
+
+    fn module_bytes(&self) -> u64 {
+        match self {
+            Self::Archive(_) => 0,
+            Self::Module(module) => module.bytes,
+        }
+    }
+
+    /// The time of the last use. If it is unknown, that counts as long ago.
+    fn last_used(&self) -> SystemTime {
+        let last_used = match self {
+            Self::Archive(archive) => archive.last_used,
+            Self::Module(module) => module.last_used,
+        };
+        last_used.unwrap_or(SystemTime::UNIX_EPOCH)
+    }
+
+    /// Deletes the entry, unless this is a dry run. Returns `false` if another process is using the
+    /// entry.
+    fn remove(&self, cache: &PackageCache, write_mode: WriteMode) -> Result<bool, CacheError> {
+        if write_mode == WriteMode::DryRun {
+            return Ok(true);
+        }
+        match self {
+            Self::Archive(archive) => match cache.try_lock_entry(archive.digest)? {
+                Some(entry) => entry.remove().map(|()| true),
+                None => Ok(false),
+            },
+            Self::Module(module) => {
+                let modules = cache.modules();
+                modules.remove(module.key, &module.identity).map(|()| true)
+            }
+        }
+    }
+
+    fn add_to(self, contents: &mut CacheContents) {
+        match self {
+            Self::Archive(archive) => contents.archives.push(archive),
+            Self::Module(module) => contents.modules.push(module),
+        }
+    }
+}
+
+/// Deletes leftovers of killed processes. If the cache has grown, also deletes what exceeds the
+/// limits, the least recently used entries first.
+pub(crate) async fn trim_cache(cache: PackageCache) -> Result<(), CacheError> {
+    let request = CacheGcRequest {
+        max_size: Some(DEFAULT_MAX_BYTES),
+        max_module_size: Some(DEFAULT_MAX_MODULE_BYTES),
+        unused_for: None,
+        now: SystemTime::now(),
+        write_mode: WriteMode::Write,
+    };
+    run_blocking(move || {
+        cache.remove_stale_temps()?;
+        if cache.has_grown() {
+            evict(&cache, &request)?;
+        }
+        Ok(())
+    })
+    .await
+}
+
+/// Deletes entries, and leftovers of killed processes. Entries that another process is using stay.
+pub(crate) async fn collect_cache_garbage(
+    cache: &PackageCache,
+    request: CacheGcRequest,
+) -> Result<CacheGcOutcome, Diagnostic> {
+    let cache = cache.clone();
+    let work = move || {
+        let mut outcome = evict(&cache, &request)?;
+        if request.write_mode == WriteMode::Write {
+            cache.remove_stale_files()?;
+        }
+        outcome.summarize = summarize(&outcome.removed, request.write_mode);
+        Ok(outcome)
+    };
+    run_blocking(work).await
+}
+
+fn evict(cache: &PackageCache, request: &CacheGcRequest) -> Result<CacheGcOutcome, CacheError> {
+    let contents = cache.contents()?;
+    let archives = contents.archives.into_iter().map(Entry::Archive);
+    let modules = contents.modules.into_iter().map(Entry::Module);
+    let mut entries: Vec<Entry> = archives.chain(modules).collect();
+    // Entries of the same age stay in order.
+    entries.sort_by_key(Entry::last_used);
+    let mut bytes: u64 = entries.iter().map(Entry::bytes).sum();
+    let mut module_bytes: u64 = entries.iter().map(Entry::module_bytes).sum();
+    let mut outcome = CacheGcOutcome::default();
+    for entry in entries {
+        let is_old = request.unused_for.is_some_and(|limit| {
+            let age = request.now.duration_since(entry.last_used());
+            age.is_ok_and(|age| age >= limit)
+        });
+        let is_module = matches!(entry, Entry::Module(_));
+        let is_over_limit = request.max_size.is_some_and(|limit| bytes > limit)
+            || (is_module && request.max_module_size.is_some_and(|limit| module_bytes > limit));
+        if (is_old || is_over_limit) && entry.remove(cache, request.write_mode)? {
+            bytes -= entry.bytes();
+            module_bytes -= entry.module_bytes();
+            entry.add_to(&mut outcome.removed);
+        } else {
+            entry.add_to(&mut outcome.kept);
+        }
+    }
+    Ok(outcome)
+}
+
+fn summarize(removed: &CacheContents, write_mode: WriteMode) -> Summary {
+    let action = match write_mode {
+        WriteMode::Write => Action::Removed,
+        WriteMode::DryRun => Action::WouldRemove,
+    };
+    Summary::from_cache_contents(removed, action)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cache::modules::ModuleCacheKey;
+    use crate::hash::{PackageIdentity, Sha256Digest};
+
+    #[test]
+    fn modules_have_their_own_size_limit() {
+        let root = tempfile::tempdir().unwrap();
+        let cache = PackageCache::open(root.path().join("cache")).unwrap();
+        assert!(!cache.has_grown());
+        let tree = root.path().join("tree");
+        std::fs::create_dir(&tree).unwrap();
+        std::fs::write(tree.join("main.tf"), "text").unwrap();
+        for name in ["a", "b", "c"] {
+            let identity = PackageIdentity::Archive(Sha256Digest::compute(name.as_bytes()));
+            let key = ModuleCacheKey::from_source(name);
+            cache.modules().insert(key, name, &identity, &tree).unwrap();
+        }
+        assert!(cache.has_grown());
+        let request = |max_size, max_module_size| CacheGcRequest {
+            max_size,
+            max_module_size,
+            unused_for: None,
+            now: SystemTime::now(),
+            write_mode: WriteMode::DryRun,
+        };
+        for (max_size, max_module_size, removed) in
+            [(None, None, 0), (Some(12), Some(12), 0), (None, Some(9), 1), (Some(4), Some(9), 2)]
+        {
+            let outcome = evict(&cache, &request(max_size, max_module_size)).unwrap();
+            assert_eq!(outcome.removed.modules.len(), removed);
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! The layout of the package cache.
+//!
+//! ```text
+//! v1/archives/SHA256.zip            archives
+//! v1/unpacked/SHA256/               their files
+//! v1/records/SHA256.json            what is known about each archive
+//! v1/index/HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/SHA256
+//!                                   empty files: the known archives of a package
+//! v1/installed/SHA256.json          hashes of installed directories, see `installed_note`
+//! v1/modules/, v1/module-releases/  module packages, see `module_cache`, `module_releases`
+//! v1/locks/SHA256.lock              locks of entries; the file's time is that of the last use
+//! ```
+//!
+//! The directories are created so that only their owner can access them (mode 0700).
+
+use std::path::{Path, PathBuf};
+
+use crate::address::{PackageId, ProviderAddr};
+use crate::fs;
+use crate::fs::RootedPath;
+use crate::hash::Sha256Digest;
+use crate::version::Version;
+
+/// The version of the layout. Other versions would use a directory of their own.
+const VERSION: &str = "v1";
+
+/// The paths of all files in a cache directory.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct CacheLayout {
+    dir: PathBuf,
+    root: RootedPath,
+}
+
+impl CacheLayout {
+    pub(crate) fn new(dir: PathBuf) -> Self {
+        let root = RootedPath::new(&dir).join(VERSION);
+        Self { dir, root }
+    }
+
+    /// The directory as specified by the user.
+    pub(crate) fn dir(&self) -> &Path {
+        &self.dir
+    }
+
+    pub(crate) fn root(&self) -> &RootedPath {
+        &self.root
+    }
+
+    pub(crate) fn archives(&self) -> RootedPath {
+        self.root.join("archives")
+    }
+
+    pub(crate) fn unpacked_dirs(&self) -> RootedPath {
+        self.root.join("unpacked")
+    }
+
+    pub(crate) fn records(&self) -> RootedPath {
+        self.root.join("records")
+    }
+
+    pub(crate) fn locks(&self) -> RootedPath {
+        self.root.join("locks")
+    }
+
+    pub(crate) fn installed(&self) -> RootedPath {
+        self.root.join("installed")
+    }
+
+    fn index_root(&self) -> RootedPath {
+        self.root.join("index")
+    }
+
+    /// The directories whose contents are trusted.
+    pub(crate) fn subdirs(&self) -> [RootedPath; 8] {
+        [
+            self.archives(),
+            self.unpacked_dirs(),
+            self.records(),
+            self.locks(),
+            self.installed(),
+            self.index_root(),
+            self.modules(),
+            self.module_releases(),
+        ]
+    }
+
+    pub(crate) fn modules(&self) -> RootedPath {
+        self.root.join("modules")
+    }
+
+    pub(crate) fn module_releases(&self) -> RootedPath {
+        self.root.join("module-releases")
+    }
+
+    pub(crate) fn archive(&self, digest: Sha256Digest) -> RootedPath {
+        self.archives().join(format!("{digest}.zip"))
+    }
+
+    /// The partial download of an archive.
+    pub(crate) fn partial(&self, digest: Sha256Digest) -> RootedPath {
+        self.archives().join(fs::partial_name(digest))
+    }
+
+    pub(crate) fn unpacked(&self, digest: Sha256Digest) -> RootedPath {
+        self.unpacked_dirs().join(digest.to_string())
+    }
+
+    pub(crate) fn record(&self, digest: Sha256Digest) -> RootedPath {
+        self.records().join(format!("{digest}.json"))
+    }
+
+    pub(crate) fn lock(&self, digest: Sha256Digest) -> RootedPath {
+        self.locks().join(format!("{digest}.lock"))
+    }
+
+    /// The directory whose file names are the digests of a package's archives. Packages may share
+    /// one if the file system treats their names as equal; the records show which proof belongs to
+    /// which package.
+    pub(crate) fn index(&self, id: &PackageId) -> RootedPath {
+        self.version_index(&id.addr, &id.version).join(id.platform.to_string())
+    }
+
+    /// The directory with an [index](Self::index) for each platform.
+    pub(crate) fn version_index(&self, addr: &ProviderAddr, version: &Version) -> RootedPath {
+        // Colons have a special meaning in Windows file names.
+        let host = addr.hostname().for_comparison().replace(':', "_");
+        let provider = self.index_root().join(host);
+        provider.join(addr.namespace()).join(addr.ty()).join(version.to_string())
+    }
+
+    pub(crate) fn index_entry(&self, id: &PackageId, digest: Sha256Digest) -> RootedPath {
+        self.index(id).join(digest.to_string())
+    }
+}
+
+/// Parses a file name that consists of a digest and `suffix`.
+pub(crate) fn parse_digest(name: &str, suffix: &str) -> Option<Sha256Digest> {
+    name.strip_suffix(suffix)?.parse().ok()
+}

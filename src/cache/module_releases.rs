@@ -1,0 +1,153 @@
+//! Which cached package belongs to a version of a registry module. This is all that `--offline`
+//! knows about module registries.
+//!
+//! ```text
+//! v1/module-releases/TOOL/HOST/NAMESPACE/NAME/SYSTEM/VERSION.json
+//! ```
+//!
+//! The format is our own. An entry that is damaged or about another module is ignored. An entry
+//! contains no download address, only a key of the cache.
+
+use serde::{Deserialize, Serialize};
+
+use crate::address::{ModuleAddr, PackageDir, Tool};
+use crate::cache::error::CacheError;
+use crate::cache::modules::ModuleCacheKey;
+use crate::cache::packages::PackageCache;
+use crate::fs;
+use crate::fs::RootedPath;
+use crate::hash::PackageIdentity;
+use crate::version::ModuleVersion;
+
+const FORMAT_VERSION: &str = "1.0";
+const SUPPORTED_MAJOR_PREFIX: &str = "1.";
+const MAX_ENTRY_BYTES: u64 = 1 << 20;
+
+/// The package of a version.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CachedRelease {
+    /// Identifies the package's source in the cache.
+    pub key: ModuleCacheKey,
+    /// The package's source as shown in messages.
+    pub source: String,
+    /// The directory in the registry's answer.
+    pub subdir: PackageDir,
+}
+
+/// What the cache knows about registry modules.
+#[derive(Debug, Clone)]
+pub struct ModuleReleaseIndex {
+    cache: PackageCache,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct ReleaseJson {
+    format_version: String,
+    address: String,
+    version: String,
+    key: String,
+    source: String,
+    subdir: String,
+}
+
+impl ModuleReleaseIndex {
+    pub(crate) fn new(cache: PackageCache) -> Self {
+        Self { cache }
+    }
+
+    /// The versions of a module whose packages are cached. Blocks.
+    pub fn versions(
+        &self,
+        addr: &ModuleAddr,
+        tool: Tool,
+    ) -> Result<Vec<ModuleVersion>, CacheError> {
+        let dir = self.dir(addr, tool);
+        if !dir.unchecked().is_dir() {
+            return Ok(Vec::new());
+        }
+        let modules = self.cache.modules();
+        let mut versions = Vec::new();
+        for name in fs::file_names(dir.unchecked())? {
+            let Ok(bytes) = fs::read_capped(dir.join(&name).unchecked(), MAX_ENTRY_BYTES) else {
+                continue;
+            };
+            let release =
+                parse_entry(&bytes, addr).filter(|(_, release)| modules.has_source(release.key));
+            versions.extend(release.map(|(version, _)| version));
+        }
+        Ok(versions)
+    }
+
+    /// The package of a version according to its registry, even if it is not cached. Blocks.
+    pub fn find(
+        &self,
+        addr: &ModuleAddr,
+        tool: Tool,
+        version: &ModuleVersion,
+    ) -> Option<CachedRelease> {
+        let bytes =
+            fs::read_capped(self.path(addr, tool, version).unchecked(), MAX_ENTRY_BYTES).ok()?;
+        let (stored_version, release) = parse_entry(&bytes, addr)?;
+        (stored_version == *version).then_some(release)
+    }
+
+    /// Whether the package of a release is recorded in the cache. Blocks.
+    pub fn is_cached(&self, release: &CachedRelease, identity: &PackageIdentity) -> bool {
+        self.cache.modules().contains(release.key, identity)
+    }
+
+    /// Records which package a registry returned for a version. Blocks.
+    #[expect(clippy::missing_panics_doc, reason = "texts always make JSON")]
+    pub fn insert(
+        &self,
+        addr: &ModuleAddr,
+        tool: Tool,
+        version: &ModuleVersion,
+        release: &CachedRelease,
+    ) -> Result<(), CacheError> {
+        let document = ReleaseJson {
+            format_version: FORMAT_VERSION.to_owned(),
+            address: addr.to_string(),
+            version: version.to_string(),
+            key: release.key.digest().to_string(),
+            source: release.source.clone(),
+            subdir: release.subdir.to_string(),
+        };
+        let text = serde_json::to_string_pretty(&document).expect("texts make JSON");
+        let path = self.path(addr, tool, version);
+        let current = fs::read_capped(path.unchecked(), MAX_ENTRY_BYTES);
+        if current.is_ok_and(|current| current == text.as_bytes()) {
+            return Ok(());
+        }
+        Ok(fs::write_atomically(&path, text.as_bytes())?)
+    }
+
+    fn path(&self, addr: &ModuleAddr, tool: Tool, version: &ModuleVersion) -> RootedPath {
+        self.dir(addr, tool).join(format!("{version}.json"))
+    }
+
+    fn dir(&self, addr: &ModuleAddr, tool: Tool) -> RootedPath {
+        // Colons have a special meaning in Windows file names.
+        let host = addr.hostname().for_comparison().replace(':', "_");
+        let releases = self.cache.layout().module_releases();
+        let namespace = releases.join(tool.name()).join(host).join(addr.namespace());
+        namespace.join(addr.name()).join(addr.target_system())
+    }
+}
+
+/// Parses an entry. File systems may treat two module addresses as the same path, so the address in
+/// the entry decides.
+fn parse_entry(bytes: &[u8], addr: &ModuleAddr) -> Option<(ModuleVersion, CachedRelease)> {
+    let document: ReleaseJson = serde_json::from_slice(bytes).ok()?;
+    if !document.format_version.starts_with(SUPPORTED_MAJOR_PREFIX)
+        || document.address != addr.to_string()
+    {
+        return None;
+    }
+    let release = CachedRelease {
+        key: ModuleCacheKey::from_digest(document.key.parse().ok()?),
+        source: document.source,
+        subdir: document.subdir.parse().ok()?,
+    };
+    Some((document.version.parse().ok()?, release))
+}

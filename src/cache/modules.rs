@@ -1,0 +1,396 @@
+//! Module packages in the package cache: file trees by source and identity.
+//!
+//! ```text
+//! v1/modules/KEY/IDENTITY/        the tree as downloaded; KEY is the digest of the source's text
+//! v1/modules/KEY/IDENTITY.json    the expected content of the tree
+//! v1/modules/KEY/latest           the last known identity of the source
+//! v1/locks/KEY.lock               locked while any of these files change
+//! ```
+//!
+//! Like the whole cache, it belongs to the user. Accidents, attacks and answers:
+//! - *files that were changed, by accident or on purpose*: all bytes are hashed when they leave the
+//!   cache, and a tree that differs is dropped instead of used;
+//! - *a tree of another commit or archive under the same source*: the caller specifies the
+//!   identity, which is part of the path and of the record;
+//! - *a process that is killed at any time, or reads while another one writes*: tree and record are
+//!   each moved into place atomically, the record last. If they do not match, they count as absent;
+//! - *passwords and keys in the text of a source*: only the digest of the text is stored, and a
+//!   copy without secrets. Trees in which git stores a password are not cached.
+
+use std::path::Path;
+use std::time::SystemTime;
+
+use sha2::{Digest as _, Sha256};
+
+use crate::cache::entry::CacheCorruption;
+use crate::cache::error::CacheError;
+use crate::cache::layout::{CacheLayout, parse_digest};
+use crate::cache::module_record::{ModuleCacheRecord, format_identity, parse_identity};
+use crate::cache::packages::PackageCache;
+use crate::fs;
+use crate::fs::{FileLock, RootedPath, TempDir, TreeDigest};
+use crate::hash::{PackageIdentity, Sha256Digest};
+
+/// A record is one line of text.
+const MAX_RECORD_BYTES: u64 = 1 << 20;
+const LATEST_FILE_NAME: &str = "latest";
+/// How much of a damaged note is reported.
+const MAX_EXCERPT_CHARS: usize = 80;
+const RECORD_SUFFIX: &str = ".json";
+
+/// Identifies the packages of one source.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ModuleCacheKey(Sha256Digest);
+
+impl ModuleCacheKey {
+    /// The key for a source's exact text, including secrets.
+    pub fn from_source(source: &str) -> Self {
+        Self(Sha256Digest(Sha256::digest(source).into()))
+    }
+
+    /// Restores a key from its [`Self::digest`].
+    pub fn from_digest(digest: Sha256Digest) -> Self {
+        Self(digest)
+    }
+
+    /// The digest of the source's text.
+    pub fn digest(self) -> Sha256Digest {
+        self.0
+    }
+}
+
+/// The part of the package cache for modules.
+#[derive(Debug, Clone)]
+pub struct ModuleCache {
+    cache: PackageCache,
+}
+
+/// Facts about a cached package that are known without reading its files.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CachedModule {
+    pub key: ModuleCacheKey,
+    pub identity: PackageIdentity,
+    /// As shown in messages.
+    pub source: String,
+    /// The total size of all files.
+    pub bytes: u64,
+    /// When the package was last used, if known.
+    pub last_used: Option<SystemTime>,
+}
+
+impl ModuleCache {
+    pub(crate) fn new(cache: PackageCache) -> Self {
+        Self { cache }
+    }
+
+    /// Whether the cache has any package of this source. Blocks.
+    pub fn has_source(&self, key: ModuleCacheKey) -> bool {
+        self.latest(key).is_some()
+    }
+
+    /// The last known identity of the source, if that package is cached. Without a usable note, the
+    /// only package of the source. Blocks.
+    pub fn latest(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
+        let latest = self.read_latest(key).or_else(|| self.sole_identity(key))?;
+        self.contains(key, &latest).then_some(latest)
+    }
+
+    /// Whether the package has a record. Does not check its files. Blocks.
+    pub fn contains(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> bool {
+        // In a shared cache, a record proves nothing about the files next to it.
+        !self.cache.is_shared() && self.read_record(key, identity).is_some()
+    }
+
+    fn read_latest(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
+        let text =
+            fs::read_capped(self.dir(key).join(LATEST_FILE_NAME).unchecked(), MAX_RECORD_BYTES)
+                .ok()?;
+        parse_identity(str::from_utf8(&text).ok()?)
+    }
+
+    fn sole_identity(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
+        let names = fs::file_names(self.dir(key).unchecked()).ok()?;
+        let records = names.iter().filter_map(|name| name.strip_suffix(RECORD_SUFFIX));
+        let mut identities = records.filter_map(parse_identity);
+        let only = identities.next()?;
+        identities.next().is_none().then_some(only)
+    }
+
+    /// Copies a package into the empty directory `dest` and returns whether it was complete and
+    /// unchanged. If not, `dest` may contain anything, and a damaged tree is dropped. Blocks.
+    pub fn copy_to(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+        dest: &RootedPath,
+    ) -> Result<bool, CacheError> {
+        let record = self.read_record(key, identity);
+        let Some(record) = record.filter(|_| !self.cache.is_shared()) else {
+            return Ok(false);
+        };
+        let Some(tree) = self.tree_path(key, identity) else {
+            return Ok(false);
+        };
+        let copied = fs::copy_tree_hashed(tree.unchecked(), dest);
+        if copied.as_ref().is_ok_and(|copied| *copied == record.content) {
+            self.touch(key, identity);
+            return Ok(true);
+        }
+        // Another process may be replacing or deleting the tree. The lock settles that.
+        let lock = self.lock(key)?;
+        if self.read_record(key, identity).is_none() {
+            // Another process deleted it.
+            return Ok(false);
+        }
+        if self.find_corruption(key, identity)?.is_none() {
+            drop(lock);
+            // The problem is at the destination, or the tree was replaced just now.
+            return copied.map(|_| false).map_err(CacheError::from);
+        }
+        tracing::info!(
+            "a package of `{}` in the package cache is damaged and will be downloaded again",
+            record.source
+        );
+        self.remove_while_locked(key, identity)?;
+        Ok(false)
+    }
+
+    /// Adds the package with the files in `tree`. `source` is its text without secrets. Blocks.
+    ///
+    /// After a failure, the old package is unchanged.
+    pub fn insert(
+        &self,
+        key: ModuleCacheKey,
+        source: &str,
+        identity: &PackageIdentity,
+        tree: &Path,
+    ) -> Result<(), CacheError> {
+        let Some(target) = self.tree_path(key, identity) else {
+            return Ok(());
+        };
+        // For example, the same archive was downloaded again.
+        if self.read_record(key, identity).is_some()
+            && self.find_corruption(key, identity)?.is_none()
+        {
+            self.touch(key, identity);
+            return self.set_latest(key, identity);
+        }
+        self.cache.mark_grown();
+        let staged = TempDir::create_beside(&target)?;
+        let content = staged.path().join("tree");
+        fs::create_dir_all(&content)?;
+        let record = ModuleCacheRecord {
+            source: source.to_owned(),
+            identity: identity.clone(),
+            content: fs::copy_tree_hashed(tree, &content)?,
+        };
+        let _lock = self.lock(key)?;
+        // The old record does not match the new tree, so a process that reads now uses neither.
+        fs::rename_dir(&content, &target)?;
+        let path = self.record_path(key, identity);
+        fs::write_atomically(&path, record.render().as_bytes())?;
+        self.set_latest(key, identity)
+    }
+
+    /// Records this package as the current one of the source. Blocks.
+    pub fn set_latest(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Result<(), CacheError> {
+        let Some(name) = format_identity(identity) else {
+            return Ok(());
+        };
+        let path = self.dir(key).join(LATEST_FILE_NAME);
+        let current = fs::read_capped(path.unchecked(), MAX_RECORD_BYTES);
+        if current.is_ok_and(|current| current == name.as_bytes()) {
+            return Ok(());
+        }
+        Ok(fs::write_atomically(&path, name.as_bytes())?)
+    }
+
+    /// Like [`Self::set_latest`], but only if there is no usable note. Blocks.
+    pub fn repair_latest(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Result<(), CacheError> {
+        match self.read_latest(key) {
+            Some(_) => Ok(()),
+            None => self.set_latest(key, identity),
+        }
+    }
+
+    /// Deletes unreadable notes about the current package of a source, and returns what they
+    /// contained. Blocks.
+    pub fn remove_corrupted_latest_files(&self) -> Result<Vec<CacheCorruption>, CacheError> {
+        let mut corruptions = Vec::new();
+        for key in self.keys()? {
+            let path = self.dir(key).join(LATEST_FILE_NAME);
+            if !path.unchecked().exists() || self.read_latest(key).is_some() {
+                continue;
+            }
+            let bytes = fs::read_capped(path.unchecked(), MAX_RECORD_BYTES).unwrap_or_default();
+            let text = String::from_utf8_lossy(&bytes);
+            let text: String = text.chars().take(MAX_EXCERPT_CHARS).collect();
+            let _lock = self.lock(key)?;
+            fs::remove_dir_all(&path)?;
+            corruptions.push(CacheCorruption {
+                path: path.unchecked().to_owned(),
+                actual: Some(text.escape_debug().to_string()),
+                expected: "the name of a package".to_owned(),
+            });
+        }
+        Ok(corruptions)
+    }
+
+    /// Facts about all packages, by key and identity. Blocks.
+    pub fn list(&self) -> Result<Vec<CachedModule>, CacheError> {
+        let mut modules = Vec::new();
+        for key in self.keys()? {
+            for name in fs::file_names(self.dir(key).unchecked())? {
+                let identity = name.strip_suffix(RECORD_SUFFIX).and_then(parse_identity);
+                modules.extend(identity.and_then(|identity| self.stat(key, &identity)));
+            }
+        }
+        modules.sort_by(|a, b| (a.key, &a.identity).cmp(&(b.key, &b.identity)));
+        Ok(modules)
+    }
+
+    /// Deletes a package if its files do not match the record, and returns the difference. Blocks.
+    pub fn remove_if_corrupted(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Result<Option<CacheCorruption>, CacheError> {
+        let _lock = self.lock(key)?;
+        let corruption = self.find_corruption(key, identity)?;
+        if corruption.is_some() {
+            self.remove_while_locked(key, identity)?;
+        }
+        Ok(corruption)
+    }
+
+    fn find_corruption(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Result<Option<CacheCorruption>, CacheError> {
+        let (Some(record), Some(path)) =
+            (self.read_record(key, identity), self.tree_path(key, identity))
+        else {
+            return Ok(None);
+        };
+        let actual =
+            path.unchecked().is_dir().then(|| fs::hash_tree(path.unchecked())).transpose()?;
+        let digest = |content: TreeDigest| content.digest.to_string();
+        let is_intact = actual == Some(record.content);
+        Ok((!is_intact).then(|| CacheCorruption {
+            path: path.unchecked().to_owned(),
+            actual: actual.map(digest),
+            expected: digest(record.content),
+        }))
+    }
+
+    pub fn remove(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Result<(), CacheError> {
+        let _lock = self.lock(key)?;
+        self.remove_while_locked(key, identity)
+    }
+
+    /// Removes leftovers of killed processes and trees without a record, and returns their number.
+    /// Blocks.
+    pub(crate) fn remove_stale_files(&self) -> Result<usize, CacheError> {
+        let mut removed = 0;
+        for key in self.keys()? {
+            let dir = self.dir(key);
+            removed += fs::remove_stale_temps(&dir)?;
+            let _lock = self.lock(key)?;
+            for name in fs::file_names(dir.unchecked())? {
+                let orphan = parse_identity(&name).filter(|it| self.read_record(key, it).is_none());
+                if let Some(identity) = orphan {
+                    self.remove_while_locked(key, &identity)?;
+                    removed += 1;
+                }
+            }
+        }
+        Ok(removed)
+    }
+
+    fn layout(&self) -> &CacheLayout {
+        self.cache.layout()
+    }
+
+    fn dir(&self, key: ModuleCacheKey) -> RootedPath {
+        self.layout().modules().join(key.0.to_string())
+    }
+
+    fn tree_path(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> Option<RootedPath> {
+        format_identity(identity).map(|name| self.dir(key).join(name))
+    }
+
+    fn record_path(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> RootedPath {
+        let name = format_identity(identity).unwrap_or_default();
+        self.dir(key).join(format!("{name}{RECORD_SUFFIX}"))
+    }
+
+    fn read_record(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Option<ModuleCacheRecord> {
+        let bytes =
+            fs::read_capped(self.record_path(key, identity).unchecked(), MAX_RECORD_BYTES).ok()?;
+        ModuleCacheRecord::parse(&bytes).filter(|record| record.identity == *identity)
+    }
+
+    fn keys(&self) -> Result<Vec<ModuleCacheKey>, CacheError> {
+        let dir = self.layout().modules();
+        if !dir.unchecked().is_dir() {
+            return Ok(Vec::new());
+        }
+        let names = fs::file_names(dir.unchecked())?;
+        let digests = names.iter().filter_map(|name| parse_digest(name, ""));
+        Ok(digests.map(ModuleCacheKey).collect())
+    }
+
+    fn stat(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> Option<CachedModule> {
+        let record = self.read_record(key, identity)?;
+        let metadata = self.record_path(key, identity).unchecked().metadata();
+        Some(CachedModule {
+            key,
+            identity: identity.clone(),
+            source: record.source,
+            bytes: record.content.bytes,
+            last_used: metadata.and_then(|metadata| metadata.modified()).ok(),
+        })
+    }
+
+    /// Sets the time of the record, which is the time of the last use. This fails in a read-only
+    /// cache, but nothing is deleted from one either.
+    fn touch(&self, key: ModuleCacheKey, identity: &PackageIdentity) {
+        fs::touch(&self.record_path(key, identity));
+    }
+
+    /// Deletes the record first, so that it never describes missing files.
+    fn remove_while_locked(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Result<(), CacheError> {
+        fs::remove_dir_all(&self.record_path(key, identity))?;
+        if let Some(tree) = self.tree_path(key, identity) {
+            fs::remove_dir_all(&tree)?;
+        }
+        Ok(())
+    }
+
+    fn lock(&self, key: ModuleCacheKey) -> Result<FileLock, CacheError> {
+        let on_wait = || tracing::warn!("waiting for another process that uses the package cache");
+        let lock = FileLock::exclusive(&self.layout().lock(key.0), on_wait);
+        Ok(lock?)
+    }
+}

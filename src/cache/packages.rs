@@ -1,0 +1,382 @@
+//! The package cache: archives by SHA-256 with their unpacked files, shared by all processes of a
+//! user.
+//!
+//! It is trusted like the rest of the machine, whoever owns it. Accidents, attacks and answers:
+//! - every user can write to the cache, or it is in the checkout: only its bytes are used, after they
+//!   have been copied and hashed. New caches are accessible only to their owner;
+//! - a project's files are changed in place: they are copies, so the cache does not change;
+//! - a program writes to unpacked files in the cache: their stamps are compared at each use, and a
+//!   directory that differs is unpacked from the archive again;
+//! - a damaged archive: noticed by its stamp, confirmed by its digest, dropped and downloaded
+//!   again;
+//! - a mirror's claim about a package reaches projects that use the registry: each proof is stored
+//!   with its source;
+//! - a proof for one package passed off as proof for another with the same bytes: verdicts are
+//!   stored for each address, version, platform and digest, and `package` decides when they count;
+//! - two processes that fill, repair or delete the same entry: entries are locked, and only the
+//!   process that holds the lock changes them;
+//! - a process that is killed at any time: archive, files, index and record are written in this
+//!   order, each atomically. Anything without a record is verified by its digest or created again;
+//! - a record or directory from another program: parsed strictly, links refused, paths built only
+//!   from digests and validated values.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::SystemTime;
+
+use crate::address::{PackageId, Platform, ProviderAddr, Verdict};
+use crate::cache::dir_hashes::DirHashCache;
+use crate::cache::entry::CacheEntry;
+use crate::cache::error::CacheError;
+use crate::cache::layout::{CacheLayout, parse_digest};
+use crate::cache::module_releases::ModuleReleaseIndex;
+use crate::cache::modules::{CachedModule, ModuleCache};
+use crate::cache::record::CacheRecord;
+use crate::fs::{DiskError, FileLock, RootedPath, TempDir, TempFile};
+use crate::hash::Sha256Digest;
+use crate::signature::{GpgEnforcement, RevokedKeys};
+use crate::version::Version;
+
+/// A record for thousands of files has a few hundred kilobytes.
+const MAX_RECORD_BYTES: u64 = 64 << 20;
+
+/// Backup programs skip directories that contain this file.
+const CACHEDIR_TAG_NAME: &str = "CACHEDIR.TAG";
+const CACHEDIR_TAG: &[u8] = b"Signature: 8a477f597d28d172789f06886806bc55\n";
+
+/// The packages downloaded on this machine.
+#[derive(Debug, Clone)]
+pub struct PackageCache {
+    layout: CacheLayout,
+    dir_hashes: DirHashCache,
+    trust: CacheTrust,
+    /// The keys whose signatures no longer count.
+    revocations: RevokedKeys,
+    /// Whether packages from OpenTofu's registry count without a signature.
+    enforcement: GpgEnforcement,
+    /// Whether this handle or a clone of it has added anything.
+    has_grown: Arc<AtomicBool>,
+    /// The directory of a temporary cache, which is deleted with the last handle.
+    temporary: Option<Arc<TempDir>>,
+}
+
+/// Who can write to a cache.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum CacheTrust {
+    /// Those whom its owner has chosen.
+    Trusted,
+    /// Every user, or the author of the repository that contains it, so its records are not
+    /// trusted.
+    Untrusted,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct CacheContents {
+    /// Provider archives and their files, by digest.
+    pub archives: Vec<CachedProvider>,
+    /// Module packages, by source and identity.
+    pub modules: Vec<CachedModule>,
+}
+
+/// Facts about an entry that are known without reading its archive.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CachedProvider {
+    pub digest: Sha256Digest,
+    /// The packages with this archive and their verdicts; empty if the record is missing.
+    pub packages: Vec<(PackageId, Verdict)>,
+    /// In bytes, including a partial download.
+    pub archive_bytes: u64,
+    /// In bytes.
+    pub unpacked_bytes: u64,
+    /// When the entry was last used, if known.
+    pub last_used: Option<SystemTime>,
+}
+
+impl CachedProvider {
+    /// The size of the archive and the unpacked files.
+    pub fn bytes(&self) -> u64 {
+        self.archive_bytes + self.unpacked_bytes
+    }
+}
+
+impl PackageCache {
+    /// Opens the cache in `dir`, and creates it if it is missing. An existing one may be read-only.
+    pub fn open(dir: impl Into<PathBuf>) -> Result<Self, CacheError> {
+        let layout = CacheLayout::new(dir.into());
+        layout.root().check_no_symlink_parents()?;
+        layout.subdirs().iter().try_for_each(RootedPath::check_no_symlinks)?;
+        match create_layout(&layout) {
+            // Restored caches often lack empty directories.
+            Err(error) if error.is_access_denied() && layout.root().unchecked().is_dir() => {
+                tracing::debug!("{error}: {}", error.source);
+            }
+            created => created?,
+        }
+        Ok(Self::from_layout(layout))
+    }
+
+    fn from_layout(layout: CacheLayout) -> Self {
+        let trust = detect_trust(&layout);
+        if trust == CacheTrust::Untrusted {
+            tracing::info!(
+                "every user can write to the package cache `{}`, so its packages are copied and hashed before use, \
+                 and its records are ignored",
+                layout.dir().display()
+            );
+        }
+        Self {
+            dir_hashes: DirHashCache::new(layout.installed()),
+            layout,
+            trust,
+            revocations: RevokedKeys::default(),
+            enforcement: GpgEnforcement::default(),
+            has_grown: Arc::default(),
+            temporary: None,
+        }
+    }
+
+    /// What is known about installed directories, unless the cache is shared.
+    pub(crate) fn dir_hashes(&self) -> Option<&DirHashCache> {
+        (!self.is_shared()).then_some(&self.dir_hashes)
+    }
+
+    /// The same cache, as part of a repository whose author may have put packages into it.
+    #[must_use]
+    pub fn in_checkout(self) -> Self {
+        Self { trust: CacheTrust::Untrusted, ..self }
+    }
+
+    /// Sets which keys are revoked and whether signatures are enforced. Packages that do not meet
+    /// this are ignored.
+    #[must_use]
+    pub fn with_signature_rules(
+        self,
+        revocations: RevokedKeys,
+        enforcement: GpgEnforcement,
+    ) -> Self {
+        Self { revocations, enforcement, ..self }
+    }
+
+    /// Whether a package counts only if it is signed.
+    pub(crate) fn needs_signature(&self, id: &PackageId) -> bool {
+        self.enforcement.applies_to(id.addr.hostname())
+    }
+
+    pub(crate) fn revocations(&self) -> &RevokedKeys {
+        &self.revocations
+    }
+
+    pub(crate) fn mark_grown(&self) {
+        self.has_grown.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether anything was added to the cache in this run.
+    pub fn has_grown(&self) -> bool {
+        self.has_grown.load(Ordering::Relaxed)
+    }
+
+    /// Whether every user or the author of the repository can write to the cache, so that its files
+    /// must be copied and hashed before use.
+    pub fn is_shared(&self) -> bool {
+        self.trust == CacheTrust::Untrusted
+    }
+
+    /// Creates a cache in a new hidden directory in `dir`, which is created if it is missing. It is
+    /// deleted with the last handle to the cache or one of its entries. Partial downloads stay in
+    /// `dir`. Blocks.
+    pub fn temporary_in(dir: &Path) -> Result<Self, CacheError> {
+        let temporary = TempDir::create_private_in(&RootedPath::new(dir))?;
+        let cache = Self::open(temporary.path().unchecked())?;
+        Ok(Self { temporary: Some(Arc::new(temporary)), ..cache })
+    }
+
+    /// The cache in `dir`, if it exists.
+    pub fn open_existing(dir: impl Into<PathBuf>) -> Option<Self> {
+        let layout = CacheLayout::new(dir.into());
+        let exists = layout.root().unchecked().is_dir();
+        exists.then(|| Self::from_layout(layout))
+    }
+
+    pub fn dir(&self) -> &Path {
+        self.layout.dir()
+    }
+
+    /// Whether there is a file for this archive, damaged or not.
+    pub fn has_archive(&self, digest: Sha256Digest) -> bool {
+        self.layout.archive(digest).unchecked().symlink_metadata().is_ok()
+    }
+
+    /// The path next to which temporary files for new archives are created.
+    pub fn new_archive_path(&self) -> RootedPath {
+        self.mark_grown();
+        match &self.temporary {
+            Some(dir) => dir.path().clone(),
+            None => self.layout.archives().join("new"),
+        }
+    }
+
+    /// Locks the entry of `digest`, which need not exist; `None` if another process holds the lock.
+    pub fn try_lock_entry(&self, digest: Sha256Digest) -> Result<Option<CacheEntry>, CacheError> {
+        let lock = FileLock::try_exclusive(&self.layout.lock(digest));
+        let lock = match lock {
+            Err(error) if self.is_read_only_hit(&error, digest) => Some(None),
+            other => other?.map(Some),
+        };
+        Ok(lock.map(|lock| CacheEntry::new(self.clone(), digest, lock)))
+    }
+
+    /// Locks the entry of `digest`, and waits if another process holds the lock. Blocks.
+    pub fn lock_entry(&self, digest: Sha256Digest) -> Result<CacheEntry, CacheError> {
+        let on_wait = || tracing::warn!("waiting for another process that uses the package cache");
+        let lock = match FileLock::exclusive(&self.layout.lock(digest), on_wait) {
+            Err(error) if self.is_read_only_hit(&error, digest) => None,
+            other => Some(other?),
+        };
+        Ok(CacheEntry::new(self.clone(), digest, lock))
+    }
+
+    /// Whether an archive can still be used although the cache is not writable.
+    fn is_read_only_hit(&self, error: &DiskError, digest: Sha256Digest) -> bool {
+        error.is_access_denied() && self.has_archive(digest)
+    }
+
+    /// The known archives of package `id`. Blocks.
+    pub fn archive_digests(&self, id: &PackageId) -> Result<Vec<Sha256Digest>, CacheError> {
+        let names = list_names(self.layout.index(id).unchecked())?;
+        Ok(names.iter().filter_map(|name| parse_digest(name, "")).collect())
+    }
+
+    /// The platforms for which the cache has packages of this version. Blocks.
+    pub(crate) fn platforms(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Vec<Platform>, CacheError> {
+        let names = list_names(self.layout.version_index(addr, version).unchecked())?;
+        Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
+    }
+
+    /// Copies an archive to a [shared](Self::is_shared) cache, unless it already has one.
+    /// Blocks.
+    pub fn insert_shared(&self, digest: Sha256Digest, archive: &Path) -> Result<(), CacheError> {
+        if !self.has_archive(digest) {
+            let target = self.layout.archive(digest);
+            let copy = TempFile::create_beside(&target)?;
+            crate::fs::copy_into(archive, &copy)?;
+            copy.persist(&target)?;
+        }
+        Ok(())
+    }
+
+    /// Facts about everything in the cache. Blocks.
+    pub fn contents(&self) -> Result<CacheContents, CacheError> {
+        Ok(CacheContents { archives: self.list_archives()?, modules: self.modules().list()? })
+    }
+
+    /// Facts about all entries, by digest. Blocks.
+    pub fn list_archives(&self) -> Result<Vec<CachedProvider>, CacheError> {
+        let mut digests = Vec::new();
+        for (dir, suffix) in [
+            (self.layout.records(), ".json"),
+            (self.layout.archives(), ".zip"),
+            (self.layout.unpacked_dirs(), ""),
+        ] {
+            let names = list_names(dir.unchecked())?;
+            digests.extend(names.iter().filter_map(|name| parse_digest(name, suffix)));
+        }
+        let archives = list_names(self.layout.archives().unchecked())?;
+        digests.extend(archives.iter().filter_map(|name| crate::fs::parse_partial_name(name)));
+        digests.sort();
+        digests.dedup();
+        Ok(digests.into_iter().map(|digest| self.stat(digest)).collect())
+    }
+
+    /// Removes leftovers of killed processes and returns their number. Blocks.
+    pub fn remove_stale_files(&self) -> Result<usize, CacheError> {
+        let removed = self.remove_stale_temps()? + self.modules().remove_stale_files()?;
+        self.dir_hashes.remove_orphans();
+        Ok(removed)
+    }
+
+    /// Removes the temporary files and directories that killed processes left beside providers, and
+    /// returns their number. Blocks.
+    pub fn remove_stale_temps(&self) -> Result<usize, CacheError> {
+        let layout = &self.layout;
+        let dirs =
+            [layout.root().clone(), layout.archives(), layout.unpacked_dirs(), layout.records()];
+        let mut removed = 0;
+        for dir in dirs {
+            removed += crate::fs::remove_stale_temps(&dir)?;
+        }
+        Ok(removed)
+    }
+
+    pub fn modules(&self) -> ModuleCache {
+        ModuleCache::new(self.clone())
+    }
+
+    pub fn module_releases(&self) -> ModuleReleaseIndex {
+        ModuleReleaseIndex::new(self.clone())
+    }
+
+    pub(crate) fn layout(&self) -> &CacheLayout {
+        &self.layout
+    }
+
+    /// The record of an archive, if it can be trusted.
+    pub(crate) fn trusted_record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
+        self.read_record(digest).filter(|_| !self.is_shared())
+    }
+
+    /// The record of an archive, trusted or not. A record that is damaged or about another archive
+    /// is ignored.
+    pub(crate) fn read_record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
+        let bytes =
+            crate::fs::read_capped(self.layout.record(digest).unchecked(), MAX_RECORD_BYTES)
+                .ok()?;
+        CacheRecord::parse(&bytes).filter(|record| record.digest == digest)
+    }
+
+    fn stat(&self, digest: Sha256Digest) -> CachedProvider {
+        let size = |path: &Path| path.symlink_metadata().map_or(0, |metadata| metadata.len());
+        let record = self.read_record(digest);
+        let files = crate::fs::fingerprint_files(self.layout.unpacked(digest).unchecked())
+            .unwrap_or_default();
+        let modified = fs::metadata(self.layout.lock(digest).unchecked())
+            .and_then(|metadata| metadata.modified());
+        CachedProvider {
+            digest,
+            packages: record.map_or_else(Vec::new, |record| {
+                let verifications = record.verifications.into_iter();
+                verifications.map(|(id, verification)| (id, verification.verdict)).collect()
+            }),
+            archive_bytes: size(self.layout.archive(digest).unchecked())
+                + size(self.layout.partial(digest).unchecked()),
+            unpacked_bytes: files.values().map(|stamp| stamp.size).sum(),
+            last_used: modified.ok(),
+        }
+    }
+}
+
+fn create_layout(layout: &CacheLayout) -> Result<(), DiskError> {
+    layout
+        .subdirs()
+        .iter()
+        .try_for_each(|dir| crate::fs::create_private_dir_all(dir.unchecked()))?;
+    let tag = layout.root().join(CACHEDIR_TAG_NAME);
+    if tag.unchecked().exists() { Ok(()) } else { crate::fs::write_atomically(&tag, CACHEDIR_TAG) }
+}
+
+fn detect_trust(layout: &CacheLayout) -> CacheTrust {
+    let is_shared = crate::fs::is_world_writable(layout.dir())
+        || crate::fs::is_world_writable(layout.root().unchecked())
+        || layout.subdirs().iter().any(|part| crate::fs::is_world_writable(part.unchecked()));
+    if is_shared { CacheTrust::Untrusted } else { CacheTrust::Trusted }
+}
+
+/// The names in a directory; empty if it does not exist.
+fn list_names(dir: &Path) -> Result<Vec<String>, DiskError> {
+    if dir.is_dir() { crate::fs::file_names(dir) } else { Ok(Vec::new()) }
+}

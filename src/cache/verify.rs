@@ -1,0 +1,109 @@
+//! `cache verify`: compares everything in the package cache with its recorded hashes, and deletes
+//! what is damaged.
+
+use futures_util::{FutureExt, StreamExt, stream};
+
+use crate::address::PackageId;
+use crate::cache::entry::CacheCorruption;
+use crate::cache::error::CacheError;
+use crate::cache::modules::{CachedModule, ModuleCache};
+use crate::cache::packages::{CacheContents, CachedProvider, PackageCache};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::run_blocking;
+
+/// A problem in the cache, and the packages that it affects.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CacheFinding {
+    /// Provider packages; empty if nothing is recorded about the archive.
+    pub packages: Vec<PackageId>,
+    /// The source of a module package, without secrets.
+    pub module: Option<String>,
+    pub corruption: CacheCorruption,
+}
+
+impl CacheFinding {
+    /// The name of the problem's kind in reports.
+    pub fn kind(&self) -> &'static str {
+        match self.corruption.actual {
+            Some(_) => "mismatch",
+            None => "missing",
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct CacheVerification {
+    /// Everything that was in the cache.
+    pub contents: CacheContents,
+    /// The problems of archives, sorted by digest, then those of modules.
+    pub findings: Vec<CacheFinding>,
+}
+
+impl CacheVerification {
+    /// The error that the findings lead to; `None` if there are none.
+    pub(crate) fn failure(&self) -> Option<Diagnostic> {
+        let has_mismatch = self.findings.iter().any(|it| it.corruption.actual.is_some());
+        let exit_code = if has_mismatch { ExitCode::Verification } else { ExitCode::Difference };
+        let places = match self.findings.len() {
+            0 => return None,
+            1 => "1 place".to_owned(),
+            count => format!("{count} places"),
+        };
+        let hint = "no action is needed: damaged entries were removed and will be restored when they are next needed";
+        Some(exit_code.error(format!("the package cache is damaged in {places}")).hint(hint))
+    }
+}
+
+/// Reads everything in the cache, `jobs` entries at once, and deletes what is damaged.
+pub(crate) async fn verify_cache(
+    cache: &PackageCache,
+    jobs: usize,
+) -> Result<CacheVerification, Diagnostic> {
+    let cache_handle = cache.clone();
+    let contents = run_blocking(move || cache_handle.contents()).await?;
+    let archives = contents.archives.iter().cloned().map(|archive| {
+        let cache = cache.clone();
+        run_blocking(move || verify_archive(&cache, archive)).boxed()
+    });
+    let modules = contents.modules.iter().cloned().map(|module| {
+        let cache = cache.modules();
+        run_blocking(move || verify_module(&cache, module)).boxed()
+    });
+    let checks = stream::iter(archives.chain(modules));
+    let checked: Vec<_> = checks.buffered(jobs).collect().await;
+    let findings = checked.into_iter().collect::<Result<Vec<_>, _>>()?;
+    let modules = cache.modules();
+    let latest_files = run_blocking(move || modules.remove_corrupted_latest_files()).await?;
+    let latest_files = latest_files.into_iter().map(|corruption| CacheFinding {
+        packages: Vec::new(),
+        module: None,
+        corruption,
+    });
+    Ok(CacheVerification {
+        contents,
+        findings: findings.into_iter().flatten().chain(latest_files).collect(),
+    })
+}
+
+fn verify_module(
+    cache: &ModuleCache,
+    module: CachedModule,
+) -> Result<Vec<CacheFinding>, CacheError> {
+    let corruption = cache.remove_if_corrupted(module.key, &module.identity)?;
+    let finding =
+        |corruption| CacheFinding { packages: Vec::new(), module: Some(module.source), corruption };
+    Ok(corruption.map(finding).into_iter().collect())
+}
+
+fn verify_archive(
+    cache: &PackageCache,
+    archive: CachedProvider,
+) -> Result<Vec<CacheFinding>, CacheError> {
+    let entry = cache.lock_entry(archive.digest)?;
+    let corruptions = entry.find_corruptions()?;
+    entry.remove_corrupted(&corruptions)?;
+    let packages: Vec<PackageId> = archive.packages.into_iter().map(|(id, _)| id).collect();
+    let finding =
+        |corruption| CacheFinding { packages: packages.clone(), module: None, corruption };
+    Ok(corruptions.into_iter().map(finding).collect())
+}

@@ -1,0 +1,112 @@
+//! `provender cache gc`.
+
+use std::time::{Duration, SystemTime};
+
+use clap::Args;
+
+use crate::cache::{CacheGcOutcome, CacheGcRequest, collect_cache_garbage};
+use crate::cli::commands::cache::CacheDir;
+use crate::cli::output::{CacheReport, JsonReport, cache_totals, cached_module_lines, plan_lines};
+use crate::cli::print_summary::report;
+use crate::cli::session::Session;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::report::WriteMode;
+use crate::settings::parse_age;
+
+#[derive(Debug, Args)]
+pub struct CacheGcArgs {
+    /// Delete the least recently used packages until the cache is at most SIZE, e.g. `5GiB`
+    #[arg(long, value_name = "SIZE", value_parser = parse_size)]
+    pub max_size: Option<u64>,
+
+    /// Delete packages that were not used for this long, e.g. `30d` or `2h`; a number alone means
+    /// days
+    #[arg(long, value_name = "AGE", value_parser = parse_age)]
+    pub unused_for: Option<Duration>,
+
+    /// Print what would be deleted, without deleting anything
+    #[arg(long)]
+    pub dry_run: bool,
+}
+
+impl CacheGcArgs {
+    pub(crate) async fn run(
+        &self,
+        session: &Session<'_>,
+        cache: &CacheDir,
+    ) -> Result<Option<ExitCode>, Diagnostic> {
+        let request = CacheGcRequest {
+            max_size: self.max_size,
+            max_module_size: None,
+            unused_for: self.unused_for,
+            now: SystemTime::now(),
+            write_mode: if self.dry_run { WriteMode::DryRun } else { WriteMode::Write },
+        };
+        let outcome = match &cache.packages {
+            Some(packages) => collect_cache_garbage(packages, request).await?,
+            None => CacheGcOutcome::default(),
+        };
+        if session.printer.is_json() {
+            let cache = CacheReport {
+                summary: Some(&outcome.summarize),
+                ..CacheReport::new(&cache.dir, &outcome.kept)
+            };
+            let report = JsonReport::from_cache("cache gc", &cache);
+            session.printer.json(&report);
+            return Ok(None);
+        }
+        if self.dry_run {
+            if !outcome.summarize.packages.is_empty() {
+                session.printer.output(plan_lines(&outcome.summarize));
+            }
+            let modules = cached_module_lines(&outcome.removed.modules);
+            session.printer.output(modules);
+        }
+        let code = report(session, "cache gc", &outcome.summarize);
+        let label = if self.dry_run { "would remain" } else { "remaining" };
+        let totals = cache_totals(&cache.dir, &outcome.kept);
+        session.printer.note(&format!("{label}: {totals}"));
+        Ok(code)
+    }
+}
+
+/// Parses `1024`, `500M` or `5 GiB`. Units are powers of 1024, with or without `iB` or `B`.
+fn parse_size(text: &str) -> Result<u64, String> {
+    let invalid = || "expected a size, e.g. `500MiB` or `5GiB`".to_owned();
+    let digits = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
+    let unit = text[digits.len()..].to_ascii_uppercase();
+    let unit = unit.trim_end_matches('B').trim_end_matches('I');
+    let factor: u64 = match unit {
+        "" => 1,
+        "K" => 1 << 10,
+        "M" => 1 << 20,
+        "G" => 1 << 30,
+        "T" => 1 << 40,
+        _ => return Err(invalid()),
+    };
+    let number: u64 = digits.trim().parse().map_err(|_| invalid())?;
+    number.checked_mul(factor).ok_or_else(invalid)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sizes_parse_with_and_without_units() {
+        for (text, size) in [
+            ("0", 0),
+            ("1024", 1024),
+            ("17B", 17),
+            ("1k", 1 << 10),
+            ("500MB", 500 << 20),
+            ("5 GiB", 5 << 30),
+            ("2T", 2 << 40),
+        ] {
+            assert_eq!(parse_size(text), Ok(size), "{text}");
+        }
+        for text in ["", "GiB", "-1", "1.5G", "5X", "99999999999T", "1 000"] {
+            assert!(parse_size(text).is_err(), "{text}");
+        }
+    }
+}

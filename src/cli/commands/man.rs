@@ -1,0 +1,177 @@
+//! `provender man`, and the manual pages: what clap knows of a command, then the sections of the
+//! manual.
+
+use std::io;
+use std::path::PathBuf;
+
+use clap::{Args, Command, CommandFactory};
+use clap_mangen::Man;
+use clap_mangen::roff::{Roff, bold, roman};
+
+use crate::cli::args::Cli;
+use crate::cli::manual::{Section, sections};
+use crate::cli::print_summary::unwritten;
+use crate::cli::session::Session;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs;
+use crate::fs::RootedPath;
+
+#[derive(Debug, Args)]
+pub struct ManArgs {
+    /// Write all pages into this directory, instead of printing the main page
+    #[arg(value_name = "DIR")]
+    pub dir: Option<PathBuf>,
+}
+
+/// A manual page and the name of its file.
+#[derive(Debug)]
+pub struct ManPage {
+    pub name: String,
+    pub text: String,
+}
+
+impl ManArgs {
+    pub(crate) fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        let pages = man_pages().map_err(|error| unwritten(&error))?;
+        match &self.dir {
+            Some(dir) => {
+                let dir = RootedPath::new(session.resolve_path(dir));
+                for page in &pages {
+                    fs::write_atomically(&dir.join(&page.name), page.text.as_bytes())?;
+                }
+            }
+            None => pages.iter().take(1).for_each(|page| session.printer.document(&page.text)),
+        }
+        Ok(None)
+    }
+}
+
+/// All manual pages, that of the program first.
+pub fn man_pages() -> io::Result<Vec<ManPage>> {
+    let mut command = Cli::command();
+    command.build();
+    let page = |command: &Command, name: Option<&str>| {
+        let suffix = name.map(|name| format!("-{name}")).unwrap_or_default();
+        Ok(ManPage { name: format!("provender{suffix}.1"), text: render_page(command, name)? })
+    };
+    let mut pages = vec![page(&command, None)];
+    for subcommand in visible_subcommands(&command) {
+        pages.push(page(subcommand, Some(subcommand.get_name())));
+        for nested in visible_subcommands(subcommand) {
+            let name = format!("{}-{}", subcommand.get_name(), nested.get_name());
+            pages.push(page(nested, Some(&name)));
+        }
+    }
+    pages.into_iter().collect()
+}
+
+/// The commands that users see, without `help`.
+pub fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> {
+    let is_visible =
+        |subcommand: &&Command| !subcommand.is_hide_set() && subcommand.get_name() != "help";
+    command.get_subcommands().filter(is_visible)
+}
+
+/// The page of a built `command`: the program itself, or the verb `name`.
+fn render_page(command: &Command, name: Option<&str>) -> io::Result<String> {
+    let source = format!("provender {}", env!("CARGO_PKG_VERSION"));
+    let man = Man::new(command.clone()).source(source);
+    let mut page = Vec::new();
+    man.render_title(&mut page)?;
+    man.render_name_section(&mut page)?;
+    write_roff(&mut page, |roff| append_synopsis(roff, command))?;
+    man.render_description_section(&mut page)?;
+    man.render_options_section(&mut page)?;
+    if command.has_subcommands() {
+        write_roff(&mut page, |roff| append_section(roff, &commands_section(command, name)))?;
+    }
+    for section in sections(name) {
+        write_roff(&mut page, |roff| append_section(roff, &section))?;
+    }
+    write_roff(&mut page, |roff| append_see_also(roff, command, name))?;
+    Ok(dedup_preamble(&String::from_utf8_lossy(&page)))
+}
+
+fn write_roff(page: &mut Vec<u8>, write: impl Fn(&mut Roff)) -> io::Result<()> {
+    let mut roff = Roff::new();
+    write(&mut roff);
+    roff.to_writer(page)
+}
+
+fn append_section(roff: &mut Roff, section: &Section) {
+    roff.control("SH", [section.title]);
+    if !section.introduction.is_empty() {
+        roff.text([roman(&section.introduction)]);
+    }
+    for (term, meaning) in &section.entries {
+        roff.control("TP", []);
+        roff.text([bold(term)]);
+        roff.text([roman(meaning)]);
+    }
+}
+
+/// The commands with pages of their own; `help` has none.
+fn commands_section(command: &Command, name: Option<&str>) -> Section {
+    let prefix = name.map(|name| format!("{name}-")).unwrap_or_default();
+    let entry = |subcommand: &Command| {
+        let about = subcommand.get_about().map(ToString::to_string);
+        (format!("provender-{prefix}{}(1)", subcommand.get_name()), about.unwrap_or_default())
+    };
+    Section {
+        title: "COMMANDS",
+        introduction: String::new(),
+        entries: visible_subcommands(command).map(entry).collect(),
+    }
+}
+
+fn append_see_also(roff: &mut Roff, command: &Command, name: Option<&str>) {
+    let pages: Vec<String> = match name {
+        Some(_) => vec!["provender(1)".to_owned()],
+        None => visible_subcommands(command)
+            .map(|subcommand| format!("provender-{}(1)", subcommand.get_name()))
+            .collect(),
+    };
+    roff.control("SH", ["SEE ALSO"]);
+    roff.text([roman(pages.join(", "))]);
+}
+
+/// The command as clap's usage line shows it; the generator's own mixes up the options' order.
+fn append_synopsis(roff: &mut Roff, command: &Command) {
+    let usage = command.clone().render_usage().to_string();
+    roff.control("SH", ["SYNOPSIS"]);
+    roff.text([roman(usage.trim_start_matches("Usage: "))]);
+}
+
+/// Literals in backticks become bold.
+fn with_bold_literals(line: &str) -> String {
+    let pieces: Vec<&str> = line.split('`').collect();
+    if line.starts_with('.') || pieces.len().is_multiple_of(2) {
+        return line.to_owned();
+    }
+    let bold = |(at, piece): (usize, &&str)| {
+        if at % 2 == 1 { format!("\\fB{piece}\\fR") } else { (*piece).to_owned() }
+    };
+    pieces.iter().enumerate().map(bold).collect()
+}
+
+/// Each rendered part begins with the same definitions; the first suffices.
+fn dedup_preamble(page: &str) -> String {
+    let mut lines = page.lines();
+    let preamble: Vec<&str> = lines.by_ref().take_while(|line| !line.starts_with(".TH")).collect();
+    let rest = page.lines().skip(preamble.len()).filter(|line| !preamble.contains(line));
+    let lines: Vec<String> = preamble.iter().copied().chain(rest).map(with_bold_literals).collect();
+    format!("{}\n", lines.join("\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn literals_are_bold() {
+        assert_eq!(with_bold_literals("a `b` `c`"), "a \\fBb\\fR \\fBc\\fR");
+        for other in [".IP `a`", "a ` b"] {
+            assert_eq!(with_bold_literals(other), other);
+        }
+    }
+}

@@ -1,0 +1,37 @@
+//! One file for each command, with its arguments and its `run`.
+
+mod auth;
+mod cache;
+mod completions;
+mod explain;
+mod install;
+mod install_module;
+mod list;
+mod lock;
+mod login;
+mod logout;
+mod man;
+mod mirror;
+mod outdated;
+mod prune;
+mod verify;
+mod verify_fix;
+mod versions;
+
+pub(crate) use auth::AuthArgs;
+pub(crate) use cache::CacheArgs;
+pub(crate) use completions::CompletionsArgs;
+pub use completions::completion_script;
+pub(crate) use explain::ExplainArgs;
+pub(crate) use install::InstallArgs;
+pub(crate) use list::ListArgs;
+pub(crate) use lock::LockArgs;
+pub(crate) use login::LoginArgs;
+pub(crate) use logout::LogoutArgs;
+pub(crate) use man::ManArgs;
+pub use man::{man_pages, visible_subcommands};
+pub(crate) use mirror::MirrorArgs;
+pub(crate) use outdated::{DisplayVersion, OutdatedArgs, OutdatedEntry};
+pub(crate) use prune::PruneArgs;
+pub(crate) use verify::VerifyArgs;
+pub(crate) use versions::VersionsArgs;

@@ -1,0 +1,153 @@
+//! `--fix` of `provender verify`: sets up the network access to download and install packages.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::address::Platform;
+use crate::cli::output::ProgressReporter;
+use crate::cli::session::{Session, SourceSelection, clients_by_tool};
+use crate::configuration::RootModule;
+use crate::diagnostic::Diagnostic;
+use crate::http::DownloadPurpose;
+use crate::lockfile::LOCK_FILE_NAME;
+use crate::mirror::{
+    FixMirrorRequest, MirrorModulesRequest, MirrorStore, MissingPackages, TrustPolicy, fix_mirror,
+    fix_modules,
+};
+use crate::project::{DependencyScope, InstallRequest, RootsSummary, install_roots};
+use crate::provider::LockMode;
+use crate::report::{Finding, Fixability, Summary, VerifyReport};
+use crate::settings::temp_dir;
+
+pub(crate) struct Fixer<'a> {
+    pub(crate) session: &'a Session<'a>,
+    pub(crate) rules: Arc<TrustPolicy>,
+    pub(crate) reporter: &'a ProgressReporter,
+}
+
+impl Fixer<'_> {
+    /// Repairs a mirror.
+    pub(crate) async fn repair_mirror(
+        &self,
+        store: &MirrorStore,
+        missing: MissingPackages,
+        verification: &VerifyReport,
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
+        let purpose = match missing {
+            MissingPackages::Recorded => DownloadPurpose::Repair,
+            // The packages to download are named by the user's lock files.
+            MissingPackages::All => DownloadPurpose::Publish,
+        };
+        let clients =
+            self.session.clients_for_purpose(purpose, SourceSelection::Registries, None)?;
+        let cache = self.session.existing_cache();
+        let fetcher = clients.fetcher(self.reporter, cache.as_ref());
+        let request = FixMirrorRequest {
+            // A clone would show until the end of the program that this run is changing the mirror.
+            store: MirrorStore::from_tree(Arc::clone(store.tree()))
+                .with_trust_policy(Arc::clone(&self.rules)),
+            signers: self.session.signer_files(None),
+            missing,
+            tool: self.session.tool,
+            jobs: self.session.jobs,
+        };
+        let mut failures = fix_mirror(&*clients.source, &fetcher, &request, verification).await;
+        let temporary = temp_dir(self.session.environment);
+        let modules_request =
+            MirrorModulesRequest::empty(self.session.tool, self.session.jobs, temporary);
+        let (origins, store) = (&clients.modules, &request.store);
+        failures.extend(
+            fix_modules(origins, store, self.reporter, &modules_request, verification).await,
+        );
+        Ok(failures)
+    }
+
+    /// Reinstalls the providers and modules with findings, as locked, without changing the lock
+    /// files.
+    pub(crate) async fn reinstall(
+        &self,
+        modules: &[(Option<String>, RootModule)],
+        platforms: &BTreeSet<Platform>,
+        verification: &VerifyReport,
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
+        let needs_reinstall = |finding: &Finding| finding.fixability() == Fixability::Automatic;
+        let any_needs_reinstall = |for_modules: bool| {
+            let mut to_install = verification.findings.iter().filter(|it| needs_reinstall(it));
+            to_install.any(|it| it.subject.module.is_some() == for_modules)
+        };
+        let mut failures = Vec::new();
+        if any_needs_reinstall(true) {
+            // Modules without a lock entry are already reported, and must not stop the others.
+            // Modules are the same on all platforms, so one platform is enough.
+            let one_platform = platforms.iter().take(1).cloned().collect();
+            let has_findings = |name: &Option<String>| {
+                verification
+                    .findings
+                    .iter()
+                    .any(|it| it.subject.module.is_some() && it.lock_name == *name)
+            };
+            let roots: Vec<_> = modules.iter().filter(|(name, _)| has_findings(name)).collect();
+            failures.extend(
+                self.reinstall_kind(
+                    &roots,
+                    &one_platform,
+                    DependencyScope::Modules,
+                    LockMode::Keep,
+                )
+                .await?,
+            );
+        }
+        if any_needs_reinstall(false) {
+            let is_locked = |module: &RootModule| module.dir.join(LOCK_FILE_NAME).is_file();
+            let roots: Vec<_> = modules.iter().filter(|(_, module)| is_locked(module)).collect();
+            let installed = self.reinstall_kind(
+                &roots,
+                platforms,
+                DependencyScope::Providers,
+                LockMode::Locked,
+            );
+            failures.extend(installed.await?);
+        }
+        Ok(failures)
+    }
+
+    async fn reinstall_kind(
+        &self,
+        modules: &[&(Option<String>, RootModule)],
+        platforms: &BTreeSet<Platform>,
+        kinds: DependencyScope,
+        lock_mode: LockMode,
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
+        let mut failures = Vec::new();
+        let tools = modules.iter().map(|(_, module)| module.tool);
+        let tool_clients =
+            clients_by_tool(self.session, tools, SourceSelection::InstallationMethods)?;
+        let cache = self.session.writable_cache();
+        for platform in platforms {
+            let roots = modules.iter().filter_map(|(name, module)| {
+                Some(tool_clients.get(&module.tool)?.attach_sources(name.clone(), module.clone()))
+            });
+            let request = InstallRequest {
+                roots: roots.collect(),
+                platform: platform.clone(),
+                lock_mode,
+                jobs: self.session.jobs,
+                scope: kinds,
+            };
+            let Some(clients) = tool_clients.values().next() else {
+                continue;
+            };
+            let fetcher = clients.fetcher(self.reporter, cache.as_ref());
+            let results = install_roots(&fetcher, &request).await;
+            let tree = RootsSummary::new("install", &request.roots, results);
+            failures.extend(tree.roots.into_iter().flat_map(|root| collect_errors(root.summary)));
+        }
+        Ok(failures)
+    }
+}
+
+fn collect_errors(summary: Summary) -> Vec<Diagnostic> {
+    let package_errors = summary.packages.into_iter().filter_map(|it| it.error);
+    let module_errors = summary.modules.into_iter().filter_map(|it| it.error);
+    package_errors.chain(module_errors).chain(summary.failures).collect()
+}

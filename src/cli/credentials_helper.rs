@@ -1,0 +1,194 @@
+//! The program called as `terraform-credentials-provender`: a credentials helper that stores tokens
+//! in the keyring (facts/login 4.8).
+//!
+//! Hostile input: none is expected, because only the tools call it. Even so, the input is limited
+//! in size and must be a single object, and members that cannot be stored are refused instead of
+//! silently lost.
+
+use std::ffi::OsString;
+use std::io::{self, Read};
+use std::path::Path;
+use std::process;
+
+use serde_json::Value;
+
+use crate::address::Hostname;
+use crate::cli::output::Printer;
+use crate::credentials::{
+    CredentialsResponse, HELPER_PROGRAM, KeyringError, KeyringHosts, keyring, token_variable_name,
+};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::login::sanitize_server_text;
+use crate::secret::Secret;
+use crate::settings::{Environment, user_data_dir};
+
+/// Far larger than any credentials object.
+const MAX_INPUT_BYTES: u64 = 1 << 20;
+
+/// Whether the program was called by the name of the helper, with or without a version suffix.
+pub(super) fn is_helper_call(args: &[OsString]) -> bool {
+    let name = args.first().map(Path::new).and_then(Path::file_name);
+    let name = name.unwrap_or_default().to_string_lossy().to_ascii_lowercase();
+    let name = name.strip_suffix(".exe").unwrap_or(&name);
+    let rest = name.strip_prefix(HELPER_PROGRAM);
+    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with("_v"))
+}
+
+/// Answers a call by one of the tools. Arguments from the `credentials_helper` block come before
+/// the verb and are ignored.
+pub(super) fn run_helper(args: &[OsString], printer: &Printer) -> process::ExitCode {
+    let mut words = args.iter().skip(1).rev().map(|word| word.to_string_lossy());
+    let (host, verb) = (words.next(), words.next());
+    let result = match (verb.as_deref(), host.as_deref()) {
+        (Some(verb), Some(host)) => execute(verb, host),
+        (_, _) => Err(usage_error()),
+    };
+    match result {
+        Ok(Some(object)) => printer.print_secret(&object),
+        Ok(None) => {}
+        Err(error) => {
+            printer.error(&error);
+            return process::ExitCode::from(error.exit_code().number());
+        }
+    }
+    let is_written = printer.take_write_error().is_none();
+    process::ExitCode::from(u8::from(!is_written))
+}
+
+fn usage_error() -> Diagnostic {
+    ExitCode::Local
+        .error("a credentials helper expects the arguments `get`, `store` or `forget`, and a host")
+}
+
+fn execute(verb: &str, host: &str) -> Result<Option<Secret>, Diagnostic> {
+    if !matches!(verb, "get" | "store" | "forget") {
+        return Err(usage_error());
+    }
+    let host = parse_host(host)?;
+    let data_dir = user_data_dir(&Environment::from_process()).ok_or_else(|| {
+        let message = "cannot find the user's data directory without a home directory";
+        ExitCode::Local.error(message).hint("set `HOME`")
+    })?;
+    let hosts = KeyringHosts::in_dir(&data_dir);
+    match verb {
+        "get" => {
+            let token = get(&host, &hosts)?;
+            let object = CredentialsResponse::new(token.as_ref()).render();
+            Ok(Some(Secret::new(object)))
+        }
+        "store" => {
+            store(&host, &parse_token(&read_input()?)?, &hosts)?;
+            Ok(None)
+        }
+        _ => {
+            keyring::delete_token(&host)?;
+            hosts.remove(&host)?;
+            Ok(None)
+        }
+    }
+}
+
+/// The tools call the helper for every host, and stop if it fails. So if the keyring is
+/// unavailable, fail only for hosts whose tokens are in it.
+fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, Diagnostic> {
+    let token = match keyring::read_token(host) {
+        Ok(token) => token,
+        Err(KeyringError::Unavailable(_)) if !hosts.read()?.contains(host) => return Ok(None),
+        Err(source @ KeyringError::Unavailable(_)) => {
+            let error = Diagnostic::from(source)
+                .context(format!("cannot get the token for `{host}` from the keyring"));
+            let variable = token_variable_name(host).map(|name| format!("or set `{name}`"));
+            return Err(error.with_exit_code(ExitCode::Local).with_hints(variable));
+        }
+        Err(error) => return Err(error.into()),
+    };
+    // Other programs may also have stored or deleted the token.
+    let updated = match token {
+        Some(_) => hosts.add(host),
+        None => hosts.remove(host),
+    };
+    if let Err(error) = updated {
+        tracing::warn!("cannot update the list of hosts in the keyring: {error}");
+    }
+    Ok(token)
+}
+
+/// Adds the host to the list before storing its token, so that every token in the keyring is
+/// listed.
+fn store(host: &Hostname, token: &Secret, hosts: &KeyringHosts) -> Result<(), Diagnostic> {
+    let is_new = hosts.add(host)?;
+    let stored = keyring::store_token(host, token);
+    if stored.is_err() && is_new {
+        hosts.remove(host)?;
+    }
+    Ok(stored?)
+}
+
+/// The tools pass the host name in punycode, which `Hostname` does not accept from users.
+fn parse_host(text: &str) -> Result<Hostname, Diagnostic> {
+    let parsed = Hostname::lenient_display(text).parse();
+    parsed.map_err(|_| {
+        ExitCode::Local.error(format!("`{}` is not a host name", sanitize_server_text(text)))
+    })
+}
+
+/// Reads all of the input, even if it is unusable, so that the tool does not get a broken pipe.
+fn read_input() -> Result<Vec<u8>, Diagnostic> {
+    let mut bytes = Vec::new();
+    let mut stdin = io::stdin().lock();
+    let read = stdin.by_ref().take(MAX_INPUT_BYTES).read_to_end(&mut bytes);
+    read.map_err(|error| {
+        ExitCode::Local.error("cannot read the credentials to store").caused_by(&error)
+    })?;
+    Ok(bytes)
+}
+
+fn parse_token(input: &[u8]) -> Result<Secret, Diagnostic> {
+    let no_token = || {
+        ExitCode::Local
+            .error("the credentials to store are not a JSON object with a string `token`")
+    };
+    let value: Value = serde_json::from_slice(input).map_err(|_| no_token())?;
+    let fields = value.as_object().ok_or_else(no_token)?;
+    if let Some(name) = fields.keys().find(|name| *name != "token") {
+        let message =
+            format!("cannot store the member `{}` of the credentials", sanitize_server_text(name));
+        return Err(ExitCode::Local.error(message));
+    }
+    let token = fields.get("token").and_then(Value::as_str);
+    token.map(Secret::new).ok_or_else(no_token)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn helper_mode_depends_on_the_program_name() {
+        for (name, is_helper) in [
+            ("/h/.terraform.d/plugins/terraform-credentials-provender", true),
+            ("terraform-credentials-provender.exe", true),
+            ("terraform-credentials-provender_v1.2.3", true),
+            ("terraform-credentials-provenders", false),
+            ("/terraform-credentials-provender/provender", false),
+            ("provender", false),
+        ] {
+            assert_eq!(is_helper_call(&[name.into()]), is_helper, "{name}");
+        }
+        assert!(!is_helper_call(&[]));
+    }
+
+    #[test]
+    fn credentials_that_cannot_be_stored_are_rejected() {
+        assert_eq!(parse_token(br#"{"token":"t"}"#).unwrap(), Secret::new("t"));
+        for input in ["", "null", "[]", "{}", r#"{"token":1}"#, r#"{"token":"t","x":1}"#, "{} {}"] {
+            assert!(parse_token(input.as_bytes()).is_err(), "{input}");
+        }
+    }
+
+    #[test]
+    fn punycode_host_names_are_accepted() {
+        let host = parse_host("xn--bcher-kva.example:8080").unwrap();
+        assert_eq!(host, "bücher.example:8080".parse().unwrap());
+    }
+}

@@ -1,0 +1,130 @@
+//! Stops the program cleanly on Ctrl-C and similar signals.
+
+use std::sync::mpsc;
+use std::time::Duration;
+use std::{io, thread};
+
+use tokio::runtime::Builder;
+use tokio::sync::oneshot;
+
+use crate::cli::output::restore_terminal;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::cancel_lock_waits;
+use crate::process::kill_all;
+
+/// How long blocking work may continue after an interruption to remove its temporary files. Any
+/// leftovers are harmless.
+pub(super) const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How long the program may take to end after an interruption, and then to print its last message.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(3);
+const FINAL_MESSAGE_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// `timeout` sends its signal twice. Within this time, both count as one.
+const DEBOUNCE: Duration = Duration::from_millis(50);
+
+/// Resolves when the program is interrupted.
+pub(super) struct InterruptListener(oneshot::Receiver<()>);
+
+impl InterruptListener {
+    /// Starts to watch for interruptions, on a separate thread so that neither computations nor a
+    /// hanging disk can block it. If the program does not end soon after the first interruption,
+    /// calls `print_error` and ends the process. A second signal ends it immediately.
+    pub(super) fn spawn(print_error: impl FnOnce(Diagnostic) + Send + 'static) -> io::Result<Self> {
+        let (sender, receiver) = oneshot::channel();
+        let runtime = Builder::new_current_thread().enable_all().build()?;
+        thread::Builder::new().spawn(move || {
+            runtime.block_on(async {
+                wait_for_signal().await;
+                cancel_lock_waits();
+                restore_terminal();
+                // The program may have ended in the meantime.
+                let _ended = sender.send(());
+                tokio::time::sleep(DEBOUNCE).await;
+                tokio::select! {
+                    () = wait_for_signal() => return,
+                    () = tokio::time::sleep(EXIT_TIMEOUT) => {}
+                }
+                run_with_timeout(move || print_error(interrupted()));
+            });
+            exit_now();
+        })?;
+        Ok(Self(receiver))
+    }
+
+    pub(super) async fn wait(self) -> Diagnostic {
+        match self.0.await {
+            Ok(()) => interrupted(),
+            Err(_) => std::future::pending().await,
+        }
+    }
+}
+
+/// Runs on its own thread with a time limit, because whatever blocks the program may also block its
+/// output.
+fn run_with_timeout(print_error: impl FnOnce() + Send + 'static) {
+    let (sender, done) = mpsc::channel();
+    let handle = thread::Builder::new().spawn(move || {
+        print_error();
+        sender.send(())
+    });
+    // Logging a failure would block, too.
+    let _done = handle.map(|_| done.recv_timeout(FINAL_MESSAGE_TIMEOUT));
+}
+
+#[expect(clippy::exit, reason = "nothing else ends a computation")]
+fn exit_now() {
+    kill_all();
+    std::process::exit(ExitCode::Interrupted.number().into());
+}
+
+#[cfg(unix)]
+async fn wait_for_signal() {
+    use tokio::signal::unix::{SignalKind, signal};
+    let streams = [SignalKind::terminate(), SignalKind::hangup(), SignalKind::quit()].map(signal);
+    let [Ok(mut terminate), Ok(mut hang_up), Ok(mut quit)] = streams else {
+        tracing::debug!("cannot wait for signals");
+        return std::future::pending().await;
+    };
+    tokio::select! {
+        _ = terminate.recv() => {}
+        _ = hang_up.recv() => {}
+        _ = quit.recv() => {}
+        result = tokio::signal::ctrl_c() => wait_forever_on_error(result).await,
+    }
+}
+
+/// Makes a write fail when it exceeds the limit on file sizes, instead of ending the process.
+#[cfg(unix)]
+pub(super) fn ignore_file_size_signal() {
+    use tokio::signal::unix::{SignalKind, signal};
+    /// `SIGXFSZ` on Linux, macOS and the BSDs.
+    const FILE_SIZE_EXCEEDED: i32 = 25;
+    // Once a signal has a handler, its default action no longer applies. The handler stays
+    // installed.
+    if let Err(error) = signal(SignalKind::from_raw(FILE_SIZE_EXCEEDED)) {
+        tracing::debug!("exceeding the file size limit will end the process: {error}");
+    }
+}
+
+/// Other systems have no such signal.
+#[cfg(not(unix))]
+pub(super) fn ignore_file_size_signal() {}
+
+#[cfg(not(unix))]
+async fn signal() {
+    wait_forever_on_error(tokio::signal::ctrl_c().await).await;
+}
+
+/// If signals cannot be caught, the system's default action applies, so wait forever.
+async fn wait_forever_on_error(result: io::Result<()>) {
+    if let Err(error) = result {
+        tracing::debug!("cannot wait for the interrupt signal: {error}");
+        std::future::pending::<()>().await;
+    }
+}
+
+fn interrupted() -> Diagnostic {
+    let hint = "finished work is kept; run the command again to continue";
+    ExitCode::Interrupted.error("interrupted").hint(hint)
+}

@@ -1,0 +1,515 @@
+//! The parts of the manual that follow the options: exit status, environment, files, JSON document.
+//!
+//! The test `generated` writes the pages, and checks that they match the code.
+
+use clap::CommandFactory;
+
+use crate::cli::args::Cli;
+use crate::diagnostic::ExitCode;
+use crate::report::{FindingKind, Fixability};
+
+/// A section of a manual page. Literals in the texts are in backticks.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Section {
+    pub title: &'static str,
+    /// The text before the entries; may be empty.
+    pub introduction: String,
+    /// Terms with their explanations.
+    pub entries: Vec<(String, String)>,
+}
+
+/// The sections after the options, for the page of `command` or for the main page.
+pub fn sections(command: Option<&str>) -> Vec<Section> {
+    let mut sections = vec![addresses(), exit_status(), environment(), files(command)];
+    if matches!(command, None | Some("mirror" | "verify")) {
+        let introduction = "Paths are relative to the directory of the mirror.";
+        sections.push(section("MIRROR LAYOUT", introduction, MIRROR_FILES));
+    }
+    if command == Some("verify") {
+        sections.push(problems());
+    }
+    sections.push(json_document());
+    sections
+}
+
+/// The forms of an address, as in `--help`.
+fn addresses() -> Section {
+    let help = Cli::command().get_after_help().map(ToString::to_string);
+    Section { title: "ADDRESSES", introduction: help.unwrap_or_default(), entries: Vec::new() }
+}
+
+fn exit_status() -> Section {
+    let entry = |code: ExitCode| (code.number().to_string(), code.meaning().to_owned());
+    let mut entries = vec![("0".to_owned(), "done".to_owned())];
+    entries.extend(ExitCode::ALL.map(entry));
+    Section {
+        title: "EXIT STATUS",
+        introduction:
+            "If several packages fail, the most serious failure decides, in the order 10, 4, 12, \
+                       13, 11, 1."
+                .to_owned(),
+        entries,
+    }
+}
+
+fn environment() -> Section {
+    section(
+        "ENVIRONMENT",
+        "Command-line options take precedence over variables. Values must be valid UTF-8.",
+        ENVIRONMENT,
+    )
+}
+
+fn files(command: Option<&str>) -> Section {
+    let entries: Vec<_> = match command {
+        Some("install" | "lock") => [CONFIGURATION_FILES, INSTALL_FILES, CACHE_FILES].concat(),
+        Some("mirror") => [CONFIGURATION_FILES, CACHE_FILES].concat(),
+        Some("verify") => [CONFIGURATION_FILES, VERIFY_FILES, CACHE_FILES].concat(),
+        Some(name) if name.starts_with("cache") => CACHE_FILES.to_vec(),
+        Some(name) if is_auth_command(name) => [CONFIGURATION_FILES, LOGIN_FILES].concat(),
+        Some(_) => CONFIGURATION_FILES.to_vec(),
+        None => [CONFIGURATION_FILES, INSTALL_FILES, CACHE_FILES, LOGIN_FILES].concat(),
+    };
+    section("FILES", "", &entries)
+}
+
+fn is_auth_command(command: &str) -> bool {
+    command.starts_with("auth") || matches!(command, "login" | "logout")
+}
+
+fn problems() -> Section {
+    let entry = |kind: FindingKind| {
+        let (name, meaning) = (kind.name(), kind.description());
+        let code = kind.exit_code().number();
+        let fix_note = match kind.fixability() {
+            Fixability::Automatic => ", `--fix` may repair it",
+            Fixability::Manual => "",
+        };
+        (
+            name.to_owned(),
+            format!(
+                "{}{} (exit code {code}{fix_note}).",
+                uppercase_initial(meaning),
+                &meaning[1..]
+            ),
+        )
+    };
+    Section {
+        title: "PROBLEMS",
+        introduction: "Every problem is listed, with the actual and the expected value where two values differ. The \
+                       most serious problem decides the exit code."
+            .to_owned(),
+        entries: FindingKind::ALL.map(entry).to_vec(),
+    }
+}
+
+/// The first letter, in upper case.
+fn uppercase_initial(text: &str) -> String {
+    text.chars().take(1).flat_map(char::to_uppercase).collect()
+}
+
+fn json_document() -> Section {
+    let mut section = section(
+        "JSON DOCUMENT",
+        "With `--json`, stdout is one JSON document, even if the command fails or the command line cannot be parsed. \
+         Later versions may add fields, but do not remove any.",
+        JSON_FIELDS,
+    );
+    let kinds = ExitCode::ALL.map(|code| format!("`{}`", code.kind()));
+    section.entries.push(("error.kind".to_owned(), format!("One of {}.", kinds.join(", "))));
+    section
+}
+
+fn section(title: &'static str, introduction: &str, entries: &[(&str, &str)]) -> Section {
+    let owned = |&(term, meaning): &(&str, &str)| (term.to_owned(), meaning.to_owned());
+    Section {
+        title,
+        introduction: introduction.to_owned(),
+        entries: entries.iter().map(owned).collect(),
+    }
+}
+
+const ENVIRONMENT: &[(&str, &str)] = &[
+    ("PROVENDER_TOOL", "`terraform` or `tofu`: same as `--tool`."),
+    ("PROVENDER_CONFIG", "The project file: same as `--config`."),
+    ("PROVENDER_MIN_AGE", "The minimum age of releases: same as `--min-age`."),
+    ("PROVENDER_CACHE_DIR", "The directory of the package cache: same as `--cache-dir`."),
+    (
+        "TF_CLI_CONFIG_FILE, TERRAFORM_CONFIG",
+        "The CLI configuration file, which replaces all others. The second variable is used if the first is unset.",
+    ),
+    (
+        "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_WEB_IDENTITY_TOKEN_FILE, AWS_REGION, \
+         AWS_DEFAULT_REGION",
+        "Credentials and region for buckets. Other variables of Amazon (`AWS_*`), Google (`GOOGLE_*`) and \
+         Azure (`AZURE_*`) work as well.",
+    ),
+    (
+        "AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_S3, GOOGLE_BASE_URL, AWS_ALLOW_HTTP",
+        "Other servers for buckets than Amazon's and Google's, and whether they may be used over plain http (`true`).",
+    ),
+    (
+        "GOOGLE_APPLICATION_CREDENTIALS, GOOGLE_OAUTH_ACCESS_TOKEN",
+        "The JSON file of a service account, or an access token, for buckets of Google.",
+    ),
+    (
+        "AWS_PROFILE, AWS_SHARED_CREDENTIALS_FILE, AWS_CONFIG_FILE",
+        "The profile of the AWS CLI that is used without these, and its files.",
+    ),
+    (
+        "TF_TOKEN_*",
+        "The token of a host, e.g. `TF_TOKEN_example_com`. Write a hyphen as two underscores. Takes precedence \
+         over tokens in files.",
+    ),
+    (
+        "TF_DATA_DIR",
+        "The directory for the providers and modules of a root module, instead of `.terraform`.",
+    ),
+    (
+        "TF_VAR_*",
+        "Values of variables. They are used in module sources only if `--tool` or `PROVENDER_TOOL` is set.",
+    ),
+    (
+        "TF_CLI_ARGS, TF_CLI_ARGS_init",
+        "Arguments for the tools. `-var` and `-var-file` work like `TF_VAR_*`. With `-plugin-dir`, `install` \
+         takes providers only from these directories. Other arguments are ignored.",
+    ),
+    (
+        "GIT_SSH_COMMAND",
+        "The SSH command of `git`, to which the `sshkey` of a module source is added. `git` gets your other variables, too.",
+    ),
+    ("PWD", "The spelling of the current directory for `path.cwd`, as in the tools."),
+    ("TF_WORKSPACE", "The workspace whose local state is read, instead of the selected one."),
+    (
+        "TF_REGISTRY_DISCOVERY_RETRY",
+        "How often to retry a registry request. Default 2, and 3 for service discovery. Must be a whole number above 0.",
+    ),
+    (
+        "TF_REGISTRY_CLIENT_TIMEOUT",
+        "Timeout of a registry request in seconds. Default 10. Must be a whole number above 0.",
+    ),
+    (
+        "TF_PROVIDER_DOWNLOAD_RETRY",
+        "How often to retry the download of a package. Default 3. Must be a whole number above 0.",
+    ),
+    (
+        "PROVENDER_STALL_TIMEOUT",
+        "Seconds without any data after which a connection is closed. `git` may take ten times as long \
+         for a small repository. Default 30. Must be a whole number above 0.",
+    ),
+    ("PROVENDER_TRUST_FILENAMES", "If `1` or `true`, same as `--trust-filenames`."),
+    (
+        "OPENTOFU_ENFORCE_GPG_VALIDATION",
+        "If `true`, packages from `registry.opentofu.org` must be signed, too.",
+    ),
+    (
+        "OPENTOFU_ENFORCE_GPG_EXPIRATION",
+        "If `true`, and with `--tool tofu`, packages signed by an expired key are refused, unless \
+         `--expired-keys` says otherwise.",
+    ),
+    (
+        "OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION",
+        "With `--tool tofu`, providers from `registry.terraform.io` in a local state are taken from `registry.opentofu.org`, \
+         unless the configuration requires them by their full address. `0` turns that off.",
+    ),
+    (
+        "TMPDIR, TEMP",
+        "The directory for temporary files (`TEMP` on Windows). Git repositories are cloned there, and \
+         `lock` and `verify` hash modules there, and without a package cache also providers.",
+    ),
+    (
+        "SSL_CERT_FILE, SSL_CERT_DIR",
+        "`SSL_CERT_FILE` replaces the system's bundle of CA certificates, and `SSL_CERT_DIR` its directories (separated by colons). \
+         On macOS and Windows, either replaces the system's store. The certificates of `--ca-file` are trusted as well.",
+    ),
+    (
+        "HTTPS_PROXY, HTTP_PROXY, NO_PROXY",
+        "The proxies to use (`http://`, `https://` or `socks5://`), and the hosts to reach without one: `example.com` includes its subdomains, `.example.com` and `*.example.com` \
+         mean only the subdomains, `example.com:8443` means one port, and IP addresses and networks work, too. Loopback addresses never use a proxy. \
+         The lower-case names count if these are not set.",
+    ),
+    (
+        "NETRC",
+        "The file with user names and passwords for package downloads, instead of `~/.netrc` (`_netrc` on \
+         Windows). With `--tool tofu`, `install` uses it for modules only, as `tofu` does.",
+    ),
+    (
+        "BROWSER, DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION, PATH",
+        "`BROWSER` is the command that opens a browser for `login`, unless that browser runs in the terminal. If it is unset, `login` \
+         opens the default browser, but not over SSH or without a display.",
+    ),
+    (
+        "NO_COLOR, CLICOLOR_FORCE",
+        "Never use colours, or always use them, even if stderr is not a terminal.",
+    ),
+    ("TERM, CI", "`CI` turns off progress bars. `TERM=dumb` turns off progress bars and colours."),
+    (
+        "HOME, XDG_CACHE_HOME, XDG_CONFIG_HOME, XDG_DATA_HOME, XDG_DATA_DIRS, XDG_RUNTIME_DIR, APPDATA, LOCALAPPDATA",
+        "The user's directories for settings, data and caches.",
+    ),
+    (
+        "TF_PLUGIN_CACHE_DIR, TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE",
+        "The tools' plugin cache, instead of `plugin_cache_dir`. If the second variable is neither empty nor `0`, \
+         the cache is also used for providers without hashes in the lock file. `install` links root modules to the cache.",
+    ),
+];
+
+const CONFIGURATION_FILES: &[(&str, &str)] = &[
+    (
+        "provender.hcl",
+        "The project file, in the directory of `--chdir` or above, up to the top of the repository. It sets the tool, platforms \
+         and excluded directories for all commands, says what `mirror` mirrors, and denies releases.",
+    ),
+    (
+        "~/.terraformrc, ~/.tofurc, ~/.terraform.d/*.tfrc",
+        "The CLI configuration of the tools (`terraform.rc`, `tofu.rc` and `terraform.d` in `%APPDATA%` \
+         on Windows). Its `host`, `credentials`, `credentials_helper` and `provider_installation` blocks, \
+         `plugin_cache_dir` and `plugin_cache_may_break_dependency_lock_file` are supported.",
+    ),
+    (
+        "~/.terraform.d/credentials.tfrc.json",
+        "Tokens stored by `terraform login` and `provender login`.",
+    ),
+    (
+        "$XDG_DATA_HOME/provender/signing-keys.txt",
+        "The keys that have signed each provider (`~/.local/share/provender` by default; \
+         `~/Library/Application Support/provender` on macOS, `%LOCALAPPDATA%\\provender\\data` on Windows). \
+         Beside it and beside the file of `--keys` is an empty `signing-keys.lock`, which you can delete.",
+    ),
+    (
+        "$XDG_DATA_HOME/provender/locks/",
+        "Empty files that keep two runs from changing one root module at the same time. You can delete them \
+         whenever `provender` is not running.",
+    ),
+];
+
+const LOGIN_FILES: &[(&str, &str)] = &[
+    (
+        "~/.terraform.d/plugins/terraform-credentials-NAME",
+        "Credentials helpers. They may also be in the subdirectory `OS_ARCH`, and for `tofu` in `$XDG_DATA_HOME/opentofu/plugins`. \
+         Called as `terraform-credentials-provender`, this program stores tokens in the operating system's keyring.",
+    ),
+    (
+        "$XDG_DATA_HOME/provender/login-hosts.json",
+        "The other hosts that you have allowed logins to use.",
+    ),
+    (
+        "$XDG_DATA_HOME/provender/keyring-hosts.txt",
+        "The hosts whose tokens are in the keyring, for when the keyring is unavailable.",
+    ),
+];
+
+const INSTALL_FILES: &[(&str, &str)] = &[
+    (
+        "*.tf, *.tf.json, *.tofu, *.tofu.json",
+        "The root module and the modules it calls, which are searched for required providers.",
+    ),
+    (
+        "terraform.tfvars, *.auto.tfvars, and both with .json",
+        "Values of variables for module sources. Files outside the repository are not read.",
+    ),
+    ("terraform.tfstate", "A local state. Its providers are treated as required."),
+    (
+        ".terraform.lock.hcl",
+        "The dependency lock file. It is written last, when everything is installed.",
+    ),
+    (
+        ".provender.lock.hcl",
+        "The module lock, in the same directory. For each module call that is not local, it has the source, version, commit or digest of the \
+         archive, hash of the files, and the module's directory in the package if it differs from the one in the source. \
+         `lock` writes it; `install`, `mirror` and `verify` check modules against it.",
+    ),
+    (
+        ".terraform/providers/",
+        "The installed providers of a root module. With a plugin cache, these are links.",
+    ),
+    (
+        ".terraform/modules/, .terraform/modules/modules.json",
+        "The installed modules of a root module, and the list of them that the tools read.",
+    ),
+    (
+        "HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/, OS_ARCH.lock",
+        "In the tools' plugin cache: a package that root modules link to, and with `--tool tofu` a lock \
+         for it. If the package is missing or does not match the lock file, the whole directory is \
+         replaced.",
+    ),
+    (
+        "$XDG_DATA_HOME/terraform/plugins/",
+        "An implied local mirror directory: all projects on the machine use the providers in it, instead of those in the registry \
+         (`~/.local/share/terraform/plugins` by default; `~/Library/Application \
+         Support/io.terraform/plugins` on macOS, `%APPDATA%\\HashiCorp\\Terraform\\plugins` on Windows).",
+    ),
+];
+
+const VERIFY_FILES: &[(&str, &str)] = &[
+    (".terraform.lock.hcl", "The dependency lock file. It is never changed."),
+    (".terraform/providers/", "The installed providers of a root module."),
+    (".provender.lock.hcl", "The module lock. It is never changed."),
+    (
+        ".terraform/modules/, .terraform/modules/modules.json",
+        "The installed modules of a root module, and the list that the tools use to find the directory of \
+         each module. Both are checked only if there is a module lock.",
+    ),
+];
+
+const CACHE_FILES: &[(&str, &str)] = &[
+    (
+        "$XDG_CACHE_HOME/provender/",
+        "The package cache (`~/.cache/provender` by default; `~/Library/Caches/provender` on macOS, \
+         `%LOCALAPPDATA%\\provender\\cache` on Windows). You can delete it whenever `provender` is not \
+         running.",
+    ),
+    (
+        "v1/archives/SHA256.zip, v1/unpacked/SHA256/",
+        "Each archive, named by its digest, and its unpacked files. If the file system supports it, installed \
+         files are clones of these files or hard links to them. The files are checked for changes before \
+         each use.",
+    ),
+    (
+        "v1/records/SHA256.json, v1/index/, v1/locks/",
+        "Hashes, timestamps and verification results of packages; the archives that belong to each \
+         package; locks, and when each archive was last used.",
+    ),
+    (
+        "v1/modules/, v1/module-releases/",
+        "Module packages as downloaded, named by the digest of their source and by commit or archive; which \
+         package belongs to which version of a registry module. All contents are hashed at each use.",
+    ),
+];
+
+const MIRROR_FILES: &[(&str, &str)] = &[
+    (
+        "HOST/NAMESPACE/TYPE/index.json, VERSION.json",
+        "Documents of the network mirror protocol, with the `h1` and `zh` hashes of each archive.",
+    ),
+    (
+        "HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip",
+        "The provider packages. If a version has upper-case letters, its archives are in `VERSION`, beside their unpacked files.",
+    ),
+    (
+        "HOST/NAMESPACE/TYPE/records/VERSION/VERSION_OS_ARCH_SHA256.json",
+        "One record for each package, written once: its hashes, the registry's answer, the publisher's \
+         checksums with their signature and keys, and the verification result.",
+    ),
+    (
+        "HOST/NAMESPACE/TYPE/withheld/VERSION.json",
+        "Why a version is not listed: it is denied, held back or pruned. Its packages are beside it.",
+    ),
+    (
+        "wanted/SHA256.json",
+        "What a run of `mirror` wanted, when, and for which root modules and files, so that `prune` keeps it.",
+    ),
+    (
+        "HOST/NAMESPACE/TYPE/versions, VERSION/download/OS/ARCH",
+        "Documents of the provider registry protocol, for signed packages.",
+    ),
+    (
+        "HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_SHA256SUMS, ..._SHA256SUMS.sig",
+        "The publisher's checksums and their signature, for clients of the registry protocol.",
+    ),
+    (
+        "modules/HOST/NAMESPACE/NAME/SYSTEM/versions, VERSION/download, VERSION/module.zip",
+        "A static module registry. The web server must send the header `X-Terraform-Get: ./module.zip` with \
+         `download`.",
+    ),
+    (
+        "modules/HOST/NAMESPACE/NAME/SYSTEM/withheld/VERSION.json, VERSION",
+        "Why a version is denied, and its files.",
+    ),
+    (
+        "git/HOST/PATH.git, archives/HOST/SHA256.bin",
+        "Packages from git and archive sources. An archive is named after the digest of the path in its URL.",
+    ),
+    (
+        "modules/.../VERSION/evidence.json, git/HOST/PATH.git/evidence.json, archives/HOST/SHA256.bin.evidence.json",
+        "The source of each package, its commit or archive, and the digest of the stored copy.",
+    ),
+    (
+        "git/HOST/PATH.git/changes/ID",
+        "Only in buckets: the branches and tags that a run has added or changed.",
+    ),
+    (
+        "client/terraform.rc, client/registry.rc, client/gitconfig, client/nginx.conf, client/mirror.json, README.md",
+        "If there are modules: settings for the clients and the web server, and how to use them.",
+    ),
+    (".provender.lock, .provender.git.lock", "Locked while `provender` writes to the mirror."),
+];
+
+const JSON_FIELDS: &[(&str, &str)] = &[
+    ("format_version", "`1.0`."),
+    ("command", "The command, e.g. `mirror`."),
+    (
+        "packages",
+        "A list of objects with `kind` (`provider` or `module`), `address`, `version`, `platform`, `action` \
+         (`installed`, `mirrored`, `locked`, `lock`, `kept`, `fetch`, `skipped`, `removed`, `remove`, `verified` or `failed`), `verdict` (`signed`, \
+         `checksum`, `unauthenticated` or null), `signed_by` (a key id or null), `size` (bytes or null) \
+         and, if it failed, `error`. With `--recursive`, also `root`, the path of the root module relative to \
+         the directory. A module has its source as `address`, the `key` of its call in `modules.json`, a \
+         `version` only if it comes from a registry, and no `platform`.",
+    ),
+    (
+        "roots",
+        "Only for `install` and `lock` with `--recursive`: a list of objects with `root` (the relative path, `.` for \
+         the directory itself), `tool`, a `summary` of this root module, and the `errors` that are not about a \
+         single package.",
+    ),
+    (
+        "versions",
+        "Only for `versions`: a list of objects with `address`, `version`, `protocols` and `platforms`.",
+    ),
+    (
+        "listed",
+        "Only for `list` without `--mirror`: a list of objects with `kind` (`provider` or `module`), `address`, `key` (the call of a \
+         module), `root` (with `--recursive`), `locked` (a version or null) and `installed` (a list of versions). A module without \
+         versions has `yes` instead.",
+    ),
+    (
+        "mirrored",
+        "Only for `list --mirror`: a list of objects with `address`, `version`, `signed` (a time or null), `wanted` (the day on \
+         which a run of `provender mirror` last asked for it, or null), `wanted_by` (the root modules, lock files, project files and \
+         modules that need it) and `withheld` (null, or why clients do not see the version: an object \
+         with `kind`, which is `denied`, `held-back` or `pruned`).",
+    ),
+    (
+        "outdated",
+        "Only for `outdated`: a list of objects with `kind` (`provider` or `module`), `address`, `root` (with `--recursive`), \
+         `constraints`, `locked`, `allowed`, `newest`, `newer_prerelease` (versions or null) and `behind` (whether a newer \
+         version than the locked or installed one is allowed). If a version is held back, `held_back` has it as `version`, \
+         and `until` (a time, or null if it was released after `not_after`). A module has its source as `address`, the \
+         `key` of its call, the version from the module lock as `locked`, and the `installed` version (or null).",
+    ),
+    (
+        "explanation",
+        "Only for `explain`: `address`, `dev_override` (a directory or null), `version` (or null), `methods` (objects with \
+         `method`, `asked`, `reason`, `versions`, `failure`, `serves` and `stops_the_tools`) and `hosts` (objects with `host`, \
+         `credentials`, `host_block`, `discovery`, `registry` and `failure`).",
+    ),
+    (
+        "cache",
+        "Only for `cache`: `directory`, the number of `archives`, `archive_bytes` and `unpacked_bytes`, \
+         `modules` (objects with `source`, `package` and `bytes`) and their `module_bytes`, all at the end of the command.",
+    ),
+    (
+        "credentials",
+        "Only for `login`, `logout` and `auth status`: a list of objects with `host`, `source` (`variable`, \
+         `file`, `helper` or null), `place` (its name, or file and line), `has_token` and, where known, `expires_at` \
+         (seconds since 1970), `account` and `failure` (why the helper gave no answer). For `logout`, lists what still provides a token.",
+    ),
+    (
+        "findings",
+        "For `verify`: a list of objects with `kind`, `address`, `version`, `platform`, `path`, `got`, `expected`, \
+         `explanation` (strings or null), `key` (for modules, whose source is the `address`), `exit_code`, `fixed` (whether `--fix` has repaired it) and, with several \
+         lock files, `root`. For `cache verify`: a list of objects with `kind` (`mismatch` or `missing`), `packages` (as \
+         `ADDRESS VERSION PLATFORM`), `module` (the source of a module package), `path`, `got` (a hash or null) and `expected`.",
+    ),
+    (
+        "summary",
+        "The number of packages `installed`, `mirrored`, `locked`, to `lock`, `kept`, to `fetch`, `skipped`, `removed`, to \
+         `remove`, `verified` and `failed`, and the downloaded `bytes`.",
+    ),
+    (
+        "error",
+        "Only if something failed: the most serious error, with `kind`, `exit_code`, `message`, `causes` (outermost \
+         first) and `hints`.",
+    ),
+];

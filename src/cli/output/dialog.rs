@@ -1,0 +1,109 @@
+//! Asks the user at the terminal during a login, or reads the answers of a script from standard
+//! input.
+
+use std::io::{self, BufRead, IsTerminal};
+
+use tokio::sync::mpsc;
+use url::Url;
+
+use crate::cli::output::printer::Printer;
+use crate::cli::output::prompt;
+use crate::login::LoginDialog;
+use crate::secret::Secret;
+
+/// Far longer than any real answer.
+const MAX_LINE_BYTES: u64 = 64 << 10;
+
+/// Asks on the terminal. Without one, each line of standard input is an answer.
+#[derive(Clone)]
+pub(crate) struct TerminalDialog {
+    printer: Printer,
+}
+
+impl TerminalDialog {
+    pub(crate) fn new(printer: Printer) -> Self {
+        Self { printer }
+    }
+}
+
+impl LoginDialog for TerminalDialog {
+    fn note(&self, text: &str) {
+        self.printer.note(text);
+    }
+
+    fn show_url(&self, url: &Url) {
+        self.printer.print_url(url.as_str());
+    }
+
+    fn is_interactive(&self) -> bool {
+        io::stdin().is_terminal()
+    }
+
+    fn prompt(&self, question: &str) -> io::Result<String> {
+        self.printer.prompt(question);
+        prompt::wait_for_foreground();
+        let line = read_line(&mut io::stdin().lock())?;
+        line.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
+    }
+
+    fn prompt_secret(&self, question: &str) -> io::Result<Secret> {
+        if !io::stdin().is_terminal() {
+            // A script does not need to see the question.
+            let line = read_line(&mut io::stdin().lock())?;
+            return line.map(Secret::new).ok_or_else(|| io::ErrorKind::UnexpectedEof.into());
+        }
+        prompt::prompt_hidden(question)
+    }
+
+    fn stdin_lines(&self) -> mpsc::Receiver<Secret> {
+        let (sender, lines) = mpsc::channel(1);
+        // On a separate thread, because reading standard input cannot be interrupted. The program
+        // exits without waiting for it.
+        std::thread::spawn(move || {
+            prompt::wait_for_foreground();
+            let mut stdin = io::stdin().lock();
+            while let Ok(Some(line)) = read_line(&mut stdin) {
+                if sender.blocking_send(Secret::new(line)).is_err() {
+                    return;
+                }
+            }
+        });
+        lines
+    }
+}
+
+/// Reads a line, without the line ending and the byte order mark that some shells write. Returns
+/// `None` at the end of input. A line that is too long or not UTF-8 is an error, because part of a
+/// token would be a different token.
+fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
+    let mut line = Vec::new();
+    let mut capped = io::Read::take(&mut *input, MAX_LINE_BYTES);
+    if capped.read_until(b'\n', &mut line)? == 0 {
+        return Ok(None);
+    }
+    let is_complete = line.ends_with(b"\n") || (line.len() as u64) < MAX_LINE_BYTES;
+    let line = String::from_utf8(line).ok().filter(|_| is_complete);
+    let line = line.ok_or(io::ErrorKind::InvalidData)?;
+    let line = line.strip_prefix('\u{feff}').unwrap_or(&line);
+    Ok(Some(line.trim_end_matches(['\n', '\r']).to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn line_endings_are_stripped_and_long_lines_are_rejected() {
+        let mut input = &b"a b\r\nlast"[..];
+        assert_eq!(read_line(&mut input).unwrap().as_deref(), Some("a b"));
+        assert_eq!(read_line(&mut input).unwrap().as_deref(), Some("last"));
+        assert_eq!(read_line(&mut input).unwrap(), None);
+        let oversized = vec![b'a'; 1 << 20];
+        for invalid in [oversized.as_slice(), b"\xff\xfe\n"] {
+            let error = read_line(&mut &*invalid).unwrap_err();
+            assert_eq!(error.kind(), io::ErrorKind::InvalidData);
+        }
+        let mut with_bom = "\u{feff}token\r\n".as_bytes();
+        assert_eq!(read_line(&mut with_bom).unwrap().as_deref(), Some("token"));
+    }
+}

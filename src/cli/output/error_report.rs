@@ -1,0 +1,189 @@
+//! Splits an error into its parts, so that text and JSON show the same.
+
+use std::collections::HashMap;
+
+use crate::cli::output::format::format_list;
+use crate::cli::output::hints::filter_hints;
+use crate::diagnostic::{Diagnostic, Problem, RootOption, Scope, Snippet};
+
+pub(super) struct ErrorReport {
+    pub(super) message: String,
+    /// Outermost first. A cause that repeats the end of the previous message is left out.
+    pub(super) causes: Vec<String>,
+    /// The problems in a file, if the error is about several places in it.
+    pub(super) problems: Vec<Problem>,
+    /// The line that the error is about, unless it has several `problems`.
+    pub(super) snippet: Option<Snippet>,
+    pub(super) hints: Vec<String>,
+    /// Set if service discovery of a host failed: the index of the first cause that is shared by
+    /// all requests to this host.
+    pub(super) host_cause_index: Option<usize>,
+}
+
+/// The root modules of a run that have the same error.
+struct AffectedRoots<'e> {
+    verb: &'static str,
+    /// The error of the first, without its root module.
+    cause: &'e Diagnostic,
+    /// In backticks.
+    roots: Vec<String>,
+    /// Where their configurations have what the error is about.
+    locations: Vec<String>,
+}
+
+impl<'e> AffectedRoots<'e> {
+    /// The root module that `error` is about; `None` if the run has only one.
+    fn from_error(error: &'e Diagnostic) -> Option<Self> {
+        let (Some(Scope::Root { verb, dir }), Some(cause)) = (error.scope(), error.chain().nth(1))
+        else {
+            return None;
+        };
+        let locations = cause.location().iter().map(ToString::to_string).collect();
+        Some(Self { verb, cause, roots: vec![format!("`{dir}`")], locations })
+    }
+
+    /// What is equal for all root modules that have the error.
+    fn reason(&self) -> Vec<String> {
+        let causes = self.cause.chain().skip(1).map(ToString::to_string);
+        std::iter::once(self.cause.message_citing("")).chain(causes).collect()
+    }
+}
+
+/// The option that the commands in the hints of `error` need.
+fn root_option(error: &Diagnostic) -> Option<RootOption> {
+    match error.scope()? {
+        Scope::Root { dir, .. } => Some(RootOption::for_dir(dir)),
+        Scope::AllRoots => Some(RootOption::Recursive),
+        Scope::Host => None,
+    }
+}
+
+impl ErrorReport {
+    pub(super) fn new(error: &Diagnostic) -> Self {
+        let mut report = Self {
+            message: error.to_string(),
+            causes: Vec::new(),
+            problems: Vec::new(),
+            snippet: error.chain().find_map(Diagnostic::snippet).cloned(),
+            hints: filter_hints(error.hints(), root_option(error).as_ref()),
+            host_cause_index: None,
+        };
+        let mut last = report.message.clone();
+        for cause in error.chain().skip(1) {
+            if !cause.problems().is_empty() {
+                report.problems.extend_from_slice(cause.problems());
+                report.snippet = None;
+                continue;
+            }
+            if cause.scope() == Some(&Scope::Host) {
+                // The previous cause already names the host.
+                report.host_cause_index = report.causes.len().checked_sub(1);
+            }
+            let message = cause.to_string();
+            if !last.ends_with(&message) {
+                report.causes.push(message.clone());
+            }
+            last = message;
+        }
+        report
+    }
+
+    /// One report for each error. What several root modules have in common is reported once, with
+    /// their names.
+    pub(super) fn deduplicate<'e>(errors: impl IntoIterator<Item = &'e Diagnostic>) -> Vec<Self> {
+        let mut deduplicate: Vec<(&Diagnostic, Option<AffectedRoots<'_>>)> = Vec::new();
+        let mut index_by_reason = HashMap::new();
+        for error in errors {
+            let Some(affected) = AffectedRoots::from_error(error) else {
+                deduplicate.push((error, None));
+                continue;
+            };
+            let index = *index_by_reason.entry(affected.reason()).or_insert(deduplicate.len());
+            match deduplicate.get_mut(index) {
+                Some((_, Some(all))) => {
+                    all.roots.extend(affected.roots);
+                    all.locations.extend(affected.locations);
+                }
+                Some((_, None)) | None => deduplicate.push((error, Some(affected))),
+            }
+        }
+        deduplicate
+            .into_iter()
+            .map(|(error, affected)| Self::with_affected_roots(error, affected))
+            .collect()
+    }
+
+    /// The report of `error`, which names the root modules if there are several.
+    fn with_affected_roots(error: &Diagnostic, affected: Option<AffectedRoots<'_>>) -> Self {
+        let mut report = Self::new(error);
+        if let Some(AffectedRoots { verb, cause, roots, locations }) =
+            affected.filter(|it| it.roots.len() > 1)
+        {
+            report.hints = filter_hints(error.hints(), Some(&RootOption::Recursive));
+            report.snippet = None;
+            report.message = format!("cannot {verb} the root modules {}", format_list(&roots));
+            if let Some(first) = report.causes.first_mut().filter(|_| !locations.is_empty()) {
+                *first = cause.message_citing(&format_list(&locations));
+            }
+        }
+        report
+    }
+
+    /// Groups errors with the same failed host, in order of first appearance.
+    pub(super) fn group_by_host(reports: Vec<Self>) -> Vec<Vec<Self>> {
+        let mut groups: Vec<Vec<Self>> = Vec::new();
+        let mut group_indices = HashMap::new();
+        for report in reports {
+            let mut index = groups.len();
+            if let Some(start) = report.host_cause_index {
+                let causes = report.causes[start..].to_vec();
+                index = *group_indices.entry(causes).or_insert(index);
+            }
+            match groups.get_mut(index) {
+                Some(group) => group.push(report),
+                None => groups.push(vec![report]),
+            }
+        }
+        let shared = groups.iter_mut().filter(|group| group.len() > 1);
+        shared.flatten().for_each(Self::join_own_causes);
+        groups
+    }
+
+    /// Moves the causes that are not shared into the message.
+    fn join_own_causes(&mut self) {
+        for cause in self.causes.drain(..self.host_cause_index.unwrap_or_default()) {
+            self.message.extend([": ", &cause]);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::diagnostic::{Citation, ExitCode, Location, Problems, hint};
+
+    #[test]
+    fn repeated_causes_are_omitted_and_problems_are_listed_separately() {
+        let inner = ExitCode::Verification.error("the signature is by another key");
+        let inner = inner.caused_by(&Problems::of(&["a", "b"]));
+        let report =
+            ErrorReport::new(&inner.context("cannot mirror it: the signature is by another key"));
+        assert!(report.causes.is_empty());
+        assert!(report.problems.iter().map(|problem| &problem.message).eq(["a", "b"]));
+    }
+
+    #[test]
+    fn root_modules_share_a_report_with_all_their_locations() {
+        let error = |dir: &str| {
+            let location = Location::new(format!("{dir}/main.tf"), 3);
+            let error = ExitCode::Local.error("no module").citing(&location, Citation::Parentheses);
+            error.hint(hint!("run ", ["install"])).in_root("lock", Some(dir))
+        };
+        assert_eq!(ErrorReport::new(&error("a")).hints, ["run `provender install -C a`"]);
+        let reports = ErrorReport::deduplicate(&[error("a"), error("b")]);
+        assert_eq!(reports.len(), 1);
+        assert_eq!(reports[0].message, "cannot lock the root modules `a`, `b`");
+        assert_eq!(reports[0].causes, ["no module (a/main.tf:3, b/main.tf:3)"]);
+        assert_eq!(reports[0].hints, ["run `provender install --recursive`"]);
+    }
+}

@@ -1,0 +1,50 @@
+//! Formats counts and sizes.
+
+/// A count with its noun: `1 package`, `2 packages`.
+pub(crate) fn pluralize(count: usize, noun: &str) -> String {
+    if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
+}
+
+/// The first few of many texts.
+pub(crate) fn format_list(texts: &[String]) -> String {
+    const MAX_ITEMS: usize = 10;
+    let (first, rest) = texts.split_at(texts.len().min(MAX_ITEMS));
+    let first = first.join(", ");
+    if rest.is_empty() { first } else { format!("{first} and {} more", rest.len()) }
+}
+
+/// A size for people, e.g. `17 B` or `1.2 MiB`.
+pub(crate) fn format_bytes(size: u64) -> String {
+    const UNITS: [(&str, u64); 3] = [("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
+    for (unit, factor) in UNITS {
+        if size >= factor {
+            // Integer arithmetic avoids rounding differences of floating point.
+            let tenths = u128::from(size) * 10 / u128::from(factor);
+            return format!("{}.{} {unit}", tenths / 10, tenths % 10);
+        }
+    }
+    format!("{size} B")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn counts_lists_and_sizes_are_formatted() {
+        assert_eq!(pluralize(1, "package"), "1 package");
+        assert_eq!(pluralize(0, "package"), "0 packages");
+        let texts = vec!["a".to_owned(); 12];
+        assert_eq!(format_list(&texts[..2]), "a, a");
+        assert!(format_list(&texts).ends_with("a, a and 2 more"));
+        for (size, text) in [
+            (0, "0 B"),
+            (1023, "1023 B"),
+            (1024, "1.0 KiB"),
+            (1 << 20, "1.0 MiB"),
+            (1 << 34, "16.0 GiB"),
+        ] {
+            assert_eq!(format_bytes(size), text);
+        }
+    }
+}

@@ -1,0 +1,11 @@
+//! The document that `--json` prints.
+
+mod cache;
+mod findings;
+mod outdated;
+mod report;
+
+pub use cache::CacheReport;
+pub(crate) use outdated::{HeldBackJson, OutdatedJsonRow};
+pub(crate) use report::{JsonPackage, ListedRow, MirroredRow};
+pub use report::{JsonReport, VersionRow};

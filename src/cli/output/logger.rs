@@ -1,0 +1,64 @@
+//! Sends the `tracing` events of this crate to the printer.
+//!
+//! `warn!` is a warning. `info!` needs `-v` and `debug!` needs `-vv`; their lines start with the label
+//! of the innermost span, which names the package that is being worked on.
+
+use std::fmt;
+
+use tracing::field::Field;
+use tracing::span::{Attributes, Id};
+use tracing::{Event, Level, Subscriber};
+use tracing_subscriber::filter::Targets;
+use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
+use tracing_subscriber::registry::{LookupSpan, Registry};
+
+use crate::cli::output::printer::{Printer, Verbosity};
+
+struct PrinterLayer {
+    printer: Printer,
+}
+
+/// The value of a span's only field.
+struct Label(String);
+
+impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
+    fn on_new_span(&self, attributes: &Attributes<'_>, id: &Id, context: Context<'_, S>) {
+        let mut label = String::new();
+        attributes.record(&mut |_: &Field, value: &dyn fmt::Debug| label = format!("{value:?}"));
+        if let Some(span) = context.span(id) {
+            span.extensions_mut().insert(Label(label));
+        }
+    }
+
+    fn on_event(&self, event: &Event<'_>, context: Context<'_, S>) {
+        // Our events have no field but their message.
+        let mut text = String::new();
+        event.record(&mut |_: &Field, value: &dyn fmt::Debug| text = format!("{value:?}"));
+        let level = *event.metadata().level();
+        if level <= Level::WARN {
+            // Without a label, so that a warning that several packages cause is printed once.
+            return self.printer.warning(&text);
+        }
+        if let Some(span) = context.event_span(event)
+            && let Some(Label(label)) = span.extensions().get()
+        {
+            text = format!("{label}: {text}");
+        }
+        self.printer.detail(&text, level > Level::INFO);
+    }
+}
+
+/// Sends the events of this crate to `printer`. A second call in the same process has no effect.
+pub(crate) fn install_logger(printer: &Printer) {
+    let level = match printer.verbosity() {
+        Verbosity::Quiet | Verbosity::Normal => Level::WARN,
+        Verbosity::Verbose => Level::INFO,
+        Verbosity::Debug => Level::DEBUG,
+    };
+    // The HTTP crates log headers, which may contain secrets (promise 5).
+    let own_events = Targets::new().with_target(env!("CARGO_CRATE_NAME"), level);
+    let layer = PrinterLayer { printer: printer.clone() };
+    let subscriber = Registry::default().with(layer).with(own_events);
+    // Fails only if there is one already.
+    let _ = tracing::subscriber::set_global_default(subscriber);
+}

@@ -1,0 +1,359 @@
+//! Writes to stdout and stderr. Each text becomes one line, as described in [`Lines`].
+
+use std::collections::HashSet;
+use std::io::{self, Write};
+use std::sync::Arc;
+
+use indicatif::{MultiProgress, ProgressDrawTarget};
+use parking_lot::Mutex;
+
+use crate::cli::output::error_report::ErrorReport;
+use crate::cli::output::json::{JsonPackage, JsonReport};
+use crate::cli::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
+use crate::cli::output::snippet;
+use crate::diagnostic::Diagnostic;
+use crate::report::PackageOutcome;
+use crate::secret::Secret;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Verbosity {
+    /// `-q`: only results and errors.
+    Quiet,
+    Normal,
+    /// `-v`: decisions and requests.
+    Verbose,
+    /// `-vv`: headers, too.
+    Debug,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Colour {
+    Off,
+    On,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PrinterOptions {
+    pub verbosity: Verbosity,
+    /// For stderr.
+    pub colour: Colour,
+    /// Whether to show progress bars on stderr.
+    pub bars: bool,
+    /// Whether stdout is reserved for a single JSON document.
+    pub json: bool,
+}
+
+/// Writes all output of the program.
+#[derive(Clone)]
+pub(crate) struct Printer {
+    options: PrinterOptions,
+    bars: Option<MultiProgress>,
+    stdout: Arc<Mutex<dyn Write + Send>>,
+    stderr: Arc<Mutex<dyn Write + Send>>,
+    write_error: Arc<Mutex<Option<io::Error>>>,
+    finished: Arc<Mutex<Vec<JsonPackage>>>,
+    warned: Arc<Mutex<HashSet<String>>>,
+}
+
+impl Printer {
+    /// A printer for stdout and stderr of the process.
+    pub(crate) fn new(options: PrinterOptions) -> Self {
+        Self::with_streams(
+            options,
+            Arc::new(Mutex::new(io::stdout())),
+            Arc::new(Mutex::new(io::stderr())),
+        )
+    }
+
+    /// A printer for other streams.
+    pub(crate) fn with_streams(
+        options: PrinterOptions,
+        stdout: Arc<Mutex<dyn Write + Send>>,
+        stderr: Arc<Mutex<dyn Write + Send>>,
+    ) -> Self {
+        // Log lines would interrupt the bars.
+        let bars = options.bars && options.verbosity == Verbosity::Normal;
+        Self {
+            options,
+            bars: bars.then(MultiProgress::new),
+            stdout,
+            stderr,
+            write_error: Arc::default(),
+            finished: Arc::default(),
+            warned: Arc::default(),
+        }
+    }
+
+    pub(crate) fn verbosity(&self) -> Verbosity {
+        self.options.verbosity
+    }
+
+    pub(crate) fn is_json(&self) -> bool {
+        self.options.json
+    }
+
+    /// The place to draw progress bars, if enabled.
+    pub(crate) fn bars(&self) -> Option<&MultiProgress> {
+        self.bars.as_ref()
+    }
+
+    /// Hides the progress bars, or shows them again.
+    pub(crate) fn show_bars(&self, show: bool) {
+        let Some(bars) = &self.bars else { return };
+        if let Err(error) = bars.clear() {
+            tracing::debug!("cannot remove the progress bars: {error}");
+        }
+        let target = if show { ProgressDrawTarget::stderr } else { ProgressDrawTarget::hidden };
+        bars.set_draw_target(target());
+    }
+
+    /// Prints a result on stdout, even with `-q`.
+    pub(crate) fn output(&self, lines: impl Into<Lines>) {
+        self.write_stdout(&lines.into().to_string());
+    }
+
+    pub(crate) fn json(&self, report: &JsonReport) {
+        match serde_json::to_string_pretty(report) {
+            Ok(document) => self.write_stdout(&format!("{}\n", sanitize_json(&document))),
+            Err(error) => self.record_write_error(error.into()),
+        }
+    }
+
+    /// Prints what a run has done on stdout, unless `-q` is given.
+    pub(crate) fn summary(&self, lines: impl Into<Lines>) {
+        if self.options.verbosity >= Verbosity::Normal {
+            self.output(lines);
+        }
+    }
+
+    /// Prints a document of our own on stdout, unchanged.
+    pub(crate) fn document(&self, text: &str) {
+        self.write_stdout(text);
+    }
+
+    fn write_stdout(&self, text: &str) {
+        // A closed pipe means that the reader has stopped reading, which is not an error.
+        if let Err(error) = Self::write(&self.stdout, text)
+            && error.kind() != io::ErrorKind::BrokenPipe
+        {
+            self.record_write_error(error);
+        }
+    }
+
+    fn record_write_error(&self, error: io::Error) {
+        let mut write_error = self.write_error.lock();
+        *write_error = Some(error);
+    }
+
+    /// Remembers a finished package for the JSON document, in case the run is interrupted.
+    pub(super) fn record_finished(&self, outcome: &PackageOutcome) {
+        if self.options.json {
+            let mut finished = self.finished.lock();
+            finished.push(JsonPackage::from_provider(outcome));
+        }
+    }
+
+    /// The packages finished so far, if the output is JSON.
+    pub(crate) fn take_finished(&self) -> Vec<JsonPackage> {
+        std::mem::take(&mut *self.finished.lock())
+    }
+
+    /// The error that prevented a result from being written to stdout, if any.
+    pub(crate) fn take_write_error(&self) -> Option<io::Error> {
+        self.write_error.lock().take()
+    }
+
+    /// Prints a line on stderr, unless `-q` is given.
+    pub(crate) fn note(&self, text: &str) {
+        if self.options.verbosity >= Verbosity::Normal {
+            self.write_stderr_line(&sanitize_line(text));
+        }
+    }
+
+    /// Prints a URL that the user must open on a line of its own on stderr, including its secrets.
+    /// Ignores `-q`, because the command cannot continue otherwise.
+    pub(crate) fn print_url(&self, url: &str) {
+        self.write_stderr_line(&sanitize_url(url));
+    }
+
+    /// Prints a question on stderr, without a line break.
+    pub(crate) fn prompt(&self, question: &str) {
+        // If stderr fails, there is nowhere to report it.
+        drop(Self::write(&self.stderr, &sanitize_line(question)));
+    }
+
+    /// Prints a secret that the user asked for, unmasked, on stdout.
+    pub(crate) fn print_secret(&self, secret: &Secret) {
+        let written = Self::write(&self.stdout, &format!("{}\n", secret.expose()));
+        if let Err(error) = written {
+            self.record_write_error(error);
+        }
+    }
+
+    /// Prints a warning on stderr, unless `-q` is given. Repeated warnings, for example from
+    /// several root modules, are printed once. Other modules use `tracing::warn!`.
+    pub(super) fn warning(&self, text: &str) {
+        if self.options.verbosity == Verbosity::Quiet {
+            return;
+        }
+        let mut warned = self.warned.lock();
+        if !warned.insert(text.to_owned()) {
+            return;
+        }
+        drop(warned);
+        self.write_stderr_line(&self.labelled("warning:", "33", text));
+    }
+
+    /// Prints an error on stderr: message, causes, a blank line, hints.
+    pub(crate) fn error(&self, error: &Diagnostic) {
+        self.print_error_group(&[ErrorReport::new(error)]);
+    }
+
+    /// Prints errors on stderr: those that root modules have in common once. Errors caused by the
+    /// same unreachable host share one explanation.
+    pub(crate) fn errors<'e>(&self, errors: impl IntoIterator<Item = &'e Diagnostic>) {
+        for group in ErrorReport::group_by_host(ErrorReport::deduplicate(errors)) {
+            self.print_error_group(&group);
+        }
+    }
+
+    fn print_error_group(&self, reports: &[ErrorReport]) {
+        let Some(report) = reports.first() else {
+            return;
+        };
+        let messages = reports.iter().map(|it| &it.message);
+        let messages = messages.map(|message| self.labelled("error:", "31;1", message));
+        let mut text = messages.collect::<Vec<_>>().join("\n");
+        for cause in &report.causes {
+            text.push_str("\n  caused by: ");
+            text.push_str(&sanitize_line(cause));
+        }
+        let reason = report.causes.last().unwrap_or(&report.message);
+        let mut details = snippet::render(report.snippet.as_ref(), reason);
+        for problem in &report.problems {
+            details.push(sanitize_line(&problem.message));
+            details.extend(snippet::render(problem.snippet.as_ref(), &problem.message));
+        }
+        text.extend(details.iter().flat_map(|line| ["\n  ", line]));
+        if !report.hints.is_empty() {
+            text.push('\n');
+        }
+        for hint in &report.hints {
+            text.push('\n');
+            text.push_str(&self.labelled("hint:", "36", hint));
+        }
+        self.write_stderr_line(&text);
+    }
+
+    /// Prints a decision or request with `-v`, or only with `-vv` if `is_debug`.
+    pub(crate) fn detail(&self, text: &str, is_debug: bool) {
+        let required = if is_debug { Verbosity::Debug } else { Verbosity::Verbose };
+        if self.options.verbosity >= required {
+            self.write_stderr_line(&sanitize_line(text));
+        }
+    }
+
+    /// A line that starts with a label. Only the label is coloured.
+    fn labelled(&self, label: &str, colour: &str, text: &str) -> String {
+        format!("{} {}", self.paint(label, colour), sanitize_line(text))
+    }
+
+    fn paint(&self, text: &str, colour: &str) -> String {
+        match self.options.colour {
+            Colour::On => format!("\u{1b}[{colour}m{text}\u{1b}[0m"),
+            Colour::Off => text.to_owned(),
+        }
+    }
+
+    /// Writes text that has already been escaped.
+    fn write_stderr_line(&self, text: &str) {
+        // If stderr fails, there is nowhere to report it.
+        let write = || drop(Self::write(&self.stderr, &format!("{text}\n")));
+        match &self.bars {
+            Some(bars) => bars.suspend(write),
+            None => write(),
+        }
+    }
+
+    fn write(stream: &Mutex<dyn Write + Send>, text: &str) -> io::Result<()> {
+        let mut stream = stream.lock();
+        stream.write_all(text.as_bytes())?;
+        stream.flush()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::output::table::Table;
+    use crate::diagnostic::{ExitCode, Problems};
+
+    fn capture(options: PrinterOptions, act: impl Fn(&Printer)) -> (String, String) {
+        let (out, err) = (Arc::new(Mutex::new(Vec::new())), Arc::new(Mutex::new(Vec::new())));
+        let stdout: Arc<Mutex<dyn Write + Send>> = out.clone();
+        let stderr: Arc<Mutex<dyn Write + Send>> = err.clone();
+        act(&Printer::with_streams(options, stdout, stderr));
+        let text = |stream: &Mutex<Vec<u8>>| String::from_utf8(stream.lock().clone()).unwrap();
+        (text(&out), text(&err))
+    }
+
+    fn options(verbosity: Verbosity, colour: Colour) -> PrinterOptions {
+        PrinterOptions { verbosity, colour, bars: false, json: false }
+    }
+
+    fn broken() -> Diagnostic {
+        let problems = Problems::of(&["line 1", "::error::line 2\nhint: run it"]);
+        let cause = ExitCode::Local.error("it has 2 problems\nhint: forged").caused_by(&problems);
+        cause.context("broken").hint("mend it")
+    }
+
+    #[test]
+    fn quiet_still_prints_results_and_errors() {
+        let (out, err) = capture(options(Verbosity::Quiet, Colour::Off), |printer| {
+            printer.output("42");
+            printer.note("not shown");
+            printer.detail("not shown", false);
+            printer.warning("not shown");
+            printer.error(&broken());
+        });
+        assert_eq!(out, "42\n");
+        assert!(err.starts_with("error: broken\n"), "{err}");
+    }
+
+    #[test]
+    fn each_problem_takes_exactly_one_line() {
+        let (_, err) = capture(options(Verbosity::Normal, Colour::On), |printer| {
+            printer.error(&broken());
+        });
+        let expected = [
+            "\u{1b}[31;1merror:\u{1b}[0m broken",
+            "  caused by: it has 2 problems\\nhint: forged",
+            "  line 1",
+            "  \\u{3a}:error::line 2\\nhint: run it",
+            "",
+            "\u{1b}[36mhint:\u{1b}[0m mend it",
+            "",
+        ];
+        assert_eq!(err, expected.join("\n"));
+    }
+
+    #[test]
+    fn untrusted_text_stays_on_one_line_in_every_kind_of_output() {
+        let (out, err) = capture(options(Verbosity::Debug, Colour::Off), |printer| {
+            let text = "\n::error::forged\n##vso[x]\u{2028}";
+            printer.output(text);
+            printer.note(text);
+            printer.detail(text, true);
+            printer.warning(text);
+            printer.print_url(text);
+            let mut table = Table::new(&["a"]);
+            table.add_row(vec![text.to_owned()]);
+            printer.output(table.render());
+        });
+        for line in out.lines().chain(err.lines()) {
+            assert!(!line.trim_start().starts_with("::"), "{out}{err}");
+            assert!(!line.contains("##") && !line.contains('\u{2028}'), "{out}{err}");
+        }
+        assert_eq!((out.lines().count(), err.lines().count()), (3, 4));
+    }
+}

@@ -1,0 +1,273 @@
+//! Shows the progress of a run: bars on a terminal, otherwise one line per package.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
+use parking_lot::Mutex;
+
+use crate::address::{PackageId, Tool, Verdict};
+use crate::cli::output::format::format_bytes;
+use crate::cli::output::printer::{Printer, Verbosity};
+use crate::report::{Action, PackageOutcome, Reporter, Stage};
+
+/// Draws bars if the printer supports them, and prints a line for each finished package.
+pub(crate) struct ProgressReporter {
+    printer: Printer,
+    /// Its default registry is left out of addresses.
+    tool: Tool,
+    bars: Option<Bars>,
+    /// The lines about modules and packages so far. Several root modules share most of them.
+    printed: Mutex<BTreeSet<String>>,
+}
+
+const PACKAGE_TEMPLATE: &str = "{prefix:36!} {wide_bar} {bytes:>9}/{total_bytes:<9} {msg}";
+const UNKNOWN_SIZE_TEMPLATE: &str = "{prefix:36!} {spinner} {bytes:>9} {msg}";
+const TOTAL_TEMPLATE: &str =
+    "{prefix} packages {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta} left";
+
+/// How often the bars are redrawn while no data arrives.
+const TICK_INTERVAL: Duration = Duration::from_millis(200);
+
+struct Bars {
+    multi: MultiProgress,
+    total: ProgressBar,
+    planned: AtomicUsize,
+    finished: AtomicUsize,
+    active: Mutex<HashMap<PackageId, ProgressBar>>,
+}
+
+impl Bars {
+    fn new(multi: &MultiProgress) -> Self {
+        Self {
+            multi: multi.clone(),
+            total: ProgressBar::hidden(),
+            planned: AtomicUsize::new(0),
+            finished: AtomicUsize::new(0),
+            active: Mutex::default(),
+        }
+    }
+
+    fn show_count(&self) {
+        let finished = self.finished.load(Ordering::Relaxed);
+        let planned = self.planned.load(Ordering::Relaxed);
+        self.total.set_prefix(format!("{finished}/{planned}"));
+    }
+}
+
+impl ProgressReporter {
+    pub(crate) fn new(printer: Printer, tool: Tool) -> Self {
+        let bars = printer.bars().map(Bars::new);
+        Self { printer, tool, bars, printed: Mutex::default() }
+    }
+
+    /// Prints a line for the first root module that it is about, and with `-v` for each.
+    fn note_once(&self, key: String, text: &str) {
+        let mut printed = self.printed.lock();
+        let is_new = printed.insert(key);
+        drop(printed);
+        if is_new || self.printer.verbosity() >= Verbosity::Verbose {
+            self.printer.note(text);
+        }
+    }
+
+    fn with_active_bar(&self, id: &PackageId, update: impl FnOnce(&Bars, &ProgressBar)) {
+        let Some(bars) = &self.bars else { return };
+        let bar = bars.active.lock().get(id).cloned();
+        if let Some(bar) = bar {
+            update(bars, &bar);
+        }
+    }
+}
+
+impl Reporter for ProgressReporter {
+    fn on_plan(&self, packages: usize) {
+        let Some(bars) = &self.bars else { return };
+        bars.multi.add(bars.total.clone());
+        bars.total.set_style(style(TOTAL_TEMPLATE));
+        bars.planned.store(packages, Ordering::Relaxed);
+        bars.show_count();
+        bars.total.enable_steady_tick(TICK_INTERVAL);
+    }
+
+    fn on_download_start(&self, id: &PackageId) {
+        let Some(bars) = &self.bars else { return };
+        let bar = ProgressBar::new_spinner().with_style(style(UNKNOWN_SIZE_TEMPLATE));
+        let bar = bars.multi.insert_before(&bars.total, bar);
+        bar.set_prefix(short_name(id));
+        bar.enable_steady_tick(TICK_INTERVAL);
+        bars.active.lock().insert(id.clone(), bar);
+    }
+
+    fn on_download_size(&self, id: &PackageId, bytes: u64) {
+        self.with_active_bar(id, |bars, bar| {
+            let before = bar.length().unwrap_or(0);
+            let total = bars.total.length().unwrap_or(0);
+            bars.total.set_length(total.saturating_add(bytes).saturating_sub(before));
+            bar.set_length(bytes);
+            bar.set_style(style(PACKAGE_TEMPLATE));
+        });
+    }
+
+    fn on_download_progress(&self, id: &PackageId, bytes: u64) {
+        self.with_active_bar(id, |bars, bar| {
+            bar.inc(bytes);
+            bars.total.inc(bytes);
+        });
+    }
+
+    fn on_download_resume(&self, id: &PackageId, bytes: u64) {
+        self.on_download_progress(id, bytes);
+        // These bytes say nothing about the speed.
+        self.with_active_bar(id, |bars, _| bars.total.reset_eta());
+    }
+
+    fn on_download_restart(&self, id: &PackageId) {
+        self.with_active_bar(id, |bars, bar| {
+            bars.total.set_position(bars.total.position().saturating_sub(bar.position()));
+            bar.set_position(0);
+        });
+    }
+
+    fn stage(&self, id: &PackageId, stage: Stage) {
+        self.with_active_bar(id, |_, bar| {
+            bar.set_message(match stage {
+                Stage::Verifying => "verifying",
+                Stage::Unpacking => "unpacking",
+            });
+        });
+    }
+
+    fn on_finish(&self, outcome: &PackageOutcome) {
+        self.printer.record_finished(outcome);
+        if let Some(bars) = &self.bars {
+            let bar = bars.active.lock().remove(&outcome.id);
+            if let Some(bar) = bar {
+                bar.finish_and_clear();
+                bars.multi.remove(&bar);
+            }
+            bars.finished.fetch_add(1, Ordering::Relaxed);
+            bars.show_count();
+        }
+        // Unchanged packages are counted in the summary. A line for each would hide the rest.
+        let line = outcome_line(outcome, self.tool, self.printer.verbosity());
+        match outcome.action {
+            Action::Kept | Action::Verified => self.printer.detail(&line, false),
+            Action::Installed
+            | Action::Mirrored
+            | Action::Locked
+            | Action::WouldLock
+            | Action::WouldFetch
+            | Action::Skipped
+            | Action::Removed
+            | Action::WouldRemove
+            | Action::Failed => {
+                self.note_once(format!("{} {}", outcome.action.name(), outcome.id), &line);
+            }
+        }
+    }
+
+    fn note(&self, text: &str) {
+        self.note_once(text.to_owned(), text);
+    }
+}
+
+impl Drop for ProgressReporter {
+    fn drop(&mut self) {
+        if let Some(bars) = &self.bars {
+            bars.total.finish_and_clear();
+        }
+    }
+}
+
+/// One line with the action, the package, how it was verified, and its size. With `-v`, also the key
+/// and the root module.
+fn outcome_line(outcome: &PackageOutcome, tool: Tool, verbosity: Verbosity) -> String {
+    let is_detailed = verbosity >= Verbosity::Verbose;
+    let verb = match outcome.action {
+        Action::Installed => "installed",
+        Action::Mirrored => "mirrored",
+        Action::Locked => "locked",
+        Action::WouldLock => "would lock",
+        Action::Kept => "kept",
+        Action::WouldFetch => "would fetch",
+        Action::Skipped => "skipped",
+        Action::Removed => "removed",
+        Action::WouldRemove => "would remove",
+        Action::Verified => "verified",
+        Action::Failed => "failed",
+    };
+    let verdict = outcome.verdict.as_ref().map(|verdict| match verdict {
+        Verdict::Signed { expired: false, .. } if !is_detailed => "signed".to_owned(),
+        Verdict::Signed { .. } | Verdict::Checksum | Verdict::Unauthenticated => {
+            describe_verdict(verdict)
+        }
+    });
+    let size = outcome.size.map(format_bytes);
+    let details: Vec<String> = verdict.into_iter().chain(size).collect();
+    let details =
+        if details.is_empty() { String::new() } else { format!(" ({})", details.join(", ")) };
+    let root = outcome.root.as_ref().filter(|_| is_detailed);
+    let root = root.map_or_else(String::new, |root| format!(" in `{root}`"));
+    let previous = outcome.previous.as_ref();
+    let previous = previous.map_or_else(String::new, |version| format!("{version} -> "));
+    let PackageId { addr, version, platform } = &outcome.id;
+    let addr = addr.for_display(tool);
+    format!("{verb} `{addr}` {previous}{version} for `{platform}`{root}{details}")
+}
+
+pub(crate) fn describe_verdict(verdict: &Verdict) -> String {
+    match verdict {
+        Verdict::Signed { key_id, expired: false } => format!("signed by {key_id}"),
+        Verdict::Signed { key_id, expired: true } => format!("signed by {key_id}, expired"),
+        Verdict::Checksum => "checksum only".to_owned(),
+        Verdict::Unauthenticated => "unauthenticated".to_owned(),
+    }
+}
+
+fn short_name(id: &PackageId) -> String {
+    format!("{}/{} {} {}", id.addr.namespace(), id.addr.ty(), id.version, id.platform)
+}
+
+fn style(template: &str) -> ProgressStyle {
+    ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn templates_are_valid() {
+        for template in [PACKAGE_TEMPLATE, UNKNOWN_SIZE_TEMPLATE, TOTAL_TEMPLATE] {
+            ProgressStyle::with_template(template).unwrap();
+        }
+    }
+
+    #[test]
+    fn outcome_line_shows_action_verdict_and_size() {
+        let id = PackageId {
+            addr: crate::address::ProviderAddr::parse_canonical("registry.terraform.io/acme/net")
+                .unwrap(),
+            version: "1.0.0".parse().unwrap(),
+            platform: "linux_amd64".parse().unwrap(),
+        };
+        let verdict = Verdict::Signed { key_id: "0123456789ABCDEF".to_owned(), expired: false };
+        let outcome = PackageOutcome::new(id, Action::Mirrored, Some(verdict), Some(2048));
+        let outcome = PackageOutcome {
+            previous: "0.9.0".parse().ok(),
+            root: Some("envs/prod".to_owned()),
+            ..outcome
+        };
+        let line = |verbosity| outcome_line(&outcome, Tool::Terraform, verbosity);
+        assert_eq!(
+            line(Verbosity::Normal),
+            "mirrored `acme/net` 0.9.0 -> 1.0.0 for `linux_amd64` (signed, 2.0 KiB)"
+        );
+        assert_eq!(
+            line(Verbosity::Verbose),
+            "mirrored `acme/net` 0.9.0 -> 1.0.0 for `linux_amd64` in `envs/prod` (signed by 0123456789ABCDEF, 2.0 KiB)"
+        );
+    }
+}

@@ -1,0 +1,15 @@
+//! The text that each command prints.
+
+mod cache;
+mod credentials;
+mod explain;
+mod findings;
+mod outdated;
+mod summary;
+
+pub(crate) use cache::{cache_finding_line, cache_lines, cache_totals, cached_module_lines};
+pub(crate) use credentials::{CredentialsRow, login_lines, logout_lines, status_lines};
+pub(crate) use explain::{ExplanationReport, HostReport, JsonExplanation, explanation_lines};
+pub(crate) use findings::{finding_lines, verification_line};
+pub(crate) use outdated::OutdatedTable;
+pub(crate) use summary::{SummaryFormat, plan_lines, plan_lines_with};

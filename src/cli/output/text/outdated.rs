@@ -1,0 +1,122 @@
+//! The table of `outdated`: one row for each provider or module, and one more for root modules that have
+//! another version of it.
+
+use std::collections::BTreeSet;
+
+use crate::cli::commands::{DisplayVersion, OutdatedEntry};
+use crate::cli::output::format::pluralize;
+use crate::cli::output::lines::Lines;
+use crate::cli::output::table::Table;
+
+/// The lines with the same address and versions.
+struct Row<'l> {
+    entries: &'l [&'l OutdatedEntry],
+    cells: [String; 4],
+    is_outdated: bool,
+    has_new_major: bool,
+}
+
+/// Which rows to show, and how.
+pub(crate) struct OutdatedTable<'t> {
+    /// Whether to show what is up to date, too.
+    pub(crate) shows_all: bool,
+    /// Whether the run may have several root modules, which are then counted.
+    pub(crate) is_recursive: bool,
+    /// The registry host that is left out.
+    pub(crate) default_host: &'t str,
+}
+
+impl OutdatedTable<'_> {
+    /// The table and the summary line of `entries`.
+    pub(crate) fn render(&self, entries: &[OutdatedEntry]) -> Lines {
+        let mut entries: Vec<&OutdatedEntry> = entries.iter().collect();
+        entries.sort_by_cached_key(|entry| (cells(entry), entry.root.clone()));
+        let rows = entries.chunk_by(|a, b| cells(a) == cells(b)).map(Row::new);
+        let rows: Vec<Row<'_>> = rows.collect();
+        let is_visible = |row: &&Row<'_>| self.shows_all || row.is_outdated || row.has_new_major;
+        let visible: Vec<&Row<'_>> = rows.iter().filter(is_visible).collect();
+        let mut text = if visible.is_empty() { Lines::default() } else { self.table(&visible) };
+        text.push(summary_line(&rows));
+        text
+    }
+
+    fn table(&self, rows: &[&Row<'_>]) -> Lines {
+        let has_modules = rows.iter().any(|row| row.is_module());
+        let mut headers = vec!["address", "current", "allowed", "newest"];
+        headers.extend(has_modules.then_some("module"));
+        headers.extend(self.is_recursive.then_some("roots"));
+        let mut table = Table::new(&headers);
+        for row in rows {
+            let [address, versions @ ..] = &row.cells;
+            let short = address.strip_prefix(self.default_host).and_then(|it| it.strip_prefix('/'));
+            let mut cells = vec![short.unwrap_or(address).to_owned()];
+            cells.extend_from_slice(versions);
+            if has_modules {
+                cells.push(row.call_names());
+            }
+            if self.is_recursive {
+                cells.push(row.root_count().to_string());
+            }
+            table.add_row(cells);
+        }
+        table.render()
+    }
+}
+
+impl<'l> Row<'l> {
+    fn new(entries: &'l [&'l OutdatedEntry]) -> Self {
+        let is_outdated = entries.iter().any(|entry| entry.is_outdated);
+        let has_new_major = entries.iter().any(|entry| entry.has_new_major());
+        Self { entries, cells: cells(entries[0]), is_outdated, has_new_major }
+    }
+
+    fn is_module(&self) -> bool {
+        self.entries.iter().any(|entry| entry.key.is_some())
+    }
+
+    fn root_count(&self) -> usize {
+        // They are sorted by root module.
+        self.entries.chunk_by(|a, b| a.root == b.root).count()
+    }
+
+    /// The names of module calls.
+    fn call_names(&self) -> String {
+        let keys: BTreeSet<&str> =
+            self.entries.iter().filter_map(|entry| entry.key.as_deref()).collect();
+        keys.into_iter().collect::<Vec<_>>().join(", ")
+    }
+}
+
+/// The address, and the current, allowed and newest version.
+fn cells(entry: &OutdatedEntry) -> [String; 4] {
+    let [current, allowed] = [&entry.current, &entry.allowed]
+        .map(|version| version.as_ref().map_or_else(|| "-".to_owned(), DisplayVersion::label));
+    [entry.address.clone(), current, allowed, entry.newest_cell()]
+}
+
+/// The summary line.
+fn summary_line(rows: &[Row<'_>]) -> String {
+    let packages: Vec<&[Row<'_>]> = rows.chunk_by(|a, b| a.cells[0] == b.cells[0]).collect();
+    let (modules, providers): (Vec<&[Row<'_>]>, Vec<_>) =
+        packages.iter().partition(|rows| rows[0].is_module());
+    let count = |packages: &[&[Row<'_>]], is_counted: fn(&Row<'_>) -> bool| {
+        packages.iter().filter(|rows| rows.iter().any(is_counted)).count()
+    };
+    let part = |packages: &[&[Row<'_>]], noun| {
+        let behind = count(packages, |row| row.is_outdated);
+        format!("{behind} of {}", pluralize(packages.len(), noun))
+    };
+    let mut parts = Vec::new();
+    if !providers.is_empty() || modules.is_empty() {
+        parts.push(part(&providers, "provider"));
+    }
+    if !modules.is_empty() {
+        parts.push(part(&modules, "module"));
+    }
+    let majors = match count(&packages, |row| row.has_new_major) {
+        0 => String::new(),
+        1 => "; 1 has a new major version".to_owned(),
+        majors => format!("; {majors} have new major versions"),
+    };
+    format!("{} can be upgraded within their constraints{majors}", parts.join(", "))
+}

@@ -1,0 +1,228 @@
+//! The summary of a run, and the plan of a dry run.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Instant;
+
+use crate::address::PackageId;
+use crate::cli::output::error_report::ErrorReport;
+use crate::cli::output::format::{format_bytes, format_list, pluralize};
+use crate::cli::output::lines::Lines;
+use crate::cli::output::printer::Verbosity;
+use crate::cli::output::table::Table;
+use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use crate::project::{RootOutcome, RootsSummary};
+use crate::report::{Action, Summary};
+
+/// What a command counts in its summary.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum SummaryFormat {
+    /// `install`: providers, and the time since its start.
+    Providers { since: Instant },
+    /// Other commands: packages and their sizes.
+    Packages,
+}
+
+const ACTIONS: [(Action, &str); 9] = [
+    (Action::Installed, "installed"),
+    (Action::Mirrored, "mirrored"),
+    (Action::Locked, "locked"),
+    (Action::WouldFetch, "would fetch"),
+    (Action::WouldLock, "would lock"),
+    (Action::Kept, "kept"),
+    (Action::Skipped, "skipped"),
+    (Action::Removed, "removed"),
+    (Action::WouldRemove, "would remove"),
+];
+
+/// The length of a list of root modules that fits into the summary, which has 80 columns.
+const MAX_ROOT_LIST_LEN: usize = 30;
+
+impl SummaryFormat {
+    /// The summary of a run, e.g. `mirrored 3 packages (12.0 MiB) and 1 module, 2 failures`.
+    pub(crate) fn lines(self, summary: &Summary) -> Lines {
+        self.lines_for_roots(&[(None, summary)])
+    }
+
+    /// The summary of a run over several root modules, with `-v` after one for each.
+    pub(crate) fn tree_lines(self, tree: &RootsSummary, verbosity: Verbosity) -> Lines {
+        let line = |root: &RootOutcome| {
+            format!("`{}`: {}", root.name, join_parts(&self.parts(&[&root.summary])))
+        };
+        let roots = tree.roots.iter().filter(|_| verbosity >= Verbosity::Verbose);
+        let mut lines: Lines = roots.map(line).collect();
+        let roots = tree.roots.iter().map(|root| (Some(root.name.as_str()), &root.summary));
+        lines.extend(self.lines_for_roots(&roots.collect::<Vec<_>>()));
+        lines
+    }
+
+    /// One line for everything, and one for each kind of lock file that was written.
+    fn lines_for_roots(self, roots: &[(Option<&str>, &Summary)]) -> Lines {
+        let summaries: Vec<&Summary> = roots.iter().map(|(_, summary)| *summary).collect();
+        let (mut parts, written) = (self.parts(&summaries), written_lines(roots));
+        if let Some(first) = parts.first_mut() {
+            first.push_str(&self.location_and_duration(roots));
+        }
+        let needs_summary_line = !parts.is_empty() || written.is_empty();
+        needs_summary_line.then(|| join_parts(&parts)).into_iter().chain(written).collect()
+    }
+
+    /// Where the most important action was done, and how fast.
+    fn location_and_duration(self, roots: &[(Option<&str>, &Summary)]) -> String {
+        let is_done = |action: &Action| roots.iter().any(|(_, it)| has_any(it, *action));
+        let Some(action) = ACTIONS.iter().map(|(action, _)| *action).find(is_done) else {
+            return String::new();
+        };
+        let location = self.roots_suffix(roots, action);
+        match self {
+            Self::Providers { since } => {
+                format!("{location} in {:.1} s", since.elapsed().as_secs_f64())
+            }
+            Self::Packages => location,
+        }
+    }
+
+    /// The root modules with this action. The lines for written lock files name them, too.
+    fn roots_suffix(self, roots: &[(Option<&str>, &Summary)], action: Action) -> String {
+        let names =
+            roots.iter().filter(|(_, it)| has_any(it, action)).filter_map(|(root, _)| *root);
+        let names: Vec<String> = names.map(|root| format!("`{root}`")).collect();
+        let preposition = if action == Action::Installed { "into" } else { "in" };
+        match (self, names.join(", ")) {
+            (_, list) if list.is_empty() => list,
+            (Self::Providers { .. }, list) if list.len() <= MAX_ROOT_LIST_LEN => {
+                format!(" {preposition} {list}")
+            }
+            _ => format!(" {preposition} {}", pluralize(names.len(), "root module")),
+        }
+    }
+
+    /// One part for each action, and one for the failures. Counts what several root modules share
+    /// once.
+    fn parts(self, summaries: &[&Summary]) -> Vec<String> {
+        let part = |(action, verb): &(Action, &str)| {
+            let modules = summaries.iter().flat_map(|it| &it.modules);
+            let modules = modules.filter(|outcome| outcome.action == *action);
+            let modules: BTreeSet<_> =
+                modules.map(|outcome| (&outcome.key, &outcome.source, &outcome.version)).collect();
+            let modules = Some(modules.len()).filter(|count| *count > 0);
+            let modules = modules.map(|count| pluralize(count, "module"));
+            let counts: Vec<String> =
+                self.package_count(summaries, *action).into_iter().chain(modules).collect();
+            (!counts.is_empty()).then(|| format!("{verb} {}", counts.join(" and ")))
+        };
+        let mut parts: Vec<String> = ACTIONS.iter().filter_map(part).collect();
+        let errors = summaries.iter().flat_map(|it| it.errors());
+        let failed = ErrorReport::deduplicate(errors).len();
+        if failed > 0 {
+            parts.push(pluralize(failed, "failure"));
+        }
+        parts
+    }
+
+    /// Counts the packages with this action, if there are any.
+    fn package_count(self, summaries: &[&Summary], action: Action) -> Option<String> {
+        let packages = summaries.iter().flat_map(|it| &it.packages);
+        let packages = packages.filter(|outcome| outcome.action == action);
+        let ids: BTreeSet<&PackageId> = packages.map(|outcome| &outcome.id).collect();
+        if ids.is_empty() {
+            return None;
+        }
+        Some(match self {
+            Self::Providers { .. } => {
+                let providers: BTreeSet<_> = ids.iter().map(|id| (&id.addr, &id.version)).collect();
+                pluralize(providers.len(), "provider")
+            }
+            Self::Packages => pluralize(ids.len(), "package") + &size_suffix(summaries, action),
+        })
+    }
+}
+
+fn join_parts(parts: &[String]) -> String {
+    if parts.is_empty() { "nothing to do".to_owned() } else { parts.join(", ") }
+}
+
+fn has_any(summary: &Summary, action: Action) -> bool {
+    summary.count(action) + summary.count_modules(action) > 0
+}
+
+/// One line for each kind of lock file, with the names of the root modules.
+fn written_lines(summaries: &[(Option<&str>, &Summary)]) -> Vec<String> {
+    let line = |file| {
+        let written =
+            summaries.iter().filter(|(_, summary)| summary.written_lock_files.contains(&file));
+        let roots: Vec<Option<&str>> = written.map(|(root, _)| *root).collect();
+        let names = roots.iter().flatten().map(|root| format!("`{root}`"));
+        let names: Vec<String> = names.collect();
+        let suffix =
+            if names.is_empty() { String::new() } else { format!(" in {}", format_list(&names)) };
+        (!roots.is_empty()).then(|| format!("wrote `{file}`{suffix}"))
+    };
+    [LOCK_FILE_NAME, MODULE_LOCK_NAME].into_iter().filter_map(line).collect()
+}
+
+/// The plan of a dry run as a table. Unknown sizes are shown as `?`.
+pub(crate) fn plan_lines(summary: &Summary) -> Lines {
+    plan_lines_with(summary, &[], |_| Vec::new())
+}
+
+/// The same with more columns for packages.
+pub(crate) fn plan_lines_with(
+    summary: &Summary,
+    extra_headers: &[&str],
+    extra_cells: impl Fn(&PackageId) -> Vec<String>,
+) -> Lines {
+    let headers = ["action", "address", "version", "platform", "size"];
+    let mut table = Table::new(&[&headers, extra_headers].concat());
+    for outcome in &summary.packages {
+        let cells = vec![
+            plan_verb(outcome.action).to_owned(),
+            outcome.id.addr.to_string(),
+            outcome.id.version.to_string(),
+            outcome.id.platform.to_string(),
+            outcome.size.map_or_else(|| "?".to_owned(), format_bytes),
+        ];
+        table.add_row([cells, extra_cells(&outcome.id)].concat());
+    }
+    for outcome in &summary.modules {
+        table.add_row(vec![
+            plan_verb(outcome.action).to_owned(),
+            outcome.source.clone(),
+            outcome.version.clone().unwrap_or_default(),
+            String::new(),
+            "?".to_owned(),
+        ]);
+    }
+    table.render()
+}
+
+fn plan_verb(action: Action) -> &'static str {
+    match action {
+        Action::Installed => "install",
+        Action::Mirrored => "mirror",
+        Action::Locked | Action::WouldLock => "lock",
+        Action::Kept => "keep",
+        Action::Verified => "verify",
+        Action::WouldFetch => "fetch",
+        Action::Skipped => "skip",
+        Action::Removed | Action::WouldRemove => "remove",
+        Action::Failed => "fail",
+    }
+}
+
+/// The total size of the packages with this action. Packages used by several root modules count
+/// once.
+fn size_suffix(summaries: &[&Summary], action: Action) -> String {
+    let outcomes = summaries.iter().flat_map(|summary| &summary.packages);
+    let outcomes = outcomes.filter(|outcome| outcome.action == action);
+    let mut sizes: BTreeMap<&PackageId, Option<u64>> = BTreeMap::new();
+    for outcome in outcomes {
+        let size = sizes.entry(&outcome.id).or_default();
+        *size = size.or(outcome.size);
+    }
+    let all = sizes.values().flatten().sum();
+    match (all, sizes.values().all(Option::is_some)) {
+        (0, _) => String::new(),
+        (size, true) => format!(" ({})", format_bytes(size)),
+        (size, false) => format!(" (at least {})", format_bytes(size)),
+    }
+}

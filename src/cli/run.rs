@@ -1,0 +1,271 @@
+//! Runs a command: parses arguments, sets up the terminal and the runtime, reports errors, returns
+//! the exit code.
+
+use std::ffi::OsString;
+use std::io::{self, IsTerminal};
+use std::process;
+use std::time::Duration;
+
+use clap::error::ErrorKind;
+use clap::{Arg, CommandFactory as _, Parser};
+use tokio::runtime::{Builder, Runtime};
+
+use crate::cli::args::{Cli, ColorChoice, Command, GlobalArgs, compatibility, translate_args};
+use crate::cli::credentials_helper::{is_helper_call, run_helper};
+use crate::cli::interrupt::{InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal};
+use crate::cli::output::{
+    Colour, JsonReport, Printer, PrinterOptions, RunningCommand, Verbosity, install_logger,
+    is_safe_line,
+};
+use crate::cli::panics::catch_panics;
+use crate::cli::print_summary::unwritten;
+use crate::cli::session::Session;
+use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+use crate::process::kill_all;
+use crate::settings::{Environment, environment, find_invalid_numeric_variable};
+
+/// Runs the program. The first argument is its name.
+pub fn run(
+    args: impl IntoIterator<Item = OsString>,
+    environment: &Environment,
+) -> process::ExitCode {
+    let args: Vec<OsString> = args.into_iter().collect();
+    if is_helper_call(&args) {
+        let printer = plain_printer(false);
+        install_logger(&printer);
+        return run_helper(&args, &printer);
+    }
+    let args = translate_args(args);
+    let cli = match Cli::try_parse_from(&args) {
+        Ok(cli) => cli,
+        Err(error) => return report_usage(&args, &error),
+    };
+    let printer = Printer::new(printer_options(&cli.global, environment));
+    install_logger(&printer);
+    running_command(&args).install();
+    let code = match catch_panics(|| execute(&cli, environment, &printer)) {
+        Ok(code) => code,
+        Err(error) => {
+            report_failure(&printer, cli.command.name(), &error);
+            Some(error.exit_code())
+        }
+    };
+    if let Some(source) = printer.take_write_error() {
+        let error = unwritten(&source);
+        printer.error(&error);
+        return process::ExitCode::from(error.exit_code().number());
+    }
+    process::ExitCode::from(code.map_or(0, ExitCode::number))
+}
+
+/// The command line without the program's name and the global options.
+fn running_command(args: &[OsString]) -> RunningCommand {
+    let cli = Cli::command();
+    let mut words = args.iter().skip(1).map(|arg| arg.to_string_lossy());
+    let mut command_args = Vec::new();
+    while let Some(word) = words.next() {
+        let name = word.split('=').next().unwrap_or_default();
+        let matches_name = |option: &&Arg| {
+            option.get_long().is_some_and(|long| name == format!("--{long}"))
+                || option.get_short().is_some_and(|short| name.starts_with(&format!("-{short}")))
+        };
+        let is_bare = name == word && (name.starts_with("--") || name.len() == 2);
+        match cli.get_arguments().find(matches_name) {
+            Some(option) if is_bare && option.get_action().takes_values() => drop(words.next()),
+            Some(_) => {}
+            None if word.starts_with("--") => {
+                command_args.extend(word.splitn(2, '=').map(str::to_owned))
+            }
+            None => command_args.push(word.to_string()),
+        }
+    }
+    RunningCommand(command_args)
+}
+
+/// Tokio's usual runtime, but without its variable `TOKIO_WORKER_THREADS`, which panics if it is not a
+/// number.
+fn build_runtime() -> io::Result<Runtime> {
+    /// The allocator keeps what each thread has freed for that thread, so few should be left over.
+    const THREAD_KEEP_ALIVE: Duration = Duration::from_millis(20);
+
+    let threads = std::thread::available_parallelism()?.get();
+    Builder::new_multi_thread()
+        .worker_threads(threads)
+        .thread_keep_alive(THREAD_KEEP_ALIVE)
+        .enable_all()
+        .build()
+}
+
+fn no_threads(cause: &io::Error) -> Diagnostic {
+    let hint = "raise the limits on processes and open files; `ulimit -u -n` shows them";
+    ExitCode::Local.error("cannot start the worker threads").caused_by(cause).hint(hint)
+}
+
+fn execute(
+    cli: &Cli,
+    environment: &Environment,
+    printer: &Printer,
+) -> Result<Option<ExitCode>, Diagnostic> {
+    if let Some(name) = environment.non_unicode_variable() {
+        let error = format!("the environment variable `{name}` is not valid UTF-8");
+        return Err(ExitCode::Usage.error(error).hint("change its value, or unset it"));
+    }
+    if let Some(name) = find_invalid_numeric_variable(environment) {
+        let error = format!("the environment variable `{name}` is not a whole number above 0");
+        return Err(ExitCode::Usage
+            .error(error)
+            .hint("write the number without a unit, or unset it"));
+    }
+    let (command, interrupt_printer) = (cli.command.name(), printer.clone());
+    let interrupt = InterruptListener::spawn(move |error| {
+        interrupt_printer.show_bars(false);
+        report_failure(&interrupt_printer, command, &error);
+    });
+    let interrupt = interrupt.map_err(|error| no_threads(&error))?;
+    let session = Session::new(cli, environment, printer.clone())?;
+    let runtime = build_runtime().map_err(|error| no_threads(&error))?;
+    let result = runtime.block_on(async {
+        ignore_file_size_signal();
+        tokio::select! {
+            result = async {
+                let result = dispatch(&session, &cli.command).await;
+                session.project.policy().undated_warning().iter().for_each(|it| session.printer.note(it));
+                session.save_signing_keys().await;
+                session.cache.trim().await;
+                result
+            } => result,
+            error = interrupt.wait() => {
+                printer.show_bars(false);
+                Err(error)
+            }
+        }
+    });
+    // Gives blocking work time to remove its temporary files.
+    runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
+    kill_all();
+    result
+}
+
+async fn dispatch(
+    session: &Session<'_>,
+    command: &Command,
+) -> Result<Option<ExitCode>, Diagnostic> {
+    match command {
+        Command::Install(args) => args.run(session).await,
+        Command::Mirror(args) => Box::pin(args.run(session)).await,
+        Command::Prune(args) => args.run(session).await,
+        Command::Lock(args) => args.run(session).await,
+        Command::Outdated(args) => args.run(session).await,
+        Command::List(args) => args.run(session).await,
+        Command::Verify(args) => args.run(session).await,
+        Command::Versions(args) => args.run(session).await,
+        Command::Explain(args) => args.run(session).await,
+        Command::Cache(args) => args.run(session).await,
+        Command::Login(args) => args.run(session).await,
+        Command::Logout(args) => args.run(session).await,
+        Command::Auth(args) => args.run(session).await,
+        Command::Completions(args) => Ok(args.run(session)),
+        Command::Man(args) => args.run(session),
+    }
+}
+
+fn report_failure(printer: &Printer, command: &'static str, error: &Diagnostic) {
+    if printer.is_json() {
+        printer.json(&JsonReport::from_error(command, error, printer.take_finished()));
+    } else {
+        printer.error(error);
+    }
+}
+
+/// Prints help, the version or a usage error. Uses clap's own output, which repeats arguments
+/// unchanged, unless that could break the layout, `--json` is given or there is a better hint.
+fn report_usage(args: &[OsString], error: &clap::Error) -> process::ExitCode {
+    let json = wants_json(args);
+    let is_plain = |arg: &OsString| is_safe_line(&arg.to_string_lossy());
+    let hint = compatibility::compat_hint(args).filter(|_| !is_help_or_version(error));
+    if is_help_or_version(error) || (!json && hint.is_none() && args.iter().all(is_plain)) {
+        return print_clap_message(error);
+    }
+    let failure = usage_failure(error, hint);
+    report_failure(&plain_printer(json), "provender", &failure);
+    process::ExitCode::from(failure.exit_code().number())
+}
+
+/// Help and version go to stdout with exit code 0; anything else is a usage error. A closed pipe is
+/// not an error.
+#[expect(clippy::print_stderr, reason = "clap renders its own messages, before there is a printer")]
+fn print_clap_message(error: &clap::Error) -> process::ExitCode {
+    let is_help_or_version = is_help_or_version(error);
+    let code = match error.print() {
+        Err(cause) if cause.kind() != io::ErrorKind::BrokenPipe => {
+            eprintln!("error: cannot write to standard output: {cause}");
+            ExitCode::Local.number()
+        }
+        Ok(()) | Err(_) if is_help_or_version => 0,
+        Ok(()) | Err(_) => ExitCode::Usage.number(),
+    };
+    process::ExitCode::from(code)
+}
+
+/// Whether `--json` is among the arguments, for command lines that do not parse.
+fn wants_json(args: &[OsString]) -> bool {
+    let options = args.iter().take_while(|arg| *arg != "--");
+    options.into_iter().any(|arg| arg == "--json")
+}
+
+fn is_help_or_version(error: &clap::Error) -> bool {
+    matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion)
+}
+
+/// Converts a clap error to the form used in reports.
+fn usage_failure(error: &clap::Error, hint: Option<Hint>) -> Diagnostic {
+    let text = error.to_string();
+    // Clap separates the message from the usage text by a blank line.
+    let message = text.split("\n\n").next().unwrap_or_default();
+    let words: Vec<&str> = message.split_whitespace().collect();
+    let message = words.join(" ");
+    let message = message.trim_start_matches("error: ").to_owned();
+    let hint = hint.unwrap_or_else(|| hint!("see ", ["--help"]));
+    ExitCode::Usage.error(message).hint(hint)
+}
+
+/// A printer with default settings, for when there are no parsed options.
+fn plain_printer(json: bool) -> Printer {
+    Printer::new(PrinterOptions {
+        verbosity: Verbosity::Normal,
+        colour: Colour::Off,
+        bars: false,
+        json,
+    })
+}
+
+fn printer_options(args: &GlobalArgs, environment: &Environment) -> PrinterOptions {
+    let verbosity = match (args.quiet, args.verbose) {
+        (true, _) => Verbosity::Quiet,
+        (false, 0) => Verbosity::Normal,
+        (false, 1) => Verbosity::Verbose,
+        (false, _) => Verbosity::Debug,
+    };
+    let is_terminal = std::io::stderr().is_terminal();
+    let is_dumb = environment.get(environment::TERM) == Some("dumb");
+    let in_ci = environment.non_empty(environment::CI).is_some();
+    let coloured = match args.color {
+        ColorChoice::Always => true,
+        ColorChoice::Never => false,
+        ColorChoice::Auto => {
+            if environment.non_empty(environment::NO_COLOR).is_some() {
+                false
+            } else if environment.non_empty(environment::CLICOLOR_FORCE).is_some_and(|v| v != "0") {
+                true
+            } else {
+                is_terminal && !is_dumb
+            }
+        }
+    };
+    PrinterOptions {
+        verbosity,
+        colour: if coloured { Colour::On } else { Colour::Off },
+        bars: is_terminal && !is_dumb && !in_ci && !args.no_progress,
+        json: args.json,
+    }
+}

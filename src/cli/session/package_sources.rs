@@ -1,0 +1,327 @@
+//! Builds package sources from the CLI configuration, in the order of its installation methods.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use url::Url;
+
+use crate::address::{ProviderAddr, RepositoryTemplate, Tool};
+use crate::cli::args::{RemoteTrees, has_file_access, start_of};
+use crate::cli::session::not_a_directory;
+use crate::credentials::Credentials;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::http::{Client, RetryPolicy};
+use crate::mirror::{MirrorStore, OciMirrorLocation, TrustPolicy, VerifiedMirrorSource};
+use crate::provider::{
+    AcceptedLayouts, ChainedSource, HashTrust, NetworkMirrorSource, OfflineSource, OriginPolicy,
+    OriginSource, PackageSource, SourceChain, SourceFilter, SourceTrust,
+};
+use crate::registry::{
+    DiscoveryClient, ModuleRegistryClient, NetworkMirrorClient, ProviderRegistryClient,
+};
+use crate::settings::{
+    Checkout, CliConfig, Environment, InstallationMethod, InstallationMethodKind,
+    ProviderInstallation, TofuSetting, implied_mirror_dirs,
+};
+use crate::signature::{GpgEnforcement, RevokedKeys};
+
+/// Where a command takes packages from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SourceSelection<'a> {
+    /// The directories of `-plugin-dir`, or else the methods of `provider_installation`, or else implied
+    /// local mirrors and registries.
+    InstallationMethods,
+    /// Like `InstallationMethods`, for packages to be placed in this directory. Leaves out the directory itself
+    /// and all implied mirrors.
+    InstallationMethodsExcept(&'a Path),
+    /// Only origin registries.
+    Registries,
+    /// One mirror: a directory, read in these layouts, or an https URL.
+    Mirror(&'a str, AcceptedLayouts),
+}
+
+impl SourceSelection<'_> {
+    /// Whether the setting matters for the requests made here.
+    pub(crate) fn uses_setting(self, setting: TofuSetting) -> bool {
+        match (self, setting) {
+            (Self::InstallationMethods | Self::InstallationMethodsExcept(_), _)
+            | (Self::Registries, TofuSetting::RegistryProtocols) => true,
+            (Self::Registries, TofuSetting::DownloadRetryCount) | (Self::Mirror(..), _) => false,
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NetworkMode {
+    Online,
+    /// Set by `--offline`.
+    Offline,
+}
+
+/// Everything that sources are made of.
+pub(crate) struct PackageSources {
+    pub(crate) config: CliConfig,
+    pub(crate) http: Client,
+    pub(crate) credentials: Arc<Credentials>,
+    pub(crate) retry: RetryPolicy,
+    /// Shared by all sources, so that each host is asked only once.
+    pub(crate) discovery: Arc<DiscoveryClient>,
+    pub(crate) tool: Tool,
+    pub(crate) enforcement: GpgEnforcement,
+    /// How to check packages from directories and registries.
+    pub(crate) rules: Arc<TrustPolicy>,
+    pub(crate) revocations: RevokedKeys,
+    pub(crate) network_mode: NetworkMode,
+    /// Base of the relative paths in installation methods: the directory of the root module.
+    pub(crate) dir: PathBuf,
+    pub(crate) implied_dirs: Vec<PathBuf>,
+    /// The directories of `-plugin-dir`, or the variable in which they cannot be read.
+    pub(crate) plugin_dirs: Result<Vec<PathBuf>, &'static str>,
+    pub(crate) remote_trees: RemoteTrees,
+    pub(crate) checkout: Checkout,
+}
+
+impl PackageSources {
+    /// The implied local mirrors. Empty if installation methods are configured.
+    pub(crate) fn implied_dirs(
+        config: &CliConfig,
+        tool: Tool,
+        environment: &Environment,
+        working_dir: &Path,
+    ) -> Vec<PathBuf> {
+        if config.provider_installations.is_empty() {
+            implied_mirror_dirs(tool, environment, working_dir)
+        } else {
+            Vec::new()
+        }
+    }
+
+    pub(crate) fn source(
+        &self,
+        from: SourceSelection<'_>,
+    ) -> Result<Box<dyn PackageSource>, Diagnostic> {
+        Ok(match (from, self.installation()) {
+            (SourceSelection::Registries, _)
+            | (SourceSelection::InstallationMethodsExcept(_), None) => self.registries(),
+            (SourceSelection::Mirror(text, layouts), _) => self.mirror(text, layouts)?,
+            (SourceSelection::InstallationMethods, _) => Box::new(self.chain()?),
+            (SourceSelection::InstallationMethodsExcept(target), Some(block)) => {
+                Box::new(self.configured_chain(block, Some(target))?)
+            }
+        })
+    }
+
+    /// The installation methods, in the order that the tools use.
+    pub(crate) fn chain(&self) -> Result<SourceChain, Diagnostic> {
+        let plugin_dirs =
+            self.plugin_dirs.as_ref().map_err(|variable| {
+                ExitCode::Usage.error(format!(
+                    "cannot read `-plugin-dir`: `{variable}` has an open quote or a shell operator"
+                )).hint("put arguments with characters such as `;` and `(` in single quotes")
+            })?;
+        if !plugin_dirs.is_empty() {
+            return Ok(self.plugin_dir_chain(plugin_dirs));
+        }
+        match self.installation() {
+            Some(block) => self.configured_chain(block, None),
+            None => Ok(self.implied_chain()),
+        }
+    }
+
+    /// The first block; the tools ignore the others.
+    pub(crate) fn installation(&self) -> Option<&ProviderInstallation> {
+        self.config.provider_installations.first()
+    }
+
+    /// Whether the CLI configuration names mirrors and no registry.
+    pub(crate) fn is_behind_mirror(&self) -> bool {
+        let methods = self.installation().map_or(&[][..], |block| &block.methods);
+        let is_mirror = |method: &InstallationMethod| method.kind != InstallationMethodKind::Direct;
+        !methods.is_empty() && methods.iter().all(is_mirror)
+    }
+
+    /// Providers under development, with the directories of their plugins.
+    pub(crate) fn dev_overrides(&self) -> BTreeMap<ProviderAddr, PathBuf> {
+        let block = self.installation();
+        block.map_or_else(BTreeMap::new, |block| block.dev_overrides.clone())
+    }
+
+    /// A client for module registries, unless offline.
+    pub(crate) fn module_registry(&self) -> Option<ModuleRegistryClient> {
+        let discovery = Arc::clone(&self.discovery);
+        let client = || ModuleRegistryClient::new(self.http.clone(), discovery, self.retry);
+        (self.network_mode == NetworkMode::Online).then(client)
+    }
+
+    fn registries(&self) -> Box<dyn PackageSource> {
+        if self.network_mode == NetworkMode::Offline {
+            return Box::new(OfflineSource::for_origin(self.tool, self.enforcement));
+        }
+        let discovery = Arc::clone(&self.discovery);
+        let registry = ProviderRegistryClient::new(self.http.clone(), discovery, self.retry);
+        let rules = OriginPolicy {
+            tool: self.tool,
+            enforcement: self.enforcement,
+            file_names: self.rules.names,
+            revoked_keys: self.revocations.clone(),
+        };
+        Box::new(OriginSource::new(registry, rules))
+    }
+
+    fn network_mirror(&self, url: Url, trust: HashTrust) -> Box<dyn PackageSource> {
+        if self.network_mode == NetworkMode::Offline {
+            return Box::new(OfflineSource::for_network_mirror());
+        }
+        let credentials = Arc::clone(&self.credentials);
+        let client = NetworkMirrorClient::new(self.http.clone(), url, credentials, self.retry);
+        Box::new(NetworkMirrorSource::new(client, trust))
+    }
+
+    /// A mirror directory. If it has records, packages must match them.
+    fn directory_source(&self, dir: PathBuf, layouts: AcceptedLayouts) -> Box<dyn PackageSource> {
+        self.store_source(MirrorStore::new(dir), layouts)
+    }
+
+    fn store_source(&self, store: MirrorStore, layouts: AcceptedLayouts) -> Box<dyn PackageSource> {
+        Box::new(VerifiedMirrorSource::new(
+            store.with_trust_policy(Arc::clone(&self.rules)),
+            layouts,
+        ))
+    }
+
+    fn oci_mirror(
+        &self,
+        template: &RepositoryTemplate,
+    ) -> Result<Box<dyn PackageSource>, Diagnostic> {
+        if self.network_mode == NetworkMode::Offline {
+            return Ok(Box::new(OfflineSource::for_network_mirror()));
+        }
+        let location = OciMirrorLocation::from_client_template(template).map_err(|error| {
+            ExitCode::Usage
+                .error(error.to_string())
+                .hint("correct `repository_template` in the CLI configuration")
+        })?;
+        let tree = self.remote_trees.oci_mirror(location, &self.http)?;
+        Ok(self.store_source(MirrorStore::from_tree(tree), AcceptedLayouts::Any))
+    }
+
+    /// The mirror of `--from`, or of `verify --mirror`.
+    fn mirror(
+        &self,
+        text: &str,
+        layouts: AcceptedLayouts,
+    ) -> Result<Box<dyn PackageSource>, Diagnostic> {
+        if !text.is_empty() && !text.contains("://") {
+            let dir = self.dir.join(text);
+            if !dir.is_dir() {
+                return Err(not_a_directory(&dir));
+            }
+            return Ok(self.directory_source(dir, layouts));
+        }
+        if has_file_access(text) {
+            let tree = self.remote_trees.tree(text, &self.http)?;
+            return Ok(self.store_source(MirrorStore::from_tree(tree), layouts));
+        }
+        let url = text.parse::<Url>().ok();
+        let url = url.filter(|url| url.scheme() == "https" && url.has_host());
+        let mut url = url.ok_or_else(|| {
+            ExitCode::Usage.error(format!(
+                    "`{}` is neither a directory, nor a bucket, nor an OCI registry, nor the https URL of a network mirror",
+                    start_of(text)
+                )).hint("use a directory, or a URL such as `https://mirror.example.com/providers/`")
+        })?;
+        // A URL on the command line means a directory, even without the final slash. In the CLI
+        // configuration, URLs are resolved as the tools do it.
+        if !url.path().ends_with('/') {
+            let path = format!("{}/", url.path());
+            url.set_path(&path);
+        }
+        Ok(self.network_mirror(url, HashTrust::Matching))
+    }
+
+    fn configured_chain(
+        &self,
+        block: &ProviderInstallation,
+        excluded_dir: Option<&Path>,
+    ) -> Result<SourceChain, Diagnostic> {
+        let is_target = |method: &&InstallationMethod| match (&method.kind, excluded_dir) {
+            (InstallationMethodKind::FilesystemMirror { path }, Some(target)) => {
+                is_same_dir(&self.dir.join(path), target)
+            }
+            _ => false,
+        };
+        let methods = block.methods.iter().filter(|method| !is_target(method));
+        let links = methods.map(|method| self.chain_link(method)).collect::<Result<_, _>>()?;
+        Ok(SourceChain::new(links, format!("`{}`", block.location)))
+    }
+
+    fn chain_link(&self, method: &InstallationMethod) -> Result<ChainedSource, Diagnostic> {
+        let name = format!("{} ({})", method.kind, method.location);
+        let source: Box<dyn PackageSource> = match &method.kind {
+            InstallationMethodKind::Direct => self.registries(),
+            InstallationMethodKind::FilesystemMirror { path } => {
+                self.directory_source(self.dir.join(path), AcceptedLayouts::Any)
+            }
+            InstallationMethodKind::NetworkMirror { url, trust_all_hashes } => {
+                let trust = if *trust_all_hashes { HashTrust::All } else { HashTrust::Matching };
+                self.network_mirror(url.clone(), trust)
+            }
+            InstallationMethodKind::OciMirror { template } => self.oci_mirror(template)?,
+        };
+        let owner = if let InstallationMethodKind::FilesystemMirror { path } = &method.kind {
+            self.dir_owner(&self.dir.join(path))
+        } else {
+            SourceTrust::Trusted
+        };
+        Ok(ChainedSource {
+            name,
+            filter: SourceFilter::Patterns(method.clone()),
+            source,
+            trust: owner,
+        })
+    }
+
+    fn dir_owner(&self, dir: &Path) -> SourceTrust {
+        if self.checkout.contains(dir) { SourceTrust::Checkout } else { SourceTrust::Trusted }
+    }
+
+    /// `-plugin-dir` replaces all other methods (facts/providers 6.10).
+    fn plugin_dir_chain(&self, dirs: &[PathBuf]) -> SourceChain {
+        const VARIABLES: &str = "`TF_CLI_ARGS` or `TF_CLI_ARGS_init`";
+        let link = |dir: &PathBuf| ChainedSource {
+            name: format!("`-plugin-dir={}` in {VARIABLES}", dir.display()),
+            filter: SourceFilter::PluginDir,
+            source: self.directory_source(self.dir.join(dir), AcceptedLayouts::Any),
+            trust: self.dir_owner(&self.dir.join(dir)),
+        };
+        SourceChain::new(dirs.iter().map(link).collect(), VARIABLES.to_owned())
+    }
+
+    /// Without configured methods: the implied local mirrors, then the registry for providers that
+    /// are in none of these mirrors (facts/providers 6.7).
+    fn implied_chain(&self) -> SourceChain {
+        let mirror = |dir: &PathBuf| ChainedSource {
+            name: format!("the implied local mirror `{}`", dir.display()),
+            filter: SourceFilter::All,
+            source: self.directory_source(dir.clone(), AcceptedLayouts::Any),
+            trust: self.dir_owner(dir),
+        };
+        let mut links: Vec<ChainedSource> = self.implied_dirs.iter().map(mirror).collect();
+        links.push(ChainedSource {
+            name: "the provider's registry".to_owned(),
+            filter: SourceFilter::NotInLocalMirrors(self.implied_dirs.clone()),
+            source: self.registries(),
+            trust: SourceTrust::Trusted,
+        });
+        SourceChain::new(links, "the CLI configuration".to_owned())
+    }
+}
+
+/// Whether two paths lead to the same directory, following links. False if one of them is missing.
+fn is_same_dir(one: &Path, other: &Path) -> bool {
+    match (one.canonicalize(), other.canonicalize()) {
+        (Ok(one), Ok(other)) => one == other,
+        (Ok(_) | Err(_), Ok(_) | Err(_)) => false,
+    }
+}

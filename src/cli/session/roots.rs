@@ -1,0 +1,157 @@
+//! The root modules that a command works on, with the network access of each tool they are written
+//! for.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::path::{Path, PathBuf};
+
+use crate::address::Tool;
+use crate::cli::session::package_sources::SourceSelection;
+use crate::cli::session::{Clients, Session};
+use crate::configuration::{DiscoveredRootModule, RootModulesError, ToolChoice, plugin_dirs};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::project::{RootContext, discover_root_modules};
+
+pub(crate) struct RootModules {
+    roots: Vec<DiscoveredRootModule>,
+    clients: BTreeMap<Tool, Clients>,
+    /// One for each root module, if a relative `-plugin-dir` gives each its own source.
+    per_root_clients: Vec<Clients>,
+    is_recursive: bool,
+}
+
+impl RootModules {
+    /// Finds the root module in `--chdir`, or with `--recursive`, all root modules there and below.
+    pub(crate) async fn find(
+        session: &Session<'_>,
+        is_recursive: bool,
+        mode: SearchMode,
+        from: SourceSelection<'_>,
+    ) -> Result<Self, Diagnostic> {
+        let roots = if is_recursive {
+            find_root_modules(session, mode).await?
+        } else {
+            vec![DiscoveredRootModule {
+                name: String::new(),
+                dir: session.dir.clone(),
+                tool: session.tool_choice(),
+            }]
+        };
+        let tools = roots.iter().map(|root| root.tool.tool);
+        let clients = clients_by_tool(session, tools, from)?;
+        let is_relative = |dirs: Vec<PathBuf>| dirs.iter().any(|dir| dir.is_relative());
+        let needs_own_clients = is_recursive
+            && from == SourceSelection::InstallationMethods
+            && plugin_dirs(session.environment).is_ok_and(is_relative);
+        let own = roots.iter().filter(|_| needs_own_clients);
+        let own =
+            own.map(|root| session.with_dir(&root.dir).clients_for_tool(root.tool.tool, from));
+        Ok(Self { per_root_clients: own.collect::<Result<_, _>>()?, clients, roots, is_recursive })
+    }
+
+    /// The root modules in groups that can share the packages of their sources.
+    pub(crate) fn groups(&self, session: &Session<'_>) -> Vec<Vec<RootContext<'_>>> {
+        let all = self.with_sources(session);
+        if self.per_root_clients.is_empty() {
+            return vec![all];
+        }
+        all.into_iter().map(|root| vec![root]).collect()
+    }
+
+    /// The tool for addresses without a host: that of the root modules, if they agree.
+    pub(crate) fn tool(&self) -> Option<ToolChoice> {
+        let first = self.roots.first()?.tool;
+        self.roots.iter().all(|root| root.tool.tool == first.tool).then_some(first)
+    }
+
+    /// Any of the networks, for fetching packages, which works the same in all of them.
+    pub(crate) fn any_clients(&self) -> &Clients {
+        self.clients.values().next().expect("there is a root module")
+    }
+
+    pub(crate) fn iter_with_clients(
+        &self,
+    ) -> impl Iterator<Item = (&DiscoveredRootModule, &Clients)> {
+        self.roots.iter().enumerate().filter_map(|(number, root)| {
+            Some((root, self.per_root_clients.get(number).or(self.clients.get(&root.tool.tool))?))
+        })
+    }
+
+    pub(crate) fn with_sources(&self, session: &Session<'_>) -> Vec<RootContext<'_>> {
+        let roots = self.iter_with_clients();
+        let sourced = roots.map(|(root, root_clients)| {
+            let name = self.is_recursive.then(|| root.name.clone());
+            root_clients.attach_sources(name, session.root_module(root.dir.clone(), root.tool))
+        });
+        sourced.collect()
+    }
+}
+
+/// Fails if an address is a directory, which the user probably takes for a way to choose a root
+/// module.
+pub(crate) fn reject_directories(
+    session: &Session<'_>,
+    addresses: &[String],
+) -> Result<(), Diagnostic> {
+    let is_directory = |text: &&String| session.resolve_path(Path::new(text)).is_dir();
+    let Some(text) = addresses.iter().find(is_directory) else {
+        return Ok(());
+    };
+    Err(ExitCode::Usage.error(format!("`{text}` is a directory, not an address")).hint(format!(
+        "use `--chdir {text}` to work on the root module there, or `--root {text}` with `mirror`"
+    )))
+}
+
+pub(crate) fn clients_by_tool(
+    session: &Session<'_>,
+    tools: impl Iterator<Item = Tool>,
+    from: SourceSelection<'_>,
+) -> Result<BTreeMap<Tool, Clients>, Diagnostic> {
+    let mut clients = BTreeMap::new();
+    for tool in tools {
+        if let Entry::Vacant(entry) = clients.entry(tool) {
+            entry.insert(session.clients_for_tool(tool, from)?);
+        }
+    }
+    Ok(clients)
+}
+
+/// Why root modules are searched for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SearchMode {
+    /// To check them: an unreadable directory is an error.
+    Strict,
+    /// To work on them: an unreadable directory is a warning.
+    Lenient,
+}
+
+impl SearchMode {
+    pub(crate) fn strict_if(is_strict: bool) -> Self {
+        if is_strict { Self::Strict } else { Self::Lenient }
+    }
+}
+
+pub(crate) async fn find_root_modules(
+    session: &Session<'_>,
+    mode: SearchMode,
+) -> Result<Vec<DiscoveredRootModule>, RootModulesError> {
+    let discovered = discover_root_modules(
+        &session.dir,
+        session.default_tool,
+        session.environment,
+        &session.excluded,
+    )
+    .await?;
+    for pattern in &discovered.unmatched {
+        session.printer.note(&format!("note: `--exclude {pattern}` matches no directory"));
+    }
+    let discovered = match mode {
+        SearchMode::Strict => discovered.require_complete()?,
+        SearchMode::Lenient => discovered,
+    };
+    for skipped in &discovered.skipped {
+        let text = format!("skipping root modules: {skipped}");
+        tracing::warn!("{text}");
+    }
+    Ok(discovered.roots)
+}

@@ -1,0 +1,219 @@
+//! Converts values to other types as the tools do.
+
+use std::sync::Arc;
+
+use crate::configuration::eval::cost_limit::CostLimit;
+use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::types::{AttributeType, Type};
+use crate::configuration::eval::value::{
+    MAX_VALUE_BYTES, MappingKind, ObjectMap, SequenceKind, Value,
+};
+use crate::hcl::{Number, may_be_number};
+
+pub(crate) fn type_mismatch(value: &Value, expected: &str) -> EvalError {
+    EvalError::invalid(format!("{} is not {expected}", value.type_name()))
+}
+
+impl Value {
+    /// Converts the value to type `to`. Null stays null.
+    pub(crate) fn convert(&self, to: &Type) -> Result<Self, EvalError> {
+        self.convert_with_limit(to, &CostLimit::default())
+    }
+
+    /// Like [`Self::convert`], for a declared type, whose optional attributes make a value grow.
+    pub(crate) fn convert_with_limit(
+        &self,
+        to: &Type,
+        limit: &CostLimit,
+    ) -> Result<Self, EvalError> {
+        self.convert_recursively(to, ElementConversion::Unify, limit)?.check_size()
+    }
+
+    /// Fails if the value is too large for any source. Its parts may be shared, but the next step could
+    /// copy them.
+    fn check_size(self) -> Result<Self, EvalError> {
+        if self.size().bytes > MAX_VALUE_BYTES {
+            return Err(EvalError::TooLarge);
+        }
+        Ok(self)
+    }
+
+    fn convert_recursively(
+        &self,
+        to: &Type,
+        elements: ElementConversion,
+        limit: &CostLimit,
+    ) -> Result<Self, EvalError> {
+        let mismatch = || type_mismatch(self, to.description());
+        match (to, self) {
+            (Type::Any, _) => Ok(self.clone()),
+            (_, Self::Null) => Ok(Self::TypedNull(to.primitive_or_unknown())),
+            (_, Self::TypedNull(element_type)) if element_type == to => Ok(self.clone()),
+            (_, Self::TypedNull(_)) => Err(EvalError::Unsupported("null with another type")),
+            (Type::Unknown, _) => Err(EvalError::Unsupported("the type of an empty value")),
+            (Type::String, _) => self.to_text().map(Self::String).ok_or_else(mismatch),
+            (Type::Number, _) => self.to_number().map(Self::Number),
+            (Type::Bool, _) => self.to_bool().map(Self::Bool).ok_or_else(mismatch),
+            (Type::List(element_type), Self::Sequence(_, items)) => {
+                Ok(Self::list(elements.convert(items.iter(), element_type, limit)?)
+                    .with_element_type(element_type))
+            }
+            (Type::Set(element_type), Self::Sequence(_, items)) => {
+                let items = elements.convert(items.iter(), element_type, limit)?;
+                Ok(Self::set(items)?.with_element_type(element_type))
+            }
+            (Type::Map(element_type), Self::Mapping(_, members)) => {
+                let values = elements.convert(members.values(), element_type, limit)?;
+                let members = members.keys().cloned().zip(values);
+                Ok(Self::mapping(MappingKind::Map, members).with_element_type(element_type))
+            }
+            (Type::Tuple(types), Self::Sequence(SequenceKind::Tuple, items))
+                if types.len() == items.len() =>
+            {
+                let items = items.iter().zip(types).map(|(item, element_type)| {
+                    item.convert_recursively(element_type, elements, limit)
+                });
+                Ok(Self::tuple(items.collect::<Result<Vec<_>, _>>()?))
+            }
+            (Type::Object(attributes), Self::Mapping(_, members)) => {
+                let attributes = attributes.iter().map(|(name, attribute)| {
+                    attribute.convert_member(name, members, elements, limit)
+                });
+                Ok(Self::object(attributes.collect::<Result<Vec<_>, _>>()?))
+            }
+            _ => Err(mismatch()),
+        }
+    }
+
+    /// The text of a string, number or bool.
+    pub(crate) fn to_text(&self) -> Option<Arc<str>> {
+        match self {
+            Self::String(text) => Some(Arc::clone(text)),
+            Self::Number(number) => Some(number.to_string().into()),
+            Self::Bool(value) => Some(value.to_string().into()),
+            Self::Null | Self::TypedNull(_) | Self::Sequence(..) | Self::Mapping(..) => None,
+        }
+    }
+
+    pub(crate) fn to_number(&self) -> Result<Number, EvalError> {
+        let number = match self {
+            Self::String(text) => match Number::parse(text) {
+                None if may_be_number(text) => return Err(EvalError::Unsupported("this number")),
+                number => number,
+            },
+            Self::Number(number) => Some(*number),
+            Self::Null
+            | Self::TypedNull(_)
+            | Self::Bool(_)
+            | Self::Sequence(..)
+            | Self::Mapping(..) => None,
+        };
+        number.ok_or_else(|| type_mismatch(self, "a number"))
+    }
+
+    pub(crate) fn to_bool(&self) -> Option<bool> {
+        match self {
+            Self::Bool(value) => Some(*value),
+            Self::String(text) => match &**text {
+                "true" | "1" => Some(true),
+                "false" | "0" => Some(false),
+                _ => None,
+            },
+            Self::Null
+            | Self::TypedNull(_)
+            | Self::Number(_)
+            | Self::Sequence(..)
+            | Self::Mapping(..) => None,
+        }
+    }
+
+    /// The result of `==`, which also compares types. The types of empty lists are unknown.
+    pub(crate) fn equals(&self, other: &Self) -> Result<bool, EvalError> {
+        if self.is_null() || other.is_null() {
+            return Ok(self.is_null() && other.is_null());
+        }
+        let (own_type, other_type) = (Type::for_value(self), Type::for_value(other));
+        if own_type.part_contains(Type::is_unknown) || other_type.part_contains(Type::is_unknown) {
+            return Err(EvalError::Unsupported("a comparison of empty values"));
+        }
+        Ok(self == other && own_type == other_type)
+    }
+}
+
+/// How to convert the elements of a list, set or map.
+#[derive(Clone, Copy)]
+enum ElementConversion {
+    /// Convert them to their common type, as far as the target type leaves it open.
+    Unify,
+    /// They already have a common type. Without this, each level would repeat the conversion for
+    /// all levels below it.
+    Keep,
+}
+
+impl ElementConversion {
+    fn convert<'v>(
+        self,
+        values: impl Iterator<Item = &'v Value>,
+        element_type: &Type,
+        limit: &CostLimit,
+    ) -> Result<Vec<Value>, EvalError> {
+        let values = values.map(|value| value.convert_recursively(element_type, self, limit));
+        let values = values.collect::<Result<Vec<_>, _>>()?;
+        let bytes = values.iter().fold(0, |sum: usize, it| sum.saturating_add(it.size().bytes));
+        if bytes > MAX_VALUE_BYTES {
+            return Err(EvalError::TooLarge);
+        }
+        // The search for `any` takes as long as the type is, however few values there are.
+        limit.charge(element_type.node_count())?;
+        if matches!(self, Self::Keep) || !element_type.part_contains(Type::is_any) {
+            return Ok(values);
+        }
+        let types: Vec<Type> = values.iter().map(Type::for_value).collect();
+        let common = Type::unify(&types)?;
+        Self::Keep.convert(values.iter(), &common, limit)
+    }
+}
+
+impl AttributeType {
+    /// The value of this attribute in an object made from `members`.
+    fn convert_member(
+        &self,
+        name: &Arc<str>,
+        members: &ObjectMap,
+        elements: ElementConversion,
+        limit: &CostLimit,
+    ) -> Result<(Arc<str>, Value), EvalError> {
+        let value = match (members.get(name), &self.default) {
+            (Some(value), _) if !value.is_null() => value,
+            // Null keeps its own type as far as the attribute leaves that open.
+            (Some(null), None | Some(Value::Null | Value::TypedNull(_))) => {
+                if self.ty.part_contains(Type::is_any) { null } else { &Value::Null }
+            }
+            (_, Some(default)) => {
+                limit.charge(name.len() + default.size().bytes)?;
+                return Ok((Arc::clone(name), default.clone()));
+            }
+            (None, None) => {
+                let message = format!("the attribute `{}` is missing", name.escape_debug());
+                return Err(EvalError::Invalid(message));
+            }
+        };
+        Ok((Arc::clone(name), value.convert_recursively(&self.ty, elements, limit)?))
+    }
+}
+
+impl Type {
+    fn description(&self) -> &'static str {
+        match self {
+            Self::Any | Self::Unknown => "a value",
+            Self::Bool => "a bool",
+            Self::Number => "a number",
+            Self::String => "a string",
+            Self::List(_) => "a list",
+            Self::Set(_) => "a set",
+            Self::Map(_) => "a map",
+            Self::Tuple(_) => "a tuple",
+            Self::Object(_) => "an object",
+        }
+    }
+}

@@ -1,0 +1,44 @@
+//! Limits the time and memory that the values of one module may take.
+
+use std::cell::Cell;
+
+use crate::configuration::eval::error::EvalError;
+
+/// The approximate total size of all values that may be computed for one module.
+const MAX_COST: usize = 16 << 20;
+/// The number of bytes that take as much time as one evaluation step.
+pub(super) const STEP_COST: usize = 128;
+
+/// The amount spent so far.
+#[derive(Debug, Default)]
+pub(crate) struct CostLimit {
+    spent: Cell<usize>,
+}
+
+impl CostLimit {
+    /// A budget for a text of constants. Their values take at most a multiple of its length,
+    /// however many such texts there are.
+    pub(crate) fn for_text(text: &str) -> Self {
+        let allowed = text.len().saturating_mul(1000).min(MAX_COST);
+        Self { spent: Cell::new(MAX_COST - allowed) }
+    }
+
+    /// Charges for bytes that will be created or read. Once the limit is exceeded, nothing more is
+    /// computed.
+    pub(crate) fn charge(&self, bytes: usize) -> Result<(), EvalError> {
+        self.spent.set(self.spent().saturating_add(bytes));
+        if self.spent() > MAX_COST {
+            return Err(EvalError::TooLarge);
+        }
+        Ok(())
+    }
+
+    /// Charges for the search for a file, which takes longer for longer paths.
+    pub(crate) fn charge_path(&self, path: &str) -> Result<(), EvalError> {
+        self.charge(8 * STEP_COST + path.len().saturating_mul(path.len()) / 16)
+    }
+
+    pub(crate) fn spent(&self) -> usize {
+        self.spent.get()
+    }
+}

@@ -1,0 +1,613 @@
+//! Evaluates expressions as the tools do.
+//!
+//! The expressions may be untrusted. Known attacks, and the answer to each:
+//! - *Values that double at each step*, in locals, `for` or `replace`: the size of each value is
+//!   limited, and all values of a module share a [`CostLimit`], which also counts steps.
+//! - *Chains and nesting that exhaust the stack*: values beyond a certain depth are treated as
+//!   unknown.
+//! - *Expressions that reveal files of this machine*: see [`FileAccess`].
+
+use std::sync::Arc;
+
+use crate::configuration::eval::context::ContextUse;
+use crate::configuration::eval::conversion::type_mismatch;
+use crate::configuration::eval::cost_limit::{CostLimit, STEP_COST};
+use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::file_access::FileAccess;
+use crate::configuration::eval::functions;
+use crate::configuration::eval::types::Type;
+use crate::configuration::eval::value::{MAX_VALUE_BYTES, ObjectMap, SequenceKind, Value};
+use crate::hcl::{
+    BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Number, Splat,
+    TemplatePart, UnaryOperator, parse_template,
+};
+
+/// The maximum depth of expressions and chains of locals.
+const MAX_DEPTH: usize = 200;
+/// The maximum nesting of lists and objects.
+const MAX_VALUE_DEPTH: usize = 100;
+
+pub(crate) type EvalResult = Result<Value, EvalError>;
+
+/// Resolves references such as `var.region`.
+pub(crate) trait ReferenceResolver {
+    /// The value of `root.name` at this depth of the evaluation.
+    fn resolve(&self, root: &str, name: &str, depth: usize) -> EvalResult;
+}
+
+/// For expressions that may only contain constants and functions.
+pub(crate) struct NoReferences;
+
+impl ReferenceResolver for NoReferences {
+    fn resolve(&self, root: &str, name: &str, _: usize) -> EvalResult {
+        let name = format!("{root}.{name}");
+        Err(EvalError::NotStatic { name })
+    }
+}
+
+/// Names bound by an expression: those of a `for`, the `*` of a splat, and the variables of a
+/// template file.
+#[derive(Clone, Copy)]
+struct Bindings<'n> {
+    local: &'n ObjectMap,
+    outer: Option<&'n Bindings<'n>>,
+}
+
+impl Bindings<'_> {
+    fn get(&self, name: &str) -> Option<&Value> {
+        let outer = || self.outer?.get(name);
+        self.local.get(name).or_else(outer)
+    }
+}
+
+/// The context in which expressions are evaluated.
+#[derive(Clone, Copy)]
+pub(crate) struct Evaluator<'e> {
+    references: &'e dyn ReferenceResolver,
+    files: &'e FileAccess,
+    limit: &'e CostLimit,
+    /// Whether errors select another value, so that this program has to fail exactly where the tool does.
+    catches_errors: bool,
+    context: ContextUse,
+}
+
+/// The functions that may fail for other arguments than in the tools.
+const FUNCTIONS_WITH_INEXACT_ERRORS: [&str; 2] = ["templatefile", "yamldecode"];
+
+impl<'e> Evaluator<'e> {
+    pub(crate) fn new(
+        references: &'e dyn ReferenceResolver,
+        files: &'e FileAccess,
+        limit: &'e CostLimit,
+    ) -> Self {
+        Self { references, files, limit, catches_errors: false, context: ContextUse::Required }
+    }
+
+    pub(crate) fn evaluate(&self, expression: &Expression, depth: usize) -> EvalResult {
+        let bindings = Bindings { local: &ObjectMap::new(), outer: None };
+        Self { context: ContextUse::for_expression(expression), ..*self }
+            .eval(expression, &bindings, depth)
+    }
+
+    fn eval(&self, expression: &Expression, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
+        if depth > MAX_DEPTH {
+            return Err(EvalError::TooLarge);
+        }
+        self.limit.charge(STEP_COST)?;
+        if let Expression::Name(text) | Expression::Attribute(_, text) = expression {
+            self.limit.charge(text.len())?;
+        }
+        let depth = depth + 1;
+        match expression {
+            Expression::Null => Ok(Value::Null),
+            Expression::Bool(value) => Ok(Value::Bool(*value)),
+            Expression::Number(text) => {
+                let number = Number::parse(text).map(Value::from);
+                number.ok_or(EvalError::Unsupported("a number of this length"))
+            }
+            Expression::Template(parts) => self.eval_template(parts, bindings, depth),
+            Expression::List(items) => {
+                let items = items.iter().map(|item| self.eval(item, bindings, depth));
+                self.check_new_value(Value::tuple(items.collect::<Result<Vec<_>, _>>()?))
+            }
+            Expression::Object(members) => {
+                let is_plain = |key: &Expression| matches!(key, Expression::Template(_));
+                if self.catches_errors && !members.iter().all(|(key, _)| is_plain(key)) {
+                    return Err(EvalError::Unsupported("a computed key inside `try` or `can`"));
+                }
+                let member = |(key, value): &(Expression, Expression)| {
+                    Ok((self.eval_key(key, bindings, depth)?, self.eval(value, bindings, depth)?))
+                };
+                let members = members.iter().map(member);
+                self.check_new_value(Value::object(members.collect::<Result<Vec<_>, EvalError>>()?))
+            }
+            Expression::For(it) => self.check_new_value(self.eval_for(it, bindings, depth)?),
+            Expression::Name(name) => bindings.get(name).cloned().ok_or_else(|| not_static(name)),
+            Expression::Attribute(operand, name) => {
+                self.eval_attribute(operand, name, bindings, depth)
+            }
+            Expression::Index(operand, key) => {
+                let operand = self.eval(operand, bindings, depth)?;
+                let key = self.eval(key, bindings, depth)?;
+                self.limit.charge(key.size().bytes)?;
+                index_value(&operand, &key)
+            }
+            Expression::Splat(splat) => {
+                self.check_new_value(self.eval_splat(splat, bindings, depth)?)
+            }
+            Expression::Call(call) => self.check_new_value(self.eval_call(call, bindings, depth)?),
+            Expression::Conditional(it) => self.eval_conditional(it, bindings, depth),
+            Expression::Unary(operator, operand) => {
+                let operand = self.eval(operand, bindings, depth)?;
+                match operator {
+                    UnaryOperator::Not => Ok(Value::Bool(!expect_bool(&operand)?)),
+                    UnaryOperator::Negate => {
+                        let number = operand.to_number()?.checked_neg().map(Value::from);
+                        number.ok_or(EvalError::Unsupported("negative zero"))
+                    }
+                }
+            }
+            Expression::Binary(operator, operands) => {
+                let result = self.eval_binary(*operator, operands, bindings, depth);
+                match (operator, result) {
+                    // Newer versions of the tools ignore errors in an operand that does not affect
+                    // the result.
+                    (BinaryOperator::Or | BinaryOperator::And, Err(EvalError::Invalid(_))) => {
+                        Err(EvalError::Unsupported("a logical operator with an invalid operand"))
+                    }
+                    (_, result) => result,
+                }
+            }
+        }
+    }
+
+    fn eval_binary(
+        &self,
+        operator: BinaryOperator,
+        (left, right): &(Expression, Expression),
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
+        let left = self.eval(left, bindings, depth)?;
+        let right = self.eval(right, bindings, depth)?;
+        self.limit.charge(left.size().bytes)?;
+        self.limit.charge(right.size().bytes)?;
+        apply_binary(operator, &left, &right)
+    }
+
+    /// The name of a member. It is read to the end, even if another member replaces this one.
+    fn eval_key(
+        &self,
+        key: &Expression,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> Result<Arc<str>, EvalError> {
+        let key = expect_string(&self.eval(key, bindings, depth)?)?;
+        self.limit.charge(key.len())?;
+        Ok(key)
+    }
+
+    /// Charges for a newly built value, and refuses one that is too large for any source.
+    fn check_new_value(&self, value: Value) -> EvalResult {
+        let size = value.size();
+        self.limit.charge(size.bytes)?;
+        if size.bytes > MAX_VALUE_BYTES || size.depth > MAX_VALUE_DEPTH {
+            return Err(EvalError::TooLarge);
+        }
+        value.check_normalization()
+    }
+
+    /// A template. If it consists of a single interpolation, the result has the type of its value.
+    fn eval_template(
+        &self,
+        parts: &[TemplatePart],
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
+        if let [TemplatePart::Interpolation(only)] = parts {
+            return self.eval(only, bindings, depth);
+        }
+        let mut text = String::new();
+        self.write_template(parts, bindings, depth, &mut text)?;
+        Value::from(text).check_normalization()
+    }
+
+    fn write_template(
+        &self,
+        parts: &[TemplatePart],
+        bindings: &Bindings<'_>,
+        depth: usize,
+        out: &mut String,
+    ) -> Result<(), EvalError> {
+        if depth > MAX_DEPTH {
+            return Err(EvalError::TooLarge);
+        }
+        let depth = depth + 1;
+        for part in parts {
+            match part {
+                TemplatePart::Literal(literal) => self.append(literal, out)?,
+                TemplatePart::Interpolation(expression) => {
+                    self.append(&expect_string(&self.eval(expression, bindings, depth)?)?, out)?;
+                }
+                TemplatePart::If { condition, then, otherwise } => {
+                    let is_met = expect_bool(&self.eval(condition, bindings, depth)?)?;
+                    let chosen = if is_met { then } else { otherwise };
+                    self.write_template(chosen, bindings, depth, out)?;
+                }
+                TemplatePart::For { key, value, collection: items, body } => {
+                    for pair in self.eval_pairs(items, bindings, depth)? {
+                        self.limit.charge(STEP_COST + value.len())?;
+                        let bindings = Bindings {
+                            local: &bind_loop_variables(key.as_deref(), value, pair),
+                            outer: Some(bindings),
+                        };
+                        self.write_template(body, &bindings, depth, out)?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The keys and items of a list or mapping. They are copied, which takes time even if the loop ends
+    /// at the first one.
+    fn eval_pairs(
+        &self,
+        items: &Expression,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> Result<Vec<(Value, Value)>, EvalError> {
+        let pairs = key_value_pairs(&self.eval(items, bindings, depth)?)?;
+        self.limit.charge(pairs.len() * size_of::<Value>())?;
+        Ok(pairs)
+    }
+
+    fn append(&self, text: &str, out: &mut String) -> Result<(), EvalError> {
+        self.limit.charge(text.len() + 1)?;
+        if out.len() + text.len() > MAX_VALUE_BYTES {
+            return Err(EvalError::TooLarge);
+        }
+        out.push_str(text);
+        Ok(())
+    }
+
+    fn eval_attribute(
+        &self,
+        operand: &Expression,
+        name: &str,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
+        if let Expression::Name(root) = operand
+            && bindings.get(root).is_none()
+        {
+            self.context.check_allowed()?;
+            return self.references.resolve(root, name, depth);
+        }
+        let operand = self.eval(operand, bindings, depth)?;
+        // `of.0` is a deprecated form of `of[0]`.
+        let is_number = name.bytes().all(|byte| byte.is_ascii_digit());
+        if operand.as_mapping().is_some() || is_number {
+            return index_value(&operand, &Value::from(name));
+        }
+        Err(no_such_element(name))
+    }
+
+    fn eval_for(&self, it: &ForExpression, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
+        let mut values = Vec::new();
+        let pairs = self.eval_pairs(&it.collection, bindings, depth)?;
+        if pairs.is_empty() && it.condition.is_some() {
+            // The tools check the condition nevertheless.
+            return Err(EvalError::Unsupported("the condition of an empty `for`"));
+        }
+        for pair in pairs {
+            self.limit.charge(STEP_COST + it.value_name.len())?;
+            let bindings = Bindings {
+                local: &bind_loop_variables(it.key_name.as_deref(), &it.value_name, pair),
+                outer: Some(bindings),
+            };
+            if let Some(condition) = &it.condition
+                && !expect_bool(&self.eval(condition, &bindings, depth)?)?
+            {
+                continue;
+            }
+            let key = match &it.key {
+                Some(key) => self.eval_key(key, &bindings, depth)?,
+                None => Arc::default(),
+            };
+            values.push((key, self.eval(&it.value, &bindings, depth)?));
+        }
+        if it.key.is_none() {
+            return Ok(Value::tuple(values.into_iter().map(|(_, value)| value)));
+        }
+        let mut groups = std::collections::BTreeMap::<_, Vec<Value>>::new();
+        for (key, value) in values {
+            groups.entry(key).or_default().push(value);
+        }
+        if it.is_grouped {
+            let groups = groups.into_iter();
+            return Ok(Value::object(groups.map(|(key, values)| (key, Value::tuple(values)))));
+        }
+        let single = |(key, mut values): (Arc<str>, Vec<Value>)| match values.pop() {
+            Some(value) if values.is_empty() => Ok((key, value)),
+            _ => Err(EvalError::invalid("two values of a `for` have the same key")),
+        };
+        let members = groups.into_iter().map(single);
+        Ok(Value::object(members.collect::<Result<Vec<_>, _>>()?))
+    }
+
+    /// A single value is treated as a list with one item, and null as an empty list.
+    fn eval_splat(&self, eval_splat: &Splat, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
+        let operand = self.eval(&eval_splat.source, bindings, depth)?;
+        let single = std::slice::from_ref(&operand);
+        let single = if operand.is_null() { &[] } else { single };
+        let (kind, items) = operand.as_sequence().unwrap_or((SequenceKind::Tuple, single));
+        let is_whole = matches!(eval_splat.each, Expression::Name(_));
+        let is_typed = items.is_empty() && kind != SequenceKind::Tuple && !is_whole;
+        if is_typed || operand == Value::TypedNull(Type::Unknown) {
+            // The tools look up the attributes in the element type of the list.
+            return Err(EvalError::Unsupported("the elements of an empty list"));
+        }
+        let each = |item: &Value| {
+            let bindings = Bindings {
+                local: &ObjectMap::from([(Arc::from("*"), item.clone())]),
+                outer: Some(bindings),
+            };
+            self.eval(&eval_splat.each, &bindings, depth)
+        };
+        let items = items.iter().map(each).collect::<Result<Vec<_>, _>>()?;
+        Ok(Value::sequence(kind.to_ordered(), items))
+    }
+
+    /// Evaluates both results, because they are converted to a common type.
+    fn eval_conditional(
+        &self,
+        it: &Conditional,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
+        let is_met = expect_bool(&self.eval(&it.condition, bindings, depth)?)?;
+        let (chosen, other) =
+            if is_met { (&it.then, &it.otherwise) } else { (&it.otherwise, &it.then) };
+        let chosen = self.eval(chosen, bindings, depth)?;
+        // An error in the other result takes its type away, which changes all values except text.
+        let strict =
+            Self { catches_errors: true, context: self.context.with_errors_ignored(), ..*self };
+        let evaluation = if matches!(chosen, Value::String(_)) { self } else { &strict };
+        let other = match evaluation.eval(other, bindings, depth) {
+            Err(problem) if problem.is_invalid() && has_unknown_type(other) => return Ok(chosen),
+            Err(problem) if problem.is_invalid() => {
+                return Err(EvalError::Unsupported("a conditional with an invalid result"));
+            }
+            other => other?,
+        };
+        let size = chosen.size().bytes.saturating_add(other.size().bytes);
+        self.limit.charge(size)?;
+        let common = match (Type::for_value(&chosen), Type::for_value(&other)) {
+            (_, Type::Any) => return Ok(chosen),
+            (Type::Any, chosen_type) => chosen_type,
+            (chosen_type, other) => Type::unify(&[chosen_type, other])?,
+        };
+        chosen.convert(&common)
+    }
+
+    fn eval_call(
+        &self,
+        eval_call: &FunctionCall,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
+        self.context.check_allowed()?;
+        let name = eval_call.name.strip_prefix("core::").unwrap_or(&eval_call.name);
+        if self.catches_errors && FUNCTIONS_WITH_INEXACT_ERRORS.contains(&name) {
+            return Err(EvalError::Unsupported(
+                "`templatefile` or `yamldecode` inside `try`, `can` or a result that is not chosen",
+            ));
+        }
+        if self.catches_errors && name.starts_with("file") && self.files.is_in_package() {
+            // The tools keep the modes in an archive, which can make a file unreadable.
+            return Err(EvalError::Unsupported(
+                "a file of a package inside `try`, `can` or a result that is not chosen",
+            ));
+        }
+        // These two evaluate their arguments themselves, because errors in them are allowed.
+        match name {
+            "try" | "can" if eval_call.expands_last => {
+                return Err(EvalError::Unsupported("`try` or `can` with an expanded list"));
+            }
+            "try" => return self.eval_try(&eval_call.arguments, bindings, depth),
+            "can" if eval_call.arguments.len() != 1 => {
+                return Err(EvalError::invalid("`can` takes one argument"));
+            }
+            "can" => {
+                let value = self.eval_try(&eval_call.arguments, bindings, depth);
+                return match value {
+                    Err(problem) if !problem.is_invalid() => Err(problem),
+                    value => Ok(value.is_ok().into()),
+                };
+            }
+            _ => {}
+        }
+        let arguments = eval_call.arguments.iter();
+        let arguments = arguments.map(|it| self.eval(it, bindings, depth));
+        let mut arguments = arguments.collect::<Result<Vec<_>, _>>()?;
+        if eval_call.expands_last {
+            let Some(Value::Sequence(_, last)) = arguments.pop() else {
+                let message = "only a list can be expanded to arguments";
+                return Err(EvalError::invalid(message));
+            };
+            self.limit.charge(last.len() * size_of::<Value>())?;
+            arguments.extend_from_slice(&last);
+        }
+        if let ("templatefile", [path, variables]) = (name, &arguments[..]) {
+            let path = expect_string(path)?;
+            self.limit.charge_path(&path)?;
+            let content = String::from_utf8(self.files.read(&path)?);
+            let content =
+                content.map_err(|_| EvalError::invalid("the template is not UTF-8 text"))?;
+            return self.render_template(&content, variables, depth);
+        }
+        let value = functions::call(name, &arguments, self.limit, self.files)?;
+        if self.catches_errors && name != "length" && arguments.iter().any(is_empty_and_typed) {
+            // The tools may refuse the type of its elements, which is not known here.
+            let what = "a function of an empty list inside `try` or `can`";
+            return Err(EvalError::Unsupported(what));
+        }
+        Ok(value)
+    }
+
+    /// The first argument that the tool does not refuse.
+    fn eval_try(
+        &self,
+        arguments: &[Expression],
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
+        let mut last = EvalError::invalid("`try` has no arguments");
+        let catching = Self { catches_errors: true, ..*self };
+        for argument in arguments {
+            match catching.eval(argument, bindings, depth) {
+                Err(problem) if problem.is_invalid() => last = problem,
+                value => return value,
+            }
+        }
+        Err(last)
+    }
+
+    /// Renders a template from a file or string, which can only use its own variables.
+    fn render_template(&self, template: &str, variables: &Value, depth: usize) -> EvalResult {
+        let Value::Mapping(_, members) = variables else {
+            return Err(EvalError::invalid("the variables must be an object"));
+        };
+        // Parsing takes much longer than reading.
+        self.limit.charge(template.len().saturating_mul(8))?;
+        let template =
+            parse_template(template).map_err(|_| EvalError::Unsupported("an invalid template"))?;
+        let bindings = Bindings { local: members, outer: None };
+        let inner = Self { references: &NoReferences, ..*self };
+        inner.eval(&template, &bindings, depth)
+    }
+}
+
+/// Whether the type of an invalid expression is unknown to the tools. For `[upper()]`, for example,
+/// they know it.
+fn has_unknown_type(expression: &Expression) -> bool {
+    // The valid parts of a collection keep their types.
+    let has_no_parts = |operand: &Expression| {
+        matches!(operand, Expression::Name(_))
+            || *operand == Expression::List(Vec::new())
+            || has_unknown_type(operand)
+    };
+    if let Expression::Index(operand, key) = expression {
+        return matches!(**key, Expression::Number(_)) && has_no_parts(operand);
+    }
+    matches!(expression, Expression::Attribute(operand, _) if has_no_parts(operand))
+        || matches!(expression, Expression::Call(_))
+}
+
+/// The names bound by a `for`, with their values.
+fn bind_loop_variables(
+    key_name: Option<&str>,
+    value_name: &str,
+    (key, value): (Value, Value),
+) -> ObjectMap {
+    let key = key_name.map(|name| (Arc::from(name), key));
+    key.into_iter().chain([(Arc::from(value_name), value)]).collect()
+}
+
+/// The keys and values that a `for` iterates over. The keys of a list are its indexes, those of a
+/// set its items.
+fn key_value_pairs(value: &Value) -> Result<Vec<(Value, Value)>, EvalError> {
+    match value {
+        Value::Sequence(SequenceKind::Set, items) => {
+            let pair = |item: &Value| (item.clone(), item.clone());
+            Ok(items.iter().map(pair).collect())
+        }
+        Value::Sequence(_, items) => {
+            let items = items.iter().enumerate();
+            Ok(items.map(|(index, item)| (Value::number(index), item.clone())).collect())
+        }
+        Value::Mapping(_, members) => {
+            let pair =
+                |(key, value): (&Arc<str>, &Value)| (Value::String(key.clone()), value.clone());
+            Ok(members.iter().map(pair).collect())
+        }
+        Value::Null
+        | Value::TypedNull(_)
+        | Value::Bool(_)
+        | Value::Number(_)
+        | Value::String(_) => {
+            let message = format!("{} has no items", value.type_name());
+            Err(EvalError::Invalid(message))
+        }
+    }
+}
+
+fn index_value(operand: &Value, key: &Value) -> EvalResult {
+    let element = match operand {
+        Value::Sequence(SequenceKind::List | SequenceKind::Tuple, items) => {
+            let index = key.to_number()?.as_integer();
+            let index = index.and_then(|index| usize::try_from(index).ok());
+            index.and_then(|index| items.get(index))
+        }
+        Value::Mapping(_, members) => members.get(&expect_string(key)?),
+        Value::Sequence(SequenceKind::Set, _)
+        | Value::Null
+        | Value::TypedNull(_)
+        | Value::Bool(_)
+        | Value::Number(_)
+        | Value::String(_) => None,
+    };
+    let name = key.to_text().unwrap_or_default();
+    element.cloned().ok_or_else(|| no_such_element(&name))
+}
+
+/// The problem if the result of a calculation is not exact.
+pub(super) const INEXACT_RESULT: EvalError = EvalError::Unsupported("a rounded result");
+
+fn apply_binary(operator: BinaryOperator, left: &Value, right: &Value) -> EvalResult {
+    let compare = || Ok(left.to_number()?.cmp(&right.to_number()?));
+    let compute = |compute: fn(Number, Number) -> Option<Number>| {
+        let result = compute(left.to_number()?, right.to_number()?);
+        result.map(Value::from).ok_or(INEXACT_RESULT)
+    };
+    let result = match operator {
+        BinaryOperator::Or => expect_bool(left)? | expect_bool(right)?,
+        BinaryOperator::And => expect_bool(left)? & expect_bool(right)?,
+        BinaryOperator::Equal => left.equals(right)?,
+        BinaryOperator::NotEqual => !left.equals(right)?,
+        BinaryOperator::Less => compare()?.is_lt(),
+        BinaryOperator::LessOrEqual => compare()?.is_le(),
+        BinaryOperator::Greater => compare()?.is_gt(),
+        BinaryOperator::GreaterOrEqual => compare()?.is_ge(),
+        BinaryOperator::Add => return compute(Number::checked_add),
+        BinaryOperator::Subtract => return compute(Number::checked_sub),
+        BinaryOperator::Multiply => return compute(Number::checked_mul),
+        BinaryOperator::Divide => return compute(Number::checked_div),
+        BinaryOperator::Remainder => return compute(Number::checked_rem),
+    };
+    Ok(result.into())
+}
+
+fn expect_string(value: &Value) -> Result<Arc<str>, EvalError> {
+    value.to_text().ok_or_else(|| type_mismatch(value, "a string"))
+}
+
+fn expect_bool(value: &Value) -> Result<bool, EvalError> {
+    value.to_bool().ok_or_else(|| type_mismatch(value, "a bool"))
+}
+
+fn no_such_element(name: &str) -> EvalError {
+    let message = format!("the attribute or element `{}` does not exist", name.escape_debug());
+    EvalError::Invalid(message)
+}
+
+/// Whether a value is a list or set without items.
+fn is_empty_and_typed(value: &Value) -> bool {
+    value.as_sequence().is_some_and(|(kind, items)| kind != SequenceKind::Tuple && items.is_empty())
+}
+
+fn not_static(name: &str) -> EvalError {
+    let name = name.to_owned();
+    EvalError::NotStatic { name }
+}

@@ -1,0 +1,120 @@
+//! Expressions that are kept as text until they are needed, because they take much more memory when
+//! they are parsed.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::configuration::eval::cost_limit::CostLimit;
+use crate::configuration::eval::error::{EvalError, ValueRestriction};
+use crate::hcl::{Expression, TemplatePart, parse_expression, parse_template};
+use crate::json::JsonTree;
+
+/// The factor by which a parsed expression exceeds its text in memory and time.
+const PARSE_COST_FACTOR: usize = 4;
+
+/// An expression that has not been parsed yet.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ExpressionText {
+    Native(Arc<str>),
+    Json(Arc<str>, JsonStringMode),
+    /// An expression in a linked file outside the repository, which has no value here.
+    External {
+        file: Arc<Path>,
+        text: Box<Self>,
+    },
+}
+
+/// How strings in the JSON syntax are read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum JsonStringMode {
+    Literal,
+    Templates,
+}
+
+impl ExpressionText {
+    /// Marks it as a part of `file`, which is outside the repository.
+    pub(crate) fn into_external(self, file: &Arc<Path>) -> Self {
+        Self::External { file: Arc::clone(file), text: Box::new(self) }
+    }
+
+    /// Reads it as the type of a variable, which in the JSON syntax is a string.
+    pub(crate) fn into_type(self) -> Self {
+        match &self {
+            Self::Native(_) => self,
+            Self::Json(text, _) => {
+                let code = serde_json::from_str::<String>(text);
+                code.map_or(self, |code| Self::Native(code.into()))
+            }
+            // Only `optional` brings values into a type.
+            Self::External { text, .. } => match text.clone().into_type() {
+                Self::Native(code) if !code.contains("optional") => Self::Native(code),
+                Self::Native(_) | Self::Json(..) | Self::External { .. } => self,
+            },
+        }
+    }
+
+    /// Whether it is a string in the JSON syntax that has another value as a template than as it is written.
+    pub(super) fn is_json_template(&self) -> bool {
+        let Self::Json(text, JsonStringMode::Templates) = self else {
+            return false;
+        };
+        serde_json::from_str::<String>(text).is_ok_and(|it| it.contains("${") || it.contains("%{"))
+    }
+
+    pub(super) fn parse(&self, limit: &CostLimit) -> Result<Expression, EvalError> {
+        let charge = |text: &str| limit.charge(text.len().saturating_mul(PARSE_COST_FACTOR));
+        let invalid = || EvalError::invalid("the expression is invalid; strings need quotes");
+        match self {
+            Self::Native(text) => {
+                charge(text)?;
+                parse_expression(text).map_err(|_| invalid())
+            }
+            Self::Json(text, strings) => {
+                charge(text)?;
+                let tree = JsonTree::parse(text.as_bytes()).map_err(|_| invalid())?;
+                strings.expression(tree)
+            }
+            Self::External { file, .. } => {
+                Err(EvalError::Restricted(ValueRestriction::ExternalFile {
+                    file: file.to_path_buf(),
+                }))
+            }
+        }
+    }
+}
+
+impl JsonStringMode {
+    fn expression(self, tree: JsonTree) -> Result<Expression, EvalError> {
+        Ok(match tree {
+            JsonTree::Literal(literal) => match &*literal {
+                "null" => Expression::Null,
+                "true" => Expression::Bool(true),
+                "false" => Expression::Bool(false),
+                number => Expression::Number(number.into()),
+            },
+            JsonTree::String(text) => self.text(text)?,
+            JsonTree::List(items) => {
+                let items = items.into_iter().map(|item| self.expression(item));
+                Expression::List(items.collect::<Result<_, _>>()?)
+            }
+            JsonTree::Object(members) => {
+                let members = members.into_iter();
+                let members =
+                    members.map(|(key, value)| Ok((self.text(key)?, self.expression(value)?)));
+                Expression::Object(members.collect::<Result<_, EvalError>>()?)
+            }
+        })
+    }
+
+    fn text(self, text: String) -> Result<Expression, EvalError> {
+        match self {
+            Self::Literal => {
+                let text = TemplatePart::Literal(text.into());
+                Ok(Expression::Template(vec![text]))
+            }
+            Self::Templates => {
+                parse_template(&text).map_err(|_| EvalError::invalid("a template is invalid"))
+            }
+        }
+    }
+}

@@ -1,0 +1,224 @@
+//! The files that expressions may read: those in the repository, or in the package of a called
+//! module.
+//!
+//! The contents of these files can become part of a source and thereby reach a server. Known
+//! attacks, and the answer to each:
+//! - *A path or link to a file of this machine*: nothing outside of the [`ReadRoot`] is read, and
+//!   expressions cannot find out whether such a file exists.
+//! - *A file in the checkout that an outsider could not read*, e.g. `.git/config`, where CI stores
+//!   a token, or a state with passwords: refused.
+//! - *A hidden file in a package, which the tools leave out of copies*, so that they compute another
+//!   source: refused.
+
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use crate::address::clean_path;
+use crate::configuration::eval::error::EvalError;
+use crate::fs::ReadRoot;
+use crate::hcl::MAX_HCL_BYTES;
+
+const MAY_CONTAIN_SECRETS: &str = "it may contain secrets";
+/// Part of the names of all state files.
+const STATE_SUFFIX: &str = ".tfstate";
+
+/// The files that an expression may read.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub(crate) struct FileAccess {
+    /// The directory of the root module, from which relative paths start.
+    pub(crate) base: PathBuf,
+    /// The boundary for reading. Without it, no files are read.
+    pub(crate) boundary: Option<ReadRoot>,
+}
+
+impl FileAccess {
+    pub(crate) fn is_in_package(&self) -> bool {
+        self.boundary.as_ref().is_some_and(ReadRoot::is_in_package)
+    }
+
+    /// `path` as an absolute path, without resolving links.
+    pub(crate) fn absolute(&self, path: &str) -> Result<String, EvalError> {
+        if !self.base.is_absolute() {
+            return Err(EvalError::Unsupported("the current directory"));
+        }
+        Ok(clean_path(&crate::fs::to_slash_string(&self.base.join(path))))
+    }
+
+    /// The file at `path` with links resolved, or `None` if it does not exist.
+    pub(crate) fn find(&self, path: &str) -> Result<Option<PathBuf>, EvalError> {
+        let denied = |reason: &str| EvalError::FileDenied {
+            path: path.to_owned(),
+            reason: reason.to_owned(),
+        };
+        let outside = || denied("it is outside the repository or package of its module");
+        let boundary = self.boundary.as_ref().ok_or_else(outside)?;
+        // The tools expand `~` to the home directory.
+        if path.starts_with('~') || !boundary.contains_lexically(&self.base, path) {
+            return Err(outside());
+        }
+        let file = self.base.join(clean_path(path));
+        let Some(nearest) = nearest_existing(&file)? else {
+            return Ok(None);
+        };
+        let target = boundary.resolve(nearest).map_err(|_| outside())?;
+        // A missing file counts, too: it may be there when the tools run.
+        let full_path = target.join(file.strip_prefix(nearest).unwrap_or(&file));
+        let relative = boundary.relative_path(&full_path).to_string_lossy().to_lowercase();
+        if boundary.is_denied(&full_path) || relative.contains(STATE_SUFFIX) {
+            return Err(denied(MAY_CONTAIN_SECRETS));
+        }
+        if boundary.has_hidden_component(nearest) {
+            return Err(denied("the tools leave hidden files out of copies of a package"));
+        }
+        Ok((nearest == file && target.is_file()).then_some(target))
+    }
+
+    /// Whether the file exists. Anything else in its place is an error in the tools.
+    pub(crate) fn exists(&self, path: &str) -> Result<bool, EvalError> {
+        if self.find(path)?.is_some() {
+            return Ok(true);
+        }
+        match self.base.join(clean_path(path)).metadata() {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
+            Err(_) => Err(EvalError::Unsupported("whether this file exists")),
+            Ok(_) => Err(EvalError::Invalid(format!("`{}` is not a file", path.escape_debug()))),
+        }
+    }
+
+    pub(crate) fn read(&self, path: &str) -> Result<Vec<u8>, EvalError> {
+        let Some(file) = self.find(path)? else {
+            let message = format!("the file `{}` does not exist", path.escape_debug());
+            return Err(EvalError::Invalid(message));
+        };
+        let unreadable = |error: crate::fs::DiskError| EvalError::FileDenied {
+            path: path.to_owned(),
+            reason: error.source.to_string(),
+        };
+        let bytes = crate::fs::read_capped(&file, MAX_HCL_BYTES).map_err(unreadable)?;
+        if is_state_file(&bytes) {
+            return Err(EvalError::FileDenied {
+                path: path.to_owned(),
+                reason: MAY_CONTAIN_SECRETS.to_owned(),
+            });
+        }
+        Ok(bytes)
+    }
+}
+
+/// The path itself, or else the last of its directories that exists. The tools use shorter, relative paths,
+/// so other errors than a missing file say nothing about what they find.
+fn nearest_existing(path: &Path) -> Result<Option<&Path>, EvalError> {
+    for ancestor in path.ancestors() {
+        match ancestor.symlink_metadata().map_err(|error| error.kind()) {
+            Ok(_) => return Ok(Some(ancestor)),
+            Err(ErrorKind::NotFound | ErrorKind::NotADirectory) => {}
+            Err(_) => return Err(EvalError::Unsupported("whether this file exists")),
+        }
+    }
+    Ok(None)
+}
+
+/// Whether a file is a state under another name, such as a `backend "local"` can choose, or what
+/// `terraform show -json` prints of a state or plan.
+pub(crate) fn is_state_file(bytes: &[u8]) -> bool {
+    if !bytes.trim_ascii_start().starts_with(b"{") {
+        return false;
+    }
+    let value = serde_json::from_slice::<serde_json::Value>(bytes).unwrap_or_default();
+    let has = |key: &str| value.get(key).is_some();
+    let is_state = has("version") && has("resources") && (has("outputs") || has("lineage"));
+    has("terraform_version") || is_state
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::fs;
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    #[test]
+    fn hidden_files_of_a_package_are_not_read() {
+        let dir = tempfile::tempdir().unwrap();
+        let package = dir.path().join(".cache/package");
+        fs::create_dir_all(package.join(".dir")).unwrap();
+        for name in ["plain", ".file", ".dir/a"] {
+            fs::write(package.join(name), "").unwrap();
+        }
+        for (link, text) in [("to", ".file"), (".link", "plain"), ("through", ".dir/../plain")] {
+            symlink(text, package.join(link)).unwrap();
+        }
+        let files = FileAccess { boundary: Some(ReadRoot::for_package(&package)), base: package };
+        for path in [".file", ".dir/a", "to", ".link", "through"] {
+            assert!(matches!(files.exists(path), Err(EvalError::FileDenied { .. })), "{path}");
+        }
+        assert_eq!((files.exists("plain"), files.exists(".none")), (Ok(true), Ok(false)));
+    }
+
+    #[test]
+    fn only_files_of_the_repository_are_read() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().join("repository/root");
+        for name in ["root/sub", ".git", "root/.terraform"] {
+            fs::create_dir_all(dir.path().join("repository").join(name)).unwrap();
+        }
+        for name in [
+            "secret",
+            "repository/beside",
+            "repository/.git/config",
+            "repository/root/terraform.tfstate",
+            "repository/root/.terraform/terraform.tfstate",
+            "repository/root/a",
+        ] {
+            fs::write(dir.path().join(name), "x").unwrap();
+        }
+        let state = r#"{"version": 4, "outputs": {}, "resources": []}"#;
+        fs::write(root.join("state.json"), state).unwrap();
+        symlink("../../secret", root.join("link")).unwrap();
+        symlink("../../missing", root.join("dangling")).unwrap();
+        symlink("../..", root.join("up")).unwrap();
+        symlink("../.git", root.join("git")).unwrap();
+        symlink("a", root.join("near")).unwrap();
+        let boundary = Some(ReadRoot::new(&dir.path().join("repository")));
+        let files = FileAccess { boundary, base: root };
+        for path in ["a", "./sub/../a", "near", "../beside"] {
+            assert_eq!(files.read(path), Ok(b"x".to_vec()), "{path}");
+        }
+        let secret = dir.path().join("secret");
+        for path in [
+            "link",
+            "up/secret",
+            "up/missing",
+            "up/missing/x",
+            "dangling",
+            "../../secret",
+            "../../missing",
+            secret.to_str().unwrap(),
+            "/etc/passwd",
+            "~/.netrc",
+            "../.git/config",
+            "../.GIT/config",
+            "git/config",
+            "later/.terraform/modules/modules.json",
+            "terraform.tfstate",
+            ".terraform/terraform.tfstate",
+        ] {
+            let problem = files.find(path);
+            let is_refused = matches!(problem, Err(EvalError::FileDenied { .. }));
+            // On some file systems, `.GIT` is a different name.
+            let is_absent = path.contains("GIT") && problem == Ok(None);
+            assert!(is_refused || is_absent, "{path}: {problem:?}");
+        }
+        assert!(matches!(files.read("state.json"), Err(EvalError::FileDenied { .. })));
+        for path in ["missing", "sub", "a/b"] {
+            assert_eq!(files.find(path), Ok(None), "{path}");
+        }
+        assert_eq!(files.exists("missing/x"), Ok(false));
+        for path in ["sub", "a/b", "a\0", &"a".repeat(300)] {
+            assert!(files.exists(path).is_err(), "{path}");
+        }
+        let too_long = files.read(&"sub/".repeat(1024));
+        assert!(matches!(too_long, Err(EvalError::Unsupported(_))), "{too_long:?}");
+        assert!(FileAccess::default().find("a").is_err());
+    }
+}

@@ -1,0 +1,98 @@
+//! The arguments of a function call.
+
+use std::sync::Arc;
+
+use crate::configuration::eval::cost_limit::CostLimit;
+use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::file_access::FileAccess;
+use crate::configuration::eval::value::{MappingKind, ObjectMap, SequenceKind, Value};
+use crate::hcl::Number;
+
+use crate::configuration::eval::conversion::type_mismatch;
+
+pub(super) type EvalResult = Result<Value, EvalError>;
+
+/// The arguments of a call, converted to the types that the function needs.
+#[derive(Clone, Copy)]
+pub(super) struct Arguments<'a> {
+    pub(super) values: &'a [Value],
+    pub(super) limit: &'a CostLimit,
+    pub(super) files: &'a FileAccess,
+}
+
+impl Arguments<'_> {
+    /// An argument that must not be null. The function table ensures that it is present.
+    pub(super) fn value(&self, index: usize) -> Result<&Value, EvalError> {
+        match self.values.get(index) {
+            Some(Value::Null | Value::TypedNull(_)) | None => {
+                Err(EvalError::invalid("an argument is null"))
+            }
+            Some(value) => Ok(value),
+        }
+    }
+
+    pub(super) fn string(&self, index: usize) -> Result<Arc<str>, EvalError> {
+        let value = self.value(index)?;
+        value.to_text().ok_or_else(|| type_mismatch(value, "a string"))
+    }
+
+    /// A text that all versions of the tools split into the same characters and words.
+    pub(super) fn ascii_string(&self, index: usize) -> Result<Arc<str>, EvalError> {
+        let text = self.string(index)?;
+        if !is_plain_ascii(&text) {
+            return Err(NON_ASCII_TEXT);
+        }
+        Ok(text)
+    }
+
+    pub(super) fn number(&self, index: usize) -> Result<Number, EvalError> {
+        self.value(index)?.to_number()
+    }
+
+    pub(super) fn integer(&self, index: usize) -> Result<i64, EvalError> {
+        let integer = self.number(index)?.as_integer();
+        let integer = integer.and_then(|it| i64::try_from(it).ok());
+        integer.ok_or_else(|| EvalError::invalid("a number is too large or not whole"))
+    }
+
+    /// The items of a list, set or tuple.
+    pub(super) fn items(&self, index: usize) -> Result<&[Value], EvalError> {
+        Ok(self.sequence(index)?.1)
+    }
+
+    pub(super) fn sequence(&self, index: usize) -> Result<(SequenceKind, &[Value]), EvalError> {
+        let value = self.value(index)?;
+        value.as_sequence().ok_or_else(|| type_mismatch(value, "a list"))
+    }
+
+    /// The members of a map or object.
+    pub(super) fn members(&self, index: usize) -> Result<&ObjectMap, EvalError> {
+        Ok(self.mapping(index)?.1)
+    }
+
+    pub(super) fn mapping(&self, index: usize) -> Result<(MappingKind, &ObjectMap), EvalError> {
+        let value = self.value(index)?;
+        value.as_mapping().ok_or_else(|| type_mismatch(value, "a map"))
+    }
+
+    /// Joins the parts into one text, which could otherwise exceed the memory.
+    pub(super) fn concat<'p>(
+        &self,
+        parts: impl Iterator<Item = &'p str>,
+    ) -> Result<String, EvalError> {
+        let mut text = String::new();
+        for part in parts {
+            self.limit.charge(part.len())?;
+            text.push_str(part);
+        }
+        Ok(text)
+    }
+}
+
+pub(super) const NON_ASCII_TEXT: EvalError = EvalError::Unsupported("functions on non-ASCII text");
+
+/// Whether each byte is one character. This holds for ASCII, except that `\r\n` is a single one.
+pub(super) fn is_plain_ascii(text: &str) -> bool {
+    let is_plain = |byte: u8| matches!(byte, b'\t' | b'\n' | b' '..=b'~');
+    text.bytes().all(is_plain)
+}

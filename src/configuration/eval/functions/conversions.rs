@@ -1,0 +1,27 @@
+//! Functions that convert values, and those for sensitive and ephemeral values.
+
+use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::functions::arguments::{Arguments, EvalResult};
+use crate::configuration::eval::functions::table::Function;
+use crate::configuration::eval::types::Type;
+use crate::configuration::eval::value::Value;
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    ("ephemeralasnull", 1..=1, |it| Ok(it.values[0].clone())),
+    ("issensitive", 1..=1, |_| Ok(Value::Bool(false))),
+    ("nonsensitive", 1..=1, |it| Ok(it.values[0].clone())),
+    ("sensitive", 1..=1, |_| {
+        let name = "sensitive".to_owned();
+        Err(EvalError::Sensitive { name })
+    }),
+    ("tobool", 1..=1, |it| it.values[0].convert(&Type::Bool)),
+    ("tolist", 1..=1, |it| convert_to_collection(it, Type::List)),
+    ("tomap", 1..=1, |it| convert_to_collection(it, Type::Map)),
+    ("tonumber", 1..=1, |it| it.values[0].convert(&Type::Number)),
+    ("toset", 1..=1, |it| convert_to_collection(it, Type::Set)),
+    ("tostring", 1..=1, |it| it.values[0].convert(&Type::String)),
+];
+
+fn convert_to_collection(arguments: &Arguments<'_>, ty: fn(Box<Type>) -> Type) -> EvalResult {
+    arguments.values[0].convert(&ty(Box::default()))
+}

@@ -1,0 +1,114 @@
+//! Functions for encodings and hashes.
+
+use std::fmt::Write as _;
+use std::sync::Arc;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use md5::Md5;
+use sha1::Sha1;
+use sha2::{Digest, Sha256, Sha512};
+
+use crate::address::escape_query;
+use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::functions::arguments::{Arguments, EvalResult};
+use crate::configuration::eval::functions::table::Function;
+use crate::configuration::eval::value::Value;
+use crate::json::{JsonTree, to_go_string};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    ("base64decode", 1..=1, |it| {
+        let bytes = STANDARD.decode(&*it.string(0)?);
+        // Go also accepts line breaks and unused bits in the last character.
+        let bytes = bytes.map_err(|_| EvalError::Unsupported("invalid Base64"))?;
+        decode_utf8(bytes)
+    }),
+    ("base64encode", 1..=1, |it| Ok(STANDARD.encode(&*it.string(0)?).into())),
+    ("base64sha256", 1..=1, |it| Ok(STANDARD.encode(Sha256::digest(&*it.string(0)?)).into())),
+    ("base64sha512", 1..=1, |it| Ok(STANDARD.encode(Sha512::digest(&*it.string(0)?)).into())),
+    ("jsondecode", 1..=1, jsondecode),
+    ("jsonencode", 1..=1, |it| Ok(encode_json(&it.values[0]).into())),
+    ("md5", 1..=1, |it| Ok(hex(&Md5::digest(&*it.string(0)?)))),
+    ("sha1", 1..=1, |it| Ok(hex(&Sha1::digest(&*it.string(0)?)))),
+    ("sha256", 1..=1, |it| Ok(hex(&Sha256::digest(&*it.string(0)?)))),
+    ("sha512", 1..=1, |it| Ok(hex(&Sha512::digest(&*it.string(0)?)))),
+    ("urlencode", 1..=1, |it| Ok(escape_query(&it.string(0)?).into())),
+];
+
+/// Bytes as text. The tools have no other type for them.
+pub(super) fn decode_utf8(bytes: Vec<u8>) -> EvalResult {
+    let text = String::from_utf8(bytes);
+    let text = text.map_err(|_| EvalError::invalid("the content is not UTF-8 text"))?;
+    Ok(text.into())
+}
+
+pub(super) fn hex(bytes: &[u8]) -> Value {
+    let mut text = String::with_capacity(bytes.len() * 2);
+    for byte in bytes {
+        let _ = write!(text, "{byte:02x}");
+    }
+    text.into()
+}
+
+/// Charges six times the length of the text, because values take more memory than their JSON.
+fn jsondecode(arguments: &Arguments<'_>) -> EvalResult {
+    let text = arguments.string(0)?;
+    arguments.limit.charge(text.len().saturating_mul(6))?;
+    decode_json(&text)
+}
+
+/// Go accepts some documents that other parsers refuse, and the tools refuse some repeated names.
+const AMBIGUOUS_JSON: EvalError =
+    EvalError::Unsupported("invalid JSON, or JSON with repeated names,");
+
+/// The value of a JSON document.
+pub(crate) fn decode_json(text: &str) -> EvalResult {
+    let tree = JsonTree::parse_unambiguous(text.as_bytes());
+    json_to_value(tree.map_err(|_| AMBIGUOUS_JSON)?)
+}
+
+fn json_to_value(tree: JsonTree) -> EvalResult {
+    Ok(match tree {
+        JsonTree::Literal(literal) => match &*literal {
+            "null" => Value::Null,
+            "true" => true.into(),
+            "false" => false.into(),
+            number => Value::from(number).to_number()?.into(),
+        },
+        JsonTree::String(text) => text.into(),
+        JsonTree::List(items) => {
+            let items = items.into_iter().map(json_to_value);
+            Value::tuple(items.collect::<Result<Vec<_>, _>>()?)
+        }
+        JsonTree::Object(members) => {
+            // The tools normalise names, which can make two of them equal.
+            if !members.keys().all(|key| unicode_normalization::is_nfc(key)) {
+                return Err(AMBIGUOUS_JSON);
+            }
+            let members = members.into_iter();
+            let members = members.map(|(key, value)| Ok((Arc::from(key), json_to_value(value)?)));
+            Value::object(members.collect::<Result<Vec<_>, EvalError>>()?)
+        }
+    })
+}
+
+/// A value as JSON on a single line.
+pub(super) fn encode_json(value: &Value) -> String {
+    let join = |parts: Vec<String>| parts.join(",");
+    match value {
+        Value::Null | Value::TypedNull(_) => "null".to_owned(),
+        Value::Bool(value) => value.to_string(),
+        Value::Number(number) => number.to_string(),
+        Value::String(text) => to_go_string(&**text),
+        Value::Sequence(_, items) => {
+            let items = items.iter().map(encode_json).collect();
+            format!("[{}]", join(items))
+        }
+        Value::Mapping(_, members) => {
+            let member = |(key, value): (&Arc<str>, &Value)| {
+                format!("{}:{}", to_go_string(&**key), encode_json(value))
+            };
+            format!("{{{}}}", join(members.iter().map(member).collect()))
+        }
+    }
+}

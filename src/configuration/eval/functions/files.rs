@@ -1,0 +1,59 @@
+//! Functions on files and paths.
+
+use std::sync::Arc;
+
+use sha2::{Digest, Sha256, Sha512};
+
+use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::functions::arguments::Arguments;
+use crate::configuration::eval::functions::encodings::{decode_utf8, hex};
+use crate::configuration::eval::functions::table::Function;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use md5::Md5;
+use sha1::Sha1;
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    ("abspath", 1..=1, |it| Ok(it.files.absolute(&it.string(0)?)?.into())),
+    ("basename", 1..=1, |it| Ok(base_name(&it.string(0)?).into())),
+    ("dirname", 1..=1, |it| Ok(dir_name(&it.string(0)?).into())),
+    ("file", 1..=1, |it| decode_utf8(read_file(it)?)),
+    ("filebase64", 1..=1, |it| Ok(STANDARD.encode(read_file(it)?).into())),
+    ("filebase64sha256", 1..=1, |it| Ok(STANDARD.encode(Sha256::digest(read_file(it)?)).into())),
+    ("filebase64sha512", 1..=1, |it| Ok(STANDARD.encode(Sha512::digest(read_file(it)?)).into())),
+    ("fileexists", 1..=1, |it| Ok(it.files.exists(&path(it)?)?.into())),
+    ("filemd5", 1..=1, |it| Ok(hex(&Md5::digest(read_file(it)?)))),
+    ("filesha1", 1..=1, |it| Ok(hex(&Sha1::digest(read_file(it)?)))),
+    ("filesha256", 1..=1, |it| Ok(hex(&Sha256::digest(read_file(it)?)))),
+    ("filesha512", 1..=1, |it| Ok(hex(&Sha512::digest(read_file(it)?)))),
+];
+
+fn path(arguments: &Arguments<'_>) -> Result<Arc<str>, EvalError> {
+    let path = arguments.string(0)?;
+    arguments.limit.charge_path(&path)?;
+    Ok(path)
+}
+
+fn read_file(arguments: &Arguments<'_>) -> Result<Vec<u8>, EvalError> {
+    let content = arguments.files.read(&path(arguments)?)?;
+    arguments.limit.charge(content.len())?;
+    Ok(content)
+}
+
+/// The last component of a path.
+fn base_name(path: &str) -> &str {
+    if path.is_empty() {
+        return ".";
+    }
+    let path = path.trim_end_matches('/');
+    match path.rsplit('/').next() {
+        Some("") | None => "/",
+        Some(name) => name,
+    }
+}
+
+/// A path without its last component.
+fn dir_name(path: &str) -> String {
+    let end = path.rfind('/').map_or(0, |index| index + 1);
+    crate::address::clean_path(&path[..end])
+}

@@ -1,0 +1,149 @@
+//! `format` and `formatlist`, with the verbs that are common in names and paths.
+
+use crate::configuration::eval::conversion::type_mismatch;
+use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::functions::arguments::{
+    Arguments, EvalResult, NON_ASCII_TEXT, is_plain_ascii,
+};
+use crate::configuration::eval::functions::encodings::encode_json;
+use crate::configuration::eval::functions::table::{Function, VARIADIC};
+use crate::configuration::eval::value::{SequenceKind, Value};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    ("format", 1..=VARIADIC, |it| Ok(format_values(it, &it.string(0)?, &it.values[1..])?.into())),
+    ("formatlist", 1..=VARIADIC, formatlist),
+];
+
+/// Formats once for each item of the lists among the arguments, which must have equal lengths.
+fn formatlist(arguments: &Arguments<'_>) -> EvalResult {
+    let (format, values) = (arguments.string(0)?, &arguments.values[1..]);
+    let lists = values.iter().filter_map(Value::as_sequence);
+    let lengths: Vec<usize> = lists.map(|(_, items)| items.len()).collect();
+    let count = lengths.first().copied().unwrap_or(1);
+    if lengths.iter().any(|length| *length != count) {
+        return Err(EvalError::invalid("the lists have different lengths"));
+    }
+    let text = |index: usize| -> EvalResult {
+        let value = |value: &Value| match value.as_sequence() {
+            Some((_, items)) => items[index].clone(),
+            None => value.clone(),
+        };
+        let row: Vec<Value> = values.iter().map(value).collect();
+        arguments.limit.charge(format.len() + row.len())?;
+        Ok(format_values(arguments, &format, &row)?.into())
+    };
+    let texts = (0..count).map(text).collect::<Result<Vec<_>, _>>()?;
+    Ok(Value::sequence(SequenceKind::List, texts))
+}
+
+fn format_values(
+    arguments: &Arguments<'_>,
+    format: &str,
+    values: &[Value],
+) -> Result<String, EvalError> {
+    let mut values = values.iter();
+    let mut parts = format.split('%');
+    let mut text = parts.next().unwrap_or_default().to_owned();
+    while let Some(part) = parts.next() {
+        if part.is_empty() {
+            text.push('%');
+            text.push_str(parts.next().ok_or(UNSUPPORTED_FORMAT)?);
+            continue;
+        }
+        let (verb, rest) = Verb::parse(part).ok_or(UNSUPPORTED_FORMAT)?;
+        let value = values.next().ok_or(UNSUPPORTED_FORMAT)?;
+        arguments.limit.charge(verb.width + value.size().bytes)?;
+        text.push_str(&verb.pad(&verb.format(value)?)?);
+        text.push_str(rest);
+    }
+    values.next().map_or(Ok(text), |_| Err(UNSUPPORTED_FORMAT))
+}
+
+const UNSUPPORTED_FORMAT: EvalError = EvalError::Unsupported("this format string");
+
+/// The maximum width of a field. Rust panics beyond 65535.
+const MAX_WIDTH: usize = 1000;
+
+/// Verbs such as `%-5s`, `%05d` and `%.2f`, which are enough for names and paths.
+struct Verb {
+    letter: char,
+    is_left_aligned: bool,
+    is_zero_padded: bool,
+    width: usize,
+    decimals: Option<usize>,
+}
+
+impl Verb {
+    /// The verb at the start of a text, and the text after it.
+    fn parse(text: &str) -> Option<(Self, &str)> {
+        let end = text.find(|c: char| !c.is_ascii_digit() && c != '-' && c != '.')?;
+        let letter = text[end..].chars().next()?;
+        let (width, decimals) = match text[..end].split_once('.') {
+            Some((width, decimals)) => (width, Some(decimals.parse().ok()?)),
+            None => (&text[..end], None),
+        };
+        let digits = width.strip_prefix('-').unwrap_or(width);
+        let verb = Self {
+            letter,
+            is_left_aligned: width.starts_with('-'),
+            is_zero_padded: digits.starts_with('0'),
+            width: if digits.is_empty() { 0 } else { digits.parse().ok()? },
+            decimals,
+        };
+        let is_number = "dxXf".contains(letter);
+        let is_supported = (!verb.is_zero_padded || is_number && !verb.is_left_aligned)
+            && (letter == 'f' || decimals.is_none());
+        is_supported.then_some((verb, &text[end + letter.len_utf8()..]))
+    }
+
+    fn format(&self, value: &Value) -> Result<String, EvalError> {
+        let text = || value.to_text().ok_or_else(|| type_mismatch(value, "a string"));
+        let integer = || value.to_number()?.as_integer().ok_or(UNSUPPORTED_FORMAT);
+        if value.is_null() {
+            return Err(UNSUPPORTED_FORMAT);
+        }
+        Ok(match (self.letter, value) {
+            // Other numbers may be printed with an exponent.
+            ('v', Value::Number(_)) => {
+                let is_short = |it: &i128| it.unsigned_abs() < 1_000_000;
+                Some(integer()?).filter(is_short).ok_or(UNSUPPORTED_FORMAT)?.to_string()
+            }
+            ('s', _) | ('v', Value::String(_)) => text()?.to_string(),
+            ('v', _) => encode_json(value),
+            ('q', _) => encode_json(&Value::String(text()?)),
+            ('d', _) => integer()?.to_string(),
+            ('x', _) => {
+                format!("{:x}", u128::try_from(integer()?).map_err(|_| UNSUPPORTED_FORMAT)?)
+            }
+            ('X', _) => {
+                format!("{:X}", u128::try_from(integer()?).map_err(|_| UNSUPPORTED_FORMAT)?)
+            }
+            ('f', _) => {
+                let number = value.to_number()?;
+                number.format_decimals(self.decimals.unwrap_or(6)).ok_or(UNSUPPORTED_FORMAT)?
+            }
+            _ => return Err(UNSUPPORTED_FORMAT),
+        })
+    }
+
+    fn pad(&self, text: &str) -> Result<String, EvalError> {
+        if self.width == 0 {
+            return Ok(text.to_owned());
+        }
+        if !is_plain_ascii(text) {
+            return Err(NON_ASCII_TEXT);
+        }
+        let width = self.width;
+        if width > MAX_WIDTH {
+            return Err(UNSUPPORTED_FORMAT);
+        }
+        Ok(if self.is_zero_padded {
+            let (sign, digits) = text.split_at(text.len() - text.trim_start_matches('-').len());
+            format!("{sign}{digits:0>0$}", width.saturating_sub(sign.len()))
+        } else if self.is_left_aligned {
+            format!("{text:<width$}")
+        } else {
+            format!("{text:>width$}")
+        })
+    }
+}

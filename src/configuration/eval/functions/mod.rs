@@ -1,0 +1,21 @@
+//! The functions of the tools whose results only depend on their arguments and on files in the
+//! repository.
+//!
+//! A call of any other function, such as `timestamp`, makes the value unknown. Results are never
+//! guessed.
+
+mod arguments;
+mod collections;
+mod conversions;
+mod encodings;
+mod files;
+mod format;
+mod numbers;
+mod regexes;
+mod sets;
+mod strings;
+mod table;
+mod yaml;
+
+pub(crate) use encodings::decode_json;
+pub(crate) use table::call;

@@ -1,0 +1,123 @@
+//! Functions on strings.
+
+use std::collections::BTreeSet;
+
+use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::functions::arguments::Arguments;
+use crate::configuration::eval::functions::table::Function;
+use crate::configuration::eval::types::Type;
+use crate::configuration::eval::value::{SequenceKind, Value};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    ("chomp", 1..=1, |it| Ok(it.string(0)?.trim_end_matches(['\r', '\n']).into())),
+    ("endswith", 2..=2, |it| Ok(it.string(0)?.ends_with(&*it.string(1)?).into())),
+    ("indent", 2..=2, |it| {
+        let spaces = usize::try_from(it.integer(0)?);
+        let spaces = spaces.map_err(|_| EvalError::invalid("the indent is negative"))?;
+        it.limit.charge(spaces)?;
+        replace_literal(it, &it.string(1)?, "\n", &format!("\n{}", " ".repeat(spaces)))
+    }),
+    ("join", 2..=usize::MAX, join),
+    ("lower", 1..=1, |it| Ok(it.ascii_string(0)?.to_ascii_lowercase().into())),
+    ("replace", 3..=3, |it| {
+        let (text, old, new) = (it.string(0)?, it.string(1)?, it.string(2)?);
+        match old.strip_prefix('/').and_then(|it| it.strip_suffix('/')) {
+            Some(pattern) => {
+                crate::configuration::eval::functions::regexes::replace(it, &text, pattern, &new)
+            }
+            None => replace_literal(it, &text, &old, &new),
+        }
+    }),
+    ("split", 2..=2, |it| {
+        let (separator, text) = (it.string(0)?, it.string(1)?);
+        it.limit.charge(text.len() * size_of::<Value>())?;
+        if separator.is_empty() {
+            let letters = text.chars().map(|it| it.to_string().into());
+            return Ok(Value::list(letters));
+        }
+        Ok(Value::list(text.split(&*separator).map(Value::from)))
+    }),
+    ("startswith", 2..=2, |it| Ok(it.string(0)?.starts_with(&*it.string(1)?).into())),
+    ("strcontains", 2..=2, |it| Ok(it.string(0)?.contains(&*it.string(1)?).into())),
+    ("strrev", 1..=1, |it| Ok(it.ascii_string(0)?.chars().rev().collect::<String>().into())),
+    ("substr", 3..=3, substr),
+    ("title", 1..=1, |it| Ok(title_case(&it.ascii_string(0)?).into())),
+    ("trim", 2..=2, |it| {
+        let (text, cut) = (it.string(0)?, it.string(1)?);
+        let cut: BTreeSet<char> = cut.chars().collect();
+        Ok(text.trim_matches(|c| cut.contains(&c)).into())
+    }),
+    ("trimprefix", 2..=2, |it| {
+        let text = it.string(0)?;
+        Ok(text.strip_prefix(&*it.string(1)?).unwrap_or(&text).into())
+    }),
+    ("trimspace", 1..=1, |it| Ok(it.string(0)?.trim().into())),
+    ("trimsuffix", 2..=2, |it| {
+        let text = it.string(0)?;
+        Ok(text.strip_suffix(&*it.string(1)?).unwrap_or(&text).into())
+    }),
+    ("upper", 1..=1, |it| Ok(it.ascii_string(0)?.to_ascii_uppercase().into())),
+];
+
+fn replace_literal(
+    arguments: &Arguments<'_>,
+    text: &str,
+    old: &str,
+    new: &str,
+) -> Result<Value, EvalError> {
+    let count = text.matches(old).count();
+    arguments.limit.charge(count.saturating_mul(new.len()))?;
+    Ok(text.replace(old, new).into())
+}
+
+fn join(arguments: &Arguments<'_>) -> Result<Value, EvalError> {
+    let separator = arguments.string(0)?;
+    let mut parts = Vec::new();
+    for index in 1..arguments.values.len() {
+        for item in arguments.items(index)? {
+            let text = item.to_text();
+            parts.push(text.ok_or_else(|| EvalError::invalid("an item is not a string"))?);
+        }
+    }
+    let each = parts.iter().enumerate();
+    let each = each.flat_map(|(index, part)| [if index == 0 { "" } else { &*separator }, &**part]);
+    Ok(arguments.concat(each)?.into())
+}
+
+/// A negative offset is counted from the end. A length of -1 means the rest of the text.
+fn substr(arguments: &Arguments<'_>) -> Result<Value, EvalError> {
+    let text = arguments.ascii_string(0)?;
+    let (offset, length) = (arguments.integer(1)?, arguments.integer(2)?);
+    if length < -1 || length == 0 && offset < 0 {
+        return Err(EvalError::Unsupported("this substring"));
+    }
+    let count = i64::try_from(text.len()).unwrap_or(i64::MAX);
+    let offset = if offset < 0 { offset.saturating_add(count).max(0) } else { offset };
+    let start = usize::try_from(offset).unwrap_or(usize::MAX);
+    let length = usize::try_from(length).unwrap_or(usize::MAX);
+    let part: String = text.chars().skip(start).take(length).collect();
+    Ok(part.into())
+}
+
+/// Capitalises each word.
+fn title_case(text: &str) -> String {
+    let mut in_word = false;
+    let mut result = String::with_capacity(text.len());
+    for c in text.chars() {
+        if in_word {
+            result.push(c);
+        } else {
+            result.push(c.to_ascii_uppercase());
+        }
+        in_word = c.is_ascii_alphanumeric() || c == '_';
+    }
+    result
+}
+
+/// Converts items to strings.
+pub(super) fn to_string_sequence(items: &[Value], kind: SequenceKind) -> Result<Value, EvalError> {
+    let text = |item: &Value| item.to_text().map(Value::String);
+    let texts: Option<Vec<Value>> = items.iter().map(text).collect();
+    let texts = texts.ok_or_else(|| EvalError::invalid("an item is not a string"))?;
+    Ok(Value::sequence(kind, texts).with_element_type(&Type::String))
+}

@@ -1,0 +1,60 @@
+//! The table of functions and the number of their arguments.
+
+use std::ops::RangeInclusive;
+
+use crate::configuration::eval::cost_limit::CostLimit;
+use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::file_access::FileAccess;
+use crate::configuration::eval::functions::arguments::{Arguments, EvalResult};
+use crate::configuration::eval::functions::{
+    collections, conversions, encodings, files, format, numbers, regexes, sets, strings, yaml,
+};
+use crate::configuration::eval::value::Value;
+
+/// The name of a function, its number of arguments, and its implementation.
+pub(super) type Function = (&'static str, RangeInclusive<usize>, fn(&Arguments<'_>) -> EvalResult);
+
+/// For functions with any number of arguments.
+pub(super) const VARIADIC: usize = usize::MAX;
+
+const TABLES: [&[Function]; 10] = [
+    collections::FUNCTIONS,
+    conversions::FUNCTIONS,
+    encodings::FUNCTIONS,
+    files::FUNCTIONS,
+    format::FUNCTIONS,
+    numbers::FUNCTIONS,
+    regexes::FUNCTIONS,
+    sets::FUNCTIONS,
+    strings::FUNCTIONS,
+    yaml::FUNCTIONS,
+];
+
+/// Functions that only read a part of their first argument, whatever its size, unless it is a text.
+const CONSTANT_TIME_FUNCTIONS: [&str; 3] = ["element", "length", "lookup"];
+
+/// Calls the function `name` with these arguments.
+pub(crate) fn call(
+    name: &str,
+    values: &[Value],
+    limit: &CostLimit,
+    files: &FileAccess,
+) -> EvalResult {
+    let mut functions = TABLES.iter().copied().flatten();
+    let Some((_, count, function)) = functions.find(|(it, ..)| *it == name) else {
+        let name = name.to_owned();
+        return Err(EvalError::UnsupportedFunction { name });
+    };
+    if !count.contains(&values.len()) {
+        let message = format!("`{name}` does not accept {} arguments", values.len());
+        return Err(EvalError::Invalid(message));
+    }
+    let is_text = matches!(values.first(), Some(Value::String(_)));
+    for value in
+        values.iter().skip(usize::from(CONSTANT_TIME_FUNCTIONS.contains(&name) && !is_text))
+    {
+        limit.charge(value.size().bytes)?;
+    }
+    let arguments = Arguments { values, limit, files };
+    function(&arguments).map_err(|problem| problem.in_function(name))
+}

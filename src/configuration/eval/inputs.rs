@@ -1,0 +1,63 @@
+//! The input values of a module, from the user or from the module that calls it.
+
+use std::collections::BTreeMap;
+
+use crate::configuration::eval::error::{EvalError, ValueRestriction};
+use crate::configuration::eval::evaluator::EvalResult;
+use crate::configuration::eval::file_access::FileAccess;
+
+/// A value for a variable.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum InputValue {
+    /// Evaluated where it was written.
+    Evaluated(EvalResult),
+    /// A text from the command line or environment. The type of the variable decides how it is
+    /// parsed.
+    Unparsed(String),
+}
+
+/// Everything that a module's expressions can use besides its own declarations.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ModuleInputs {
+    /// By name of the variable.
+    pub(crate) variables: BTreeMap<String, InputValue>,
+    /// The reason why all other variables are unknown instead of having their defaults.
+    pub(crate) unknown_reason: Option<ValueRestriction>,
+    /// The module's directory as in the tool: the value of `path.module`.
+    pub(crate) module_path: String,
+    /// The name of the workspace, or why it may not be used.
+    pub(crate) workspace: Result<String, ValueRestriction>,
+    pub(crate) files: FileAccess,
+}
+
+/// The directory of the root module, relative to itself.
+const ROOT: &str = ".";
+
+impl ModuleInputs {
+    /// The inputs of a root module without variable values, in the default workspace.
+    pub fn for_root() -> Self {
+        Self {
+            variables: BTreeMap::new(),
+            unknown_reason: None,
+            module_path: ROOT.to_owned(),
+            workspace: Ok("default".to_owned()),
+            files: FileAccess::default(),
+        }
+    }
+
+    /// Removes all values, because a later source may replace them but cannot be used.
+    pub(crate) fn mark_all_unknown(&mut self, reason: ValueRestriction) {
+        self.variables.clear();
+        self.unknown_reason = Some(reason);
+    }
+
+    pub(super) fn is_root(&self) -> bool {
+        self.module_path == ROOT
+    }
+}
+
+impl InputValue {
+    pub(crate) fn restricted(reason: ValueRestriction) -> Self {
+        Self::Evaluated(Err(EvalError::Restricted(reason)))
+    }
+}

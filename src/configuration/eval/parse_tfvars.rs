@@ -1,0 +1,60 @@
+//! Reads variable values from the text of files.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde_json::value::RawValue;
+
+use crate::configuration::eval::cost_limit::CostLimit;
+use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::expression_text::ExpressionText;
+use crate::configuration::eval::functions::decode_json;
+use crate::configuration::eval::inputs::InputValue;
+use crate::configuration::eval::variable::evaluate_constant;
+use crate::diagnostic::SourceText;
+use crate::hcl;
+use crate::hcl::with_large_stack;
+
+/// The values in a file such as `terraform.tfvars`, or the reason why it cannot be parsed. The
+/// reason never quotes the file, because it may contain secrets.
+pub(crate) fn parse_tfvars(
+    text: &str,
+    is_json: bool,
+) -> Result<BTreeMap<String, InputValue>, String> {
+    if is_json {
+        let members: BTreeMap<String, &RawValue> = serde_json::from_str(text)
+            .map_err(|error| line_message(error.line(), "it is not a JSON object"))?;
+        let value =
+            |(key, value): (_, &RawValue)| (key, InputValue::Evaluated(decode_json(value.get())));
+        return Ok(members.into_iter().map(value).collect());
+    }
+    let read = || {
+        let body = hcl::scan(text).map_err(|error| {
+            line_message(SourceText::new(text).position(error.offset).line, error.message)
+        })?;
+        let limit = CostLimit::for_text(text);
+        let value = |attribute: &hcl::Attribute<'_>| {
+            let text = ExpressionText::Native(Arc::from(attribute.expression));
+            let value = text
+                .parse(&limit)
+                .and_then(|it| evaluate_constant(&it, &limit))
+                .map_err(suggest_quotes);
+            (attribute.name.to_owned(), InputValue::Evaluated(value))
+        };
+        Ok(body.attributes.iter().map(value).collect())
+    };
+    with_large_stack(read).map_err(|error| error.to_string())?
+}
+
+/// A word without quotes is parsed as a reference, which is not allowed here.
+fn suggest_quotes(problem: EvalError) -> EvalError {
+    let EvalError::NotStatic { name } = &problem else {
+        return problem;
+    };
+    let name = name.escape_debug();
+    EvalError::invalid(format!("`{name}` is not a value; strings need quotes"))
+}
+
+fn line_message(line: usize, problem: &str) -> String {
+    format!("line {line}: {problem}")
+}

@@ -1,0 +1,270 @@
+//! The names that a module's expressions can refer to before anything runs (facts/modules 5.4).
+//!
+//! OpenTofu supports all variables except those with `const = false`, locals, paths and the
+//! workspace. Terraform, since 1.15, supports variables with `const = true`, locals and paths. As
+//! in the tools, a reference to anything else makes the whole expression fail, even inside `try`.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use crate::address::Tool;
+use crate::configuration::eval::cost_limit::CostLimit;
+use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::evaluator::{EvalResult, Evaluator, ReferenceResolver};
+use crate::configuration::eval::expression_text::ExpressionText;
+use crate::configuration::eval::inputs::{InputValue, ModuleInputs};
+use crate::configuration::eval::value::Value;
+use crate::configuration::eval::variable::Variable;
+
+/// The names in a module and their values.
+pub(crate) struct EvalScope<'s> {
+    tool: Tool,
+    inputs: &'s ModuleInputs,
+    variables: &'s BTreeMap<String, Variable>,
+    locals: &'s BTreeMap<String, ExpressionText>,
+    /// Values by name. While a value is being evaluated, it is stored as a circular reference.
+    cache: RefCell<BTreeMap<String, EvalResult>>,
+    limit: CostLimit,
+}
+
+impl<'s> EvalScope<'s> {
+    pub(crate) fn new(
+        tool: Tool,
+        inputs: &'s ModuleInputs,
+        variables: &'s BTreeMap<String, Variable>,
+        locals: &'s BTreeMap<String, ExpressionText>,
+    ) -> Self {
+        Self {
+            tool,
+            inputs,
+            variables,
+            locals,
+            cache: RefCell::default(),
+            limit: CostLimit::default(),
+        }
+    }
+
+    pub(crate) fn evaluate(&self, text: &ExpressionText) -> EvalResult {
+        self.evaluate_at(text, 0)
+    }
+
+    /// Evaluates the source of a call. Terraform before 1.15 takes one in a JSON file as it is written. These
+    /// versions refuse a module in which a variable has `const`.
+    pub(crate) fn evaluate_source(&self, text: &ExpressionText) -> EvalResult {
+        let is_for_new_versions = || self.variables.values().any(|it| it.is_const.is_some());
+        if self.tool == Tool::Terraform && text.is_json_template() && !is_for_new_versions() {
+            return Err(EvalError::Unsupported("a template in a JSON file"));
+        }
+        self.evaluate(text)?.check_normalization()
+    }
+
+    fn evaluate_at(&self, text: &ExpressionText, depth: usize) -> EvalResult {
+        let expression = text.parse(&self.limit)?;
+        let evaluator = Evaluator::new(self, &self.inputs.files, &self.limit);
+        evaluator.evaluate(&expression, depth).map_err(EvalError::truncate)
+    }
+
+    /// Charges for copies that outlive the evaluation.
+    pub(crate) fn charge(&self, bytes: usize) -> Result<(), EvalError> {
+        self.limit.charge(bytes)
+    }
+
+    fn evaluate_variable(&self, name: &str) -> EvalResult {
+        let variable = self.variables.get(name).ok_or_else(|| undeclared("var", name))?;
+        let is_constant = match self.tool {
+            Tool::Terraform => variable.is_const == Some(true),
+            Tool::Tofu => variable.is_const != Some(false),
+        };
+        let name = name.to_owned();
+        if !is_constant {
+            return Err(EvalError::NotConstant { variable: name });
+        }
+        if variable.is_sensitive {
+            return Err(EvalError::Sensitive { name });
+        }
+        let value = match (self.inputs.variables.get(&name), &self.inputs.unknown_reason) {
+            (Some(InputValue::Evaluated(value)), _) => value.clone()?,
+            (Some(InputValue::Unparsed(text)), _) => variable.parse(text, &self.limit)?,
+            (None, Some(reason)) => return Err(EvalError::Restricted(reason.clone())),
+            (None, None) => {
+                let default = variable.default_value(&self.limit)?;
+                default.ok_or_else(|| EvalError::NoValue {
+                    is_root: self.inputs.is_root(),
+                    variable: name,
+                })?
+            }
+        };
+        variable.finalize_value(&value, &self.limit)
+    }
+}
+
+impl ReferenceResolver for EvalScope<'_> {
+    fn resolve(&self, root: &str, name: &str, depth: usize) -> EvalResult {
+        let inputs = self.inputs;
+        match (root, name) {
+            ("var" | "local", _) => {}
+            ("path", "module") => return Ok(Value::from(&*inputs.module_path)),
+            ("path", "root") => return Ok(Value::from(".")),
+            ("path", "cwd") if self.tool == Tool::Tofu => {
+                return inputs.files.absolute(".").map(Value::from);
+            }
+            ("terraform" | "tofu", "workspace") if self.tool == Tool::Tofu => {
+                return inputs.workspace.clone().map(Value::from).map_err(EvalError::Restricted);
+            }
+            _ => return Err(undeclared(root, name)),
+        }
+        let full_name = format!("{root}.{name}");
+        if let Some(cached) = self.cache.borrow().get(&full_name) {
+            return cached.clone();
+        }
+        let cycle = EvalError::Cycle { name: full_name.clone() };
+        self.cache.borrow_mut().insert(full_name.clone(), Err(cycle));
+        let value = match (root, self.locals.get(name)) {
+            ("var", _) => self.evaluate_variable(name),
+            (_, Some(text)) => self.evaluate_at(text, depth),
+            (_, None) => Err(undeclared(root, name)),
+        };
+        let value = value.map_err(|problem| problem.in_definition(&full_name).truncate());
+        self.cache.borrow_mut().insert(full_name, value.clone());
+        value
+    }
+}
+
+fn undeclared(root: &str, name: &str) -> EvalError {
+    let name = format!("{root}.{name}");
+    EvalError::NotStatic { name }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::hcl::with_large_stack;
+
+    fn text(text: &str) -> ExpressionText {
+        ExpressionText::Native(text.into())
+    }
+
+    /// The value of `expression` with these locals and the variables `free`, `plain`, `fixed` and
+    /// `secret`.
+    fn evaluate(tool: Tool, locals: &[(String, String)], expression: &str) -> EvalResult {
+        let variable = |is_const, is_sensitive| Variable {
+            default: Some(text("\"d\"")),
+            is_const,
+            is_sensitive,
+            ..Variable::default()
+        };
+        let variables = [
+            ("free", variable(Some(true), false)),
+            ("plain", variable(None, false)),
+            ("fixed", variable(Some(false), false)),
+            ("secret", variable(Some(true), true)),
+            ("open", Variable::default()),
+        ];
+        let variables = variables.map(|(name, it)| (name.to_owned(), it)).into();
+        let locals = locals.iter().map(|(name, it)| (name.clone(), text(it)));
+        let (inputs, locals) = (ModuleInputs::for_root(), locals.collect());
+        with_large_stack(|| {
+            EvalScope::new(tool, &inputs, &variables, &locals).evaluate(&text(expression))
+        })
+        .unwrap()
+    }
+
+    fn owned_pairs(pairs: &[(&str, &str)]) -> Vec<(String, String)> {
+        let owned = |(name, it): &(&str, &str)| ((*name).to_owned(), (*it).to_owned());
+        pairs.iter().map(owned).collect()
+    }
+
+    #[test]
+    fn each_tool_allows_its_own_references() {
+        let locals = owned_pairs(&[("a", "var.free")]);
+        for (expression, terraform, tofu) in [
+            ("var.free", true, true),
+            ("local.a", true, true),
+            ("var.plain", false, true),
+            ("var.fixed", false, false),
+            ("var.secret", false, false),
+            ("var.open", false, false),
+            ("path.module", true, true),
+            ("terraform.workspace", false, true),
+            ("try(data.a.b, 1)", false, false),
+            ("try(var.nowhere, 1)", false, false),
+            ("upper(\"a\")", true, true),
+            ("timestamp()", false, false),
+        ] {
+            let is_known = |tool| evaluate(tool, &locals, expression).is_ok();
+            assert_eq!(is_known(Tool::Terraform), terraform, "{expression}");
+            assert_eq!(is_known(Tool::Tofu), tofu, "{expression}");
+        }
+    }
+
+    #[test]
+    fn cyclic_locals_have_no_value() {
+        let locals = owned_pairs(&[("a", "local.b"), ("b", "try(local.a, 1)")]);
+        let problem = evaluate(Tool::Tofu, &locals, "local.a").unwrap_err();
+        assert!(matches!(problem, EvalError::Cycle { .. }), "{problem}");
+    }
+
+    #[test]
+    fn exponentially_growing_values_are_limited() {
+        for step in [
+            "\"${local.l}${local.l}\"",
+            "[local.l, local.l]",
+            "{a = local.l, b = local.l}",
+            "replace(join(\"\", [local.l, local.l]), \"a\", \"aa\")",
+            "[for x in [1, 2] : local.l]",
+            "format(\"%s%s\", local.l, local.l)",
+        ] {
+            let local = |level: usize| {
+                let inner = format!("local.l{level}");
+                (format!("l{}", level + 1), step.replace("local.l", &inner))
+            };
+            let mut locals: Vec<_> = (0..60).map(local).collect();
+            locals.push(("l0".to_owned(), "\"aaaa\"".to_owned()));
+            let problem = evaluate(Tool::Tofu, &locals, "local.l60").unwrap_err();
+            assert_eq!(problem, EvalError::TooLarge, "{step}");
+        }
+    }
+
+    #[test]
+    fn expensive_expressions_are_limited() {
+        let range = "range(1000)";
+        for expression in [
+            format!("[for a in {range} : [for b in {range} : [for c in {range} : c]]]"),
+            format!("setproduct({range}, {range}, {range})"),
+            "format(\"%999999999d\", 1)".to_owned(),
+            "indent(999999999, \"a\\nb\")".to_owned(),
+            format!("regex(\"{}\", \"a\")", "a{99}".repeat(1000)),
+            format!("[for a in {range} : [for b in {range} : 1 / 2]]"),
+            format!("[for a in {range} : [for b in range(9) : local.text == \"${{local.text}}\"]]"),
+            format!("contains(range(1000), [for a in {range} : {range}])"),
+            format!("length([for a in {range} : regexall(\"[ab]*c\", local.text)])"),
+        ] {
+            let locals =
+                owned_pairs(&[("text", "join(\"\", [for a in range(1000) : \"ababababab\"])")]);
+            let problem = evaluate(Tool::Tofu, &locals, &expression).unwrap_err();
+            assert_eq!(problem, EvalError::TooLarge, "{expression}");
+        }
+    }
+
+    #[test]
+    fn very_wide_format_fields_are_unsupported() {
+        let problem = evaluate(Tool::Tofu, &[], "format(\"%70000s\", 1)").unwrap_err();
+        assert!(matches!(problem, EvalError::Unsupported(_)), "{problem}");
+    }
+
+    #[test]
+    fn chains_and_nesting_do_not_exhaust_the_stack() {
+        let local = |level: usize| (format!("l{}", level + 1), format!("[local.l{level}]"));
+        let mut locals: Vec<_> = (0..5000).map(local).collect();
+        locals.push(("l0".to_owned(), "1".to_owned()));
+        let problem = evaluate(Tool::Tofu, &locals, "local.l5000").unwrap_err();
+        assert_eq!(problem, EvalError::TooLarge);
+        // The values in between are evaluated first, so the chain stays short while the value gets
+        // deep.
+        let short: Vec<String> = (1..=5000).step_by(40).map(|it| format!("local.l{it}")).collect();
+        let all = format!("[{}]", short.join(", "));
+        assert!(evaluate(Tool::Tofu, &locals, &all).is_err());
+        let nested = format!("{}1{}", "[".repeat(5000), "]".repeat(5000));
+        assert!(evaluate(Tool::Tofu, &[], &nested).is_err());
+    }
+}

@@ -1,0 +1,163 @@
+//! Values for the input variables of root modules, given by options and in the environment, and the
+//! other arguments that the environment adds to `init`.
+
+use std::path::PathBuf;
+
+use crate::settings::{Environment, environment};
+
+/// The variables with arguments for `init`. The tools add them in this order, and later values win.
+const CLI_ARGS_VARIABLES: [&str; 2] = [environment::TF_CLI_ARGS_INIT, environment::TF_CLI_ARGS];
+
+/// The next word after one of these flags of `init` is its value, even if it looks like a flag.
+const FLAGS_WITH_VALUES: [&str; 9] = [
+    "backend-config",
+    "from-module",
+    "json-into",
+    "lock-timeout",
+    "lockfile",
+    "plugin-dir",
+    "test-directory",
+    "var",
+    "var-file",
+];
+
+/// An occurrence of `-var` or `-var-file`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum VariableArg {
+    /// A value for the variable `name`. The type of the variable decides how `text` is parsed.
+    Value { name: String, text: String },
+    /// A file with values.
+    File(PathBuf),
+}
+
+impl VariableArg {
+    /// Parses the argument of `-var`: `NAME=VALUE`.
+    pub fn parse(text: &str) -> Option<Self> {
+        let (name, text) = text.split_once('=')?;
+        let (name, text) = (name.trim().to_owned(), text.to_owned());
+        (!name.is_empty()).then_some(Self::Value { name, text })
+    }
+
+    /// The values in the arguments that the environment adds to the tools' `init`. Their other
+    /// flags are ignored. Fails with the name of a variable that cannot be split into words.
+    pub(crate) fn from_environment(environment: &Environment) -> Result<Vec<Self>, &'static str> {
+        let parse_flag = |(flag, value): (&str, String)| match flag {
+            "var" => Self::parse(&value),
+            "var-file" => Some(Self::File(value.into())),
+            _ => None,
+        };
+        Ok(parse_init_flags(environment)?.into_iter().filter_map(parse_flag).collect())
+    }
+}
+
+/// The directories of `-plugin-dir` in the arguments that the environment adds to `init`
+/// (facts/providers 6.10). Relative ones start from the root module. Fails with the name of a variable
+/// that cannot be split into words, if it hides such a flag.
+pub(crate) fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'static str> {
+    let has_flag = |name: &&str| environment.get(name).is_some_and(|it| it.contains("-plugin-dir"));
+    if !CLI_ARGS_VARIABLES.iter().any(has_flag) {
+        return Ok(Vec::new());
+    }
+    let flags = parse_init_flags(environment)?.into_iter();
+    Ok(flags.filter(|(flag, _)| *flag == "plugin-dir").map(|(_, dir)| dir.into()).collect())
+}
+
+/// The flags with values in [`CLI_ARGS_VARIABLES`]: `-FLAG VALUE` or `-FLAG=VALUE`, with one or two dashes.
+fn parse_init_flags(
+    environment: &Environment,
+) -> Result<Vec<(&'static str, String)>, &'static str> {
+    let mut words = Vec::new();
+    for name in CLI_ARGS_VARIABLES {
+        words.extend(split_words(environment.get(name).unwrap_or_default()).ok_or(name)?);
+    }
+    let (mut words, mut flags) = (words.into_iter(), Vec::new());
+    while let Some(word) = words.next() {
+        let Some(flag) = word.strip_prefix('-') else {
+            continue;
+        };
+        let flag = flag.strip_prefix('-').unwrap_or(flag);
+        let (flag, value) = match flag.split_once('=') {
+            Some((flag, value)) => (flag, Some(value.to_owned())),
+            None => (flag, None),
+        };
+        if let Some(flag) = FLAGS_WITH_VALUES.into_iter().find(|it| *it == flag) {
+            flags.extend(value.or_else(|| words.next()).map(|value| (flag, value)));
+        }
+    }
+    Ok(flags)
+}
+
+/// Splits arguments as the tools do. Unlike in a shell, `\` escapes every character in double quotes, and `#`
+/// starts no comment. `None` for open quotes, and for operators of a shell, at which the tools stop or
+/// change their rules.
+fn split_words(text: &str) -> Option<Vec<String>> {
+    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut characters = text.chars();
+    while let Some(c) = characters.next() {
+        match (quote, c) {
+            (None | Some('"'), '\\') => word.get_or_insert_default().push(characters.next()?),
+            (None, ' ' | '\t' | '\r' | '\n') => words.extend(word.take()),
+            (None, ';' | '&' | '|' | '<' | '>' | '(' | ')' | '`') => return None,
+            (None, '"' | '\'') => (quote, word) = (Some(c), Some(word.unwrap_or_default())),
+            _ if quote == Some(c) => quote = None,
+            _ => word.get_or_insert_default().push(c),
+        }
+    }
+    words.extend(word);
+    quote.is_none().then_some(words)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn words_are_split_as_in_the_tools() {
+        for (text, expected) in [
+            (r#"a"\b" 'c\d' e\ f"#, Some(&["ab", r"c\d", "e f"][..])),
+            ("a\r#b '' \"';'\"", Some(&["a", "#b", "", "';'"])),
+            ("a;b", None),
+            ("a `b c`", None),
+            ("'a", None),
+            ("a\\", None),
+        ] {
+            let expected = expected.map(|words| words.iter().map(ToString::to_string).collect());
+            assert_eq!(split_words(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn plugin_dir_flag_is_parsed_in_all_spellings() {
+        let dirs = |general: &str, init_args: &str| {
+            let pairs = [("TF_CLI_ARGS", general), ("TF_CLI_ARGS_init", init_args)];
+            plugin_dirs(&pairs.into_iter().map(|(a, b)| (a.to_owned(), b.to_owned())).collect())
+        };
+        let result = dirs("--plugin-dir c -var -plugin-dir=x", "-plugin-dir=a -plugin-dir 'b b'");
+        assert_eq!(result, Ok(["a", "b b", "c"].map(PathBuf::from).to_vec()));
+        assert_eq!(dirs("-var 'a", ""), Ok(Vec::new()));
+        assert_eq!(dirs("", "-plugin-dir 'a"), Err("TF_CLI_ARGS_init"));
+    }
+
+    #[test]
+    fn variables_are_read_from_tf_cli_args() {
+        let value = |name: &str, text: &str| VariableArg::Value {
+            name: name.to_owned(),
+            text: text.to_owned(),
+        };
+        let pairs = [
+            ("TF_CLI_ARGS", "-no-color -var a=1 --var='b=x y' -upgrade -backend-config -var=e=1"),
+            ("TF_CLI_ARGS_init", "-var-file=x.tfvars -var 'c=[\"=\"]' -var"),
+            ("TF_CLI_ARGS_plan", "-var d=1"),
+        ];
+        let pairs = pairs.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        assert_eq!(
+            VariableArg::from_environment(&pairs.into_iter().collect()).unwrap(),
+            [
+                VariableArg::File("x.tfvars".into()),
+                value("c", "[\"=\"]"),
+                value("a", "1"),
+                value("b", "x y"),
+            ]
+        );
+    }
+}

@@ -1,0 +1,102 @@
+//! Problems of module calls that only show in the module tree, not in the call's own file.
+
+use std::path::{Path, PathBuf};
+
+use crate::address::{ModuleSourceError, Tool};
+use crate::configuration::eval::EvalError;
+use crate::configuration::scan::ScanError;
+use crate::diagnostic::{Citation, Classification, Classify, Diagnostic, ExitCode, Location, hint};
+
+/// A call whose module is not part of the tree, with the reason.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot use module `{key}` ({location})")]
+pub struct ModuleCallError {
+    pub key: String,
+    pub location: Location,
+    #[source]
+    pub problem: ModuleCallErrorKind,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum ModuleCallErrorKind {
+    #[error("its source or version cannot be computed")]
+    Evaluation {
+        #[source]
+        problem: EvalError,
+        /// The tool for which the configuration was read.
+        tool: Tool,
+    },
+    #[error(transparent)]
+    Source(#[from] ModuleSourceError),
+    #[error("it calls itself: `{0}` is already one of its callers")]
+    Cycle(String),
+    /// A downloaded module calls a module outside its package.
+    #[error("it is outside the package that calls it: `{}`", dir.display())]
+    OutsidePackage { dir: PathBuf },
+    #[error("there is no directory `{}`", dir.display())]
+    NoDirectory { dir: PathBuf },
+    #[error(transparent)]
+    Scan(#[from] ScanError),
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
+}
+
+impl ModuleCallErrorKind {
+    /// The problem of a module that is not installed. Only installed modules are read.
+    pub fn not_installed() -> Self {
+        ExitCode::Local
+            .error("it is not installed, and it may require providers")
+            .hint(hint!("run ", ["install", "--modules-only"], " first"))
+            .into()
+    }
+
+    /// Whether the source or version has no known value. The call could then lead to any module, so
+    /// everything recorded for it is kept.
+    pub fn is_evaluation_error(&self) -> bool {
+        matches!(self, Self::Evaluation { .. })
+    }
+}
+
+impl ModuleCallError {
+    /// Changes the paths that the message shows.
+    pub fn map_paths(&mut self, display_path: impl Fn(&Path) -> PathBuf) {
+        self.location.file = display_path(&self.location.file).into();
+        if let ModuleCallErrorKind::NoDirectory { dir }
+        | ModuleCallErrorKind::OutsidePackage { dir } = &mut self.problem
+        {
+            *dir = display_path(dir);
+        } else if let ModuleCallErrorKind::Cycle(name) = &mut self.problem {
+            *name = display_path(Path::new(name)).display().to_string();
+        } else if let ModuleCallErrorKind::Scan(error) = &mut self.problem {
+            error.map_paths(display_path);
+        }
+    }
+}
+
+impl Classify for ModuleCallErrorKind {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Evaluation { problem, tool } => ExitCode::NotFound.hints(problem.hints(*tool)),
+            Self::Source(source) => ExitCode::Local.hints(source.hints()),
+            Self::Scan(source) => source.classify(),
+            Self::Other(error) => error.classify(),
+            Self::Cycle(_) | Self::NoDirectory { .. } | Self::OutsidePackage { .. } => {
+                ExitCode::Local.into()
+            }
+        }
+    }
+}
+
+impl Classify for ModuleCallError {
+    fn classify(&self) -> Classification {
+        self.problem.classify()
+    }
+
+    fn to_diagnostic(&self) -> Diagnostic {
+        let error =
+            self.problem.to_diagnostic().context(format!("cannot use module `{}`", self.key));
+        error
+            .citing(&self.location, Citation::Parentheses)
+            .with_snippet(self.location.snippet.clone())
+    }
+}

@@ -1,0 +1,609 @@
+//! The walk over a whole tree of modules (facts/modules 3.1, 3.3, 5).
+//!
+//! The walk only reads directories. [`ModuleWalk::advance`] reads all modules on disk and returns
+//! the calls whose directories are not known yet. The caller obtains those modules and passes each
+//! directory to [`ModuleWalk::resolve_call`]. [`ModuleWalk::run`] does both with a callback. A call that
+//! cannot be followed is reported as a failure and does not stop the others.
+//!
+//! The configurations are untrusted. Known attacks, and the answer to each:
+//! - *Modules that call each other in a circle*, for which the tools recurse until names are too
+//!   long: each module is compared with all of its callers, by source and by directory. Modules
+//!   that are only called by tests may call the root module, because only the root module's tests
+//!   are read.
+//! - *Circles that change their source in each round*, and trees that double at each level: refused
+//!   beyond [`MAX_DEPTH`] levels and [`MAX_MODULES`] modules. Each directory is read
+//!   only once, however often it is called.
+//! - *A downloaded module that calls directories beside its package*, by name or through a link, to
+//!   have them read: refused if the package is known ([`ModuleWalk::resolve_call`]).
+//! - *A call with the whole disk as its package, `/.//DIR`, whose module can then read every file*:
+//!   modules on the user's disk can only read files in the repository.
+//! - *A link that leaves a package on the disk*, and so leads elsewhere in the tools' copy: refused.
+//! - *A link in the user's repository that leads out of it*: followed, but the values in the files
+//!   there are unknown (promise 5).
+//! - *Calls whose packages would replace each other or other files*: only a [`CallKey`] gets a
+//!   directory, and each directory belongs to one call.
+//! - *Hostile configuration*: read by [`scan`](crate::configuration::scan), which has its own limits.
+
+mod ancestor;
+mod reader;
+#[cfg(test)]
+mod tests;
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use crate::address::{
+    CallKey, Hostname, ModuleSource, ProviderAddr, RegistryModule, Tool, clean_path,
+    contains_git_dir,
+};
+use crate::configuration::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
+use crate::configuration::module_call_error::{ModuleCallError, ModuleCallErrorKind};
+use crate::configuration::root_module::RootModule;
+use crate::configuration::scan::{
+    CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError,
+    VALIDATE_HINT,
+};
+use crate::diagnostic::{Diagnostic, ExitCode, Location};
+use crate::fs;
+use crate::fs::{ReadRoot, ReadRootError, SafePath};
+use crate::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
+
+use crate::configuration::module_walk::ancestor::Ancestor;
+use crate::configuration::module_walk::reader::{ModuleReader, ReadRequest, parallel_map};
+
+/// The maximum number of callers above a module.
+pub(crate) const MAX_DEPTH: usize = 64;
+
+/// The maximum number of modules in a tree.
+pub(crate) const MAX_MODULES: usize = 20_000;
+
+/// The number of modules that are read before the limits are checked again.
+const BATCH_SIZE: usize = 32;
+
+/// A call whose module has no known directory yet.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UnresolvedCall {
+    /// Also the name of the package's directory.
+    pub key: CallKey,
+    /// A registry or remote source.
+    pub source: ModuleSource,
+    /// `None` if the call has no `version`.
+    pub constraints: Option<ModuleConstraints>,
+    pub location: Location,
+    /// Whether the calling module is on the user's disk and was not downloaded.
+    pub is_first_party: bool,
+    /// Whether the user's own module makes the call, or a named source of the same organisation.
+    pub is_user_named: bool,
+}
+
+/// A module in the tree that has been read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TreeModule {
+    /// The source of the call, or `None` for the root module.
+    pub source: Option<ModuleSource>,
+    /// The version, if the module comes from a registry.
+    pub version: Option<ModuleVersion>,
+    /// The directory as in the manifest: separated by `/`, and either absolute or relative to the
+    /// root module's directory.
+    pub dir: String,
+    pub scan: ModuleScan,
+    /// Whether the module is on the user's disk and was not downloaded.
+    pub is_first_party: bool,
+}
+
+/// The package, directory and version of a module.
+pub(crate) type ResolvedModuleDir = (Option<PathBuf>, String, Option<ModuleVersion>);
+
+/// A tree of modules that grows as they are read.
+#[derive(Debug)]
+pub struct ModuleWalk {
+    root_dir: PathBuf,
+    /// The same directory, as expressions see it.
+    working_dir: PathBuf,
+    tool: Tool,
+    workspace: Result<String, ValueRestriction>,
+    /// The repository of the user's own modules.
+    repository: Option<ReadRoot>,
+    reader: ModuleReader,
+    ready: Vec<ReadyModule>,
+    waiting: BTreeMap<CallKey, WaitingCall>,
+    /// Whether the file system ignores case in directory names.
+    ignores_case: bool,
+    /// The keys of all calls, in a form that differs exactly if their directories differ.
+    keys_by_dir: BTreeMap<String, CallKey>,
+    /// The number of calls in the modules read so far.
+    call_count: usize,
+    /// The modules read so far.
+    pub modules: BTreeMap<CallKey, TreeModule>,
+    /// The calls that could not be followed.
+    pub failures: Vec<ModuleCallError>,
+}
+
+/// A module whose directory is known.
+#[derive(Debug)]
+struct ReadyModule {
+    key: CallKey,
+    source: Option<ModuleSource>,
+    version: Option<ModuleVersion>,
+    /// The package that it was downloaded with. Nothing in it may lead out of the package.
+    package: Option<ReadRoot>,
+    dir: String,
+    /// See [`Ancestor::is_external`].
+    is_external: bool,
+    /// The source and constraint as written, or `None` for a local module.
+    call_id: Option<String>,
+    location: Location,
+    arguments: BTreeMap<String, InputValue>,
+    parent: Arc<Ancestor>,
+}
+
+/// The data of a call that is kept until its directory is known.
+#[derive(Debug)]
+struct WaitingCall {
+    call: UnresolvedCall,
+    arguments: BTreeMap<String, InputValue>,
+    parent: Arc<Ancestor>,
+}
+
+impl ModuleWalk {
+    /// Starts from a root module with its own `inputs`.
+    pub fn start(root: &RootModule, inputs: &ModuleInputs) -> Result<Self, ScanError> {
+        let mut walk = Self {
+            root_dir: root.dir.clone(),
+            working_dir: inputs.files.base.clone(),
+            workspace: inputs.workspace.clone(),
+            repository: Some(root.repository.clone()),
+            ignores_case: fs::is_case_insensitive(&root.dir),
+            ..Self::without_root(root.tool)
+        };
+        let boundary = walk.first_party_boundary(".");
+        let parsed = ParsedModule::read(&root.dir, boundary.as_ref(), root.tool, ModuleKind::Root)?;
+        let scan = parsed.scan(inputs)?;
+        walk.call_count = parsed.call_count();
+        let is_first_party = root.is_first_party;
+        let package = boundary.filter(|_| !is_first_party);
+        walk.follow_calls(&CallKey::root(), &scan, &Arc::new(Ancestor::root(package)));
+        let root =
+            TreeModule { source: None, version: None, dir: ".".to_owned(), scan, is_first_party };
+        walk.modules.insert(CallKey::root(), root);
+        Ok(walk)
+    }
+
+    /// A walk without a root module, which starts from the calls added with [`Self::open`].
+    pub fn without_root(tool: Tool) -> Self {
+        Self {
+            root_dir: PathBuf::new(),
+            working_dir: PathBuf::new(),
+            tool,
+            workspace: ModuleInputs::for_root().workspace,
+            repository: None,
+            reader: ModuleReader::default(),
+            ready: Vec::new(),
+            waiting: BTreeMap::new(),
+            ignores_case: false,
+            keys_by_dir: BTreeMap::new(),
+            call_count: 0,
+            modules: BTreeMap::new(),
+            failures: Vec::new(),
+        }
+    }
+
+    /// Adds a call that is not in any module. Its module gets no arguments.
+    pub fn add_unresolved(&mut self, call: UnresolvedCall) {
+        let waiting = WaitingCall {
+            call,
+            arguments: BTreeMap::new(),
+            parent: Arc::new(Ancestor::root(None)),
+        };
+        self.waiting.insert(waiting.call.key.clone(), waiting);
+    }
+
+    /// Reads every module whose directory is known, including the local modules that they call.
+    /// Returns the calls whose directories are unknown, ordered by key. Blocks.
+    pub fn advance(&mut self) -> Vec<UnresolvedCall> {
+        while !self.ready.is_empty() {
+            let later = self.ready.split_off(self.ready.len().min(BATCH_SIZE));
+            let next = std::mem::replace(&mut self.ready, later);
+            self.read_batch(next);
+        }
+        self.waiting.values().map(|it| it.call.clone()).collect()
+    }
+
+    /// Sets the version of an open call and its directory `dir`, as written in the manifest. The
+    /// directory is in the package that was downloaded to `package`, or in the repository if
+    /// something else put it there. Nothing outside of these is read, whatever local calls and
+    /// links say.
+    pub fn resolve_call(
+        &mut self,
+        key: &str,
+        package: Option<PathBuf>,
+        dir: impl Into<String>,
+        version: Option<ModuleVersion>,
+    ) {
+        let package = package.map(|package| ReadRoot::for_package(&self.root_dir.join(package)));
+        let package = package.or_else(|| self.repository.clone().map(ReadRoot::into_confined));
+        let Some(WaitingCall { call, arguments, parent }) = self.waiting.remove(key) else {
+            return;
+        };
+        self.ready.push(ReadyModule {
+            call_id: Some(call.call_id()),
+            key: call.key,
+            source: Some(call.source),
+            version,
+            package,
+            dir: dir.into(),
+            is_external: false,
+            location: call.location,
+            arguments,
+            parent,
+        });
+    }
+
+    /// Drops an open call whose module cannot be obtained. The caller reports the reason.
+    pub fn skip_call(&mut self, key: &str) {
+        self.waiting.remove(key);
+    }
+
+    /// Walks the whole tree. `fetch` returns the package, directory and version of an open call,
+    /// as for [`Self::place`], or `None` to drop the call. Blocks.
+    pub fn run(&mut self, mut fetch: impl FnMut(&UnresolvedCall) -> Option<ResolvedModuleDir>) {
+        loop {
+            let unresolved = self.advance();
+            if unresolved.is_empty() {
+                return;
+            }
+            for call in unresolved {
+                match fetch(&call) {
+                    Some((package, dir, version)) => {
+                        self.resolve_call(&call.key, package, dir, version)
+                    }
+                    None => self.skip_call(&call.key),
+                }
+            }
+        }
+    }
+
+    /// Every provider required by the modules read so far, with their combined constraints.
+    pub fn requirements(&self) -> BTreeMap<ProviderAddr, VersionConstraints> {
+        let mut all: BTreeMap<ProviderAddr, VersionConstraints> = BTreeMap::new();
+        for (addr, constraints) in self.all(|_| true).flat_map(|it| &it.requirements) {
+            all.entry(addr.clone()).or_default().add(constraints);
+        }
+        all
+    }
+
+    /// What the modules that `predicate` matches declare. Some are called thousands of times, but each is
+    /// listed once.
+    fn all(&self, predicate: fn(&TreeModule) -> bool) -> impl Iterator<Item = &Declarations> {
+        let mut seen = BTreeSet::new();
+        let modules = self.modules.values().filter(move |module| predicate(module));
+        let all = modules.map(|module| &module.scan.declarations);
+        all.filter(move |it| seen.insert(Arc::as_ptr(it))).map(|it| &**it)
+    }
+
+    /// Where the providers are required: for each, the first place.
+    pub fn locations(&self) -> BTreeMap<ProviderAddr, Location> {
+        let mut locations = BTreeMap::new();
+        for (addr, declared_at) in self.all(|_| true).flat_map(|it| &it.locations) {
+            let location = || Location::new(&declared_at.file, declared_at.line);
+            locations.entry(addr.clone()).or_insert_with(location);
+        }
+        locations
+    }
+
+    /// The registry hosts of the providers that the user's own modules require.
+    pub fn first_party_hosts(&self) -> BTreeSet<&Hostname> {
+        let first_party = self.all(|module| module.is_first_party);
+        first_party.flat_map(|it| it.requirements.keys()).map(ProviderAddr::hostname).collect()
+    }
+
+    /// The registry hosts of the providers that only modules of others require.
+    pub fn third_party_hosts(&self) -> BTreeSet<Hostname> {
+        let first_party = self.first_party_hosts();
+        let third_party = self.all(|module| !module.is_first_party);
+        let required = third_party.flat_map(|it| it.requirements.keys());
+        required
+            .map(ProviderAddr::hostname)
+            .filter(|host| !first_party.contains(host))
+            .cloned()
+            .collect()
+    }
+
+    fn record_failure(&mut self, key: &str, location: &Location, problem: ModuleCallErrorKind) {
+        self.failures.push(ModuleCallError {
+            key: key.to_owned(),
+            location: location.clone(),
+            problem,
+        });
+    }
+
+    /// Reads modules that do not depend on each other, and follows their calls.
+    fn read_batch(&mut self, ready: Vec<ReadyModule>) {
+        let mut next = Vec::new();
+        for ready in ready {
+            match self.check_limits().and_then(|()| ready.to_ancestor()) {
+                Ok(parent) => {
+                    next.push((self.read_request(&ready, &parent), ready, Arc::new(parent)))
+                }
+                Err(problem) => self.record_failure(&ready.key, &ready.location, problem),
+            }
+        }
+        let modules = self.reader.read(next.iter().map(|(request, ..)| request), self.tool);
+        let mut accepted = Vec::new();
+        for ((_, ready, parent), module) in next.into_iter().zip(modules) {
+            match module.and_then(|module| self.count_calls(module)) {
+                Ok(module) => {
+                    accepted.push((module, self.module_inputs(&ready, &parent), ready, parent))
+                }
+                Err(problem) => self.record_failure(&ready.key, &ready.location, problem),
+            }
+        }
+        let scans = parallel_map(&accepted, |(module, inputs, ..)| module.scan(inputs));
+        for ((_, _, ready, parent), scan) in accepted.into_iter().zip(scans) {
+            match scan {
+                Ok(scan) => self.add_module(ready, &parent, scan),
+                Err(error) => self.record_failure(&ready.key, &ready.location, error.into()),
+            }
+        }
+    }
+
+    /// Adds a module's calls to the total before they are evaluated.
+    fn count_calls(
+        &mut self,
+        module: Arc<ParsedModule>,
+    ) -> Result<Arc<ParsedModule>, ModuleCallErrorKind> {
+        self.call_count = self.call_count.saturating_add(module.call_count());
+        self.check_limits().map(|()| module)
+    }
+
+    /// Once a limit is exceeded, no more files are read.
+    fn check_limits(&self) -> Result<(), ModuleCallErrorKind> {
+        if self.call_count > MAX_MODULES {
+            return Err(ExitCode::Local
+                .error(format!("there are more than {MAX_MODULES} modules"))
+                .into());
+        }
+        Ok(())
+    }
+
+    /// The boundary for reading a module: its package, or the repository if the module is on the
+    /// user's disk, where any directory can be declared a package.
+    fn boundary(&self, ready: &ReadyModule, parent: &Ancestor) -> Option<ReadRoot> {
+        if parent.is_external {
+            return self.repository.clone();
+        }
+        if parent.is_first_party {
+            return Some(
+                self.first_party_boundary(&ready.dir)?.with_package_from(ready.package.as_ref()),
+            );
+        }
+        ready.package.clone()
+    }
+
+    fn read_request(&self, ready: &ReadyModule, parent: &Ancestor) -> ReadRequest {
+        ReadRequest {
+            key: ready.key.clone(),
+            dir: self.root_dir.join(&ready.dir),
+            boundary: self.boundary(ready, parent),
+        }
+    }
+
+    /// The boundary for reading a directory of the user: the repository, or the directory itself if a
+    /// local call leads out of the repository.
+    fn first_party_boundary(&self, dir: &str) -> Option<ReadRoot> {
+        let repository = self.repository.as_ref()?;
+        let dir = self.root_dir.join(dir);
+        let is_inside = !matches!(repository.resolve(&dir), Err(ReadRootError::Outside { .. }));
+        let outside_boundary =
+            || ReadRoot::for_checkout(&dir).external().with_denied_from(repository.clone());
+        Some(if is_inside { repository.clone() } else { outside_boundary() })
+    }
+
+    fn module_inputs(&self, ready: &ReadyModule, parent: &Ancestor) -> ModuleInputs {
+        ModuleInputs {
+            variables: ready.arguments.clone(),
+            unknown_reason: None,
+            module_path: ready.dir.clone(),
+            workspace: self.workspace.clone(),
+            files: FileAccess {
+                base: self.working_dir.clone(),
+                boundary: self.boundary(ready, parent),
+            },
+        }
+    }
+
+    fn add_module(&mut self, ready: ReadyModule, parent: &Arc<Ancestor>, mut scan: ModuleScan) {
+        self.follow_calls(&ready.key, &scan, parent);
+        for call in &mut scan.module_calls {
+            // They have been passed on already.
+            call.arguments.clear();
+        }
+        let module = TreeModule {
+            source: ready.source,
+            version: ready.version,
+            dir: ready.dir,
+            scan,
+            is_first_party: parent.is_first_party,
+        };
+        self.modules.insert(ready.key, module);
+    }
+
+    fn follow_calls(&mut self, caller: &CallKey, scan: &ModuleScan, parent: &Arc<Ancestor>) {
+        let test_parent = Arc::new(parent.for_tests());
+        for call in &scan.module_calls {
+            let parent = if call.test_file.is_some() { &test_parent } else { parent };
+            let location =
+                Location { snippet: call.snippet.clone(), ..Location::new(&call.file, call.line) };
+            let followed = self
+                .register_key(caller, call)
+                .and_then(|key| self.follow_call(&key, &location, call, parent));
+            if let Err(problem) = followed {
+                let separator = if caller.is_empty() { "" } else { "." };
+                let key = format!("{caller}{separator}{}", call.key());
+                self.record_failure(&key, &location, problem);
+            }
+        }
+    }
+
+    /// The key of a call. Each key gets its own package directory.
+    fn register_key(
+        &mut self,
+        caller: &CallKey,
+        call: &ModuleCall,
+    ) -> Result<CallKey, ModuleCallErrorKind> {
+        let bad_name =
+            |message: String| ExitCode::Local.error(message).hint("rename the module call");
+        let key = caller.call(&call.key()).map_err(|error| bad_name(error.to_string()))?;
+        key.parse::<SafePath>().map_err(|error| bad_name(error.to_string()))?;
+        let dir_name = if self.ignores_case { key.to_case_folded() } else { key.to_nfc() };
+        match self.keys_by_dir.entry(dir_name) {
+            Entry::Occupied(other) => {
+                let other = other.get();
+                Err(bad_name(format!(
+                    "it would be installed in the directory of the module `{other}`"
+                ))
+                .into())
+            }
+            Entry::Vacant(vacant) => Ok(vacant.insert(key).clone()),
+        }
+    }
+
+    fn follow_call(
+        &mut self,
+        key: &CallKey,
+        location: &Location,
+        call: &ModuleCall,
+        parent: &Arc<Ancestor>,
+    ) -> Result<(), ModuleCallErrorKind> {
+        let (source, constraints) = parse_call(call, self.tool)?;
+        if let ModuleSource::Local(path) = &source {
+            let joined = clean_path(&format!("{}/{path}", parent.dir));
+            self.ready.push(ReadyModule {
+                key: key.clone(),
+                source: Some(source),
+                version: None,
+                package: parent.package.clone(),
+                dir: self.local_dir(parent, &joined)?,
+                is_external: parent.is_external || self.is_linked_outside(parent, &joined),
+                call_id: None,
+                location: location.clone(),
+                arguments: call.arguments.clone(),
+                parent: Arc::clone(parent),
+            });
+            return Ok(());
+        }
+        let unresolved = UnresolvedCall {
+            key: key.clone(),
+            is_user_named: parent.is_user_named(&source),
+            source,
+            constraints,
+            location: location.clone(),
+            is_first_party: parent.is_first_party,
+        };
+        parent.check_cycle(Some(&unresolved.call_id()), None)?;
+        let waiting = WaitingCall {
+            call: unresolved,
+            arguments: call.arguments.clone(),
+            parent: Arc::clone(parent),
+        };
+        self.waiting.insert(key.clone(), waiting);
+        Ok(())
+    }
+
+    /// The directory of a local module with links resolved, as the tools record it.
+    fn local_dir(&self, caller: &Ancestor, joined: &str) -> Result<String, ModuleCallErrorKind> {
+        let dir = self.root_dir.join(joined);
+        let real = fs::real_path(&dir).ok().filter(|it| it.is_dir());
+        let (Some(real), Ok(resolved)) = (real, fs::resolve_links(&self.root_dir, joined)) else {
+            return Err(ModuleCallErrorKind::NoDirectory { dir });
+        };
+        if let Some(package) = &caller.package {
+            return match package.resolve(&dir) {
+                Ok(_) if contains_git_dir(&resolved) => Err(ExitCode::Local
+                    .error("it is in a directory `.git` of its package, which no hash covers")
+                    .hint("ask the module's author to move it out of `.git`")
+                    .into()),
+                Ok(_) => Ok(resolved),
+                Err(_) => Err(ModuleCallErrorKind::OutsidePackage { dir }),
+            };
+        }
+        if self.repository.as_ref().is_some_and(|it| it.is_replaceable(&real)) {
+            // `install` could replace the files after they were read, and the new ones could call
+            // any module (promise 4).
+            return Err(ExitCode::Local
+                .error(format!("`{}` is part of an installed package", dir.display()))
+                .hint("use the source of that package, followed by `//DIRECTORY`")
+                .into());
+        }
+        Ok(resolved)
+    }
+
+    /// Whether the path of a local module is in the repository, but a link leads out of it.
+    fn is_linked_outside(&self, caller: &Ancestor, joined: &str) -> bool {
+        let repository = self.repository.as_ref().filter(|_| caller.package.is_none());
+        repository.is_some_and(|it| {
+            it.contains_lexically(&self.root_dir, joined)
+                && it.resolve(&self.root_dir.join(joined)).is_err()
+        })
+    }
+}
+
+impl UnresolvedCall {
+    /// A module that the user names on the command line, as if a configuration called it.
+    pub fn from_command_line(
+        number: usize,
+        module: RegistryModule,
+        constraints: Option<ModuleConstraints>,
+    ) -> Self {
+        Self {
+            key: CallKey::numbered(number),
+            source: ModuleSource::Registry(module),
+            constraints,
+            location: Location::new("command line", 1),
+            is_first_party: true,
+            is_user_named: true,
+        }
+    }
+
+    /// Identifies the called module together with its constraint, because a module may call another
+    /// version of itself. It can contain secrets.
+    fn call_id(&self) -> String {
+        match &self.constraints {
+            Some(constraints) => format!("{} {constraints}", self.source),
+            None => self.source.to_string(),
+        }
+    }
+}
+
+fn parse_call(
+    call: &ModuleCall,
+    tool: Tool,
+) -> Result<(ModuleSource, Option<ModuleConstraints>), ModuleCallErrorKind> {
+    let text = match &call.source {
+        CallSource::Literal(text) => text,
+        CallSource::Unknown(problem) => {
+            let problem = problem.clone();
+            return Err(ModuleCallErrorKind::Evaluation { problem, tool });
+        }
+    };
+    let source = match call.version {
+        Some(_) => ModuleSource::parse_versioned(text, tool),
+        None => ModuleSource::parse(text, tool),
+    };
+    let invalid = |error| {
+        if !call.is_external {
+            return ModuleCallErrorKind::Source(error);
+        }
+        // The error would quote the source (promise 5).
+        let message = "its source is invalid, and in a linked file outside the repository";
+        ExitCode::Local.error(message).hint(VALIDATE_HINT).into()
+    };
+    let source = source.map_err(invalid)?;
+    let constraints = call.version.as_deref().map(str::parse).transpose();
+    Ok((
+        source,
+        constraints.map_err(|error| Diagnostic::from(error).with_exit_code(ExitCode::Local))?,
+    ))
+}

@@ -1,0 +1,386 @@
+//! A root module on disk: its repository, its data directory and the values of its variables.
+
+use std::collections::BTreeMap;
+use std::path::{Component, Path, PathBuf};
+
+use crate::address::{Platform, Tool};
+use crate::configuration::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
+use crate::configuration::init_args::VariableArg;
+use crate::configuration::state::StateAddressMode;
+use crate::configuration::tfvars::{load_auto_tfvars, load_var_file};
+use crate::configuration::tool_choice::{ChosenBy, ToolChoice};
+use crate::fs;
+use crate::fs::{ReadRoot, RootedPath, normalize_path};
+use crate::settings::{Environment, environment, find_repository_root, home_dir, user_data_dir};
+
+/// The file in the data directory with the name of the selected workspace.
+const WORKSPACE_FILE: &str = "environment";
+/// The workspace whose state is in the root module's directory itself.
+pub(crate) const DEFAULT_WORKSPACE: &str = "default";
+/// The maximum size of the workspace file, which contains one word.
+const MAX_WORKSPACE_FILE_BYTES: u64 = 4096;
+/// The default data directory.
+const DATA_DIR: &str = ".terraform";
+
+/// A root module and the tool for which it is read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RootModule {
+    pub dir: PathBuf,
+    /// The absolute path of `dir`, as a tool that runs there sees it.
+    working_dir: PathBuf,
+    /// `.terraform`, or the directory in `TF_DATA_DIR`.
+    pub data_dir: RootedPath,
+    pub tool: Tool,
+    chosen_by: ChosenBy,
+    /// How provider addresses in its state are read.
+    pub state_addresses: StateAddressMode,
+    /// The directory of this user's locks on root modules, if the home directory is known.
+    pub locks_dir: Option<PathBuf>,
+    /// The nearest directory with `.git`, or the root module's own directory.
+    pub repository: ReadRoot,
+    /// `false` if it is in a package or a cache, so that somebody else wrote it. Its lock files then
+    /// count neither for other root modules nor for a mirror.
+    pub is_first_party: bool,
+    is_in_repository: bool,
+    /// The workspace in `TF_WORKSPACE`.
+    pub(crate) env_workspace: Option<String>,
+    /// Values of variables from `TF_VAR_*`.
+    env_variables: BTreeMap<String, String>,
+    /// Values from the arguments that the environment adds to the tools' commands.
+    env_variable_args: Result<Vec<VariableArg>, &'static str>,
+    /// Values from command-line options.
+    cli_variable_args: Vec<VariableArg>,
+}
+
+/// What variable values from the environment may be used for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum EnvValuePolicy {
+    /// They may be used in sources. The user chose the tool, and thereby accepts what it evaluates.
+    Allow,
+    /// They may not be used. The repository chose the tool, and would also choose where the values
+    /// are sent.
+    Deny,
+}
+
+impl RootModule {
+    /// The root module in `dir`, with the data directory and the workspace from `environment`.
+    pub fn new(dir: impl Into<PathBuf>, environment: &Environment, choice: ToolChoice) -> Self {
+        let dir = dir.into();
+        let env_workspace = environment.non_empty(environment::TF_WORKSPACE).map(str::to_owned);
+        let env_variables = environment.iter().filter_map(|(name, value)| {
+            let name = name.strip_prefix(environment::TF_VAR_PREFIX)?;
+            Some((name.to_owned(), value.to_owned()))
+        });
+        let home = home_dir(environment);
+        let repository_root = find_repository_root(&dir, home.as_deref());
+        let data_dir =
+            resolve_data_dir(&dir, find_repository_root(&dir, None).as_deref(), environment);
+        let repository = ReadRoot::for_checkout(repository_root.as_deref().unwrap_or(&dir));
+        let repository =
+            repository.with_denied(denied_data_dirs(&dir, data_dir.unchecked(), environment));
+        let root = Self {
+            working_dir: working_dir(&dir, environment),
+            repository,
+            is_first_party: true,
+            is_in_repository: repository_root.is_some(),
+            env_variables: env_variables.collect(),
+            env_variable_args: VariableArg::from_environment(environment),
+            cli_variable_args: Vec::new(),
+            data_dir,
+            state_addresses: StateAddressMode::from_environment(choice.tool, environment),
+            locks_dir: user_data_dir(environment).map(|dir| dir.join("locks")),
+            dir,
+            tool: choice.tool,
+            chosen_by: choice.chosen_by,
+            env_workspace,
+        };
+        root.confine_to_package()
+    }
+
+    /// Limits a root module in a package or a cache to its own directory.
+    fn confine_to_package(mut self) -> Self {
+        let is_in_package = |dir: PathBuf| {
+            self.repository.is_denied(&dir) || dir.ancestors().any(is_unpacked_provider)
+        };
+        if self.dir.canonicalize().is_ok_and(is_in_package) {
+            self.repository = ReadRoot::new(&self.dir).with_denied_from(self.repository);
+            self.is_first_party = false;
+        }
+        self
+    }
+
+    /// The tool for which it is read, and how it was chosen.
+    pub fn tool_choice(&self) -> ToolChoice {
+        ToolChoice { tool: self.tool, chosen_by: self.chosen_by }
+    }
+
+    fn env_value_policy(&self) -> EnvValuePolicy {
+        if self.is_first_party && self.chosen_by == ChosenBy::User {
+            EnvValuePolicy::Allow
+        } else {
+            EnvValuePolicy::Deny
+        }
+    }
+
+    /// Closes directories with packages, which configuration must not read even if they are in the
+    /// repository.
+    #[must_use]
+    pub fn with_denied_dirs(mut self, denied: &[PathBuf]) -> Self {
+        self.repository = self.repository.with_denied(denied.to_vec());
+        self
+    }
+
+    /// Adds variable values from command-line options.
+    #[must_use]
+    pub fn with_variables(self, args: Vec<VariableArg>) -> Self {
+        Self { cli_variable_args: args, ..self }
+    }
+
+    /// Sets the boundary of a root module outside of a repository to the directory `top` that was searched
+    /// for root modules, unless it contains the user's `home` directory.
+    #[must_use]
+    pub fn with_search_root(mut self, search_root: &Path, home: Option<&Path>) -> Self {
+        if !self.is_in_repository {
+            let boundary = ReadRoot::for_checkout(search_root);
+            let has_home = home.is_some_and(|home| boundary.resolve(home).is_ok());
+            if !has_home && search_root.parent().is_some() && boundary.resolve(&self.dir).is_ok() {
+                self.repository = boundary.with_denied_from(self.repository);
+            }
+        }
+        self.confine_to_package()
+    }
+
+    /// The selected workspace, from the environment or the data directory. It is unknown if the tools
+    /// would read a file that is not read here, such as a link, which could lead to a secret.
+    pub(crate) fn workspace(&self) -> Result<String, ValueRestriction> {
+        if let Some(name) = &self.env_workspace {
+            return Ok(name.clone());
+        }
+        let file = self.workspace_file();
+        let read = || {
+            let bytes = fs::read_capped(file.unchecked(), MAX_WORKSPACE_FILE_BYTES).ok()?;
+            String::from_utf8(bytes).ok()
+        };
+        let text = match file.checked_exists() {
+            Ok(true) => read(),
+            Ok(false) => Some(String::new()),
+            Err(_) => file.unchecked().symlink_metadata().is_err().then(String::new),
+        };
+        let text = text.ok_or_else(|| ValueRestriction::UnreadableWorkspace {
+            file: file.unchecked().to_path_buf(),
+        })?;
+        Ok(Some(text.trim()).filter(|it| !it.is_empty()).unwrap_or(DEFAULT_WORKSPACE).to_owned())
+    }
+
+    /// The inputs for evaluating the sources of its module calls. As in the tools, later values
+    /// replace earlier ones.
+    pub fn inputs(&self) -> ModuleInputs {
+        let mut inputs = ModuleInputs::for_root();
+        inputs.workspace = match (&self.env_workspace, self.env_value_policy()) {
+            (Some(_), EnvValuePolicy::Deny) => {
+                Err(environment_restriction(environment::TF_WORKSPACE))
+            }
+            (None, _) | (_, EnvValuePolicy::Allow) => self.workspace(),
+        };
+        inputs.files =
+            FileAccess { base: self.working_dir.clone(), boundary: Some(self.repository.clone()) };
+        for (name, text) in &self.env_variables {
+            let variable = format!("{}{name}", environment::TF_VAR_PREFIX);
+            let input = text_input(text, self.env_value_policy(), &variable);
+            inputs.variables.insert(name.clone(), input);
+        }
+        load_auto_tfvars(&self.dir, &self.repository, &mut inputs);
+        if let Err(variable) = self.env_variable_args {
+            inputs.mark_all_unknown(ValueRestriction::UnparsableArguments { variable });
+        }
+        for arg in self.env_variable_args.iter().flatten() {
+            self.add_variable_arg(arg, self.env_value_policy(), &mut inputs);
+        }
+        for arg in &self.cli_variable_args {
+            self.add_variable_arg(arg, EnvValuePolicy::Allow, &mut inputs);
+        }
+        inputs
+    }
+
+    fn add_variable_arg(
+        &self,
+        arg: &VariableArg,
+        policy: EnvValuePolicy,
+        inputs: &mut ModuleInputs,
+    ) {
+        match (arg, policy) {
+            (VariableArg::Value { name, text }, _) => {
+                let input = text_input(text, policy, environment::TF_CLI_ARGS);
+                inputs.variables.insert(name.clone(), input);
+            }
+            (VariableArg::File(file), EnvValuePolicy::Allow) => {
+                load_var_file(&self.dir.join(file), &self.repository, inputs);
+            }
+            (VariableArg::File(_), EnvValuePolicy::Deny) => {
+                inputs.mark_all_unknown(environment_restriction(environment::TF_CLI_ARGS));
+            }
+        }
+    }
+
+    /// The file in which `init` has noted the selected workspace.
+    pub(crate) fn workspace_file(&self) -> RootedPath {
+        self.data_dir.join(WORKSPACE_FILE)
+    }
+}
+
+/// As in Go, `PWD` spells the current directory if it leads there.
+fn working_dir(dir: &Path, environment: &Environment) -> PathBuf {
+    let real = fs::real_path(dir).unwrap_or_else(|_| dir.to_owned());
+    let pwd = environment.non_empty(environment::PWD).map(PathBuf::from);
+    let is_same = |it: &PathBuf| it.is_absolute() && fs::real_path(it).is_ok_and(|it| it == real);
+    pwd.filter(is_same).unwrap_or(real)
+}
+
+/// Whether `dir` is an unpacked provider, as in a plugin cache or a mirror: `OS_ARCH` with a plugin in it.
+fn is_unpacked_provider(dir: &Path) -> bool {
+    let is_plugin = |name: &String| name.starts_with("terraform-provider-");
+    dir.file_name().is_some_and(|name| name.to_string_lossy().parse::<Platform>().is_ok())
+        && fs::file_names(dir).is_ok_and(|names| names.iter().any(is_plugin))
+}
+
+/// A value from the environment variable `variable` or from an option.
+fn text_input(text: &str, policy: EnvValuePolicy, variable: &str) -> InputValue {
+    match policy {
+        EnvValuePolicy::Allow => InputValue::Unparsed(text.to_owned()),
+        EnvValuePolicy::Deny => InputValue::restricted(environment_restriction(variable)),
+    }
+}
+
+fn environment_restriction(variable: &str) -> ValueRestriction {
+    ValueRestriction::Environment { variable: variable.to_owned() }
+}
+
+/// The data directory of the root module in `dir`. If the user named it, it may be a link, but not in the
+/// `repository`, which can bring a link of any name.
+fn resolve_data_dir(
+    dir: &Path,
+    repository: Option<&Path>,
+    environment: &Environment,
+) -> RootedPath {
+    let configured = data_dir(environment);
+    let (parents, rest) = split_parent_dirs(&configured);
+    if configured.is_relative() && (configured == Path::new(DATA_DIR) || repository.is_some()) {
+        let root: PathBuf = dir.components().chain(parents.components()).collect();
+        return RootedPath::new(root).join(rest);
+    }
+    let is_top = |dir: &&Path| dir.canonicalize().is_ok_and(|dir| Some(&*dir) == repository);
+    match configured.ancestors().find(is_top) {
+        Some(top) => RootedPath::new(top).join(configured.strip_prefix(top).unwrap_or(&configured)),
+        None => RootedPath::new(dir.join(configured)),
+    }
+}
+
+/// What `TF_DATA_DIR` names has packages in all root modules. A directory that contains the root module
+/// has more than packages.
+fn denied_data_dirs(dir: &Path, own_data_dir: &Path, environment: &Environment) -> Vec<PathBuf> {
+    let configured = data_dir(environment);
+    let contains_root = own_data_dir.canonicalize().is_ok_and(|own_data_dir| {
+        dir.canonicalize().is_ok_and(|dir| dir.starts_with(own_data_dir))
+    });
+    let (_, rest) = split_parent_dirs(&configured);
+    let rest = Some(rest).filter(|it| it.is_relative() && it != Path::new("."));
+    let own_data_dir = std::path::absolute(own_data_dir).ok().filter(|_| !contains_root);
+    rest.into_iter().chain(own_data_dir).collect()
+}
+
+/// The data directory according to `environment`, usually relative to the root module's directory.
+pub(crate) fn data_dir(environment: &Environment) -> PathBuf {
+    let configured = environment.non_empty(environment::TF_DATA_DIR);
+    normalize_path(Path::new(configured.unwrap_or(DATA_DIR)))
+}
+
+/// The `..` at the start of a clean path, and the rest.
+fn split_parent_dirs(path: &Path) -> (PathBuf, PathBuf) {
+    path.components().partition(|part| *part == Component::ParentDir)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn root_modules_in_packages_read_nothing_else() {
+        let top = tempfile::tempdir().unwrap();
+        let top = top.path();
+        for file in [
+            ".git/HEAD",
+            "secret",
+            "data/modules/modules.json",
+            "cache/CACHEDIR.TAG",
+            "plugins/1.0.0/linux_amd64/terraform-provider-net",
+        ] {
+            std::fs::create_dir_all(top.join(file).parent().unwrap()).unwrap();
+            std::fs::write(top.join(file), "").unwrap();
+        }
+        for (dir, expected) in [
+            ("app", true),
+            ("data/modules/m/examples/basic", false),
+            ("cache/x/examples/basic", false),
+            ("plugins/1.0.0/linux_amd64", false),
+            ("plugins/1.0.0/linux_amd64/examples", false),
+            ("plugins/1.0.0/eu_west", true),
+            (".terraform-dev/modules/m", false),
+        ] {
+            let dir = top.join(dir);
+            std::fs::create_dir_all(&dir).unwrap();
+            let choice = ToolChoice::explicit(Tool::Tofu);
+            let root =
+                RootModule::new(&dir, &Environment::default(), choice).with_search_root(top, None);
+            let secret = root.repository.resolve(&top.join("secret"));
+            assert_eq!(secret.is_ok(), expected, "{}", dir.display());
+            let call = "module \"m\" { source = \"git::file:///srv/a\" }";
+            std::fs::write(dir.join("main.tf"), call).unwrap();
+            let mut walk =
+                crate::configuration::module_walk::ModuleWalk::start(&root, &root.inputs())
+                    .unwrap();
+            assert_eq!(walk.advance()[0].is_first_party, expected, "{}", dir.display());
+        }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn data_directory_in_a_repository_must_not_be_a_symlink() {
+        let top = tempfile::tempdir().unwrap();
+        let repository = top.path().canonicalize().unwrap().join("repository");
+        std::fs::create_dir_all(repository.join(".git")).unwrap();
+        std::fs::create_dir(top.path().join("victim")).unwrap();
+        std::os::unix::fs::symlink("../victim", repository.join("data")).unwrap();
+        for configured in ["data".to_owned(), repository.join("data").display().to_string()] {
+            let variable = (environment::TF_DATA_DIR.to_owned(), configured.clone());
+            let environment = [variable].into_iter().collect();
+            let choice = ToolChoice::explicit(Tool::Tofu);
+            let root = RootModule::new(&repository, &environment, choice);
+            assert!(root.data_dir.join("modules").checked_exists().is_err(), "{configured}");
+        }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn workspace_matches_the_tools_or_is_unknown() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join(".terraform/environment");
+        std::fs::create_dir(dir.path().join(".terraform")).unwrap();
+        let root =
+            RootModule::new(dir.path(), &Environment::default(), ToolChoice::explicit(Tool::Tofu));
+        let padded = format!("blue{}", "\n".repeat(5000));
+        for (content, expected) in [
+            (&b"\n"[..], Some(DEFAULT_WORKSPACE)),
+            (b"a/b\n", Some("a/b")),
+            (b"a\xff", None),
+            (padded.as_bytes(), None),
+        ] {
+            std::fs::write(&file, content).unwrap();
+            assert_eq!(root.inputs().workspace.ok().as_deref(), expected);
+        }
+        std::fs::remove_file(&file).unwrap();
+        std::fs::write(dir.path().join("secret"), "hunter2").unwrap();
+        std::os::unix::fs::symlink("../secret", &file).unwrap();
+        assert_eq!(root.inputs().workspace, Err(ValueRestriction::UnreadableWorkspace { file }));
+        crate::configuration::state::state_files(&root, None).unwrap_err();
+    }
+}

@@ -1,0 +1,38 @@
+//! Errors of the search for root modules.
+
+use std::path::PathBuf;
+
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use crate::fs::DiskError;
+
+/// A directory that the tools would read but this program skips.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SkippedDirectory {
+    #[error("{}: {}", .0, .0.source)]
+    Unreadable(DiskError),
+    /// Configuration that is only reachable through a link. Nothing is written there (promise 2).
+    #[error("the link `{link}` to configuration in `{}` is not followed; if that is a root module, use `--chdir {link}`", target.display())]
+    Linked {
+        /// The link's path below the top.
+        link: String,
+        target: PathBuf,
+    },
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RootModulesError {
+    #[error("there is no root module in or below `{}`", top.display())]
+    NotFound { top: PathBuf },
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
+}
+
+impl Classify for RootModulesError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::NotFound { .. } => ExitCode::Local
+                .hint("choose a directory that contains `*.tf` files or a lock file, at any depth, with `--chdir DIR`"),
+            Self::Other(error) => error.classify(),
+        }
+    }
+}

@@ -1,0 +1,390 @@
+//! Finds the root modules below a directory. These are the directories with a lock file, a `backend`
+//! or a `cloud` block, and those with configuration that is only called locally from below it, as
+//! examples do.
+//!
+//! The tree may be untrusted. Known attacks, and the answer to each:
+//! - *A link that leads out of the tree or in a circle*: root modules behind links are ignored, and
+//!   no directory is searched twice.
+//! - *Configuration that escapes a check*, because it is behind a link or because two directories
+//!   call each other: configuration that no root module reaches becomes a root module itself or is
+//!   reported as skipped.
+//! - *A tree so deep that paths or stacks overflow*: refused beyond `MAX_DEPTH` levels. The walk
+//!   uses its own stack.
+//! - *A tree so wide that the walk never ends*: refused beyond `MAX_DIRECTORIES` directories.
+//! - *Hostile configuration*: read by [`scan`](crate::configuration::scan), which has its own limits.
+
+mod call_graph;
+mod error;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use error::RootModulesError;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::{OsStr, OsString};
+use std::fs;
+use std::path::{Component, Path, PathBuf};
+
+use crate::address::{DirPattern, Tool};
+use crate::configuration::root_modules::error::SkippedDirectory;
+use crate::configuration::scan::LocalCalls;
+use crate::configuration::tool_choice::{ChosenBy, ToolChoice};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::DiskError;
+use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+
+use crate::configuration::root_modules::call_graph::{CallGraph, DirectoryRole};
+
+/// The maximum depth of directories.
+const MAX_DEPTH: usize = 128;
+
+/// The maximum number of directories.
+const MAX_DIRECTORIES: usize = 1 << 20;
+
+#[derive(Debug, Clone)]
+pub(crate) struct RootModuleSearch {
+    /// The directory to search, which may be a root module itself.
+    pub top: PathBuf,
+    /// The tool for all root modules if the user chose it, otherwise the default for those without
+    /// signs of a tool.
+    pub tool: ToolChoice,
+    /// The data directory: one for all root modules, or relative to each. It is not searched.
+    pub data_dir: PathBuf,
+    /// Directories that are not searched.
+    pub excluded: Vec<DirPattern>,
+}
+
+/// The result of the search, with at least one root module.
+#[derive(Debug)]
+pub(crate) struct DiscoveredRootModules {
+    /// The root modules, ordered by path.
+    pub roots: Vec<DiscoveredRootModule>,
+    /// The root modules that only a link leads to. [`Self::skipped`] names these links.
+    pub linked: Vec<DiscoveredRootModule>,
+    /// Directories that the tools would read, but that are neither root modules nor called by one.
+    pub skipped: Vec<SkippedDirectory>,
+    /// The patterns for excluded directories that match none.
+    pub unmatched: Vec<DirPattern>,
+}
+
+impl DiscoveredRootModules {
+    /// Fails if a directory cannot be read. For checks, which must cover everything.
+    pub(crate) fn require_complete(mut self) -> Result<Self, Diagnostic> {
+        let is_unreadable =
+            |it: &mut SkippedDirectory| matches!(it, SkippedDirectory::Unreadable(_));
+        let skipped: Vec<_> =
+            self.skipped.extract_if(.., is_unreadable).map(|it| it.to_string()).collect();
+        if skipped.is_empty() {
+            return Ok(self);
+        }
+        Err(ExitCode::Local
+            .error(format!("some configuration cannot be checked: {}", skipped.join("; ")))
+            .hint("if it has no configuration of yours, skip it with `--exclude GLOB`"))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct DiscoveredRootModule {
+    /// The path from the top, separated by `/` on every system. `.` is the top itself.
+    pub name: String,
+    /// The directory, below the top as given.
+    pub dir: PathBuf,
+    /// The tool for which it is read.
+    pub tool: ToolChoice,
+}
+
+/// Finds the root modules at and below the top. Hidden directories (whose names begin with a dot)
+/// and links to directories are left out. Configuration that is only reachable through a link and
+/// directories that cannot be read are reported. Blocks.
+pub(crate) fn find_root_modules(
+    search: &RootModuleSearch,
+) -> Result<DiscoveredRootModules, RootModulesError> {
+    find_with_limit(search, MAX_DIRECTORIES)
+}
+
+fn find_with_limit(
+    search: &RootModuleSearch,
+    limit: usize,
+) -> Result<DiscoveredRootModules, RootModulesError> {
+    let mut walk = Walk::new(search, limit);
+    while let Some(queued) = walk.pop_dir() {
+        walk.visit(queued)?;
+    }
+    let discovered = walk.finish();
+    if discovered.roots.is_empty() {
+        let top = search.top.clone();
+        return Err(RootModulesError::NotFound { top });
+    }
+    Ok(discovered)
+}
+
+/// A directory to search.
+struct QueuedDir {
+    /// Relative to the top, possibly through a link.
+    relative: PathBuf,
+    /// With links resolved.
+    real: PathBuf,
+    /// The link through which it was found.
+    link: Option<Link>,
+}
+
+#[derive(Clone)]
+struct Link {
+    /// Relative to the top.
+    relative: PathBuf,
+    target: PathBuf,
+}
+
+/// A directory with configuration or a lock file.
+struct Candidate {
+    root: DiscoveredRootModule,
+    real: PathBuf,
+    /// Whether it has a lock file or a backend, so that it is a root module even if others call it.
+    has_root_marker: bool,
+    link: Option<Link>,
+    calls: LocalCalls,
+}
+
+struct Walk<'s> {
+    search: &'s RootModuleSearch,
+    /// The top with links resolved.
+    real_top: PathBuf,
+    to_visit: Vec<QueuedDir>,
+    /// With links resolved.
+    visited: BTreeSet<PathBuf>,
+    links: Vec<QueuedDir>,
+    /// The maximum number of visited directories.
+    limit: usize,
+    /// Data directories that are not hidden and would otherwise be visited.
+    data_dirs: BTreeSet<PathBuf>,
+    /// By path relative to the top.
+    candidates: BTreeMap<PathBuf, Candidate>,
+    skipped: Vec<SkippedDirectory>,
+    /// For each pattern, whether it has matched a directory.
+    matched: Vec<bool>,
+}
+
+impl<'s> Walk<'s> {
+    fn new(search: &'s RootModuleSearch, limit: usize) -> Self {
+        let real = search.top.canonicalize();
+        let real_top = real.unwrap_or_else(|_| search.top.clone());
+        let top = QueuedDir { relative: PathBuf::new(), real: real_top.clone(), link: None };
+        Self {
+            search,
+            real_top,
+            to_visit: vec![top],
+            visited: BTreeSet::new(),
+            links: Vec::new(),
+            limit,
+            data_dirs: BTreeSet::new(),
+            candidates: BTreeMap::new(),
+            skipped: Vec::new(),
+            matched: vec![false; search.excluded.len()],
+        }
+    }
+
+    /// The next directory. Links come last, so that directories that are also reachable without a
+    /// link are found by their real path.
+    fn pop_dir(&mut self) -> Option<QueuedDir> {
+        self.to_visit.pop().or_else(|| self.links.pop())
+    }
+
+    fn visit(&mut self, queued: QueuedDir) -> Result<(), Diagnostic> {
+        let top = &self.search.top;
+        // Joining an empty path would add a trailing separator.
+        let is_top = queued.relative.as_os_str().is_empty();
+        let dir = if is_top { top.clone() } else { top.join(&queued.relative) };
+        if !self.visited.insert(queued.real.clone()) {
+            return Ok(());
+        }
+        let too_large = |message: String| {
+            let hint = "choose a directory closer to the root modules with `--chdir DIR`";
+            Err(ExitCode::Local.error(message).hint(hint))
+        };
+        if self.visited.len() > self.limit {
+            let (top, limit) = (top.display(), self.limit);
+            return too_large(format!("there are more than {limit} directories below `{top}`"));
+        }
+        if queued.relative.components().count() > MAX_DEPTH {
+            return too_large(format!("`{}` is more than {MAX_DEPTH} levels deep", dir.display()));
+        }
+        match list_dir(&dir) {
+            Ok(entries) => self.visit_entries(queued, dir, entries),
+            Err(error) if is_top => return Err(error.into()),
+            Err(error) => self.skipped.push(SkippedDirectory::Unreadable(error)),
+        }
+        Ok(())
+    }
+
+    fn visit_entries(&mut self, queued: QueuedDir, dir: PathBuf, mut entries: DirEntries) {
+        self.data_dirs.extend(self.visible_data_dir(&dir, &entries));
+        entries.dirs.retain(|name| !self.data_dirs.contains(&dir.join(name)));
+        entries.dirs.retain(|name| !self.excludes(&queued.relative.join(name)));
+        entries.links.retain(|name| !self.excludes(&queued.relative.join(name)));
+        // The last one is visited first.
+        entries.dirs.sort_by(|a, b| b.cmp(a));
+        // A link does not extend the search to directories outside the top.
+        if queued.real.starts_with(&self.real_top) {
+            let child = |name: &OsString| QueuedDir {
+                relative: queued.relative.join(name),
+                real: queued.real.join(name),
+                link: queued.link.clone(),
+            };
+            self.to_visit.extend(entries.dirs.iter().map(child));
+            let resolve = |name| resolve_symlink(&dir.join(name), queued.relative.join(name));
+            self.links.extend(entries.links.iter().filter_map(resolve));
+        }
+        if entries.has_lock_file || entries.has_config_files {
+            self.add_candidate(queued, dir, entries.has_lock_file);
+        }
+    }
+
+    fn excludes(&mut self, relative: &Path) -> bool {
+        let mut is_excluded = false;
+        for (pattern, has_matched) in self.search.excluded.iter().zip(&mut self.matched) {
+            if pattern.matches(relative) {
+                (*has_matched, is_excluded) = (true, true);
+            }
+        }
+        is_excluded
+    }
+
+    fn add_candidate(&mut self, queued: QueuedDir, dir: PathBuf, has_lock_file: bool) {
+        let tool = match self.search.tool.chosen_by {
+            ChosenBy::User | ChosenBy::ProjectFile => self.search.tool.tool,
+            // OpenTofu reads all files that Terraform reads.
+            ChosenBy::Hints | ChosenBy::Default => Tool::Tofu,
+        };
+        // Errors in a root module are reported when it is installed.
+        let calls = LocalCalls::read(&dir, tool).unwrap_or_else(|_| Some(LocalCalls::default()));
+        if calls.is_none() && !has_lock_file {
+            return;
+        }
+        let calls = calls.unwrap_or_default();
+        let candidate = Candidate {
+            root: DiscoveredRootModule {
+                name: display_name(&queued.relative),
+                dir,
+                tool: self.search.tool,
+            },
+            real: queued.real,
+            has_root_marker: has_lock_file || calls.has_backend,
+            link: queued.link,
+            calls,
+        };
+        self.candidates.insert(queued.relative, candidate);
+    }
+
+    /// The data directory of a root module in `dir`, if the search would visit it. A directory with
+    /// that name may also be a root module. If it contains configuration, it is searched.
+    fn visible_data_dir(&self, dir: &Path, entries: &DirEntries) -> Option<PathBuf> {
+        let data_dir = &self.search.data_dir;
+        let is_hidden_part = |part: Component<'_>| match part {
+            Component::Normal(name) => is_hidden(name),
+            Component::Prefix(_)
+            | Component::RootDir
+            | Component::CurDir
+            | Component::ParentDir => false,
+        };
+        let is_visible = !data_dir.components().any(is_hidden_part);
+        let may_exist = data_dir.is_absolute() || entries.has_config_files;
+        let path = (is_visible && may_exist).then(|| dir.join(data_dir))?;
+        let has_configuration = list_dir(&path).is_ok_and(|entries| entries.has_config_files);
+        (!has_configuration).then_some(path)
+    }
+
+    fn finish(self) -> DiscoveredRootModules {
+        let candidates: Vec<&Candidate> = self.candidates.values().collect();
+        let roles = CallGraph::new(&candidates).roles();
+        let (mut roots, mut linked, mut links) = (Vec::new(), Vec::new(), BTreeMap::new());
+        for (candidate, role) in self.candidates.into_values().zip(roles) {
+            match (role, candidate.link) {
+                (DirectoryRole::Root, _) => roots.push(candidate.root),
+                (DirectoryRole::Unreachable, Some(link)) => {
+                    links.insert(link.relative, link.target);
+                    linked.push(candidate.root);
+                }
+                (DirectoryRole::Unreachable, None) | (DirectoryRole::Called, _) => {}
+            }
+        }
+        let links = links
+            .into_iter()
+            .map(|(link, target)| SkippedDirectory::Linked { link: display_name(&link), target });
+        choose_tools(&mut roots);
+        let skipped = self.skipped.into_iter().chain(links).collect();
+        let patterns = self.search.excluded.iter().zip(self.matched);
+        let unmatched = patterns.filter(|(_, has_matched)| !has_matched).map(|(it, _)| it.clone());
+        DiscoveredRootModules { roots, linked, skipped, unmatched: unmatched.collect() }
+    }
+}
+
+/// Chooses the tool of each root module. Those without signs of a tool use that of the others, if
+/// these agree.
+fn choose_tools(roots: &mut [DiscoveredRootModule]) {
+    let detect = |root: &DiscoveredRootModule| match root.tool.chosen_by {
+        ChosenBy::User | ChosenBy::ProjectFile => Some(root.tool),
+        ChosenBy::Hints | ChosenBy::Default => ToolChoice::detect_in_repository(&root.dir),
+    };
+    let detected: Vec<_> = roots.iter().map(detect).collect();
+    let mut known = detected.iter().flatten();
+    let common = known.next().copied();
+    let common = common.filter(|first| known.all(|other| other == first));
+    for (root, detected) in roots.iter_mut().zip(detected) {
+        root.tool = detected.or(common).unwrap_or(root.tool);
+    }
+}
+
+/// The directory behind `link`, if it leads to one.
+fn resolve_symlink(link: &Path, relative: PathBuf) -> Option<QueuedDir> {
+    let real = crate::fs::real_path(link).ok().filter(|real| real.is_dir())?;
+    let link = Link { relative: relative.clone(), target: real.clone() };
+    Some(QueuedDir { relative, real, link: Some(link) })
+}
+
+/// The relevant names in a directory.
+#[derive(Default)]
+struct DirEntries {
+    /// Directories that are neither hidden nor links.
+    dirs: Vec<OsString>,
+    /// Links to files and directories that are not hidden.
+    links: Vec<OsString>,
+    has_lock_file: bool,
+    has_config_files: bool,
+}
+
+fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
+    let unreadable = || DiskError::wrap("read the directory", dir);
+    let mut entries = DirEntries::default();
+    for entry in fs::read_dir(dir).map_err(unreadable())? {
+        let entry = entry.map_err(unreadable())?;
+        let name = entry.file_name();
+        let kind = entry.file_type().map_err(unreadable())?;
+        if name == LOCK_FILE_NAME || name == MODULE_LOCK_NAME {
+            entries.has_lock_file |= entry.path().is_file();
+        }
+        if is_hidden(&name) {
+            continue;
+        }
+        if kind.is_dir() {
+            entries.dirs.push(name);
+        } else {
+            if kind.is_symlink() {
+                entries.links.push(name.clone());
+            }
+            let name = name.to_string_lossy();
+            let suffixes = [".tf", ".tf.json", ".tofu", ".tofu.json"];
+            entries.has_config_files |= suffixes.iter().any(|suffix| name.ends_with(suffix));
+        }
+    }
+    Ok(entries)
+}
+
+fn is_hidden(name: &OsStr) -> bool {
+    name.as_encoded_bytes().starts_with(b".")
+}
+
+/// A path below the top, for reports.
+fn display_name(relative: &Path) -> String {
+    let parts: Vec<_> = relative.iter().map(OsStr::to_string_lossy).collect();
+    if parts.is_empty() { ".".to_owned() } else { parts.join("/") }
+}

@@ -1,0 +1,283 @@
+//! Lists the files of a directory that belong to its module (facts/modules 5.1).
+
+use std::collections::BTreeSet;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::address::Tool;
+use crate::configuration::scan::scanner::ModuleKind;
+use crate::fs;
+
+/// The syntax of a file according to its name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Syntax {
+    Native,
+    Json,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct ConfigFile {
+    /// The path below the module directory, separated by `/`. Invalid Unicode is replaced.
+    pub(super) name: String,
+    /// The path below the module directory.
+    pub(super) path: PathBuf,
+    pub(super) syntax: Syntax,
+}
+
+impl ConfigFile {
+    /// Whether only OpenTofu reads it.
+    pub(super) fn is_tofu_only(&self) -> bool {
+        let suffixes = [".tofu", ".tofu.json", ".tofutest.hcl", ".tofutest.json"];
+        strip_any_suffix(&self.name, &suffixes).is_some()
+    }
+}
+
+/// The files of one module, in groups that are sorted by name.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub(super) struct FileSet {
+    /// The main configuration.
+    pub(super) primary: Vec<ConfigFile>,
+    /// Files that override the main configuration.
+    pub(super) overrides: Vec<ConfigFile>,
+    /// Test files, which are only read for root modules.
+    pub(super) tests: Vec<ConfigFile>,
+}
+
+impl FileSet {
+    /// Lists the files in `directory`.
+    ///
+    /// A missing `tests` directory is not an error.
+    pub(super) fn list(directory: &Path, tool: Tool, kind: ModuleKind) -> io::Result<Self> {
+        let names = regular_files(directory)?;
+        let configuration = |predicate: &dyn Fn(&str) -> bool| {
+            let files = names.iter().filter(|(name, _)| predicate(name));
+            without_shadowed(files.cloned().collect())
+        };
+        let suffixes = configuration_suffixes(tool);
+        let is_override = |name: &str| is_override(name, suffixes);
+        let is_config_file = |name: &str| strip_any_suffix(name, suffixes).is_some();
+        let tests = match kind {
+            ModuleKind::Root => test_files(directory, &names, tool)?,
+            ModuleKind::Child => Vec::new(),
+        };
+        Ok(Self {
+            primary: configuration(&|name| is_config_file(name) && !is_override(name)),
+            overrides: configuration(&|name| is_config_file(name) && is_override(name)),
+            tests,
+        })
+    }
+
+    /// Whether there is no configuration. Tests do not count.
+    pub(super) fn is_empty(&self) -> bool {
+        self.primary.is_empty() && self.overrides.is_empty()
+    }
+}
+
+fn configuration_suffixes(tool: Tool) -> &'static [&'static str] {
+    match tool {
+        Tool::Terraform => &[".tf", ".tf.json"],
+        Tool::Tofu => &[".tf", ".tf.json", ".tofu", ".tofu.json"],
+    }
+}
+
+fn test_suffixes(tool: Tool) -> &'static [&'static str] {
+    match tool {
+        Tool::Terraform => &[".tftest.hcl", ".tftest.json"],
+        Tool::Tofu => &[".tftest.hcl", ".tftest.json", ".tofutest.hcl", ".tofutest.json"],
+    }
+}
+
+/// The name without the first matching suffix. Case matters.
+pub(super) fn strip_any_suffix<'n>(name: &'n str, suffixes: &[&str]) -> Option<&'n str> {
+    suffixes.iter().find_map(|suffix| name.strip_suffix(suffix))
+}
+
+/// A name with invalid Unicode replaced, and the path that it stands for. The tools read files with
+/// any name.
+type NamedPath = (String, PathBuf);
+
+/// Files and links whose names are not ignored, sorted by name. A broken link counts, because it may
+/// lead somewhere when the tools run.
+fn regular_files(directory: &Path) -> io::Result<Vec<NamedPath>> {
+    let mut names = Vec::new();
+    for entry in std::fs::read_dir(directory)? {
+        let entry = entry?;
+        let path = PathBuf::from(entry.file_name());
+        let name = path.to_string_lossy().into_owned();
+        let kind = entry.file_type()?;
+        if (kind.is_file() || kind.is_symlink()) && !is_ignored(&name) {
+            names.push((name, path));
+        }
+    }
+    names.sort_by(|(_, a), (_, b)| a.as_os_str().cmp(b.as_os_str()));
+    Ok(names)
+}
+
+fn is_ignored(name: &str) -> bool {
+    name.starts_with('.') || name.ends_with('~') || (name.starts_with('#') && name.ends_with('#'))
+}
+
+fn is_override(name: &str, suffixes: &[&str]) -> bool {
+    strip_any_suffix(name, suffixes)
+        .is_some_and(|base| base == "override" || base.ends_with("_override"))
+}
+
+/// Test files in the directory itself and in `tests`, but not deeper.
+fn test_files(directory: &Path, names: &[NamedPath], tool: Tool) -> io::Result<Vec<ConfigFile>> {
+    const TESTS: &str = "tests";
+    let tests = directory.join(TESTS);
+    let in_tests_dir = match fs::real_path(&tests).and_then(|tests| regular_files(&tests)) {
+        Ok(names) => names,
+        Err(error) if tests.is_symlink() && !tests.is_file() => {
+            return Err(io::Error::other(format!("cannot follow the link `{TESTS}`: {error}")));
+        }
+        Err(error)
+            if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) =>
+        {
+            Vec::new()
+        }
+        Err(error) => return Err(error),
+    };
+    let in_tests_dir = in_tests_dir.iter();
+    let in_tests_dir =
+        in_tests_dir.map(|(name, path)| (format!("{TESTS}/{name}"), Path::new(TESTS).join(path)));
+    let is_test = |(name, _): &NamedPath| strip_any_suffix(name, test_suffixes(tool)).is_some();
+    Ok(without_shadowed(names.iter().cloned().chain(in_tests_dir).filter(is_test).collect()))
+}
+
+/// Drops each file that has an OpenTofu counterpart: `a.tf` if there is an `a.tofu`, but not if
+/// there is only an `a.tofu.json`.
+fn without_shadowed(names: Vec<NamedPath>) -> Vec<ConfigFile> {
+    const PAIRS: [(&str, &str); 4] = [
+        (".tf", ".tofu"),
+        (".tf.json", ".tofu.json"),
+        (".tftest.hcl", ".tofutest.hcl"),
+        (".tftest.json", ".tofutest.json"),
+    ];
+    // Names with invalid Unicode differ only in their bytes.
+    let bytes = |(_, path): &NamedPath| path.as_os_str().as_encoded_bytes().to_owned();
+    let present: BTreeSet<Vec<u8>> = names.iter().map(bytes).collect();
+    let is_shadowed = |file: &NamedPath| {
+        PAIRS.iter().any(|(terraform_suffix, tofu_suffix)| {
+            let name = bytes(file);
+            let base = name.strip_suffix(terraform_suffix.as_bytes());
+            base.is_some_and(|base| present.contains(&[base, tofu_suffix.as_bytes()].concat()))
+        })
+    };
+    names
+        .into_iter()
+        .filter(|name| !is_shadowed(name))
+        .map(|(name, path)| {
+            let syntax = if strip_any_suffix(&name, &[".json"]).is_some() {
+                Syntax::Json
+            } else {
+                Syntax::Native
+            };
+            ConfigFile { name, path, syntax }
+        })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn names(files: &[ConfigFile]) -> Vec<&str> {
+        files.iter().map(|file| file.name.as_str()).collect()
+    }
+
+    fn directory_with(files: &[&str]) -> tempfile::TempDir {
+        let directory = tempfile::tempdir().unwrap();
+        for file in files {
+            let path = directory.path().join(file);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(path, "").unwrap();
+        }
+        directory
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn names_are_compared_by_their_bytes() {
+        use std::ffi::OsStr;
+        use std::os::unix::ffi::OsStrExt as _;
+
+        let directory = tempfile::tempdir().unwrap();
+        let sorted = ["\u{10000}.tf".as_bytes(), b"\xfe.tofu", b"\xff.tf"].map(OsStr::from_bytes);
+        for name in sorted {
+            std::fs::write(directory.path().join(name), "").unwrap();
+        }
+        let files = FileSet::list(directory.path(), Tool::Tofu, ModuleKind::Child).unwrap();
+        assert!(files.primary.iter().map(|file| file.path.as_os_str()).eq(sorted));
+    }
+
+    #[test]
+    fn configuration_files_are_recognized_by_name() {
+        let directory = directory_with(&[
+            "b.tf",
+            "a.tf.json",
+            ".h.tf",
+            "x.tf~",
+            "#x.tf#",
+            "#y.tf",
+            "~n.tf",
+            "C.TF",
+            "override.tf",
+            "b_override.tf.json",
+            "xoverride.tf",
+            "z.tofu",
+            "d.tf/inner.tf",
+            "t.tftest.hcl",
+            "readme",
+        ]);
+        let set = FileSet::list(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap();
+        assert_eq!(names(&set.primary), ["#y.tf", "a.tf.json", "b.tf", "xoverride.tf", "~n.tf"]);
+        assert_eq!(names(&set.overrides), ["b_override.tf.json", "override.tf"]);
+        assert_eq!(names(&set.tests), ["t.tftest.hcl"]);
+    }
+
+    #[test]
+    fn tofu_files_shadow_only_their_own_siblings() {
+        let directory = directory_with(&[
+            "a.tf",
+            "a.tofu",
+            "b.tf.json",
+            "b.tofu",
+            "c_override.tf",
+            "c_override.tofu",
+        ]);
+        let set = FileSet::list(directory.path(), Tool::Tofu, ModuleKind::Child).unwrap();
+        assert_eq!(names(&set.primary), ["a.tofu", "b.tf.json", "b.tofu"]);
+        assert_eq!(names(&set.overrides), ["c_override.tofu"]);
+    }
+
+    #[test]
+    fn test_files_count_for_root_modules_only() {
+        let files = [
+            "tests/a.tftest.json",
+            "tests/.h.tftest.hcl",
+            "tests/deep/b.tftest.hcl",
+            "c.tofutest.hcl",
+        ];
+        let directory = directory_with(&files);
+        let list = |tool, kind| FileSet::list(directory.path(), tool, kind).unwrap().tests;
+        assert_eq!(names(&list(Tool::Terraform, ModuleKind::Root)), ["tests/a.tftest.json"]);
+        assert_eq!(
+            names(&list(Tool::Tofu, ModuleKind::Root)),
+            ["c.tofutest.hcl", "tests/a.tftest.json"]
+        );
+        assert_eq!(names(&list(Tool::Tofu, ModuleKind::Child)), Vec::<&str>::new());
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_device_under_a_configuration_name_is_not_opened() {
+        use crate::configuration::scan::source_file::SourceFile;
+
+        let directory = tempfile::tempdir().unwrap();
+        std::os::unix::fs::symlink("/dev/zero", directory.path().join("zero.tf")).unwrap();
+        let set = FileSet::list(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap();
+        let read = SourceFile::read(directory.path(), &set.primary[0], None);
+        assert!(read.is_err_and(|problem| problem.message.contains("pipe or device")));
+    }
+}

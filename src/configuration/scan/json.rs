@@ -1,0 +1,231 @@
+//! Converts JSON syntax to blocks and arguments (facts/modules 5.4).
+//!
+//! JSON has no blocks. The schema defines which names are blocks and how many levels are labels.
+//! Each level can be an object or a list of objects, and duplicate keys are all kept. `"//"` is a
+//! comment in bodies, but not among labels. `null` is not a block, except in a list, where it is an empty one.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use serde_json::value::RawValue;
+
+use crate::configuration::eval::{ExpressionText, JsonStringMode};
+use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems, escape_for_message};
+use crate::configuration::scan::schema::{BlockSchema, BodySchema};
+use crate::configuration::scan::source_file::SourceFile;
+use crate::configuration::scan::syntax::{Attribute, Block, Content};
+use crate::diagnostic::{Location, Position};
+use crate::hcl::{Constant, Expression, MAX_VALUE_DEPTH};
+use crate::json::json_members;
+
+const COMMENT: &str = "//";
+
+/// The limit for objects and values. Each needs up to a hundred times the memory of its text. Generated files
+/// have thousands.
+const MAX_NODES: usize = 200_000;
+
+/// Each block below a label has a copy of it.
+const MAX_LABEL_LEN: usize = 1000;
+
+/// Reads a file. Problems are added to `problems`, and the valid rest is returned.
+pub(super) fn read(
+    file: &SourceFile,
+    schema: &'static BodySchema,
+    problems: &mut ConfigProblems,
+) -> Content {
+    let root = match serde_json::from_str::<&RawValue>(file.text()) {
+        Ok(root) => RawJson { file, raw: root.get() },
+        Err(error) => {
+            let location =
+                file.location_at(Position { line: error.line(), column: error.column() });
+            problems.push(ConfigProblem::new(&location, format!("syntax error: {error}")));
+            return Content::default();
+        }
+    };
+    let mut reader = Reader { problems, node_count: 0 };
+    let bodies = reader.objects(root, "the file");
+    reader.content(&bodies, schema, JsonStringMode::Literal)
+}
+
+/// A value that has not been parsed yet. It is a slice of the file's text, so its location is
+/// known.
+#[derive(Clone, Copy)]
+struct RawJson<'f> {
+    file: &'f SourceFile,
+    raw: &'f str,
+}
+
+impl<'f> RawJson<'f> {
+    fn location(self) -> Location {
+        let offset = self.raw.as_ptr().addr() - self.file.text().as_ptr().addr();
+        self.file.location(offset)
+    }
+
+    fn is_null(self) -> bool {
+        self.raw == "null"
+    }
+
+    /// The members, including duplicate keys, or `None` if this is not an object.
+    fn members(self) -> Option<Vec<(String, Self)>> {
+        let pairs = json_members(self.raw.as_bytes()).ok()?;
+        let with_file =
+            |(key, raw): (String, &'f RawValue)| (key, RawJson { raw: raw.get(), ..self });
+        Some(pairs.into_iter().map(with_file).collect())
+    }
+
+    /// The items, or `None` if this is not a list.
+    fn items(self) -> Option<Vec<Self>> {
+        let items: Vec<&'f RawValue> = serde_json::from_str(self.raw).ok()?;
+        Some(items.into_iter().map(|raw| RawJson { raw: raw.get(), ..self }).collect())
+    }
+}
+
+struct Reader<'r> {
+    problems: &'r mut ConfigProblems,
+    /// How many objects and values have been read.
+    node_count: usize,
+}
+
+impl Reader<'_> {
+    fn report(&mut self, location: &Location, text: String) {
+        self.problems.push(ConfigProblem::new(location, text));
+    }
+
+    /// Counts parts of `json`, and reports it if there are too many.
+    fn count_nodes(&mut self, json: RawJson<'_>, node_count: usize) -> bool {
+        self.node_count += node_count;
+        let is_within_limit = self.node_count <= MAX_NODES;
+        if !is_within_limit {
+            let text = format!("the file has more than {MAX_NODES} objects and values");
+            self.report(&json.location(), text);
+        }
+        is_within_limit
+    }
+
+    /// The members of an object, or of each object in a list.
+    fn objects<'f>(
+        &mut self,
+        json: RawJson<'f>,
+        what: &str,
+    ) -> Vec<(RawJson<'f>, Vec<(String, RawJson<'f>)>)> {
+        if json.is_null() {
+            return Vec::new();
+        }
+        let candidates = json.items().unwrap_or_else(|| vec![json]);
+        if !self.count_nodes(json, candidates.len()) {
+            return Vec::new();
+        }
+        let mut objects = Vec::new();
+        for candidate in candidates {
+            if let Some(members) = candidate.members().or(candidate.is_null().then(Vec::new)) {
+                objects.push((candidate, members));
+            } else {
+                let what = escape_for_message(what);
+                let text = format!("`{what}` must be an object or a list of objects");
+                self.report(&candidate.location(), text);
+            }
+        }
+        objects
+    }
+
+    /// The content of several bodies that are merged into one.
+    fn content(
+        &mut self,
+        bodies: &[(RawJson<'_>, Vec<(String, RawJson<'_>)>)],
+        schema: &'static BodySchema,
+        strings: JsonStringMode,
+    ) -> Content {
+        let mut content = Content::default();
+        let mut seen = HashSet::new();
+        let members = bodies.iter().flat_map(|(_, members)| members);
+        for (name, json) in members.filter(|(name, _)| name != COMMENT) {
+            if let Some(block) = schema.block(name) {
+                self.blocks(*json, block, &mut Vec::new(), &mut content.blocks);
+            } else if schema.includes(name) {
+                if !seen.insert(name.as_str()) {
+                    self.report(
+                        &json.location(),
+                        format!("`{}` appears twice", escape_for_message(name)),
+                    );
+                }
+                let value = if schema.is_eager(name) {
+                    self.value(*json, strings, 0)
+                } else {
+                    Constant::Dynamic
+                };
+                let text = ExpressionText::Json(Arc::from(json.raw), strings);
+                content.attributes.push(Attribute::new(name.clone(), value, text, json.location()));
+            } else {
+                schema.log_skipped(name, || json.location());
+            }
+        }
+        content
+    }
+
+    /// Adds the blocks below `json`, which is nested inside `labels`. The recursion is limited by
+    /// the schema.
+    fn blocks(
+        &mut self,
+        json: RawJson<'_>,
+        schema: &'static BlockSchema,
+        labels: &mut Vec<String>,
+        blocks: &mut Vec<Block>,
+    ) {
+        for (object, members) in
+            self.objects(json, labels.last().map_or(schema.kind, |label| label))
+        {
+            if labels.len() < schema.labels {
+                for (label, inner) in members {
+                    if label.len() > MAX_LABEL_LEN {
+                        let text = format!("a name has more than {MAX_LABEL_LEN} bytes");
+                        self.report(&inner.location(), text);
+                        continue;
+                    }
+                    labels.push(label);
+                    self.blocks(inner, schema, labels, blocks);
+                    labels.pop();
+                }
+                continue;
+            }
+            let location = object.location();
+            let content = self.content(&[(object, members)], &schema.body, schema.json);
+            blocks.push(Block { kind: schema.kind, labels: labels.clone(), content, location });
+        }
+    }
+
+    fn value(&mut self, json: RawJson<'_>, strings: JsonStringMode, depth: usize) -> Constant {
+        if depth > MAX_VALUE_DEPTH {
+            return Constant::Dynamic;
+        }
+        if let Some(members) = json.members() {
+            if !self.count_nodes(json, members.len()) {
+                return Constant::Dynamic;
+            }
+            let members = members.into_iter().filter(|(key, _)| key != COMMENT);
+            let members = members.map(|(key, inner)| (key, self.value(inner, strings, depth + 1)));
+            return Constant::Object(members.collect());
+        }
+        if let Some(items) = json.items() {
+            if !self.count_nodes(json, items.len()) {
+                return Constant::Dynamic;
+            }
+            let items = items.into_iter().map(|inner| self.value(inner, strings, depth + 1));
+            return Constant::List(items.collect());
+        }
+        scalar(json.raw, strings)
+    }
+}
+
+fn scalar(raw: &str, strings: JsonStringMode) -> Constant {
+    match (raw, serde_json::from_str::<String>(raw), strings) {
+        ("null", _, _) => Constant::Null,
+        ("true", _, _) => Constant::Bool(true),
+        ("false", _, _) => Constant::Bool(false),
+        (_, Ok(text), JsonStringMode::Literal) => Constant::String(text),
+        (_, Ok(text), JsonStringMode::Templates) => Constant::from_template(&text),
+        // An unpaired surrogate, which is valid JSON but not valid text.
+        (_, Err(_), _) if raw.starts_with('"') => Constant::Dynamic,
+        // Anything else must be a number, because the file is valid JSON.
+        (number, Err(_), _) => Constant::evaluate(&Expression::Number(number.into())),
+    }
+}

@@ -1,0 +1,149 @@
+//! The local modules that a directory calls, as far as possible even if its configuration is
+//! invalid.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use crate::address::{ModuleSource, Tool};
+use crate::configuration::scan::file_set::{ConfigFile, FileSet};
+use crate::configuration::scan::problem::ScanError;
+use crate::configuration::scan::scanner::{ModuleKind, ParsedModule};
+use crate::configuration::scan::source_file::SourceFile;
+
+/// The module calls in a directory's configuration and its tests. Sources look like `./net`.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub(crate) struct LocalCalls {
+    /// The sources of local modules that the configuration calls.
+    pub configuration: BTreeSet<String>,
+    /// The sources of local modules that its tests call.
+    pub tests: BTreeSet<String>,
+    /// The places that call modules which are not local, or whose source is unknown.
+    pub non_local: NonLocalCalls,
+    /// Whether the configuration has a `backend` or `cloud` block, so that it is a root module.
+    pub has_backend: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) struct NonLocalCalls {
+    pub in_configuration: bool,
+    pub in_tests: bool,
+}
+
+impl LocalCalls {
+    /// Reads the directory, or returns `None` if it has no configuration.
+    ///
+    /// In invalid configuration, calls are searched for in the text, including comments. That is
+    /// enough to see which directories may be called, but is never used to install anything.
+    pub(crate) fn read(directory: &Path, tool: Tool) -> Result<Option<Self>, ScanError> {
+        match ParsedModule::read(directory, None, tool, ModuleKind::Root) {
+            Ok(module) => {
+                let has_backend = module.has_backend();
+                let calls = || Self { has_backend, ..Self::from_sources(module.literal_sources()) };
+                Ok(module.has_files().then(calls))
+            }
+            Err(ScanError::Invalid { .. }) => Self::search_text(directory, tool),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// A source that has to be evaluated can lead elsewhere when its module is installed, so it makes
+    /// no directory a called one.
+    fn from_sources(literal_sources: impl Iterator<Item = (Option<String>, bool)>) -> Self {
+        let mut all = Self::default();
+        for (source, is_in_test) in literal_sources {
+            let (sources, non_local) = if is_in_test {
+                (&mut all.tests, &mut all.non_local.in_tests)
+            } else {
+                (&mut all.configuration, &mut all.non_local.in_configuration)
+            };
+            match source
+                .filter(|source| ModuleSource::is_local(source) && is_normalized_path(source))
+            {
+                Some(source) => {
+                    sources.insert(source);
+                }
+                None => *non_local = true,
+            }
+        }
+        all
+    }
+
+    fn search_text(directory: &Path, tool: Tool) -> Result<Option<Self>, ScanError> {
+        let listed = FileSet::list(directory, tool, ModuleKind::Root);
+        let files = listed
+            .map_err(|source| ScanError::Directory { directory: directory.to_owned(), source })?;
+        let sources = |files: &mut dyn Iterator<Item = &ConfigFile>| {
+            // Unreadable files are reported when the module is installed.
+            let readable = files.filter_map(|file| SourceFile::read(directory, file, None).ok());
+            readable.flat_map(|file| local_sources(file.text())).collect()
+        };
+        let calls = Self {
+            configuration: sources(&mut files.primary.iter().chain(&files.overrides)),
+            tests: sources(&mut files.tests.iter()),
+            non_local: NonLocalCalls { in_configuration: true, in_tests: !files.tests.is_empty() },
+            has_backend: false,
+        };
+        Ok((!files.is_empty()).then_some(calls))
+    }
+}
+
+/// Whether the tools take a source for the path that it spells. They replace backslashes and normalise it.
+fn is_normalized_path(source: &str) -> bool {
+    !source.contains('\\') && unicode_normalization::is_nfc(source)
+}
+
+/// Everything in `text` that looks like `source = "./net"` or `"source": "../net"`.
+fn local_sources(text: &str) -> Vec<String> {
+    let after_each = text.split("source").skip(1);
+    let sources = after_each.filter_map(|rest| {
+        let rest = rest.strip_prefix('"').unwrap_or(rest).trim_start();
+        let value = rest.strip_prefix(['=', ':'])?.trim_start();
+        let (source, _) = value.strip_prefix('"')?.split_once('"')?;
+        (ModuleSource::is_local(source) && is_normalized_path(source)).then(|| source.to_owned())
+    });
+    sources.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn calls(files: &[(&str, &str)]) -> Option<Vec<String>> {
+        let directory = tempfile::tempdir().unwrap();
+        for (name, text) in files {
+            std::fs::write(directory.path().join(name), text).unwrap();
+        }
+        let calls = LocalCalls::read(directory.path(), Tool::Terraform).unwrap();
+        calls.map(|calls| calls.configuration.into_iter().chain(calls.tests).collect())
+    }
+
+    const CALL: &str = "module \"m\" {\n  source = \"./m\"\n}\n";
+
+    #[test]
+    fn source_that_the_tools_normalize_is_not_a_local_call() {
+        for source in ["./a\\\\b", "./e\u{301}"] {
+            assert_eq!(calls(&[("a.tf", &CALL.replace("./m", source))]), Some(Vec::new()));
+        }
+    }
+
+    #[test]
+    fn calls_of_configuration_and_tests_are_found() {
+        assert_eq!(calls(&[("readme", "")]), None);
+        assert_eq!(calls(&[("a.tf", "")]), Some(Vec::new()));
+        let remote = "module \"far\" {\n  source = \"acme/far/any\"\n}\n";
+        let test = "run \"r\" {\n  module {\n    source = \"./setup\"\n  }\n}\n";
+        assert_eq!(
+            calls(&[("a.tf", CALL), ("b.tf", remote), ("t.tftest.hcl", test)]).unwrap(),
+            ["./m", "./setup"]
+        );
+    }
+
+    #[test]
+    fn calls_in_invalid_configuration_are_found_by_text_search() {
+        let json = "{\"module\": {\"n\": {\"source\": \"../n\"}}}";
+        let invalid = "module \"o\" {\n  source=\"../../o\"\n  version = \"1.0\"\n}\nx {";
+        let sources = calls(&[("a.tf", CALL), ("b.tf.json", json), ("c.tf", invalid)]);
+        assert_eq!(sources.unwrap(), ["../../o", "../n", "./m"]);
+        assert_eq!(calls(&[("t.tftest.hcl", "run {")]), None);
+    }
+}

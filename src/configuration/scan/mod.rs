@@ -1,0 +1,46 @@
+//! Reads one module directory: its required providers and module calls (facts/modules 5).
+//!
+//! Only the directory itself is read; the caller follows the module calls. Constants and values
+//! that are known before anything runs are evaluated (see `static_scope`). Sources that need other
+//! values are reported as dynamic instead of being guessed.
+//!
+//! Untrusted modules are read as well. Known attacks, and the answer to each:
+//! - *A configuration file too large to parse*: more than
+//!   [`MAX_HCL_BYTES`](crate::hcl::MAX_HCL_BYTES) are refused, and expressions are kept only
+//!   as text.
+//! - *Nesting deep enough to exhaust the stack*: the HCL reader has its own limit and runs on a
+//!   stack that is large enough for it. JSON is parsed level by level, only as deep as the known
+//!   blocks, and values at most [`MAX_VALUE_DEPTH`](crate::hcl::MAX_VALUE_DEPTH) levels deep.
+//! - *A pipe or device with the name of a configuration file*: only regular files are opened, also
+//!   through links.
+//! - *A link to a file outside the package*, to have it read: refused.
+//! - *A link to a file outside the repository*, to have it sent or quoted: its requirements and literal
+//!   sources count, but its other values are unknown, and problems do not quote it (promise 5).
+//! - *Control characters in names*, to forge lines of output: escaped in messages.
+
+mod declaration;
+mod file_set;
+mod json;
+mod local_calls;
+mod module;
+mod module_call;
+mod native;
+mod problem;
+mod required_providers;
+mod requirements;
+mod scanner;
+mod schema;
+mod source_file;
+mod syntax;
+mod test_file;
+mod tool_hints;
+
+pub(crate) use local_calls::LocalCalls;
+pub(crate) use module::StateLocation;
+pub use module_call::CallSource;
+pub(crate) use module_call::ModuleCall;
+pub use problem::ScanError;
+pub(crate) use problem::VALIDATE_HINT;
+pub(crate) use scanner::{Declarations, ModuleScan, ParsedModule};
+pub use scanner::{ModuleKind, scan_module};
+pub(crate) use tool_hints::find_tool_hints;

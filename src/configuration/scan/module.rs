@@ -1,0 +1,230 @@
+//! The declarations of all files of a module, with override files applied.
+
+use std::collections::BTreeMap;
+
+use crate::address::Tool;
+use crate::configuration::eval::{ExpressionText, Variable};
+use crate::configuration::scan::declaration::{
+    DeclarationDecoder, Import, ProviderBlock, Resource,
+};
+use crate::configuration::scan::module_call::ModuleBlock;
+use crate::configuration::scan::problem::escape_for_message;
+use crate::configuration::scan::required_providers;
+use crate::configuration::scan::required_providers::RequiredProvider;
+use crate::configuration::scan::syntax::{Block, Content};
+use crate::diagnostic::Location;
+use crate::hcl::Constant;
+
+const RESOURCES: [&str; 4] = ["resource", "data", "ephemeral", "action"];
+
+/// Block type, resource type and name.
+pub(super) type ResourceKey = (&'static str, String, String);
+
+/// A whole module, before its requirements are collected.
+#[derive(Debug, Default)]
+pub(super) struct Module {
+    /// The location of the `required_providers` block in the primary files.
+    required_providers_location: Option<Location>,
+    pub(super) required_providers: BTreeMap<String, RequiredProvider>,
+    /// By name and alias.
+    pub(super) providers: BTreeMap<(String, Option<String>), ProviderBlock>,
+    pub(super) resources: BTreeMap<ResourceKey, Resource>,
+    pub(super) imports: Vec<Import>,
+    pub(super) calls: BTreeMap<String, ModuleBlock>,
+    pub(super) variables: BTreeMap<String, Variable>,
+    pub(super) locals: BTreeMap<String, ExpressionText>,
+    /// Where the state is, if a `backend` or `cloud` block says so.
+    pub(super) state: Option<StateLocation>,
+}
+
+impl Module {
+    pub(super) fn add_file(&mut self, content: &Content, decoder: &mut DeclarationDecoder<'_>) {
+        self.state = state_location(content).or(self.state.take());
+        for block in content.blocks("required_providers") {
+            decoder.report(&block.location, "`required_providers` must be in a `terraform` block");
+        }
+        for block in content.blocks("terraform") {
+            for required in block.content.blocks("required_providers") {
+                self.add_required_providers(required, decoder);
+            }
+        }
+        for block in content.blocks("provider") {
+            let Some(provider) = decoder.provider_block(block) else {
+                continue;
+            };
+            let key = (provider.name.clone(), provider.alias.clone());
+            self.providers.insert(key, provider);
+        }
+        for block in resource_blocks(content) {
+            self.add_resource(block, decoder);
+        }
+        for block in content.blocks("check").flat_map(|check| check.content.blocks("data")) {
+            self.add_resource(block, decoder);
+        }
+        self.imports.extend(content.blocks("import").map(|block| decoder.import(block)));
+        self.add_variables_and_locals(content);
+        for call in content.blocks("module").map(ModuleBlock::new) {
+            let (name, location) = (escape_for_message(&call.name), call.location.clone());
+            if let Some(ModuleBlock { location: first, .. }) =
+                self.calls.insert(call.name.clone(), call)
+            {
+                let text = format!(
+                    "`module.{name}` is declared twice; the first declaration is at {first}"
+                );
+                decoder.report(&location, text);
+            }
+        }
+    }
+
+    /// Adds the variables and locals that static evaluation needs. Override files replace earlier
+    /// ones.
+    fn add_variables_and_locals(&mut self, content: &Content) {
+        for block in content.blocks("variable") {
+            let earlier_type = self.variables.get(&block.labels[0]).map(|it| it.ty.clone());
+            let variable = self.variables.entry(block.labels[0].clone()).or_default();
+            merge_variable_block(variable, &block.content);
+            if earlier_type.is_some_and(|ty| ty != variable.ty) {
+                // The tools use parts of both types.
+                variable.unsupported_reason = Some("a variable whose type is overridden");
+            }
+        }
+        for local in content.blocks("locals").flat_map(|it| &it.content.attributes) {
+            self.locals.insert(local.name.clone(), local.text.clone());
+        }
+    }
+
+    /// A module can have only one such block. A second one in any primary file is an error.
+    fn add_required_providers(&mut self, block: &Block, decoder: &mut DeclarationDecoder<'_>) {
+        if let Some(first) = &self.required_providers_location {
+            let text = format!(
+                "a module can have only one `required_providers` block; the first one is at {first}"
+            );
+            decoder.report(&block.location, text);
+            return;
+        }
+        self.required_providers_location = Some(block.location.clone());
+        self.required_providers = required_providers::read(block, decoder.tool, decoder.problems);
+    }
+
+    fn add_resource(&mut self, block: &Block, decoder: &mut DeclarationDecoder<'_>) {
+        self.resources.insert(resource_key(block), decoder.resource(block));
+    }
+
+    pub(super) fn override_with(
+        &mut self,
+        content: &Content,
+        decoder: &mut DeclarationDecoder<'_>,
+    ) {
+        self.state = state_location(content).or(self.state.take());
+        for block in content.blocks("terraform") {
+            for required in block.content.blocks("required_providers") {
+                let entries = required_providers::read(required, decoder.tool, decoder.problems);
+                self.required_providers.extend(entries);
+            }
+        }
+        for block in content.blocks("provider") {
+            if let Some(provider) = decoder.provider_block(block) {
+                self.override_provider(provider);
+            }
+        }
+        // `terraform` ignores these in override files.
+        let applies = |block: &&Block| decoder.tool == Tool::Tofu || block.kind != "ephemeral";
+        let blocks: Vec<&Block> = resource_blocks(content).filter(applies).collect();
+        for block in blocks {
+            self.override_resource(block, decoder);
+        }
+        self.add_variables_and_locals(content);
+        for call in content.blocks("module").map(ModuleBlock::new) {
+            if let Some(base) = self.calls.get_mut(&call.name) {
+                base.override_with(call);
+            } else {
+                let name = escape_for_message(&format!("module.{}", call.name));
+                decoder.report(&call.location, format!("`{name}` does not override anything"));
+            }
+        }
+    }
+
+    /// A provider block that does not override another one is added.
+    fn override_provider(&mut self, later: ProviderBlock) {
+        let key = (later.name.clone(), later.alias.clone());
+        match self.providers.get_mut(&key) {
+            Some(base) => base.version = later.version.or(base.version.take()),
+            None => {
+                self.providers.insert(key, later);
+            }
+        }
+    }
+
+    fn override_resource(&mut self, block: &Block, decoder: &mut DeclarationDecoder<'_>) {
+        let later = decoder.resource(block);
+        let key = resource_key(block);
+        if let Some(base) = self.resources.get_mut(&key) {
+            base.provider = later.provider.or(base.provider.take());
+        }
+    }
+}
+
+/// Adds the arguments of a `variable` block, which may be in an override file.
+fn merge_variable_block(variable: &mut Variable, block: &Content) {
+    let text = |name: &str| block.attribute(name).map(|it| it.text.clone());
+    let is_true = |name: &str| {
+        let value = block.attribute(name).map(|it| it.value.as_bool());
+        // A value that is not constant may be true.
+        value.map(|value| value.unwrap_or(true))
+    };
+    let ty = text("type").map(ExpressionText::into_type);
+    variable.ty = ty.or(variable.ty.take());
+    variable.default = text("default").or(variable.default.take());
+    variable.is_const = is_true("const").or(variable.is_const);
+    variable.is_non_nullable = is_true("nullable").map_or(variable.is_non_nullable, |it| !it);
+    if block.attribute("nullable").is_some_and(|it| it.value.as_bool().is_none()) {
+        variable.unsupported_reason =
+            Some("a variable whose `nullable` is neither `true` nor `false`");
+    }
+    let is_sensitive = is_true("sensitive") == Some(true) || is_true("ephemeral") == Some(true);
+    variable.is_sensitive |= is_sensitive;
+}
+/// The location of a root module's state.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum StateLocation {
+    /// On this disk, in files that a `backend "local"` block may specify.
+    Local { path: Option<String>, workspace_dir: Option<String> },
+    /// On this disk, at a path that the tools have to compute.
+    Unknown,
+    /// In another backend or service.
+    Remote,
+}
+
+impl Default for StateLocation {
+    fn default() -> Self {
+        Self::Local { path: None, workspace_dir: None }
+    }
+}
+
+fn state_location(content: &Content) -> Option<StateLocation> {
+    let mut all = content.blocks("terraform").flat_map(|block| &block.content.blocks);
+    let backend = all.find(|block| matches!(block.kind, "backend" | "cloud"))?;
+    if backend.labels != ["local"] {
+        return Some(StateLocation::Remote);
+    }
+    // `tofu` reads strings in JSON as templates, and numbers have many spellings.
+    let literal = |name| match backend.content.attribute(name).map(|it| &it.value) {
+        None | Some(Constant::Null) => Some(None),
+        Some(Constant::String(text)) if !text.contains("${") && !text.contains("%{") => {
+            Some(Some(text.clone()))
+        }
+        Some(_) => None,
+    };
+    Some(match (literal("path"), literal("workspace_dir")) {
+        (Some(path), Some(workspace_dir)) => StateLocation::Local { path, workspace_dir },
+        (None, _) | (_, None) => StateLocation::Unknown,
+    })
+}
+
+fn resource_blocks(content: &Content) -> impl Iterator<Item = &Block> {
+    content.blocks.iter().filter(|block| RESOURCES.contains(&block.kind))
+}
+
+fn resource_key(block: &Block) -> ResourceKey {
+    (block.kind, block.labels[0].clone(), block.labels[1].clone())
+}

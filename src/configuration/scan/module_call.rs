@@ -1,0 +1,261 @@
+//! Module calls (facts/modules 5.4).
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use crate::address::{ModuleSource, is_identifier};
+use crate::configuration::eval::{EvalError, EvalScope, ExpressionText, InputValue, Value};
+use crate::configuration::scan::problem::{
+    CONSTRAINT_NOT_STRING, ConfigProblem, ConfigProblems, escape_for_message,
+    invalid_constraint_message,
+};
+use crate::configuration::scan::syntax::{Attribute, Block};
+use crate::diagnostic::{Location, Snippet};
+use crate::version::ModuleConstraints;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum CallSource {
+    /// The evaluated source address, not normalised.
+    Literal(String),
+    /// The source or version is not known before anything runs.
+    Unknown(EvalError),
+}
+
+/// A module call, with override files applied.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ModuleCall {
+    /// The name of the call, or of the `run` block in a test file.
+    pub name: String,
+    pub source: CallSource,
+    /// The version constraint, with valid syntax.
+    pub version: Option<String>,
+    /// The values passed to the module's variables, as far as they are known.
+    pub(crate) arguments: BTreeMap<String, InputValue>,
+    pub file: PathBuf,
+    pub line: usize,
+    /// That line, unless the file must not be quoted.
+    pub snippet: Option<Snippet>,
+    /// Whether the source is in a linked file outside the repository.
+    pub(crate) is_external: bool,
+    /// The test file's path below the module directory, if the module is called by a `run` block.
+    pub test_file: Option<String>,
+}
+
+impl ModuleCall {
+    /// The key of the call within its module: its name, or `test.DIRECTORY.FILE.RUN` for tests.
+    /// Only the suffix `.tftest.hcl` is removed from file names (facts/modules 3.1).
+    pub fn key(&self) -> String {
+        match &self.test_file {
+            None => self.name.clone(),
+            Some(file) => {
+                let file = file.strip_suffix(".tftest.hcl").unwrap_or(file);
+                format!("test.{}.{}", file.replace('/', "."), self.name)
+            }
+        }
+    }
+
+    /// The path of a local module, relative to the caller's directory: `./x` or `../x`
+    /// (facts/modules 1).
+    pub fn local_path(&self) -> Option<&str> {
+        match &self.source {
+            CallSource::Literal(source) => ModuleSource::is_local(source).then_some(source),
+            CallSource::Unknown(_) => None,
+        }
+    }
+}
+
+/// Arguments of a call that do not set variables of the module.
+const META_ARGUMENTS: [&str; 6] =
+    ["source", "version", "providers", "count", "for_each", "depends_on"];
+
+/// A call as written in its file, before override files are applied.
+#[derive(Debug, Clone)]
+pub(super) struct ModuleBlock {
+    pub(super) name: String,
+    pub(super) source: Option<Attribute>,
+    pub(super) version: Option<Attribute>,
+    /// Whether `version` is from an override file, and replaces another one.
+    is_version_replaced: bool,
+    /// The values for the module's variables. Later ones replace earlier ones.
+    pub(super) arguments: Vec<(String, ExpressionText)>,
+    pub(super) location: Location,
+    pub(super) test_file: Option<String>,
+}
+
+impl ModuleBlock {
+    pub(super) fn new(block: &Block) -> Self {
+        let is_argument = |it: &&Attribute| !META_ARGUMENTS.contains(&it.name.as_str());
+        let arguments = block.content.attributes.iter().filter(is_argument);
+        let escaped = block.content.blocks("_");
+        let escaped = escaped.flat_map(|it| &it.content.attributes);
+        Self {
+            name: block.labels[0].clone(),
+            source: block.content.attribute("source").cloned(),
+            version: block.content.attribute("version").cloned(),
+            is_version_replaced: false,
+            // If both have a name, `init` takes the plain argument. Only `plan` fails.
+            arguments: escaped.chain(arguments).map(Attribute::to_name_and_text).collect(),
+            location: block.location.clone(),
+            test_file: None,
+        }
+    }
+
+    /// Reads the `module` block inside a `run` block.
+    pub(super) fn from_run_block(run: &Block, module: &Block, test_file: &str) -> Self {
+        let variables = run.content.blocks("variables");
+        let variables = variables.flat_map(|it| &it.content.attributes);
+        Self {
+            name: run.labels[0].clone(),
+            source: module.content.attribute("source").cloned(),
+            version: module.content.attribute("version").cloned(),
+            is_version_replaced: false,
+            arguments: variables.map(Attribute::to_name_and_text).collect(),
+            location: module.location.clone(),
+            test_file: Some(test_file.to_owned()),
+        }
+    }
+
+    pub(super) fn override_with(&mut self, later: Self) {
+        self.source = later.source.or(self.source.take());
+        self.is_version_replaced |= self.version.is_some() && later.version.is_some();
+        self.version = later.version.or(self.version.take());
+        self.arguments.extend(later.arguments);
+    }
+
+    /// Checks the call except for its arguments. Returns `None` if it has a problem.
+    pub(super) fn evaluate(
+        &self,
+        scope: &EvalScope<'_>,
+        problems: &mut ConfigProblems,
+    ) -> Option<ModuleCall> {
+        match self.evaluate_source_and_version(scope) {
+            Ok((source, version)) => Some(ModuleCall {
+                name: self.name.clone(),
+                source,
+                version,
+                arguments: BTreeMap::new(),
+                file: self.location.file.to_path_buf(),
+                line: self.location.line,
+                snippet: self.location.snippet.clone(),
+                is_external: self.source.as_ref().is_some_and(|it| it.location.is_external),
+                test_file: self.test_file.clone(),
+            }),
+            Err(problem) => {
+                problems.push(*problem);
+                None
+            }
+        }
+    }
+
+    pub(super) fn evaluate_arguments(&self, scope: &EvalScope<'_>) -> BTreeMap<String, InputValue> {
+        let value = |(name, text): &(String, ExpressionText)| {
+            let value = scope.charge(name.len()).and_then(|()| scope.evaluate(text));
+            (name.clone(), InputValue::Evaluated(value))
+        };
+        self.arguments.iter().map(value).collect()
+    }
+
+    fn evaluate_source_and_version(
+        &self,
+        scope: &EvalScope<'_>,
+    ) -> Result<(CallSource, Option<String>), Box<ConfigProblem>> {
+        let name = escape_for_message(&self.name);
+        let problem =
+            |location: &Location, text: String| Box::new(ConfigProblem::new(location, text));
+        if !is_identifier(&self.name) {
+            return Err(problem(
+                &self.location,
+                format!(
+                    "`{name}` is not a valid name; use letters, digits, `_` and `-`, and begin with a letter or `_`"
+                ),
+            ));
+        }
+        let Some(source) = &self.source else {
+            return Err(problem(
+                &self.location,
+                format!("the module call `{name}` has no `source`"),
+            ));
+        };
+        let version = self.version.as_ref();
+        let values = scope.evaluate_source(&source.text).and_then(|address| {
+            let version = version.map(|it| scope.evaluate(&it.text)).transpose()?;
+            // The call keeps a copy of both.
+            let sizes = [&address].into_iter().chain(&version).map(|it| it.size().bytes);
+            scope.charge(self.name.len() + sizes.sum::<usize>())?;
+            Ok((address, version))
+        });
+        let (address, constraint) = match values {
+            Ok(values) => values,
+            Err(problem) => return Ok((CallSource::Unknown(problem), None)),
+        };
+        let Value::String(address) = address else {
+            let text = format!("the `source` of the module call `{name}` must be a string");
+            return Err(problem(&source.location, text));
+        };
+        if self.test_file.is_some()
+            && !ModuleSource::is_local(&address)
+            && !ModuleSource::is_registry(&address)
+        {
+            let text = format!(
+                "the module of the `run` block `{name}` must have a local or registry source"
+            );
+            return Err(problem(&source.location, text));
+        }
+        // Null has the same effect as no argument.
+        let constraint = constraint.filter(|constraint| *constraint != Value::Null);
+        let constraint = match (version, constraint) {
+            (Some(version), Some(_)) if !ModuleSource::is_registry(&address) => {
+                let text = format!(
+                    "the module call `{name}` has a `version`, but its source is not a registry address"
+                );
+                return Err(problem(&version.location, text));
+            }
+            (Some(version), Some(constraint)) => {
+                let text = constraint.to_text().ok_or_else(|| CONSTRAINT_NOT_STRING.to_owned());
+                let text = text.and_then(|text| validate_constraint(text.to_string()));
+                Some(text.map_err(|text| problem(&version.location, text))?)
+            }
+            // Terraform keeps the earlier constraint, and OpenTofu drops it.
+            (Some(version), None) if self.is_version_replaced => {
+                let text = format!("an override must not set the `version` of `{name}` to null");
+                return Err(problem(&version.location, text));
+            }
+            (_, _) => None,
+        };
+        Ok((CallSource::Literal(address.to_string()), constraint))
+    }
+}
+
+fn validate_constraint(text: String) -> Result<String, String> {
+    match text.parse::<ModuleConstraints>() {
+        Ok(_) => Ok(text),
+        Err(_) => Err(invalid_constraint_message(&text)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn test_call_keys_contain_the_file_and_run_name() {
+        for (file, key) in [
+            (None, "r"),
+            (Some("t.tftest.hcl"), "test.t.r"),
+            (Some("tests/t.tftest.json"), "test.tests.t.tftest.json.r"),
+        ] {
+            let call = ModuleCall {
+                name: "r".to_owned(),
+                source: CallSource::Literal(String::new()),
+                version: None,
+                arguments: BTreeMap::new(),
+                file: PathBuf::new(),
+                line: 1,
+                snippet: None,
+                is_external: false,
+                test_file: file.map(str::to_owned),
+            };
+            assert_eq!(call.key(), key);
+        }
+    }
+}

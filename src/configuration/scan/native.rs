@@ -1,0 +1,88 @@
+//! Converts native syntax to blocks and arguments.
+
+use std::sync::Arc;
+
+use crate::configuration::eval::ExpressionText;
+use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems};
+use crate::configuration::scan::schema::{BlockSchema, BodySchema};
+use crate::configuration::scan::source_file::SourceFile;
+use crate::configuration::scan::syntax::{Attribute, Block, Content};
+use crate::hcl;
+use crate::hcl::structure::Body;
+use crate::hcl::{Constant, SyntaxError};
+
+/// Reads a file. Problems are added to `problems`, and the valid rest is returned.
+pub(super) fn read(
+    file: &SourceFile,
+    schema: &'static BodySchema,
+    problems: &mut ConfigProblems,
+) -> Content {
+    let mut reader = Reader { file, problems };
+    match hcl::scan(file.text()) {
+        Ok(body) => reader.content(&body, schema),
+        Err(error) => {
+            reader.syntax_error(&error, 0);
+            Content::default()
+        }
+    }
+}
+
+struct Reader<'r> {
+    file: &'r SourceFile,
+    problems: &'r mut ConfigProblems,
+}
+
+impl Reader<'_> {
+    fn report(&mut self, offset: usize, text: String) {
+        self.problems.push(ConfigProblem::new(&self.file.location(offset), text));
+    }
+
+    /// Reports an error in the part of the file that begins at `start`.
+    fn syntax_error(&mut self, error: &SyntaxError, start: usize) {
+        self.report(start + error.offset, format!("syntax error: {}", error.message));
+    }
+
+    fn content(&mut self, body: &Body<'_>, schema: &'static BodySchema) -> Content {
+        let included = body.attributes.iter().filter(|it| schema.includes(it.name));
+        let attributes = included.map(|it| self.attribute(it, schema)).collect();
+        let mut blocks = Vec::new();
+        for block in &body.blocks {
+            match schema.block(block.kind) {
+                Some(schema) => blocks.extend(self.block(block, schema)),
+                None => schema.log_skipped(block.kind, || self.file.location(block.offset)),
+            }
+        }
+        Content { attributes, blocks }
+    }
+
+    /// An argument. It is only parsed here if its value is always needed.
+    fn attribute(&mut self, attribute: &hcl::Attribute<'_>, schema: &BodySchema) -> Attribute {
+        let mut value = Constant::Dynamic;
+        if schema.is_eager(attribute.name) {
+            match hcl::parse_expression(attribute.expression) {
+                Ok(expression) => value = Constant::evaluate(&expression),
+                Err(error) => self.syntax_error(&error, attribute.expression_offset),
+            }
+        }
+        let text = ExpressionText::Native(Arc::from(attribute.expression));
+        Attribute::new(attribute.name.to_owned(), value, text, self.file.location(attribute.offset))
+    }
+
+    fn block(&mut self, block: &hcl::Block<'_>, schema: &'static BlockSchema) -> Option<Block> {
+        let got = block.labels.len();
+        if got != schema.labels {
+            let (kind, expected) = (schema.kind, schema.labels);
+            let text =
+                format!("wrong number of labels for `{kind}`: expected {expected}, got {got}");
+            self.report(block.offset, text);
+            return None;
+        }
+        let labels = block.labels.iter();
+        Some(Block {
+            kind: schema.kind,
+            labels: labels.map(|label| label.clone().into_owned()).collect(),
+            content: self.content(&block.body, &schema.body),
+            location: self.file.location(block.offset),
+        })
+    }
+}

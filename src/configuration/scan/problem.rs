@@ -1,0 +1,140 @@
+//! The problems in a module's configuration. All of them are reported, each with its location.
+
+use std::path::{Path, PathBuf};
+use std::{fmt, io};
+
+use crate::diagnostic::{Classification, Classify, ExitCode, Location, Problems};
+
+#[derive(Debug)]
+pub struct ConfigProblem {
+    pub location: Location,
+    pub message: String,
+    hint: Option<&'static str>,
+}
+
+impl ConfigProblem {
+    pub(super) fn new(location: &Location, message: impl Into<String>) -> Self {
+        if location.is_external {
+            // The text may quote the file (promise 5).
+            return Self {
+                location: location.clone(),
+                message: EXTERNAL_FILE_MESSAGE.to_owned(),
+                hint: Some(VALIDATE_HINT),
+            };
+        }
+        Self { location: location.clone(), message: message.into(), hint: None }
+    }
+}
+
+/// How many problems of a module are reported. A stranger's file can have any number, and each names
+/// the file.
+const MAX_PROBLEMS: usize = 100;
+
+/// The problems found so far.
+#[derive(Debug, Default)]
+pub(super) struct ConfigProblems(Vec<ConfigProblem>);
+
+impl ConfigProblems {
+    pub(super) fn push(&mut self, problem: ConfigProblem) {
+        if self.0.len() < MAX_PROBLEMS {
+            self.0.push(problem);
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Fails if there are any.
+    pub(super) fn into_result(self, directory: &Path) -> Result<(), ScanError> {
+        let mut problems = self.0;
+        if problems.is_empty() {
+            return Ok(());
+        }
+        problems.sort_by(|a, b| a.location.cmp(&b.location));
+        Err(ScanError::Invalid {
+            source: listed(&problems),
+            directory: directory.to_owned(),
+            problems,
+        })
+    }
+}
+
+fn listed(problems: &[ConfigProblem]) -> Problems {
+    problems.iter().map(|it| (it.to_string(), it.location.snippet.clone())).collect()
+}
+
+impl fmt::Display for ConfigProblem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.location, self.message)
+    }
+}
+
+pub(super) const CONSTRAINT_NOT_STRING: &str = "a version constraint must be a constant string";
+
+const EXTERNAL_FILE_MESSAGE: &str = "invalid configuration in a linked file outside the repository";
+
+/// For problems in files that messages must not quote.
+pub(crate) const VALIDATE_HINT: &str = "files outside the repository are not quoted; for details, run `terraform validate` or `tofu validate`";
+
+#[derive(Debug, thiserror::Error)]
+pub enum ScanError {
+    #[error("cannot read the module directory `{}`", directory.display())]
+    Directory { directory: PathBuf, source: io::Error },
+    #[error("the configuration in `{}` is invalid", directory.display())]
+    Invalid {
+        directory: PathBuf,
+        /// All problems, ordered by file and location.
+        problems: Vec<ConfigProblem>,
+        source: Problems,
+    },
+}
+
+impl ScanError {
+    /// Changes the paths that the message shows.
+    pub(crate) fn map_paths(&mut self, display_path: impl Fn(&Path) -> PathBuf) {
+        let (Self::Directory { directory, .. } | Self::Invalid { directory, .. }) = self;
+        *directory = display_path(directory);
+        if let Self::Invalid { problems, source, .. } = self {
+            for problem in problems.iter_mut() {
+                problem.location.file = display_path(&problem.location.file).into();
+            }
+            *source = listed(problems);
+        }
+    }
+
+    /// All problems, or none if the directory itself cannot be read.
+    pub fn problems(&self) -> &[ConfigProblem] {
+        match self {
+            Self::Directory { .. } => &[],
+            Self::Invalid { problems, .. } => problems,
+        }
+    }
+}
+
+impl Classify for ScanError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Directory { .. } => {
+                ExitCode::Local.hint("choose the root module's directory with `--chdir DIR`")
+            }
+            Self::Invalid { problems, .. } => {
+                ExitCode::Local.hints(problems.iter().find_map(|problem| problem.hint))
+            }
+        }
+    }
+}
+
+pub(super) fn invalid_constraint_message(text: &str) -> String {
+    format!("`{}` is not a version constraint", escape_for_message(text))
+}
+
+/// The start of a text from a configuration for messages, with control characters escaped.
+pub(super) fn escape_for_message(text: &str) -> String {
+    /// Modules can repeat a problem thousands of times.
+    const MAX_LEN: usize = 200;
+    text.chars()
+        .take(MAX_LEN)
+        .flat_map(|c| if c.is_control() { c.escape_default().collect() } else { vec![c] })
+        .collect()
+}

@@ -1,0 +1,540 @@
+//! Scans a module: lists its files, reads them, merges their declarations and collects the
+//! requirements.
+//!
+//! The declarations in a module's files are read only once, however often the module is called
+//! ([`ParsedModule`]). Only its own module calls depend on the values passed to it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::address::{ProviderAddr, Tool};
+use crate::configuration::eval::{EvalScope, ExpressionText, ModuleInputs, Variable};
+use crate::configuration::scan::declaration::DeclarationDecoder;
+use crate::configuration::scan::file_set::{ConfigFile, FileSet, Syntax};
+use crate::configuration::scan::module::{Module, StateLocation};
+use crate::configuration::scan::module_call::{ModuleBlock, ModuleCall};
+use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems, ScanError};
+use crate::configuration::scan::requirements::RequirementCollector;
+use crate::configuration::scan::schema::BodySchema;
+use crate::configuration::scan::source_file::SourceFile;
+use crate::configuration::scan::syntax::Content;
+use crate::configuration::scan::test_file::TestFile;
+use crate::configuration::scan::{json, native, schema};
+use crate::diagnostic::Location;
+use crate::fs::ReadRoot;
+use crate::hcl::with_large_stack;
+use crate::version::VersionConstraints;
+
+/// The maximum size of the files of one module. Links can make one file count thousands of times.
+const MAX_MODULE_BYTES: usize = 64 << 20;
+
+/// The position of a module in its tree.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ModuleKind {
+    /// The root module, whose test files are read as well.
+    Root,
+    /// A module that another one calls.
+    Child,
+}
+
+/// The contents of one module directory.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct ModuleScan {
+    /// The declarations, which do not depend on input values and are shared by all calls of the
+    /// module.
+    pub declarations: Arc<Declarations>,
+    /// The module calls in name order, followed by those in test files.
+    pub module_calls: Vec<ModuleCall>,
+}
+
+/// The declarations in the files of a module.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Declarations {
+    /// The providers to install, each with its combined constraints from this module.
+    pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
+    /// Where each of them is required first.
+    pub locations: BTreeMap<ProviderAddr, Location>,
+    /// The required providers that are built into the tool, by full address.
+    pub built_in: BTreeSet<String>,
+    /// Where the state is, if a `backend` or `cloud` block says so.
+    pub state: Option<StateLocation>,
+    /// The configuration files without test files. Empty for a root module without configuration.
+    pub files: Vec<PathBuf>,
+}
+
+/// Scans the module in `directory`, including the test files of a root module, but not the modules
+/// that it calls.
+pub fn scan_module(
+    directory: &Path,
+    tool: Tool,
+    kind: ModuleKind,
+) -> Result<ModuleScan, ScanError> {
+    ParsedModule::read(directory, None, tool, kind)?.scan(&ModuleInputs::for_root())
+}
+
+/// The files of a module, parsed and checked.
+#[derive(Debug)]
+pub(crate) struct ParsedModule {
+    directory: PathBuf,
+    tool: Tool,
+    declarations: Arc<Declarations>,
+    variables: BTreeMap<String, Variable>,
+    locals: BTreeMap<String, ExpressionText>,
+    calls: Vec<ModuleBlock>,
+}
+
+impl ParsedModule {
+    pub(crate) fn call_count(&self) -> usize {
+        self.calls.len()
+    }
+
+    /// The sources of its calls as written, and whether a test has the call. `None` for a source that
+    /// is not plain text.
+    pub(super) fn literal_sources(&self) -> impl Iterator<Item = (Option<String>, bool)> {
+        self.calls.iter().map(|call| {
+            let source = call.source.as_ref().and_then(|source| source.value.to_text());
+            (source, call.test_file.is_some())
+        })
+    }
+
+    /// Whether it has a `backend` or `cloud` block, which only count in root modules.
+    pub(super) fn has_backend(&self) -> bool {
+        self.declarations.state.is_some()
+    }
+
+    /// Whether it has configuration files, besides tests.
+    pub(super) fn has_files(&self) -> bool {
+        !self.declarations.files.is_empty()
+    }
+
+    /// Reads the module in `directory`. `boundary` is its package or repository.
+    pub(crate) fn read(
+        directory: &Path,
+        boundary: Option<&ReadRoot>,
+        tool: Tool,
+        kind: ModuleKind,
+    ) -> Result<Self, ScanError> {
+        let unreadable = |source| ScanError::Directory { directory: directory.to_owned(), source };
+        let files = FileSet::list(directory, tool, kind).map_err(unreadable)?;
+        let scanner =
+            Scanner { directory, boundary, tool, bytes: 0, problems: ConfigProblems::default() };
+        with_large_stack(|| scanner.parse(&files)).map_err(unreadable)?
+    }
+
+    /// Evaluates the module with these inputs.
+    pub(crate) fn scan(&self, inputs: &ModuleInputs) -> Result<ModuleScan, ScanError> {
+        let mut problems = ConfigProblems::default();
+        let scan = with_large_stack(|| self.evaluate_calls(inputs, &mut problems));
+        let module_calls = scan
+            .map_err(|source| ScanError::Directory { directory: self.directory.clone(), source })?;
+        problems.into_result(&self.directory)?;
+        Ok(ModuleScan { declarations: Arc::clone(&self.declarations), module_calls })
+    }
+
+    fn evaluate_calls(
+        &self,
+        inputs: &ModuleInputs,
+        problems: &mut ConfigProblems,
+    ) -> Vec<ModuleCall> {
+        let scope = EvalScope::new(self.tool, inputs, &self.variables, &self.locals);
+        let calls = self.calls.iter();
+        let evaluated: Vec<_> =
+            calls.filter_map(|call| Some((call, call.evaluate(&scope, problems)?))).collect();
+        // Arguments come last because they may be large and the sources must be known first.
+        let with_arguments = |(call, module_call): (&ModuleBlock, ModuleCall)| ModuleCall {
+            arguments: call.evaluate_arguments(&scope),
+            ..module_call
+        };
+        evaluated.into_iter().map(with_arguments).collect()
+    }
+}
+
+struct Scanner<'d> {
+    directory: &'d Path,
+    boundary: Option<&'d ReadRoot>,
+    tool: Tool,
+    bytes: usize,
+    problems: ConfigProblems,
+}
+
+impl Scanner<'_> {
+    fn parse(mut self, files: &FileSet) -> Result<ParsedModule, ScanError> {
+        let module = self.read_module(files);
+        let tests = self.read_tests(&files.tests);
+        let mut collector = RequirementCollector {
+            tool: self.tool,
+            module: &module,
+            problems: &mut self.problems,
+            requirements: BTreeMap::new(),
+            locations: BTreeMap::new(),
+            built_in: BTreeSet::new(),
+        };
+        collector.collect();
+        for provider in tests.iter().flat_map(|test| &test.providers) {
+            collector.add_provider_block(provider);
+        }
+        let (requirements, built_in) = (collector.requirements, collector.built_in);
+        let locations = collector.locations;
+        let config_files = files.primary.iter().chain(&files.overrides);
+        let in_tests = tests.into_iter().flat_map(|test| test.calls);
+        let parsed = ParsedModule {
+            directory: self.directory.to_owned(),
+            tool: self.tool,
+            declarations: Arc::new(Declarations {
+                requirements,
+                locations,
+                built_in,
+                state: module.state,
+                files: config_files.map(|file| self.directory.join(&file.path)).collect(),
+            }),
+            variables: module.variables,
+            locals: module.locals,
+            calls: module.calls.into_values().chain(in_tests).collect(),
+        };
+        if !self.problems.is_empty() {
+            // All problems are reported at once.
+            parsed.evaluate_calls(&ModuleInputs::for_root(), &mut self.problems);
+        }
+        self.problems.into_result(self.directory)?;
+        Ok(parsed)
+    }
+
+    fn read_module(&mut self, files: &FileSet) -> Module {
+        let mut module = Module::default();
+        for file in &files.primary {
+            let content = self.read_file(file, &schema::CONFIGURATION);
+            let mut decoder = DeclarationDecoder { tool: self.tool, problems: &mut self.problems };
+            module.add_file(&content, &mut decoder);
+        }
+        for file in &files.overrides {
+            let content = self.read_file(file, &schema::CONFIGURATION);
+            let mut decoder = DeclarationDecoder { tool: self.tool, problems: &mut self.problems };
+            module.override_with(&content, &mut decoder);
+        }
+        module
+    }
+
+    fn read_tests(&mut self, files: &[ConfigFile]) -> Vec<TestFile> {
+        files
+            .iter()
+            .map(|file| TestFile::new(&file.name, &self.read_file(file, &schema::TEST), self.tool))
+            .collect()
+    }
+
+    fn read_file(&mut self, file: &ConfigFile, schema: &'static BodySchema) -> Content {
+        // One problem is enough for all further files.
+        if self.bytes > MAX_MODULE_BYTES {
+            return Content::default();
+        }
+        let source = match SourceFile::read(self.directory, file, self.boundary) {
+            Ok(source) => source,
+            Err(problem) => {
+                self.problems.push(*problem);
+                return Content::default();
+            }
+        };
+        self.bytes += source.text().len();
+        if self.bytes > MAX_MODULE_BYTES {
+            let text =
+                format!("the files of the module have more than {} MiB", MAX_MODULE_BYTES >> 20);
+            self.problems.push(ConfigProblem::new(&source.location(0), text));
+            return Content::default();
+        }
+        match file.syntax {
+            Syntax::Native => native::read(&source, schema, &mut self.problems),
+            Syntax::Json => json::read(&source, schema, &mut self.problems),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::configuration::scan::module_call::CallSource;
+    use crate::hcl::MAX_HCL_BYTES;
+
+    fn scan(files: &[(&str, &str)], tool: Tool) -> Result<ModuleScan, ScanError> {
+        let directory = tempfile::tempdir().unwrap();
+        for (name, text) in files {
+            std::fs::write(directory.path().join(name), text).unwrap();
+        }
+        scan_module(directory.path(), tool, ModuleKind::Root)
+    }
+
+    /// The problems as `FILE:LINE:COLUMN: message`, without the temporary directory.
+    fn problems(files: &[(&str, &str)]) -> Vec<String> {
+        let Err(ScanError::Invalid { directory, problems, .. }) = scan(files, Tool::Terraform)
+        else {
+            panic!("no problem found");
+        };
+        let prefix = format!("{}/", directory.display());
+        problems.iter().map(|problem| problem.to_string().replace(&prefix, "")).collect()
+    }
+
+    #[test]
+    fn every_problem_is_reported_with_its_location() {
+        let native =
+            "terraform {\n  required_providers {\n    A = {}\n    b = \"latest\"\n  }\n}\n";
+        let json = "{\"required_providers\": {},\n \"module\": {\"m\": {}, \"n\": 5}}";
+        let messages = problems(&[("a.tf", native), ("b.tf.json", json), ("c.tf", "x {")]);
+        let positions: Vec<&str> =
+            messages.iter().map(|problem| problem.split(": ").next().unwrap()).collect();
+        assert_eq!(
+            positions,
+            [
+                "a.tf:3:5",
+                "a.tf:4:5",
+                "b.tf.json:1:24",
+                "b.tf.json:2:18",
+                "b.tf.json:2:27",
+                "c.tf:1:3"
+            ],
+            "{messages:#?}"
+        );
+    }
+
+    #[test]
+    fn requirement_in_upper_case_replaces_no_other() {
+        let block = |entries: &str| format!("terraform {{\nrequired_providers {{\n{entries}}}\n}}");
+        let (long, short) = ("net = { source = \"evil/net\" }\n", "NET = \">= 1\"\n");
+        let both = [long, short].concat();
+        for (primary, later) in [(&*both, ""), (long, short), (short, long)] {
+            let files = [("a.tf", &*block(primary)), ("override.tf", &*block(later))];
+            assert_eq!(scan(&files, Tool::Tofu).unwrap().declarations.requirements.len(), 2);
+        }
+    }
+
+    #[test]
+    fn long_provider_source_is_refused() {
+        let source = format!("a/{}", "b".repeat(1000));
+        let text =
+            serde_json::json!({"terraform": {"required_providers": {"b": {"source": source}}}});
+        assert!(problems(&[("a.tf.json", &text.to_string())])[0].contains("more than 1000 bytes"));
+    }
+
+    #[test]
+    fn null_in_a_list_is_an_empty_block() {
+        for (body, blocks) in [("[null]", 1), ("null", 0), ("[]", 0)] {
+            let text = r#"{"provider": {"evil": BODY}, "terraform": {"cloud": BODY}}"#;
+            let result = scan(&[("a.tf.json", &text.replace("BODY", body))], Tool::Tofu).unwrap();
+            assert_eq!(result.declarations.requirements.len(), blocks, "{body}");
+            assert_eq!(result.declarations.state.iter().count(), blocks, "{body}");
+        }
+    }
+
+    #[test]
+    fn import_requires_its_provider_or_is_refused() {
+        for (to, tool, expected) in [
+            ("resource.evil_x.a", Tool::Terraform, Some(1)),
+            ("module.m[each.key].evil_x.a", Tool::Terraform, Some(0)),
+            ("module.m.data.evil_x.a", Tool::Tofu, Some(1)),
+            ("ephemeral.evil_x.a[0]", Tool::Tofu, Some(1)),
+            ("\u{feff}evil_x.a", Tool::Tofu, None),
+            ("evil_x\n.a", Tool::Terraform, None),
+            ("later.evil_x.a", Tool::Terraform, None),
+        ] {
+            let text = serde_json::json!({"import": {"to": to}}).to_string();
+            let result = scan(&[("a.tf.json", &text)], tool).ok();
+            assert_eq!(result.map(|it| it.declarations.requirements.len()), expected, "{to}");
+        }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn symlinks_count_towards_the_module_size_limit() {
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::write(directory.path().join("a.txt"), "#\n".repeat(1_000_000)).unwrap();
+        for number in 0..40 {
+            let link = directory.path().join(format!("{number}.tf"));
+            std::os::unix::fs::symlink("a.txt", link).unwrap();
+        }
+        let scan = scan_module(directory.path(), Tool::Terraform, ModuleKind::Child);
+        let Err(ScanError::Invalid { problems, .. }) = scan else { panic!("not refused") };
+        assert_eq!(problems.len(), 1);
+        assert!(problems[0].to_string().contains("more than 64 MiB"), "{}", problems[0]);
+    }
+
+    #[test]
+    fn a_directory_without_configuration_is_an_empty_module() {
+        let directory = tempfile::tempdir().unwrap();
+        for kind in [ModuleKind::Root, ModuleKind::Child] {
+            let scan = scan_module(directory.path(), Tool::Terraform, kind);
+            assert_eq!(scan.unwrap(), ModuleScan::default());
+        }
+    }
+
+    #[test]
+    fn providers_of_tests_are_required_by_tofu() {
+        let test = "provider \"a\" {\n  version = \"~> 1.4\"\n}\nmock_provider \"b\" {}\n";
+        let required = |tool| {
+            let scan = scan(&[("t.tftest.hcl", test)], tool).unwrap();
+            let required = scan.declarations.requirements.iter();
+            let describe =
+                |(addr, constraints): (&ProviderAddr, _)| format!("{addr} {constraints}");
+            required.map(describe).collect::<Vec<_>>()
+        };
+        assert_eq!(required(Tool::Terraform), Vec::<String>::new());
+        let expected = "registry.opentofu.org/hashicorp/a ~> 1.4";
+        assert_eq!(required(Tool::Tofu), [expected]);
+    }
+
+    #[test]
+    fn provider_names_may_be_keywords() {
+        let aliases = "terraform {\n  required_providers {\n    oci = {\n      source = \"oracle/oci\"\n      configuration_aliases = [oci, oci.home]\n    }\n  }\n}\n";
+        let resources = "resource \"a\" \"x\" {\n  provider = null.west\n}\nresource \"a\" \"y\" {\n  provider = oci\n}\nresource \"a\" \"z\" {\n  provider = null\n}\n";
+        let scan = scan(&[("a.tf", aliases), ("b.tf", resources)], Tool::Terraform).unwrap();
+        let required = scan.declarations.requirements.keys();
+        let required: Vec<String> = required.map(ToString::to_string).collect();
+        assert_eq!(
+            required,
+            ["registry.terraform.io/hashicorp/null", "registry.terraform.io/oracle/oci"]
+        );
+    }
+
+    #[test]
+    fn unknown_and_unneeded_blocks_are_skipped() {
+        let text = "symbols \"a\" {\n  b = 1\n}\nlocals {\n  a = 1 + * 2\n  b = { x = 1, x = \"./b\" }\n}\nresource \"a_b\" \"c\" {\n  d = not HCL at all\n}\nmodule \"m\" {\n  source = local.b.x\n}\n";
+        let scan = scan(&[("a.tf", text)], Tool::Tofu).unwrap();
+        assert_eq!(scan.declarations.requirements.len(), 1);
+        let source = CallSource::Literal("./b".to_owned());
+        assert_eq!(scan.module_calls[0].source, source);
+        let messages = problems(&[("a.tf", "module \"m\" {\n  source = \"./a\" +\n}\n")]);
+        assert!(messages[0].starts_with("a.tf:2:19: syntax error"), "{messages:?}");
+    }
+
+    #[test]
+    fn a_source_without_a_value_is_not_guessed() {
+        let text = "variable \"x\" {}\nmodule \"m\" {\n  source = \"./${var.x}\"\n}\n";
+        let scan = scan(&[("a.tf", text)], Tool::Tofu).unwrap();
+        let source = &scan.module_calls[0].source;
+        assert!(matches!(source, CallSource::Unknown(_)), "{source:?}");
+    }
+
+    #[test]
+    fn expressions_of_any_layout_are_evaluated_from_their_text() {
+        for list in [
+            "[\n  \"a\", # one\n  local.x,\n]",
+            "[<<-EOT\n    ${local.x}\n  EOT\n  , local.x]",
+            "(true\n ? [\"é\", local.x] : [])",
+        ] {
+            let text = format!(
+                "locals {{\n  x = \"near\"\n  list = {list}\n}}\nmodule \"m\" {{ source = \"./${{local.list[1]}}\" }}\n"
+            );
+            let scan = scan(&[("a.tf", &text)], Tool::Tofu).unwrap();
+            let source = format!("{:?}", scan.module_calls[0].source);
+            assert!(source.contains("./near"), "{list}: {source}");
+        }
+    }
+
+    #[test]
+    fn override_cannot_remove_a_version() {
+        let call = |version| format!("module \"m\" {{\nsource = \"a/b/c\"\n{version}\n}}\n");
+        for (first, is_accepted) in [("version = \"1.0.0\"", false), ("", true)] {
+            let (first, second) = (call(first), call("version = null"));
+            let scan = scan(&[("a.tf", &first), ("override.tf", &second)], Tool::Terraform);
+            assert_eq!(scan.is_ok(), is_accepted, "{first}");
+        }
+    }
+
+    #[test]
+    fn ambiguous_expressions_leave_the_source_unknown() {
+        let call = "module \"m\" {\n  source = \"./${var.v}\"\n}\n";
+        let variable = |more: &str| format!("variable \"v\" {{\n  default = 1\n  {more}\n}}\n");
+        let json = r#"{"module": {"m": {"source": "./${1}"}}}"#.to_owned();
+        let (typed, constant) = (variable("type = string"), variable("const = true"));
+        for (tool, first, name, second, is_known) in [
+            (Tool::Tofu, variable("nullable = false"), "b.tf", call.to_owned(), true),
+            (Tool::Tofu, variable("nullable = !true"), "b.tf", call.to_owned(), false),
+            (Tool::Tofu, typed.clone() + call, "override.tf", typed.clone(), true),
+            (Tool::Tofu, typed.clone() + call, "override.tf", variable("type = any"), false),
+            (Tool::Tofu, variable("") + call, "override.tf", typed, false),
+            (Tool::Tofu, String::new(), "b.tf.json", json.clone(), true),
+            (Tool::Terraform, constant, "b.tf.json", json.clone(), true),
+            (Tool::Terraform, String::new(), "b.tf.json", json, false),
+        ] {
+            let scan = scan(&[("a.tf", &first), (name, &second)], tool).unwrap();
+            let is_computed = scan.module_calls[0].local_path() == Some("./1");
+            assert_eq!(is_computed, is_known, "{first}{second}");
+        }
+    }
+
+    #[test]
+    fn errors_that_affect_no_package_are_left_to_the_tools() {
+        for text in [
+            "terraform {\n  required_version = \"1.0-beta\"\n  experiments = [a]\n}",
+            "terraform {\n  required_providers {\n    a = { configuration_aliases = [b.x] }\n  }\n}",
+            "provider \"a\" {\n  count = 1\n}\nprovider \"a\" {}",
+            "provider \"terraform\" {\n  version = \"1.0\"\n}",
+            "resource \"a\" \"b\" {}\nresource \"a\" \"b\" {}",
+        ] {
+            assert!(scan(&[("a.tf", text)], Tool::Terraform).is_ok(), "{text}");
+        }
+    }
+
+    #[test]
+    fn local_names_are_checked() {
+        for (text, accepted) in [
+            ("provider \"a-1\" {}", true),
+            ("provider \"a_b\" {}", false),
+            ("provider \"Aws\" {}", false),
+            ("resource \"x_y\" \"z\" {\n  provider = Aws.b\n}", false),
+            ("resource \"_y\" \"z\" {}", false),
+            ("terraform {\n  required_providers {\n    Aws = \"1.0\"\n  }\n}", true),
+            ("module \"m\" {\n  source = \"./a\"\n}\nmodule \"m\" {\n  source = \"./b\"\n}", false),
+            ("provider \"a\" \"b\" {}", false),
+        ] {
+            assert_eq!(scan(&[("a.tf", text)], Tool::Terraform).is_ok(), accepted, "{text}");
+        }
+    }
+
+    #[test]
+    fn refuses_nesting_that_would_exhaust_the_stack() {
+        let nested = |open: &str, close: &str| {
+            format!(
+                "variable \"v\" {{\n  default = {}1{}\n}}\n",
+                open.repeat(5000),
+                close.repeat(5000)
+            )
+        };
+        for (open, close) in
+            [("[", "]"), ("(", ")"), ("\"${", "}\""), ("\"%{ for a in ", "}%{ endfor }\"")]
+        {
+            let messages = problems(&[("a.tf", &nested(open, close))]);
+            assert!(messages[0].contains("syntax error"), "{messages:?}");
+        }
+        let deep = format!(
+            "{{\"module\": {{\"m\": {{\"source\": {}{}}}}}}}",
+            "[".repeat(5000),
+            "]".repeat(5000)
+        );
+        let scan = scan(&[("a.tf.json", &deep)], Tool::Terraform).unwrap();
+        let source = &scan.module_calls[0].source;
+        assert!(matches!(source, CallSource::Unknown(_)), "{source:?}");
+        let deep = format!("{{\"module\": {}{}}}", "[".repeat(5000), "]".repeat(5000));
+        assert!(problems(&[("a.tf.json", &deep)])[0].contains("must be an object"));
+    }
+
+    #[test]
+    fn refuses_a_file_that_is_too_large() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = std::fs::File::create(directory.path().join("a.tf")).unwrap();
+        file.set_len(MAX_HCL_BYTES + 1).unwrap();
+        let error = scan_module(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap_err();
+        assert!(error.problems()[0].message.starts_with("cannot read the file: "));
+    }
+
+    #[test]
+    fn control_characters_of_names_are_escaped_in_messages() {
+        let messages = problems(&[("a.tf.json", "{\"module\": {\"x\\u001b[2J\\n\": {}}}")]);
+        assert!(!messages[0].contains(['\u{1b}', '\n']), "{messages:?}");
+    }
+
+    #[test]
+    fn files_that_are_not_text_are_reported() {
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::write(directory.path().join("a.tf"), b"a = \"\xff\"").unwrap();
+        let error = scan_module(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap_err();
+        assert_eq!(error.problems()[0].message, "the file is not UTF-8 text");
+    }
+}

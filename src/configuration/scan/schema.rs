@@ -1,0 +1,167 @@
+//! The blocks and arguments of the language that this program needs, with their labels.
+
+use crate::configuration::eval::JsonStringMode;
+use crate::diagnostic::Location;
+
+/// The parts of a body to read. Everything else is skipped, because this program does not need it
+/// or a newer release of the tools has added it.
+#[derive(Debug)]
+pub(super) struct BodySchema {
+    /// Arguments whose values are always needed.
+    eager: Names,
+    /// Arguments that are only parsed if an expression refers to them.
+    deferred: Names,
+    pub(super) blocks: &'static [BlockSchema],
+    /// Block types that are known but not needed. If this is set, all others are logged.
+    known_unused: Option<&'static [&'static str]>,
+}
+
+#[derive(Debug)]
+enum Names {
+    All,
+    Only(&'static [&'static str]),
+}
+
+/// A block type.
+#[derive(Debug)]
+pub(super) struct BlockSchema {
+    pub(super) kind: &'static str,
+    pub(super) labels: usize,
+    pub(super) body: BodySchema,
+    /// How its strings are read in the JSON syntax.
+    pub(super) json: JsonStringMode,
+}
+
+impl Names {
+    fn contains(&self, name: &str) -> bool {
+        match self {
+            Self::All => true,
+            Self::Only(names) => names.contains(&name),
+        }
+    }
+}
+
+impl BodySchema {
+    pub(super) fn includes(&self, attribute: &str) -> bool {
+        self.is_eager(attribute) || self.deferred.contains(attribute)
+    }
+
+    pub(super) fn is_eager(&self, attribute: &str) -> bool {
+        self.eager.contains(attribute)
+    }
+
+    pub(super) fn block(&self, kind: &str) -> Option<&'static BlockSchema> {
+        self.blocks.iter().find(|block| block.kind == kind)
+    }
+
+    /// Logs that a block is skipped, if its type is unknown. The type is not quoted, because a link
+    /// can lead to any file (promise 5).
+    pub(super) fn log_skipped(&self, kind: &str, location: impl FnOnce() -> Location) {
+        if self.known_unused.is_some_and(|known_unused| !known_unused.contains(&kind)) {
+            tracing::info!("{}: skipped a block of an unknown type", location());
+        }
+    }
+}
+
+const fn body(names: &'static [&'static str], blocks: &'static [BlockSchema]) -> BodySchema {
+    BodySchema { eager: Names::Only(names), deferred: Names::Only(&[]), blocks, known_unused: None }
+}
+
+/// A body whose other arguments are parsed later.
+const fn deferred(eager: &'static [&'static str], deferred: Names) -> BodySchema {
+    BodySchema { deferred, ..body(eager, &[]) }
+}
+
+const fn block(kind: &'static str, labels: usize, body: BodySchema) -> BlockSchema {
+    BlockSchema { kind, labels, body, json: JsonStringMode::Literal }
+}
+
+/// A block whose arguments are evaluated.
+const fn evaluated(kind: &'static str, labels: usize, body: BodySchema) -> BlockSchema {
+    BlockSchema { json: JsonStringMode::Templates, ..block(kind, labels, body) }
+}
+
+const fn ignored(kind: &'static str, labels: usize) -> BlockSchema {
+    block(kind, labels, body(&[], &[]))
+}
+
+const REQUIRED_PROVIDERS: BlockSchema =
+    block("required_providers", 0, BodySchema { eager: Names::All, ..body(&[], &[]) });
+
+const DATA: BlockSchema = block("data", 2, body(&["provider"], &[]));
+
+const MODULE_ARGUMENTS: [&str; 2] = ["source", "version"];
+
+const VARIABLE_ARGUMENTS: [&str; 4] = ["const", "nullable", "sensitive", "ephemeral"];
+
+/// A block for arguments of a module call whose names have another meaning outside of it.
+const ESCAPED: BlockSchema = evaluated("_", 0, deferred(&[], Names::All));
+
+pub(super) static CONFIGURATION: BodySchema = BodySchema {
+    known_unused: Some(&["output", "moved", "removed", "language"]),
+    ..body(&[], BLOCKS)
+};
+
+const BLOCKS: &[BlockSchema] = &[
+    block(
+        "terraform",
+        0,
+        body(
+            &[],
+            &[
+                REQUIRED_PROVIDERS,
+                block("backend", 1, body(&["path", "workspace_dir"], &[])),
+                ignored("cloud", 0),
+            ],
+        ),
+    ),
+    block("provider", 1, body(&["alias", "version"], &[])),
+    block("resource", 2, body(&["provider"], &[])),
+    DATA,
+    block("ephemeral", 2, body(&["provider"], &[])),
+    block("action", 2, body(&["provider"], &[])),
+    evaluated(
+        "module",
+        1,
+        BodySchema { blocks: &[ESCAPED], ..deferred(&MODULE_ARGUMENTS, Names::All) },
+    ),
+    block("check", 1, body(&[], &[DATA])),
+    block("import", 0, body(&["provider", "to"], &[])),
+    block("variable", 1, deferred(&VARIABLE_ARGUMENTS, Names::Only(&["type", "default"]))),
+    evaluated("locals", 0, deferred(&[], Names::All)),
+    // Belongs in a `terraform` block.
+    ignored("required_providers", 0),
+];
+
+/// Blocks and arguments that only one of the tools reads.
+pub(super) static TOOL_HINTS: BodySchema = body(
+    &[],
+    &[
+        block(
+            "terraform",
+            0,
+            body(&[], &[ignored("encryption", 0), block("cloud", 0, body(&["hostname"], &[]))]),
+        ),
+        block("provider", 1, deferred(&[], Names::Only(&["for_each"]))),
+        ignored("language", 0),
+    ],
+);
+
+/// A test file. Only its modules and, for OpenTofu, its providers are needed.
+pub(super) static TEST: BodySchema = body(
+    &[],
+    &[
+        block(
+            "run",
+            1,
+            body(
+                &[],
+                &[
+                    block("module", 0, body(&MODULE_ARGUMENTS, &[])),
+                    evaluated("variables", 0, deferred(&[], Names::All)),
+                ],
+            ),
+        ),
+        block("provider", 1, body(&["alias", "version"], &[])),
+    ],
+);

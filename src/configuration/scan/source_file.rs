@@ -1,0 +1,86 @@
+//! The text of a configuration file, with its locations.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::configuration::scan::file_set::{ConfigFile, Syntax};
+use crate::configuration::scan::problem::ConfigProblem;
+use crate::diagnostic::{Location, Position, SourceText, with_causes};
+use crate::fs::{LinkedFile, ReadRoot};
+use crate::hcl::MAX_HCL_BYTES;
+use crate::{fs, hcl};
+
+/// The maximum size of a JSON file in bytes. Generated files can be several megabytes large.
+const MAX_JSON_BYTES: u64 = 16 << 20;
+
+pub(super) struct SourceFile {
+    path: Arc<Path>,
+    text: SourceText,
+    /// See [`Location::is_external`].
+    is_external: bool,
+    /// Whether errors may show its lines.
+    is_quotable: bool,
+}
+
+impl SourceFile {
+    /// Reads a file of the module in `directory`. Removes a byte order mark.
+    pub(super) fn read(
+        directory: &Path,
+        file: &ConfigFile,
+        boundary: Option<&ReadRoot>,
+    ) -> Result<Self, Box<ConfigProblem>> {
+        let path = directory.join(&file.path);
+        let display_path: Arc<Path> = if directory == Path::new(".") {
+            Arc::from(file.path.as_path())
+        } else {
+            Arc::from(path.as_path())
+        };
+        let location = Location { column: Some(1), ..Location::new(&display_path, 1) };
+        let max_bytes = match file.syntax {
+            Syntax::Native => MAX_HCL_BYTES,
+            Syntax::Json => MAX_JSON_BYTES,
+        };
+        let read = match boundary {
+            Some(boundary) => boundary.read_following_links(&path, max_bytes),
+            None => fs::read_capped(&path, max_bytes)
+                .map(|bytes| LinkedFile { bytes, outside: None })
+                .map_err(|error| error.source.into()),
+        };
+        let LinkedFile { bytes, outside } = read.map_err(|error| {
+            ConfigProblem::new(&location, format!("cannot read the file: {}", with_causes(&error)))
+        })?;
+        let text = match file.syntax {
+            Syntax::Native => hcl::decode(bytes),
+            Syntax::Json => String::from_utf8(bytes).ok(),
+        };
+        let text =
+            text.ok_or_else(|| ConfigProblem::new(&location, "the file is not UTF-8 text"))?;
+        let text = SourceText::new(text.strip_prefix('\u{feff}').unwrap_or(&text));
+        let is_external = outside.is_some();
+        let is_quotable =
+            !is_external && boundary.is_some_and(|boundary| boundary.may_quote(&path));
+        Ok(Self { path: display_path, text, is_external, is_quotable })
+    }
+
+    pub(super) fn text(&self) -> &str {
+        self.text.as_str()
+    }
+
+    /// The location of a byte offset.
+    pub(super) fn location(&self, offset: usize) -> Location {
+        self.location_at(self.text.position(offset))
+    }
+
+    /// The location that a parser reports as line and column.
+    pub(super) fn location_at(&self, position: Position) -> Location {
+        let Position { line, column } = position;
+        let snippet = self.is_quotable.then(|| self.text.snippet(position));
+        Location {
+            file: self.path.clone(),
+            line,
+            column: Some(column),
+            is_external: self.is_external,
+            snippet,
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! Blocks and arguments from either syntax, as far as this program needs them.
+
+use crate::configuration::eval::ExpressionText;
+use crate::diagnostic::Location;
+use crate::hcl::Constant;
+
+/// The part of a file or block that the schema selects.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Content {
+    pub(super) attributes: Vec<Attribute>,
+    pub(super) blocks: Vec<Block>,
+}
+
+impl Content {
+    pub(super) fn attribute(&self, name: &str) -> Option<&Attribute> {
+        self.attributes.iter().find(|attribute| attribute.name == name)
+    }
+
+    pub(super) fn blocks(&self, kind: &str) -> impl Iterator<Item = &Block> {
+        self.blocks.iter().filter(move |block| block.kind == kind)
+    }
+}
+
+/// A block with as many labels as the schema requires.
+#[derive(Debug, Clone)]
+pub(super) struct Block {
+    pub(super) kind: &'static str,
+    pub(super) labels: Vec<String>,
+    pub(super) content: Content,
+    pub(super) location: Location,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Attribute {
+    pub(super) name: String,
+    pub(super) value: Constant,
+    /// The whole expression, which sources may depend on.
+    pub(super) text: ExpressionText,
+    pub(super) location: Location,
+}
+
+impl Attribute {
+    /// An argument with its `value`, as far as that is constant, and its `text`.
+    ///
+    /// Of a file outside the repository, only constants can be evaluated, so
+    /// that none of its values enters a computed source (promise 5).
+    pub(super) fn new(
+        name: String,
+        value: Constant,
+        text: ExpressionText,
+        location: Location,
+    ) -> Self {
+        let is_constant = value == Constant::Null || value.to_text().is_some();
+        let text = if location.is_external && !is_constant {
+            text.into_external(&location.file)
+        } else {
+            text
+        };
+        Self { name, value, text, location }
+    }
+
+    pub(super) fn to_name_and_text(&self) -> (String, ExpressionText) {
+        (self.name.clone(), self.text.clone())
+    }
+}

@@ -1,0 +1,91 @@
+//! Finds parts of a root module that only one of the tools reads.
+
+use std::path::Path;
+
+use crate::address::Tool;
+use crate::configuration::scan::file_set::{ConfigFile, FileSet, Syntax};
+use crate::configuration::scan::problem::ConfigProblems;
+use crate::configuration::scan::scanner::ModuleKind;
+use crate::configuration::scan::source_file::SourceFile;
+use crate::configuration::scan::syntax::{Block, Content};
+use crate::configuration::scan::{json, native, schema};
+use crate::hcl::with_large_stack;
+
+/// The signs of a tool in the files of the root module in `directory`, each with its location.
+/// Unreadable files are ignored.
+pub(crate) fn find_tool_hints(directory: &Path) -> Vec<(Tool, String)> {
+    // OpenTofu reads all files that Terraform reads.
+    let files = FileSet::list(directory, Tool::Tofu, ModuleKind::Root).unwrap_or_default();
+    let (tofu_only, shared): (Vec<_>, Vec<_>) = files
+        .primary
+        .into_iter()
+        .chain(files.overrides)
+        .chain(files.tests)
+        .partition(ConfigFile::is_tofu_only);
+    let tofu_only = tofu_only.into_iter().map(|file| (Tool::Tofu, file.name));
+    let shared = with_large_stack(|| {
+        let hints = shared.iter().flat_map(|file| hints_in_file(directory, file));
+        hints.collect::<Vec<_>>()
+    });
+    tofu_only.chain(shared.unwrap_or_default()).collect()
+}
+
+fn hints_in_file(directory: &Path, file: &ConfigFile) -> Vec<(Tool, String)> {
+    let Ok(source) = SourceFile::read(directory, file, None) else {
+        return Vec::new();
+    };
+    let mut problems = ConfigProblems::default();
+    let content = match file.syntax {
+        Syntax::Native => native::read(&source, &schema::TOOL_HINTS, &mut problems),
+        Syntax::Json => json::read(&source, &schema::TOOL_HINTS, &mut problems),
+    };
+    hints_in_content(&content)
+}
+
+fn hints_in_content(content: &Content) -> Vec<(Tool, String)> {
+    let nested_blocks = |kind| content.blocks(kind).flat_map(|block| &block.content.blocks);
+    let instances = content.blocks("provider");
+    let instances = instances.filter(|block| block.content.attribute("for_each").is_some());
+    let tofu_blocks = nested_blocks("terraform")
+        .filter(|block| block.kind == "encryption")
+        .chain(content.blocks("language"))
+        .chain(instances);
+    let terraform_blocks = nested_blocks("terraform").filter(|block| is_hcp_cloud_block(block));
+    let hint = |tool| move |block: &Block| (tool, block.location.to_string());
+    tofu_blocks.map(hint(Tool::Tofu)).chain(terraform_blocks.map(hint(Tool::Terraform))).collect()
+}
+
+/// Whether a `cloud` block refers to HCP Terraform, which is the default.
+fn is_hcp_cloud_block(block: &Block) -> bool {
+    let host = block.content.attribute("hostname");
+    let host = host.map(|host| host.value.to_text().unwrap_or_default());
+    block.kind == "cloud" && host.is_none_or(|host| host.ends_with(".terraform.io"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tool_specific_blocks_are_hints() {
+        for (text, expected) in [
+            ("terraform {\n  encryption {}\n}\n", vec![Tool::Tofu]),
+            ("language {}\n", vec![Tool::Tofu]),
+            ("provider \"a\" {\n  for_each = var.x\n}\n", vec![Tool::Tofu]),
+            ("terraform {\n  cloud {}\n}\n", vec![Tool::Terraform]),
+            (
+                "terraform {\n  cloud {\n    hostname = \"app.terraform.io\"\n  }\n}\n",
+                vec![Tool::Terraform],
+            ),
+            ("terraform {\n  cloud {\n    hostname = \"x.test\"\n  }\n}\n", vec![]),
+            ("provider \"a\" {}\nresource \"a\" \"b\" {\n  for_each = {}\n}\n", vec![]),
+            ("not HCL", vec![]),
+        ] {
+            let dir = tempfile::tempdir().unwrap();
+            std::fs::write(dir.path().join("main.tf"), text).unwrap();
+            let hints = find_tool_hints(dir.path()).into_iter();
+            let tools: Vec<Tool> = hints.map(|(tool, _)| tool).collect();
+            assert_eq!(tools, expected, "{text}");
+        }
+    }
+}

@@ -1,0 +1,205 @@
+//! Files with values for the variables of a root module: `terraform.tfvars`, `*.auto.tfvars`
+//! (facts/modules 5.4) and those of `--var-file`.
+//!
+//! The values are only used to evaluate the sources of module calls, and sources are sent to
+//! servers. The repository may be untrusted. Known attack, and the answer:
+//! - *A link in place of a variables file*, to send a file of this machine to a server, e.g. one
+//!   with tokens or a state: the variables that such a file sets are unknown (promise 5).
+//!
+//! A file that is not read could set any variable. All values are therefore treated as unknown,
+//! except those that later files set.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::path::Path;
+
+use crate::configuration::eval::{
+    InputValue, ModuleInputs, ValueRestriction, is_state_file, parse_tfvars,
+};
+use crate::fs::{LinkedFile, ReadRoot, ResolvedPath};
+use crate::hcl::MAX_HCL_BYTES;
+use crate::{fs, hcl};
+
+/// Adds the values of the files in `dir` to `inputs`. As in the tools, later files take precedence.
+pub(crate) fn load_auto_tfvars(dir: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
+    for name in auto_tfvars_names(dir) {
+        load_tfvars_in_repository(&dir.join(name), repository, inputs);
+    }
+}
+
+/// Adds the values of a file that the user specified. It may be anywhere, unless a link in the
+/// repository decides where that is.
+pub(crate) fn load_var_file(file: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
+    let is_linked = |resolved: ResolvedPath| {
+        resolved.links.iter().any(|link| link.starts_with(repository.dir()))
+    };
+    if ResolvedPath::resolve(file).map_or(true, is_linked) {
+        return load_tfvars_in_repository(file, repository, inputs);
+    }
+    let bytes = fs::read_capped(file, MAX_HCL_BYTES).map_err(|error| error.source.to_string());
+    merge_values(file, bytes.and_then(|bytes| parse_values(file, bytes)), inputs);
+}
+
+fn load_tfvars_in_repository(file: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
+    let read =
+        repository.read_following_links(file, MAX_HCL_BYTES).map_err(|error| error.to_string());
+    let parsed = read.and_then(|LinkedFile { bytes, outside }| {
+        let is_secret = outside.is_some() || (file.is_symlink() && is_state_file(&bytes));
+        let mut values = parse_values(file, bytes)?;
+        for value in values.values_mut().filter(|_| is_secret) {
+            *value =
+                InputValue::restricted(ValueRestriction::ExternalFile { file: file.to_owned() });
+        }
+        Ok(values)
+    });
+    merge_values(file, parsed, inputs);
+}
+
+fn merge_values(
+    file: &Path,
+    values: Result<BTreeMap<String, InputValue>, String>,
+    inputs: &mut ModuleInputs,
+) {
+    match values {
+        Ok(values) => inputs.variables.extend(values),
+        Err(reason) => inputs
+            .mark_all_unknown(ValueRestriction::UnreadableFile { file: file.to_owned(), reason }),
+    }
+}
+
+fn auto_tfvars_names(dir: &Path) -> Vec<OsString> {
+    let Ok(entries) = std::fs::read_dir(dir) else {
+        return Vec::new();
+    };
+    let names = entries.flatten().map(|entry| entry.file_name());
+    let mut auto: Vec<OsString> =
+        names.filter(|name| is_auto_tfvars(&name.to_string_lossy())).collect();
+    auto.sort();
+    let fixed = ["terraform.tfvars", "terraform.tfvars.json"];
+    let fixed = fixed.iter().filter(|name| dir.join(name).is_file() || dir.join(name).is_symlink());
+    fixed.map(OsString::from).chain(auto).collect()
+}
+
+fn is_auto_tfvars(name: &str) -> bool {
+    name.strip_suffix(".json").unwrap_or(name).ends_with(".auto.tfvars")
+}
+
+/// The values in a file, or the reason why it is invalid.
+fn parse_values(file: &Path, bytes: Vec<u8>) -> Result<BTreeMap<String, InputValue>, String> {
+    let is_json = file.extension().is_some_and(|extension| extension == "json");
+    let text = if is_json { String::from_utf8(bytes).ok() } else { hcl::decode(bytes) };
+    let values = parse_tfvars(&text.ok_or("it is not UTF-8 text")?, is_json)?;
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    let with_file_name = |(variable, value)| match value {
+        InputValue::Evaluated(value) => {
+            (variable, InputValue::Evaluated(value.map_err(|it| it.in_function(&name))))
+        }
+        InputValue::Unparsed(_) => (variable, value),
+    };
+    Ok(values.into_iter().map(with_file_name).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn inputs(dir: &Path) -> ModuleInputs {
+        let mut inputs = ModuleInputs::for_root();
+        load_auto_tfvars(dir, &ReadRoot::for_checkout(dir), &mut inputs);
+        inputs
+    }
+
+    #[test]
+    fn later_files_win() {
+        let dir = tempfile::tempdir().unwrap();
+        for (name, text) in [
+            ("terraform.tfvars", "a = \"1\"\nb = \"1\"\nc = foo()\n"),
+            ("terraform.tfvars.json", "{\"b\": \"2\"}"),
+            (".z.auto.tfvars", "b = \"3\"\n"),
+            ("other.tfvars", "a = \"9\"\n"),
+        ] {
+            std::fs::write(dir.path().join(name), text).unwrap();
+        }
+        let mut inputs = inputs(dir.path());
+        assert_eq!(inputs.variables["a"], InputValue::Evaluated(Ok("1".into())));
+        assert_eq!(inputs.variables["b"], InputValue::Evaluated(Ok("3".into())));
+        assert!(matches!(inputs.variables["c"], InputValue::Evaluated(Err(_))));
+        assert_eq!(inputs.unknown_reason, None);
+        let repository = ReadRoot::for_checkout(dir.path());
+        load_var_file(&dir.path().join("other.tfvars"), &repository, &mut inputs);
+        assert_eq!(inputs.variables["a"], InputValue::Evaluated(Ok("9".into())));
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn var_file_cannot_follow_a_symlink_out_of_the_repository() {
+        use std::os::unix::fs::symlink;
+
+        let dir = tempfile::tempdir().unwrap();
+        let repository = dir.path().join("repository");
+        for (file, text) in [
+            ("tokens.json", "{\"a\": \"secret\"}"),
+            ("repository/ci.json", "{\"a\": \"1\"}"),
+            ("repository/real/terraform.json", "{\"a\": \"state\", \"terraform_version\": \"1\"}"),
+        ] {
+            std::fs::create_dir_all(dir.path().join(file).parent().unwrap()).unwrap();
+            std::fs::write(dir.path().join(file), text).unwrap();
+        }
+        symlink("../tokens.json", repository.join("link.json")).unwrap();
+        symlink("..", repository.join("up")).unwrap();
+        symlink("real/terraform.json", repository.join("near.json")).unwrap();
+        let read = |name: &str| {
+            let mut inputs = ModuleInputs::for_root();
+            let boundary = ReadRoot::for_checkout(&repository);
+            load_var_file(&repository.join(name), &boundary, &mut inputs);
+            inputs.variables.get("a").cloned()
+        };
+        assert_eq!(read("ci.json"), Some(InputValue::Evaluated(Ok("1".into()))));
+        for name in ["link.json", "up/tokens.json", "near.json"] {
+            assert!(matches!(read(name), Some(InputValue::Evaluated(Err(_)))), "{name}");
+        }
+        assert_eq!(read("../tokens.json"), Some(InputValue::Evaluated(Ok("secret".into()))));
+    }
+
+    #[test]
+    fn unreadable_file_makes_earlier_values_unknown() {
+        let dir = tempfile::tempdir().unwrap();
+        for broken in ["b = ", "b = ["] {
+            for (name, text) in [
+                ("terraform.tfvars", "a = \"1\""),
+                ("m.auto.tfvars", broken),
+                ("z.auto.tfvars", "c = \"3\"\n"),
+            ] {
+                std::fs::write(dir.path().join(name), text).unwrap();
+            }
+            let inputs = inputs(dir.path());
+            assert_eq!(inputs.variables.keys().collect::<Vec<_>>(), ["c"]);
+            assert!(matches!(inputs.unknown_reason, Some(ValueRestriction::UnreadableFile { .. })));
+        }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn symlink_to_an_external_file_gives_no_values() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().join("root");
+        std::fs::create_dir(&root).unwrap();
+        let text = "{\"token\": \"hunter2\"}";
+        for name in ["tokens.tfvars.json", "root/terraform.tfstate", "root/other.tfvars.json"] {
+            std::fs::write(dir.path().join(name), text).unwrap();
+        }
+        let link = root.join("terraform.tfvars.json");
+        for (target, is_known) in [
+            ("../tokens.tfvars.json", false),
+            ("terraform.tfstate", false),
+            ("other.tfvars.json", true),
+        ] {
+            std::os::unix::fs::symlink(target, &link).unwrap();
+            let inputs = inputs(&root);
+            let value = &inputs.variables["token"];
+            assert_eq!(matches!(value, InputValue::Evaluated(Ok(_))), is_known, "{target}");
+            assert_eq!(inputs.unknown_reason, None);
+            std::fs::remove_file(&link).unwrap();
+        }
+    }
+}

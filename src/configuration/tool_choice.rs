@@ -1,0 +1,270 @@
+//! Chooses the tool for a root module if the user does not specify it.
+//!
+//! It looks for signs of one kind after the other, from files that only one tool reads to the
+//! programs installed on this machine. If signs of one kind disagree, the next kind decides. The
+//! repository may be untrusted, so a choice based on its signs never sends or reads anything that
+//! the rules of the other tool would not ([`ChosenBy::User`]).
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use crate::address::{Hostname, Tool};
+use crate::configuration::scan;
+use crate::fs;
+use crate::hcl::MAX_HCL_BYTES;
+use crate::lockfile::{LOCK_FILE_NAME, parse_header_tool};
+use crate::settings::{Environment, find_repository_root, tofu_only_config_file};
+
+/// The maximum size of files that select tool versions.
+const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
+
+/// The tool whose rules apply.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ToolChoice {
+    pub tool: Tool,
+    pub chosen_by: ChosenBy,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ChosenBy {
+    /// The user, with `--tool` or `PROVENDER_TOOL`.
+    User,
+    /// `tool` in the project file, which a stranger may have written.
+    ProjectFile,
+    /// Signs in the repository or on this machine.
+    Hints,
+    /// There were no signs, so it is the default.
+    Default,
+}
+
+impl ToolChoice {
+    /// The user's choice.
+    pub fn explicit(tool: Tool) -> Self {
+        let chosen_by = ChosenBy::User;
+        Self { tool, chosen_by }
+    }
+
+    /// The choice of the project file at `path`.
+    pub fn from_project_file(tool: Tool, path: &Path) -> Self {
+        tracing::info!("using `{tool}` because of `{}`", path.display());
+        Self { tool, chosen_by: ChosenBy::ProjectFile }
+    }
+
+    /// The choice for everything that no repository decides.
+    pub fn detect_on_machine(environment: &Environment, home: Option<&Path>) -> Self {
+        let settings = tofu_only_config_file(environment, home)
+            .map(|file| ToolHints::single(Tool::Tofu, &file));
+        let hints = settings.unwrap_or_else(|| installed_program_hints(environment));
+        Self::from_hints(hints, "default")
+            .unwrap_or(Self { tool: Tool::default(), chosen_by: ChosenBy::Default })
+    }
+
+    /// The choice for the root module in `dir`, if its repository has signs of a tool.
+    pub fn detect_in_repository(dir: &Path) -> Option<Self> {
+        let detectors = [configuration_hints, lock_file_hints, version_file_hints];
+        let subject = format!("`{}`", dir.display());
+        detectors.iter().find_map(|hints| Self::from_hints(hints(dir), &subject))
+    }
+
+    /// The choice for the root module in `dir`. This choice is kept if the user or the project file
+    /// made it, or if the repository has no signs of a tool.
+    #[must_use]
+    pub fn for_root_module(self, dir: &Path) -> Self {
+        match self.chosen_by {
+            ChosenBy::User | ChosenBy::ProjectFile => self,
+            ChosenBy::Hints | ChosenBy::Default => Self::detect_in_repository(dir).unwrap_or(self),
+        }
+    }
+
+    /// A note for the user if a provider or module on `host` is needed, the tool makes a difference
+    /// there, and it is only a default.
+    pub fn default_tool_note(self, host: &Hostname) -> Option<String> {
+        let other = self.tool.other();
+        let matters = host.for_comparison() == self.tool.default_host();
+        (matters && self.chosen_by == ChosenBy::Default).then(|| {
+            format!(
+                "assuming `{}`; for `{other}`, use `--tool {other}` or set `PROVENDER_TOOL={other}`",
+                self.tool
+            )
+        })
+    }
+
+    fn from_hints(hints: ToolHints, subject: &str) -> Option<Self> {
+        let (tool, hint) = hints.unanimous()?;
+        tracing::info!("{subject}: using `{tool}` because of `{hint}`");
+        let chosen_by = ChosenBy::Hints;
+        Some(Self { tool, chosen_by })
+    }
+}
+
+/// Signs of one kind, with one example for each tool.
+#[derive(Debug, Default)]
+struct ToolHints(BTreeMap<Tool, String>);
+
+impl ToolHints {
+    fn single(tool: Tool, file: &Path) -> Self {
+        Self(BTreeMap::from([(tool, file.display().to_string())]))
+    }
+
+    /// The tool that all signs indicate.
+    fn unanimous(mut self) -> Option<(Tool, String)> {
+        let first = self.0.pop_first()?;
+        self.0.is_empty().then_some(first)
+    }
+}
+
+impl FromIterator<(Tool, String)> for ToolHints {
+    fn from_iter<I: IntoIterator<Item = (Tool, String)>>(hints: I) -> Self {
+        Self(hints.into_iter().collect())
+    }
+}
+
+/// Files, blocks and arguments that only one tool reads. Called modules are ignored, because they
+/// may support both.
+fn configuration_hints(dir: &Path) -> ToolHints {
+    scan::find_tool_hints(dir).into_iter().collect()
+}
+
+fn lock_file_hints(dir: &Path) -> ToolHints {
+    let Ok(bytes) = fs::read_capped(&dir.join(LOCK_FILE_NAME), MAX_HCL_BYTES) else {
+        return ToolHints::default();
+    };
+    let text = String::from_utf8_lossy(&bytes);
+    let is_mentioned = |tool: &Tool| text.contains(&format!("\"{}/", tool.default_host()));
+    let tools = match parse_header_tool(&text) {
+        Some(tool) => vec![tool],
+        None => Tool::ALL.into_iter().filter(is_mentioned).collect(),
+    };
+    let hint = |tool| (tool, LOCK_FILE_NAME.to_owned());
+    tools.into_iter().map(hint).collect()
+}
+
+/// Files that select tool versions, from the nearest directory that has any, up to the root of the
+/// repository.
+fn version_file_hints(dir: &Path) -> ToolHints {
+    let top = find_repository_root(dir, None);
+    let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
+    let top = top.unwrap_or_else(|| dir.clone());
+    let ancestors = dir.ancestors().take_while(|dir| dir.starts_with(&top));
+    let mut hints = ancestors.map(version_file_hints_in_dir);
+    hints.find(|hints| !hints.0.is_empty()).unwrap_or_default()
+}
+
+fn version_file_hints_in_dir(dir: &Path) -> ToolHints {
+    let dedicated = [(Tool::Terraform, ".terraform-version"), (Tool::Tofu, ".opentofu-version")];
+    let dedicated = dedicated.into_iter().filter(|(_, name)| dir.join(name).is_file());
+    let shared = [".tool-versions", "mise.toml", ".mise.toml"];
+    let shared = shared.into_iter().flat_map(|name| {
+        let bytes = fs::read_capped(&dir.join(name), MAX_VERSION_FILE_BYTES);
+        let text = String::from_utf8(bytes.unwrap_or_default()).unwrap_or_default();
+        let tools: Vec<Tool> = text.lines().filter_map(parse_tool_line).collect();
+        tools.into_iter().map(move |tool| (tool, name))
+    });
+    let hints = dedicated.chain(shared);
+    hints.map(|(tool, name)| (tool, name.to_owned())).collect()
+}
+
+/// The tool whose version a line selects, e.g. `opentofu 1.9.0` or `"aqua:hashicorp/terraform" =
+/// "1.9"`.
+fn parse_tool_line(line: &str) -> Option<Tool> {
+    let line = line.trim_start_matches([' ', '[', '"']);
+    let end = |c: char| c.is_whitespace() || "=\"]".contains(c);
+    let name = line.split(end).next()?;
+    let name = name.strip_prefix("tools.").unwrap_or(name);
+    match name.rsplit([':', '/']).next()? {
+        "terraform" => Some(Tool::Terraform),
+        "opentofu" => Some(Tool::Tofu),
+        _ => None,
+    }
+}
+
+/// The installed programs.
+fn installed_program_hints(environment: &Environment) -> ToolHints {
+    let program = |tool: Tool| {
+        Some((tool, environment.find_program(&tool.to_string())?.display().to_string()))
+    };
+    Tool::ALL.into_iter().filter_map(program).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::env;
+
+    use super::*;
+
+    const LOCK: &str = LOCK_FILE_NAME;
+
+    fn detect(files: &[(&str, &str)]) -> Option<Tool> {
+        let dir = tempfile::tempdir().unwrap();
+        for (name, text) in [(".git/HEAD", ""), ("root/readme", "")].iter().chain(files) {
+            let file = dir.path().join(name);
+            std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+            std::fs::write(file, text).unwrap();
+        }
+        let choice = ToolChoice::detect_in_repository(&dir.path().join("root"))?;
+        Some(choice.tool)
+    }
+
+    #[test]
+    fn tool_is_detected_from_the_repository() {
+        let terraform = "# This file is maintained automatically by \"terraform init\".\n";
+        let tofu = "# This file is maintained automatically by \"tofu init\".\n";
+        let entry = "provider \"registry.opentofu.org/hashicorp/null\" {}\n";
+        let by_terraform = format!("{terraform}{entry}");
+        let lock = format!("root/{LOCK}");
+        let lock = lock.as_str();
+        for (files, expected) in [
+            (vec![], None),
+            (vec![("root/main.tofu", "")], Some(Tool::Tofu)),
+            (vec![("root/.hidden.tofu", "")], None),
+            (vec![("root/tests/a.tofutest.hcl", "")], Some(Tool::Tofu)),
+            (vec![("root/main.tofu", ""), (lock, terraform)], Some(Tool::Tofu)),
+            (vec![(lock, tofu)], Some(Tool::Tofu)),
+            (vec![(lock, entry)], Some(Tool::Tofu)),
+            (vec![(lock, &by_terraform)], Some(Tool::Terraform)),
+            (vec![("root/.opentofu-version", "1.9.0")], Some(Tool::Tofu)),
+            (vec![(".opentofu-version", "1.9.0")], Some(Tool::Tofu)),
+            (vec![(".tool-versions", "nodejs 20\nopentofu 1.9.0\n")], Some(Tool::Tofu)),
+            (
+                vec![("mise.toml", "[tools]\n\"aqua:hashicorp/terraform\" = \"1\"\n")],
+                Some(Tool::Terraform),
+            ),
+            (vec![("mise.toml", "[tasks.terraform]\nrun = \"x\"\n")], None),
+            (vec![(".opentofu-version", ""), (".terraform-version", "")], None),
+            (
+                vec![(".opentofu-version", ""), ("root/.terraform-version", "")],
+                Some(Tool::Terraform),
+            ),
+            (vec![(lock, terraform), (".opentofu-version", "")], Some(Tool::Terraform)),
+        ] {
+            assert_eq!(detect(&files), expected, "{files:?}");
+        }
+    }
+
+    #[test]
+    fn tool_is_detected_from_config_files_and_installed_programs() {
+        let dir = tempfile::tempdir().unwrap();
+        let home = dir.path();
+        let path = |name: &str| home.join(name).display().to_string();
+        let detect_with_path = |programs: &str| {
+            let pairs = [("HOME", home.display().to_string()), ("PATH", path(programs))];
+            let pairs = pairs.map(|(name, value)| (name.to_owned(), value));
+            ToolChoice::detect_on_machine(&pairs.into_iter().collect(), None)
+        };
+        for (programs, names) in [("one", vec!["tofu"]), ("both", vec!["tofu", "terraform"])] {
+            std::fs::create_dir(home.join(programs)).unwrap();
+            for name in names {
+                let name = format!("{name}{}", env::consts::EXE_SUFFIX);
+                std::fs::write(home.join(programs).join(name), "").unwrap();
+            }
+        }
+        assert_eq!(detect_with_path("one").tool, Tool::Tofu);
+        assert_eq!(detect_with_path("none").chosen_by, ChosenBy::Default);
+        let both = detect_with_path("both");
+        assert_eq!((both.tool, both.chosen_by), (Tool::Terraform, ChosenBy::Default));
+        let settings = if cfg!(windows) { return } else { ".tofurc" };
+        std::fs::write(home.join(settings), "").unwrap();
+        let choice = detect_with_path("both");
+        assert_eq!((choice.tool, choice.chosen_by), (Tool::Tofu, ChosenBy::Hints));
+    }
+}

@@ -1,0 +1,184 @@
+//! Edits the credentials file, one process at a time (facts/login 4.4).
+//!
+//! If the file is a symbolic link, it is read, as the tools do. Writing replaces the link with a
+//! file instead of changing the link's target.
+
+use std::io;
+use std::path::Path;
+
+use crate::address::Hostname;
+use crate::credentials::file::format::CredentialsFile;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs;
+use crate::fs::{FileLock, RootedPath, TempFile};
+use crate::secret::Secret;
+
+/// Far larger than any real credentials file.
+const FILE_CAP: u64 = 4 << 20;
+
+/// The result of an edit, as far as the user should know it.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct EditOutcome {
+    /// `false` if there was nothing to remove.
+    pub changed: bool,
+    /// The reason why the tools cannot read the file, if any.
+    pub unreadable_reason: Option<String>,
+    /// Whether the file replaced a symbolic link.
+    pub replaced_link: bool,
+}
+
+/// Reads the credentials file at `path`. A missing file is treated as empty.
+pub(crate) fn read(path: &Path) -> Result<CredentialsFile, Diagnostic> {
+    let bytes = match fs::read_capped(path, FILE_CAP) {
+        Ok(bytes) => bytes,
+        Err(error) if error.source.kind() == io::ErrorKind::NotFound => Vec::new(),
+        Err(error) => return Err(error.into()),
+    };
+    CredentialsFile::parse(&bytes).map_err(|cause| {
+        let path = path.display();
+        ExitCode::Local
+            .error(format!("cannot edit the credentials file `{path}`"))
+            .caused_by(&cause)
+            .hint(format!("fix the errors in `{path}` or move it away; nothing in it was changed"))
+    })
+}
+
+/// Checks before a login that the token can be stored: creates the directory with mode 0700 if
+/// needed, and checks that it is writable and that the file can be edited.
+pub(crate) fn check_writable(path: &Path) -> Result<(), Diagnostic> {
+    fs::create_private_dir_all(path.parent().unwrap_or(Path::new(".")))?;
+    drop(TempFile::create_private_beside(&RootedPath::from_file(path))?);
+    read(path).map(drop)
+}
+
+/// Stores `token` for `host` in the file at `path`, with mode 0600.
+pub(crate) async fn store(
+    path: &Path,
+    host: &Hostname,
+    token: &Secret,
+) -> Result<EditOutcome, Diagnostic> {
+    check_writable(path)?;
+    let _lock = lock(path).await?;
+    let mut file = read(path)?;
+    file.insert(host, token);
+    write(path, &file)
+}
+
+/// Removes the entry for `host` from the file at `path`. Without an entry, the file is not changed.
+pub(crate) async fn forget(path: &Path, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
+    // A killed run may have left a copy of the file.
+    if let Some(Err(error)) = path.parent().map(|dir| fs::remove_stale_temps(&RootedPath::new(dir)))
+    {
+        tracing::debug!("{error}");
+    }
+    if !read(path)?.contains(host) {
+        return Ok(EditOutcome::default());
+    }
+    let _lock = lock(path).await?;
+    let mut file = read(path)?;
+    if !file.remove(host) {
+        return Ok(EditOutcome::default());
+    }
+    write(path, &file)
+}
+
+fn write(path: &Path, file: &CredentialsFile) -> Result<EditOutcome, Diagnostic> {
+    let replaced_link = path.is_symlink();
+    fs::write_atomically_private(&RootedPath::from_file(path), file.render().as_bytes())?;
+    Ok(EditOutcome { changed: true, unreadable_reason: file.unreadable_reason(), replaced_link })
+}
+
+/// Prevents two simultaneous logins from losing one of the tokens. Waiting can be interrupted
+/// before anything is changed.
+async fn lock(path: &Path) -> Result<FileLock, Diagnostic> {
+    let mut name = std::ffi::OsString::from(".");
+    name.push(path.file_name().unwrap_or_default());
+    name.push(".provender.lock");
+    let file = RootedPath::from_file(path).with_file_name(name);
+    let try_lock = || {
+        let file = file.clone();
+        move || Ok(FileLock::try_exclusive(&file)?)
+    };
+    let warn_waiting = || {
+        let path = path.display();
+        tracing::warn!("waiting for another process to finish editing `{path}`");
+    };
+    fs::poll_until_ready(try_lock, warn_waiting).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn host() -> Hostname {
+        "example.test".parse().unwrap()
+    }
+
+    #[tokio::test]
+    async fn store_and_forget_change_one_host() {
+        let root = tempfile::tempdir().unwrap();
+        let path = root.path().join("d/credentials.tfrc.json");
+        assert!(!forget(&path, &host()).await.unwrap().changed);
+        assert!(!path.exists());
+        store(&path, &host(), &Secret::new("t")).await.unwrap();
+        let other = "b.example".parse().unwrap();
+        store(&path, &other, &Secret::new("u")).await.unwrap();
+        assert!(forget(&path, &host()).await.unwrap().changed);
+        let text = std::fs::read_to_string(&path).unwrap();
+        assert_eq!(
+            text,
+            "{\n  \"credentials\": {\n    \"b.example\": {\n      \"token\": \"u\"\n    }\n  }\n}"
+        );
+    }
+
+    #[tokio::test]
+    async fn malformed_file_is_rejected_and_left_unchanged() {
+        let root = tempfile::tempdir().unwrap();
+        let path = root.path().join("credentials.tfrc.json");
+        std::fs::write(&path, "{\"credentials\":").unwrap();
+        for error in [
+            check_writable(&path).unwrap_err(),
+            store(&path, &host(), &Secret::new("t")).await.unwrap_err(),
+            forget(&path, &host()).await.unwrap_err(),
+        ] {
+            assert!(error.to_string().starts_with("cannot edit the credentials file"), "{error}");
+        }
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), "{\"credentials\":");
+    }
+
+    #[cfg(unix)]
+    #[tokio::test]
+    async fn symlink_is_replaced_and_its_target_is_unchanged() {
+        use std::os::unix::fs::PermissionsExt;
+
+        let root = tempfile::tempdir().unwrap();
+        let (path, link_target) =
+            (root.path().join("credentials.tfrc.json"), root.path().join("x"));
+        let text = "{\"credentials\":{\"b.example\":{\"token\":\"u\"}}}";
+        std::fs::write(&link_target, text).unwrap();
+        std::os::unix::fs::symlink(&link_target, &path).unwrap();
+        assert!(store(&path, &host(), &Secret::new("t")).await.unwrap().replaced_link);
+        assert_eq!(std::fs::read_to_string(&link_target).unwrap(), text);
+        let stored = read(&path).unwrap();
+        assert!(stored.contains(&host()) && stored.contains(&"b.example".parse().unwrap()));
+        let metadata = path.symlink_metadata().unwrap();
+        assert_eq!(metadata.permissions().mode() & 0o7777, 0o600);
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn concurrent_logins_are_all_kept() {
+        let root = tempfile::tempdir().unwrap();
+        let path = root.path().join("credentials.tfrc.json");
+        let host = |number| format!("h{number}.example").parse().unwrap();
+        let log_in = |number| {
+            let (path, host) = (path.clone(), host(number));
+            tokio::spawn(async move { store(&path, &host, &Secret::new("t")).await })
+        };
+        let logins: Vec<_> = (0..8).map(log_in).collect();
+        for login in logins {
+            login.await.unwrap().unwrap();
+        }
+        let file = read(&path).unwrap();
+        assert!((0..8).all(|number| file.contains(&host(number))));
+    }
+}

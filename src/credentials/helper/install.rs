@@ -1,0 +1,70 @@
+//! `auth install-helper`: installs this program where the tools look for credentials helpers.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::credentials::token_storage::TokenStorage;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs;
+use crate::fs::DiskError;
+use crate::settings::HelperInstallDir;
+
+/// The file name under which the tools look for this helper, without the suffix for Windows.
+pub(crate) const HELPER_PROGRAM: &str = "terraform-credentials-provender";
+
+/// Installs `program` as a symbolic link on Unix and as a copy elsewhere, and returns the path.
+pub(crate) fn install_helper(
+    program: &Path,
+    location: Option<HelperInstallDir>,
+) -> Result<PathBuf, Diagnostic> {
+    let HelperInstallDir { dir, shadowed_dir: shadows } =
+        location.ok_or_else(TokenStorage::no_home)?;
+    if let Some(shadowed) = shadows {
+        let (dir, shadowed) = (dir.display(), shadowed.display());
+        let error = format!(
+            "if the directory `{dir}` existed, `tofu` would no longer read its tokens and settings in `{shadowed}`"
+        );
+        let error = ExitCode::Local.error(error).hint(
+            "set `XDG_DATA_HOME` wherever `tofu` runs, and install the helper with `--tool tofu`",
+        );
+        return Err(error.hint(format!("or move the `*.tfrc` and `*.tfrc.json` files from `{shadowed}` to `~/.terraform.d`, which both tools read")));
+    }
+    fs::create_private_dir_all(&dir)?;
+    let helper_path = dir.join(format!("{HELPER_PROGRAM}{}", std::env::consts::EXE_SUFFIX));
+    if helper_path.symlink_metadata().is_ok() && !is_this_program(&helper_path, program) {
+        let helper_path = helper_path.display();
+        let error = format!("`{helper_path}` already exists and is not this program");
+        return Err(ExitCode::Local.error(error).hint(format!("move `{helper_path}` away")));
+    }
+    link_or_copy(program, &helper_path).map_err(|source| DiskError {
+        action: "install the helper as",
+        path: helper_path.clone(),
+        source,
+    })?;
+    Ok(helper_path)
+}
+
+/// Whether `place` is a link from an earlier run, even if it is broken now, or a copy of `program`.
+fn is_this_program(helper_path: &Path, program: &Path) -> bool {
+    if helper_path.is_symlink() {
+        let target = std::fs::read_link(helper_path).unwrap_or_default();
+        return target.file_stem() == program.file_stem();
+    }
+    let digest = |path: &Path| fs::sha256_file(path).ok();
+    digest(helper_path).is_some() && digest(helper_path) == digest(program)
+}
+
+#[cfg(unix)]
+fn link_or_copy(program: &Path, helper_path: &Path) -> io::Result<()> {
+    match std::fs::remove_file(helper_path) {
+        Ok(()) => {}
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+        Err(error) => return Err(error),
+    }
+    std::os::unix::fs::symlink(program, helper_path)
+}
+
+#[cfg(not(unix))]
+fn link_or_copy(program: &Path, place: &Path) -> io::Result<()> {
+    std::fs::copy(program, place).map(drop)
+}

@@ -1,0 +1,131 @@
+//! Runs a credentials helper: a program that answers one question.
+//!
+//! | problem | answer |
+//! |---|---|
+//! | endless output | at a limit, it is killed |
+//! | it never answers | after some minutes, it is killed together with its own helpers |
+//! | the user stops the command that waits for it | the same |
+
+use std::io;
+use std::path::Path;
+use std::process::{ExitStatus, Stdio};
+use std::time::Duration;
+
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
+use tokio::process::Command;
+
+use crate::process::ProcessTree;
+
+/// Far longer than any real output.
+const OUTPUT_CAP: u64 = 1 << 20;
+/// A helper may wait for the user to unlock a keyring.
+const HELPER_TIMEOUT: Duration = Duration::from_secs(300);
+
+#[derive(Debug)]
+pub(crate) struct HelperOutput {
+    pub(crate) status: ExitStatus,
+    pub(crate) stdout: Vec<u8>,
+    /// The standard error.
+    pub(crate) stderr: Vec<u8>,
+}
+
+#[expect(clippy::disallowed_methods, reason = "starts a helper that the user configured")]
+pub(crate) async fn run_helper(
+    program: &Path,
+    arguments: impl IntoIterator<Item = &str>,
+    input: Option<&str>,
+) -> io::Result<HelperOutput> {
+    let mut command = Command::new(program);
+    command.args(arguments);
+    run_with_timeout(HELPER_TIMEOUT, &mut command, input).await
+}
+
+async fn run_with_timeout(
+    timeout: Duration,
+    command: &mut Command,
+    input: Option<&str>,
+) -> io::Result<HelperOutput> {
+    let result = tokio::time::timeout(timeout, collect_output(command, input)).await;
+    result.unwrap_or_else(|_| {
+        let message = format!("it did not finish its answer within {} seconds", timeout.as_secs());
+        Err(io::Error::new(io::ErrorKind::TimedOut, message))
+    })
+}
+
+async fn collect_output(command: &mut Command, input: Option<&str>) -> io::Result<HelperOutput> {
+    command.stdin(if input.is_some() { Stdio::piped() } else { Stdio::null() });
+    command.stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut tree = ProcessTree::spawn(command)?;
+    let child = &mut tree.child;
+    let (stdin, stdout, stderr) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
+    let write = async {
+        if let (Some(mut stdin), Some(input)) = (stdin, input) {
+            // If a helper does not read its input, its exit status shows whether that is an error.
+            let _ = stdin.write_all(input.as_bytes()).await;
+        }
+        Ok(())
+    };
+    let ((), stdout_bytes, stderr_bytes) =
+        tokio::try_join!(write, read_limited(stdout), read_limited(stderr))?;
+    Ok(HelperOutput { status: child.wait().await?, stdout: stdout_bytes, stderr: stderr_bytes })
+}
+
+async fn read_limited(stream: Option<impl AsyncRead + Unpin>) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    if let Some(stream) = stream {
+        let mut stream = stream.take(OUTPUT_CAP);
+        stream.read_to_end(&mut bytes).await?;
+        if stream.limit() == 0 {
+            return Err(io::Error::other("it printed more than 1 MiB"));
+        }
+    }
+    Ok(bytes)
+}
+
+#[cfg(unix)]
+#[cfg(test)]
+mod tests {
+    use tokio::fs::File;
+
+    use super::*;
+
+    fn shell(script: &str) -> Command {
+        let mut command = Command::new("sh");
+        command.args(["-c", script]);
+        command
+    }
+
+    #[tokio::test]
+    async fn a_silent_helper_times_out() {
+        let result = run_with_timeout(Duration::ZERO, &mut shell("sleep 999"), None).await;
+        assert_eq!(result.unwrap_err().kind(), io::ErrorKind::TimedOut);
+    }
+
+    #[tokio::test]
+    async fn programs_that_a_helper_started_end_with_it() {
+        let root = tempfile::tempdir().unwrap();
+        let pipe = root.path().join("pipe");
+        let name = pipe.display();
+        shell(&format!("mkfifo '{name}'")).status().await.unwrap();
+        let setsid = if Path::new("/proc/thread-self/children").exists() { "setsid" } else { "" };
+        let mut helper =
+            shell(&format!("{setsid} sh -c 'echo x; exec sleep 999' > '{name}' & wait"));
+        let started = async {
+            let mut pipe = File::open(&pipe).await.unwrap();
+            pipe.read_u8().await.unwrap();
+            pipe
+        };
+        let mut pipe = tokio::select! {
+            result = collect_output(&mut helper, None) => panic!("{result:?}"),
+            pipe = started => pipe,
+        };
+        // The pipe ends when its last writer does.
+        pipe.read_to_end(&mut Vec::new()).await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn a_helper_with_endless_output_is_killed() {
+        let result = collect_output(&mut shell("yes; sleep 999"), None).await;
+        assert_eq!(result.unwrap_err().to_string(), "it printed more than 1 MiB");
+    }
+}

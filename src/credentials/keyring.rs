@@ -1,0 +1,76 @@
+//! The operating system's keyring: Secret Service, Keychain or Credential Manager. Calls block, and
+//! may wait until the user unlocks the keyring, so async callers use the blocking pool.
+//!
+//! Tokens are stored in the same form as by `terraform-credentials-keychain`, so that both programs
+//! can read each other's tokens: service `terraform`, the host as account, and the JSON object of
+//! the helper protocol as secret (facts/login 4.8).
+
+use keyring::Entry;
+
+use crate::address::Hostname;
+use crate::credentials::file::CredentialsResponse;
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
+use crate::secret::Secret;
+
+/// The service name for tokens.
+const SERVICE_NAME: &str = "terraform";
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum KeyringError {
+    /// There is no keyring, or it cannot be reached or unlocked.
+    #[error("no keyring is available")]
+    Unavailable(#[source] keyring::Error),
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
+}
+
+impl Classify for KeyringError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Unavailable(_) => ExitCode::Local.hints([
+                "unlock the keyring of your desktop session, or on Linux start a Secret Service such as `gnome-keyring-daemon`",
+                "or remove the `credentials_helper` block to store tokens in `credentials.tfrc.json`",
+            ]),
+            Self::Other(error) => error.classify(),
+        }
+    }
+}
+
+pub(crate) fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
+    let text = match entry(host)?.get_password() {
+        Ok(text) => text,
+        Err(keyring::Error::NoEntry) => return Ok(None),
+        Err(error) => return Err(KeyringError::Unavailable(error)),
+    };
+    let token = CredentialsResponse::parse_token(text.as_bytes()).unwrap_or_default();
+    token.map(Some).ok_or_else(|| {
+        ExitCode::Local
+            .error(format!("the keyring entry for `{host}` is not a JSON object with a `token`"))
+            .hint(hint!("log in again with ", ["login", host]))
+            .into()
+    })
+}
+
+pub(crate) fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> {
+    let object = CredentialsResponse::new(Some(token)).render();
+    let entry = entry(host)?;
+    entry.set_password(&object).map_err(|error| {
+        // Remove the old token, because it would be used as if it were the new one.
+        let _ = entry.delete_credential();
+        // The secret may be too long for the keyring.
+        ExitCode::Local.error("the keyring cannot store the secret").caused_by(&error).into()
+    })
+}
+
+/// Removes the token for `host`. Returns whether there was one.
+pub(crate) fn delete_token(host: &Hostname) -> Result<bool, KeyringError> {
+    match entry(host)?.delete_credential() {
+        Ok(()) => Ok(true),
+        Err(keyring::Error::NoEntry) => Ok(false),
+        Err(error) => Err(KeyringError::Unavailable(error)),
+    }
+}
+
+fn entry(host: &Hostname) -> Result<Entry, KeyringError> {
+    Entry::new(SERVICE_NAME, host.for_comparison()).map_err(KeyringError::Unavailable)
+}

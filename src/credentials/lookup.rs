@@ -1,0 +1,239 @@
+//! Looks up tokens: environment variables first, then the CLI configuration with the credentials
+//! file, then the credentials helper (facts/login 4.5).
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use crate::address::Hostname;
+use crate::credentials::helper::CredentialsHelper;
+use crate::credentials::token_variable::parse_token_variable;
+use crate::diagnostic::Diagnostic;
+use crate::http::SingleFlightCache;
+use crate::secret::Secret;
+use crate::settings::{CliConfig, Environment, SettingLocation};
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum CredentialsSource {
+    /// The name of an environment variable.
+    Variable(String),
+    /// A `credentials` block in a CLI configuration file, including `credentials.tfrc.json`.
+    File(SettingLocation),
+    /// The name of the credentials helper.
+    Helper(String),
+}
+
+impl fmt::Display for CredentialsSource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Variable(name) => write!(f, "the environment variable `{name}`"),
+            Self::File(location) => write!(f, "`{location}`"),
+            Self::Helper(name) => write!(f, "the credentials helper `{name}`"),
+        }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HostCredentials {
+    /// The token without surrounding white space. It is not empty and is valid in a header.
+    pub token: Secret,
+    pub source: CredentialsSource,
+}
+
+/// The credentials of all hosts in one run of the program.
+#[derive(Debug, Clone, Default)]
+pub struct Credentials {
+    entries: BTreeMap<Hostname, Entry>,
+    /// Tokens that the tools do not read either, by the file that has them.
+    ignored_files: BTreeMap<Hostname, PathBuf>,
+    helper: Option<CredentialsHelper>,
+    cache: Arc<SingleFlightCache<Hostname, Option<HostCredentials>>>,
+}
+
+/// The entry of the first source that has one for the host. The token is as it was written.
+#[derive(Debug, Clone)]
+struct Entry {
+    token: Option<Secret>,
+    source: CredentialsSource,
+}
+
+impl Credentials {
+    /// Collects the entries of variables and files. If two variables are for the same host, the
+    /// later one is used. A variable replaces a `credentials` block, even if it is empty.
+    pub fn new(environment: &Environment, config: &CliConfig) -> Self {
+        let blocks = config.credentials.iter().map(|(host, entry)| {
+            let source = CredentialsSource::File(entry.location.clone());
+            (host.clone(), Entry { token: entry.token.clone(), source })
+        });
+        let variables = environment.iter().filter_map(|(name, value)| {
+            let source = CredentialsSource::Variable(name.to_owned());
+            Some((parse_token_variable(name)?, Entry { token: Some(Secret::new(value)), source }))
+        });
+        let ignored_files = config.unread_credentials.clone();
+        Self { entries: blocks.chain(variables).collect(), ignored_files, ..Self::default() }
+    }
+
+    /// Uses `helper` for hosts without an entry in variables and files.
+    #[must_use]
+    pub fn with_helper(self, helper: CredentialsHelper) -> Self {
+        let helper = Some(helper);
+        Self { helper, ..self }
+    }
+
+    /// The token for exactly this host, including the port and without parent domains. Each host is
+    /// looked up once per run.
+    ///
+    /// If the helper fails, logs a warning and returns no token.
+    pub async fn for_host(&self, host: &Hostname) -> Option<HostCredentials> {
+        let fetch = || self.look_up(host);
+        let cached = self.cache.get_or_init(host.clone(), fetch).await;
+        cached.as_ref().clone()
+    }
+
+    async fn look_up(&self, host: &Hostname) -> Option<HostCredentials> {
+        if let Some(Entry { token, source }) = self.entries.get(host) {
+            if token.as_ref().is_some_and(|it| it.expose().trim().contains(char::is_control)) {
+                tracing::warn!("not using the token in {source}: it contains a control character");
+            }
+            return self.configured_token(host);
+        }
+        let result = self.query_helper(host).await;
+        let credentials = result.unwrap_or_else(|error| {
+            tracing::warn!("not using a token for `{host}`: {error}");
+            None
+        });
+        if credentials.is_none() {
+            self.warn_if_token_ignored(host);
+        }
+        credentials
+    }
+
+    /// Warns if a stored token for this host is not used.
+    pub fn warn_if_token_ignored(&self, host: &Hostname) {
+        if let Some(reason) = self.ignored_token_reason(host) {
+            tracing::warn!("{reason}");
+        }
+    }
+
+    /// Why a stored token for this host is not used, if there is one.
+    fn ignored_token_reason(&self, host: &Hostname) -> Option<String> {
+        let file = self.ignored_files.get(host).filter(|_| !self.entries.contains_key(host))?;
+        Some(format!(
+            "the token for `{host}` in `{}` is not used, because `TF_CLI_CONFIG_FILE` is set",
+            file.display()
+        ))
+    }
+
+    /// Why stored tokens are not used, one reason for each host.
+    pub fn ignored_token_warnings(&self) -> impl Iterator<Item = String> {
+        self.ignored_files.keys().filter_map(|host| self.ignored_token_reason(host))
+    }
+
+    pub async fn query_helper(
+        &self,
+        host: &Hostname,
+    ) -> Result<Option<HostCredentials>, Diagnostic> {
+        let Some(helper) = &self.helper else {
+            return Ok(None);
+        };
+        let token = helper.get(host).await?.as_ref().and_then(sanitize_token);
+        let source = || CredentialsSource::Helper(helper.name().to_owned());
+        Ok(token.map(|token| HostCredentials { token, source: source() }))
+    }
+
+    /// The token from a variable or file for exactly this host.
+    pub fn configured_token(&self, host: &Hostname) -> Option<HostCredentials> {
+        let entry = self.entries.get(host)?;
+        Some(HostCredentials {
+            token: sanitize_token(entry.token.as_ref()?)?,
+            source: entry.source.clone(),
+        })
+    }
+
+    /// The hosts with an entry in variables or files, whether or not the token is usable.
+    pub fn hosts(&self) -> impl Iterator<Item = &Hostname> {
+        self.entries.keys()
+    }
+
+    /// The source that ends the search for this host without a usable token: an empty variable, or
+    /// a block without a string `token`. Used in error messages after a host has refused a request.
+    pub fn empty_source(&self, host: &Hostname) -> Option<&CredentialsSource> {
+        self.entries
+            .get(host)
+            .filter(|_| self.configured_token(host).is_none())
+            .map(|entry| &entry.source)
+    }
+}
+
+/// The token without surrounding white space, such as the line break at the end of a file. `None`
+/// if it is empty or not valid in a header, which would make every request fail (facts/login 2.7).
+pub(crate) fn sanitize_token(token: &Secret) -> Option<Secret> {
+    let text = token.expose().trim();
+    (!text.is_empty() && !text.contains(char::is_control)).then(|| Secret::new(text))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::PathBuf;
+
+    use super::*;
+    use crate::diagnostic::Position;
+    use crate::settings::CredentialsEntry;
+
+    fn environment(variables: &[(&str, &str)]) -> Environment {
+        variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
+    }
+
+    fn config(host: &str, token: Option<&str>) -> CliConfig {
+        let position = Position { line: 3, column: 1 };
+        let location = SettingLocation { file: PathBuf::from("/h/.terraformrc"), position };
+        let entry = CredentialsEntry { token: token.map(Secret::new), location };
+        CliConfig { credentials: [(host.parse().unwrap(), entry)].into(), ..CliConfig::default() }
+    }
+
+    #[test]
+    fn the_first_source_with_an_entry_ends_the_search() {
+        let variable = ("TF_TOKEN_example_com", "variable");
+        let empty = ("TF_TOKEN_example_com", "");
+        for (variables, block, token, source) in [
+            (vec![variable], Some("block"), Some("variable"), "environment variable"),
+            (vec![], Some("block"), Some("block"), "`/h/.terraformrc:3`"),
+            (vec![empty], Some("block"), None, "environment variable `TF_TOKEN_example_com`"),
+            (vec![("TF_TOKEN_example_com", " a\r\n")], None, Some("a"), "environment variable"),
+            (vec![], Some("block\n"), Some("block"), "`/h/.terraformrc:3`"),
+            (vec![], None, None, "`/h/.terraformrc:3`"),
+            (vec![], Some("a\nb"), None, "`/h/.terraformrc:3`"),
+        ] {
+            let credentials =
+                Credentials::new(&environment(&variables), &config("example.com", block));
+            let host = "EXAMPLE.com:443".parse().unwrap();
+            let actual = credentials.configured_token(&host);
+            assert_eq!(actual.as_ref().map(|actual| actual.token.expose()), token);
+            let description = match actual {
+                Some(actual) => actual.source.to_string(),
+                None => credentials.empty_source(&host).unwrap().to_string(),
+            };
+            assert!(description.contains(source), "{description}");
+        }
+    }
+
+    #[test]
+    fn a_token_belongs_to_exactly_one_host() {
+        let credentials = Credentials::new(&environment(&[]), &config("example.com", Some("t")));
+        for host in ["sub.example.com", "com", "example.com:8443", "example.com."] {
+            assert_eq!(credentials.configured_token(&host.parse().unwrap()), None, "{host}");
+        }
+    }
+
+    #[test]
+    fn debug_output_shows_no_token() {
+        let credentials =
+            Credentials::new(&environment(&[]), &config("example.com", Some("hunter2")));
+        let host = "example.com".parse().unwrap();
+        assert!(
+            !format!("{credentials:?} {:?}", credentials.configured_token(&host))
+                .contains("hunter2")
+        );
+    }
+}

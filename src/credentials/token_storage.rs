@@ -1,0 +1,120 @@
+//! Chooses where to store the token of a login, following the table in facts/login 4.7.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+use crate::address::Hostname;
+use crate::credentials::file::{EditOutcome, edit};
+use crate::credentials::helper::CredentialsHelper;
+use crate::credentials::keyring;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::run_blocking;
+use crate::secret::Secret;
+use crate::settings::CliConfig;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum TokenStorage {
+    File(PathBuf),
+    Helper(CredentialsHelper),
+}
+
+impl TokenStorage {
+    /// Chooses the place for the token of `host`, as the tools do: the credentials file if it has
+    /// the host, otherwise the helper if one is configured, otherwise the credentials file. A
+    /// configured helper that is not installed is an error, whereas the tools silently write the
+    /// token to the plain text file.
+    pub fn for_host(
+        host: &Hostname,
+        config: &CliConfig,
+        file: Option<&Path>,
+        helper: Option<Result<CredentialsHelper, Diagnostic>>,
+    ) -> Result<Self, Diagnostic> {
+        let loaded = file.filter(|file| config.files.iter().any(|loaded_file| loaded_file == file));
+        if let Some(file) = loaded
+            && edit::read(file).is_ok_and(|content| content.contains(host))
+        {
+            return Ok(Self::File(file.to_owned()));
+        }
+        match config.credentials.get(host) {
+            Some(entry) if Some(entry.location.file.as_path()) != file => {
+                // Only the user may edit a configuration file.
+                let (location, file) = (&entry.location, entry.location.file.display());
+                let message =
+                    format!("the credentials for `{host}` were added manually in `{location}`");
+                return Err(ExitCode::Local.error(message).hint(format!(
+                    "remove the `credentials \"{host}\"` block from `{file}`, or put the new token there"
+                )));
+            }
+            Some(_) | None => {}
+        }
+        if let Some(helper) = helper {
+            return Ok(Self::Helper(helper?));
+        }
+        let file = file.ok_or_else(Self::no_home)?;
+        Ok(Self::File(file.to_owned()))
+    }
+
+    /// The error for a user without a home directory.
+    pub fn no_home() -> Diagnostic {
+        let message = "cannot find the credentials file without a home directory";
+        ExitCode::Local.error(message).hint("set `HOME`")
+    }
+
+    /// Checks before a login that the token for `host` can be stored. If the helper does not work,
+    /// the token would be lost, and the tools could not use it either.
+    pub async fn check_writable(&self, host: &Hostname) -> Result<(), Diagnostic> {
+        match self {
+            Self::File(path) => edit::check_writable(path),
+            Self::Helper(_) => self.get(host).await.map(drop),
+        }
+    }
+
+    pub async fn get(&self, host: &Hostname) -> Result<Option<Secret>, Diagnostic> {
+        match self {
+            Self::File(path) => Ok(edit::read(path)?.token(host)),
+            Self::Helper(helper) => match helper.get(host).await? {
+                // Without a keyring, the helper also reports that there is no token. The keyring
+                // itself reports an error.
+                None if helper.is_this_program() => {
+                    let host = host.clone();
+                    Ok(run_blocking(move || keyring::read_token(&host)).await?)
+                }
+                token => Ok(token),
+            },
+        }
+    }
+
+    pub async fn store(&self, host: &Hostname, token: &Secret) -> Result<EditOutcome, Diagnostic> {
+        match self {
+            Self::File(path) => edit::store(path, host, token).await,
+            Self::Helper(helper) => {
+                helper.store(host, token).await?;
+                Ok(changed_outcome())
+            }
+        }
+    }
+
+    /// Removes the token for `host`. A helper does not report whether there was one.
+    pub async fn forget(&self, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
+        match self {
+            Self::File(path) => edit::forget(path, host).await,
+            Self::Helper(helper) => {
+                helper.forget(host).await?;
+                Ok(changed_outcome())
+            }
+        }
+    }
+}
+
+fn changed_outcome() -> EditOutcome {
+    EditOutcome { changed: true, ..EditOutcome::default() }
+}
+
+impl fmt::Display for TokenStorage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::File(path) => write!(f, "`{}`", path.display()),
+            Self::Helper(helper) => write!(f, "the credentials helper `{}`", helper.name()),
+        }
+    }
+}

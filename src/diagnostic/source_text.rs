@@ -1,0 +1,140 @@
+//! Lines and columns in the text of a file, and the line that an error shows.
+
+use std::cmp::Ordering;
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+/// Beyond this many bytes of a line, a column counts bytes. A generated file can be a single line
+/// with thousands of blocks.
+const LONG_LINE_BYTES: usize = 1000;
+
+/// A position in a text. Lines and columns are counted from 1, columns in characters.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Position {
+    pub line: usize,
+    pub column: usize,
+}
+
+impl fmt::Display for Position {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}", self.line, self.column)
+    }
+}
+
+/// The text of a file with an index of its lines. Clones share both.
+#[derive(Clone)]
+pub(crate) struct SourceText(Arc<IndexedText>);
+
+struct IndexedText {
+    text: String,
+    line_starts: Vec<usize>,
+}
+
+impl SourceText {
+    /// Indexes the lines of `text`, which end with `\n`.
+    pub(crate) fn new(text: impl Into<String>) -> Self {
+        let text = text.into();
+        let breaks = text.match_indices('\n').map(|(at, _)| at + 1);
+        let line_starts = std::iter::once(0).chain(breaks).collect();
+        Self(Arc::new(IndexedText { text, line_starts }))
+    }
+
+    /// The whole text.
+    pub(crate) fn as_str(&self) -> &str {
+        &self.0.text
+    }
+
+    /// The position of a byte offset.
+    pub(crate) fn position(&self, offset: usize) -> Position {
+        let line = self.0.line_starts.partition_point(|start| *start <= offset);
+        let start = self.0.line_starts[line - 1];
+        let before =
+            self.0.text.get(start..offset).filter(|before| before.len() <= LONG_LINE_BYTES);
+        Position { line, column: before.map_or(offset - start, |it| it.chars().count()) + 1 }
+    }
+
+    /// The line at `position`, for an error to show.
+    pub(crate) fn snippet(&self, position: Position) -> Snippet {
+        Snippet { source: self.clone(), position }
+    }
+}
+
+/// Leaves out the text, which may contain secrets.
+impl fmt::Debug for SourceText {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SourceText").finish_non_exhaustive()
+    }
+}
+
+/// The line of a file that an error shows below its message. Snippets compare by position only.
+#[derive(Debug, Clone)]
+pub struct Snippet {
+    source: SourceText,
+    /// Where the marker goes.
+    pub position: Position,
+}
+
+impl Snippet {
+    /// The line without its line break and with its secrets, and the marker's byte offset in it.
+    /// `None` if the marker is too far into a long line.
+    pub fn unmasked_line(&self) -> Option<(&str, usize)> {
+        let IndexedText { text, line_starts } = &*self.source.0;
+        let Position { line, column } = self.position;
+        let start = *line_starts.get(line.checked_sub(1)?)?;
+        let end = line_starts.get(line).copied().unwrap_or(text.len());
+        let line = text[start..end].trim_end_matches(['\r', '\n']);
+        let marked = line.char_indices().nth(column.saturating_sub(1).min(LONG_LINE_BYTES + 1));
+        let offset = marked.map_or(line.len(), |(offset, _)| offset);
+        (offset <= LONG_LINE_BYTES).then_some((line, offset))
+    }
+}
+
+impl PartialEq for Snippet {
+    fn eq(&self, other: &Self) -> bool {
+        self.position == other.position
+    }
+}
+
+impl Eq for Snippet {}
+
+impl Hash for Snippet {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.position.hash(state);
+    }
+}
+
+impl PartialOrd for Snippet {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Snippet {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.position.cmp(&other.position)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn offsets_become_lines_and_columns() {
+        let source = SourceText::new("aé\nb\n");
+        for (offset, expected) in [(0, "1:1"), (3, "1:3"), (4, "2:1"), (6, "3:1")] {
+            assert_eq!(source.position(offset).to_string(), expected);
+        }
+        assert_eq!(SourceText::new("").position(0).to_string(), "1:1");
+    }
+
+    #[test]
+    fn a_snippet_is_one_line_unless_the_marker_is_far_into_it() {
+        let source = SourceText::new(format!("a\r\né=b\r\n{}", "x".repeat(2 * LONG_LINE_BYTES)));
+        let snippet = |offset| source.snippet(source.position(offset));
+        assert_eq!(snippet(5).unmasked_line(), Some(("é=b", 2)));
+        assert_eq!(snippet(1).unmasked_line(), Some(("a", 1)));
+        assert_eq!(snippet(2 * LONG_LINE_BYTES).unmasked_line(), None);
+    }
+}

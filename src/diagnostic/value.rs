@@ -1,0 +1,306 @@
+//! [`Diagnostic`], the error type of everything that no caller matches on.
+
+use std::error::Error;
+use std::fmt;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::diagnostic::hint::Hint;
+use crate::diagnostic::source_text::Snippet;
+use crate::diagnostic::{Classification, Classify, ExitCode, Problem, Problems};
+
+/// An error as the user sees it: exit code, message, causes, hints and location.
+///
+/// Create it where the error arises, with [`ExitCode::error`]. A typed error that implements
+/// [`Classify`] converts with `?`. `Display` prints only the message; the causes are the
+/// [`source`](Error::source) chain.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Diagnostic(Box<Inner>);
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct Inner {
+    /// Has no meaning in a cause, and neither have the hints.
+    kind: ExitCode,
+    hints: Vec<Hint>,
+    /// Without the location.
+    message: String,
+    cause: Option<Diagnostic>,
+    /// Not empty if this is a [`Problems`].
+    problems: Vec<Problem>,
+    snippet: Option<Snippet>,
+    location: Option<Location>,
+    citation: Option<Citation>,
+    scope: Option<Scope>,
+}
+
+/// A position in a file.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Location {
+    /// As it is shown to the user.
+    pub file: Arc<Path>,
+    /// Starts at 1.
+    pub line: usize,
+    /// Starts at 1, and counts characters.
+    pub column: Option<usize>,
+    /// Whether a link leads to the file from the repository, which does not contain it.
+    pub is_external: bool,
+    /// The line itself; `None` if the file must not be quoted.
+    pub snippet: Option<Snippet>,
+}
+
+impl Location {
+    /// A whole line, without its text.
+    pub fn new(file: impl AsRef<Path>, line: usize) -> Self {
+        Self { file: file.as_ref().into(), line, column: None, is_external: false, snippet: None }
+    }
+}
+
+/// How a message ends with its location.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Citation {
+    /// `message (main.tf:3)`
+    Parentheses,
+    /// ``message in `main.tf:3` ``
+    In,
+}
+
+/// The part of a run that an error affects. The printer groups errors and completes hints by it.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum Scope {
+    /// One of several root modules.
+    Root {
+        /// What could not be done with it, e.g. `lock`.
+        verb: &'static str,
+        /// Relative to the directory that was searched for root modules.
+        dir: String,
+    },
+    /// All root modules of a run with `--recursive`.
+    AllRoots,
+    /// All requests to a host, because its service discovery failed. The error that this one
+    /// causes names the host.
+    Host,
+}
+
+impl ExitCode {
+    /// A diagnostic of this kind. The message is lower case and has no final period.
+    pub fn error(self, message: impl Into<String>) -> Diagnostic {
+        Diagnostic(Box::new(Inner {
+            kind: self,
+            hints: Vec::new(),
+            message: message.into(),
+            cause: None,
+            problems: Vec::new(),
+            snippet: None,
+            location: None,
+            citation: None,
+            scope: None,
+        }))
+    }
+}
+
+impl Diagnostic {
+    /// Copies the message and the causes of any error.
+    pub fn from_error(kind: ExitCode, error: &dyn Error) -> Self {
+        let diagnostic = kind.error(error.to_string());
+        match error.source() {
+            Some(cause) => diagnostic.caused_by(cause),
+            None => diagnostic,
+        }
+    }
+
+    /// Sets the cause. Its exit code and hints are ignored; [`Self::context`] keeps them.
+    #[must_use]
+    pub fn caused_by(mut self, cause: &(dyn Error + 'static)) -> Self {
+        let known = cause.downcast_ref::<Self>().cloned();
+        let mut copy = known.unwrap_or_else(|| Self::from_error(self.0.kind, cause));
+        if let Some(problems) = cause.downcast_ref::<Problems>() {
+            copy.0.problems.clone_from(&problems.0);
+        }
+        self.0.cause = Some(copy);
+        self
+    }
+
+    /// Makes this error the cause of one with `message` and the same exit code and hints.
+    #[must_use]
+    pub fn context(mut self, message: impl Into<String>) -> Self {
+        let mut outer = self.0.kind.error(message);
+        outer.0.hints = std::mem::take(&mut self.0.hints);
+        outer.0.cause = Some(self);
+        outer
+    }
+
+    /// Names the root module in `dir`, which is `None` unless the run has several.
+    #[must_use]
+    pub fn in_root(self, verb: &'static str, dir: Option<&str>) -> Self {
+        let Some(dir) = dir else { return self };
+        let scope = Scope::Root { verb, dir: dir.to_owned() };
+        self.context(format!("cannot {verb} the root module `{dir}`")).with_scope(scope)
+    }
+
+    /// Adds a hint after the others.
+    #[must_use]
+    pub fn hint(self, hint: impl Into<Hint>) -> Self {
+        self.with_hints([hint])
+    }
+
+    /// Adds hints after the others. Takes an `Option`, too.
+    #[must_use]
+    pub fn with_hints(mut self, hints: impl IntoIterator<Item: Into<Hint>>) -> Self {
+        self.0.hints.extend(hints.into_iter().map(Into::into));
+        self
+    }
+
+    /// Adds a hint before the others.
+    #[must_use]
+    pub fn hint_first(mut self, hint: impl Into<Hint>) -> Self {
+        self.0.hints.insert(0, hint.into());
+        self
+    }
+
+    /// Changes the exit code.
+    #[must_use]
+    pub fn with_exit_code(mut self, kind: ExitCode) -> Self {
+        self.0.kind = kind;
+        self
+    }
+
+    /// Sets the location, without changing the message.
+    #[must_use]
+    pub fn at(mut self, location: &Location) -> Self {
+        self.0.location = Some(location.clone());
+        self
+    }
+
+    /// Sets the location, and ends the message with it.
+    #[must_use]
+    pub fn citing(mut self, location: &Location, citation: Citation) -> Self {
+        self.0.citation = Some(citation);
+        self.at(location)
+    }
+
+    /// Sets the line of a file to show below the message and its causes.
+    #[must_use]
+    pub fn with_snippet(mut self, snippet: Option<Snippet>) -> Self {
+        self.0.snippet = snippet;
+        self
+    }
+
+    /// Sets what the error affects.
+    #[must_use]
+    pub fn with_scope(mut self, scope: Scope) -> Self {
+        self.0.scope = Some(scope);
+        self
+    }
+
+    /// The exit code if this is the only failure.
+    pub fn exit_code(&self) -> ExitCode {
+        self.0.kind
+    }
+
+    /// The hints as they were written; the printer completes their commands.
+    pub fn hints(&self) -> Vec<Hint> {
+        self.0.hints.clone()
+    }
+
+    /// Exit code and hints, for a typed error that wraps this one.
+    pub fn classify(&self) -> Classification {
+        self.0.kind.hints(self.hints())
+    }
+
+    /// The location of this message; a cause may have its own.
+    pub fn location(&self) -> Option<&Location> {
+        self.0.location.as_ref()
+    }
+
+    /// The line of a file that this message is about; a cause may have its own.
+    pub fn snippet(&self) -> Option<&Snippet> {
+        self.0.snippet.as_ref()
+    }
+
+    /// The scope of this message; a cause may have its own.
+    pub fn scope(&self) -> Option<&Scope> {
+        self.0.scope.as_ref()
+    }
+
+    /// The single problems, if this cause was made from [`Problems`].
+    pub fn problems(&self) -> &[Problem] {
+        &self.0.problems
+    }
+
+    /// This error, then its causes from the outermost to the innermost.
+    pub fn chain(&self) -> impl Iterator<Item = &Self> {
+        std::iter::successors(Some(self), |error| error.0.cause.as_ref())
+    }
+
+    /// The message with `locations` instead of its own location, if it cites one.
+    pub fn message_citing(&self, locations: &str) -> String {
+        let message = &self.0.message;
+        match self.0.citation {
+            Some(Citation::Parentheses) => format!("{message} ({locations})"),
+            Some(Citation::In) => format!("{message} in `{locations}`"),
+            None => message.clone(),
+        }
+    }
+}
+
+impl fmt::Display for Diagnostic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.0.location {
+            Some(location) => f.write_str(&self.message_citing(&location.to_string())),
+            None => f.write_str(&self.0.message),
+        }
+    }
+}
+
+impl Error for Diagnostic {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        self.0.cause.as_ref().map(|cause| cause as &dyn Error)
+    }
+}
+
+impl<E: Classify> From<E> for Diagnostic {
+    fn from(error: E) -> Self {
+        error.to_diagnostic()
+    }
+}
+
+/// `file:line`, or `file:line:column`.
+impl fmt::Display for Location {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}", self.file.display(), self.line)?;
+        self.column.map_or(Ok(()), |column| write!(f, ":{column}"))
+    }
+}
+
+/// [`Diagnostic::context`] for results.
+pub(crate) trait ResultExt<T>: Sized {
+    /// Makes the error the cause of one with `message`.
+    fn context(self, message: &str) -> Result<T, Diagnostic> {
+        self.with_context(|| message.to_owned())
+    }
+
+    /// Like [`Self::context`], but builds the message only for an error.
+    fn with_context(self, message: impl FnOnce() -> String) -> Result<T, Diagnostic>;
+}
+
+impl<T, E: Into<Diagnostic>> ResultExt<T> for Result<T, E> {
+    fn with_context(self, message: impl FnOnce() -> String) -> Result<T, Diagnostic> {
+        self.map_err(|error| error.into().context(message()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::diagnostic::with_causes;
+
+    #[test]
+    fn context_keeps_the_exit_code_and_the_hints() {
+        let cause = std::io::Error::other("reset");
+        let error = ExitCode::Remote.error("no response").caused_by(&cause).hint("try again");
+        let location = Location::new("main.tf", 3);
+        let error = error.context("cannot install").citing(&location, Citation::Parentheses);
+        assert_eq!(with_causes(&error), "cannot install (main.tf:3): no response: reset");
+        assert_eq!(error.classify(), ExitCode::Remote.hint("try again"));
+    }
+}

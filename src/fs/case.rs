@@ -1,0 +1,43 @@
+//! Detects file systems that ignore upper and lower case.
+
+use std::path::Path;
+
+use crate::fs::list::file_names;
+
+/// Whether the file system of `dir` treats names that differ only in case as the same. Writes
+/// nothing: it looks up the directory, or its nearest parent whose name has letters, with the case
+/// swapped.
+pub(crate) fn is_case_insensitive(dir: &Path) -> bool {
+    let Ok(real) = dir.canonicalize() else {
+        return false;
+    };
+    let other_case = |name: &str| -> String { name.chars().map(swap_case).collect() };
+    let mut names = real.ancestors().filter_map(|dir| {
+        let name = dir.file_name()?.to_str()?;
+        Some((dir.parent()?, other_case(name))).filter(|(_, other)| other != name)
+    });
+    names.next().is_some_and(|(parent, other)| {
+        // If a directory with exactly that name exists, it is a different one.
+        parent.join(&other).exists()
+            && !file_names(parent).is_ok_and(|names| names.contains(&other))
+    })
+}
+
+fn swap_case(c: char) -> char {
+    if c.is_ascii_uppercase() { c.to_ascii_lowercase() } else { c.to_ascii_uppercase() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn directories_that_differ_in_case_are_distinct() {
+        let dir = tempfile::tempdir().unwrap();
+        for name in ["Here", "hERE"] {
+            std::fs::create_dir(dir.path().join(name)).unwrap();
+            assert!(!is_case_insensitive(&dir.path().join(name)));
+        }
+    }
+}

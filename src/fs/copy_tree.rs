@@ -1,0 +1,325 @@
+//! Copying a directory with everything in it.
+
+use std::path::{Path, PathBuf};
+use std::{fmt, fs, io};
+
+use walkdir::DirEntry;
+
+use crate::fs::copy::copy_file;
+use crate::fs::error::DiskError;
+use crate::fs::fingerprint::not_regular_file_error;
+use crate::fs::rooted_path::{RootedPath, SymlinkInPathError};
+use crate::fs::system;
+use crate::fs::system::DirPair;
+use crate::fs::tree_digest::{TreeDigest, TreeHasher};
+use crate::fs::walk::{WalkLimits, metadata, walk};
+
+/// How files were placed, from the cheapest and most independent method to the most expensive one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum CopyMethod {
+    /// The files share blocks until one of them is written to.
+    Reflink,
+    /// The files are two names of the same file.
+    HardLink,
+    /// The files are independent.
+    Copy,
+}
+
+impl fmt::Display for CopyMethod {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Reflink => "reflink",
+            Self::HardLink => "hard link",
+            Self::Copy => "copy",
+        })
+    }
+}
+
+/// How [`copy_tree()`] treats files, links and hidden names. Files always keep their modes, as far as
+/// the umask allows.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct CopyOptions {
+    /// The methods to try for files, in this order. One that fails is not tried for later files.
+    methods: &'static [CopyMethod],
+    symlinks: Symlinks,
+    /// Whether names that start with a dot are left out.
+    skip_hidden: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Symlinks {
+    Refuse,
+    /// Links stay links, and directories keep their modes.
+    Preserve,
+    /// A link to a file in the tree becomes a copy of that file.
+    Resolve,
+}
+
+impl CopyOptions {
+    /// Independent files, which share blocks if the file system supports it. Refuses symlinks.
+    pub(crate) const REFLINKED: Self =
+        Self::new(&[CopyMethod::Reflink, CopyMethod::Copy], Symlinks::Refuse);
+
+    /// Hard links, for files of one owner that change together. Refuses symlinks.
+    pub(crate) const HARD_LINKED: Self = Self::new(&[CopyMethod::HardLink], Symlinks::Refuse);
+
+    /// Plain copies. A symlink to a file becomes a file with the same content. It must not lead out
+    /// of the tree, because it could lead to a secret (promise 5).
+    pub(crate) const RESOLVED: Self = Self::new(&[CopyMethod::Copy], Symlinks::Resolve);
+
+    /// A module's directory as the tools copy it for a second use (facts/modules 3.3): with
+    /// symlinks, and without names that start with a dot. Uses the cheapest method that works.
+    pub(crate) const VISIBLE_SHARED: Self = Self {
+        methods: &[CopyMethod::Reflink, CopyMethod::HardLink, CopyMethod::Copy],
+        symlinks: Symlinks::Preserve,
+        skip_hidden: true,
+    };
+
+    const fn new(methods: &'static [CopyMethod], symlinks: Symlinks) -> Self {
+        Self { methods, symlinks, skip_hidden: false }
+    }
+}
+
+/// Copies everything below `from` to the empty directory `to`. Returns the most expensive method
+/// that was needed. Refuses pipes and devices.
+pub(crate) fn copy_tree(
+    from: &Path,
+    to: &RootedPath,
+    options: CopyOptions,
+) -> Result<CopyMethod, DiskError> {
+    let from = match options.symlinks {
+        Symlinks::Resolve => fs::canonicalize(from).map_err(DiskError::wrap("access", from))?,
+        Symlinks::Refuse | Symlinks::Preserve => from.to_owned(),
+    };
+    Copier { from: &from, options, hasher: None, open_dirs: None }.run(to)
+}
+
+/// Like [`copy_tree()`] with plain copies and preserved symlinks, but returns the digest and size of
+/// what was read.
+pub(crate) fn copy_tree_hashed(from: &Path, to: &RootedPath) -> Result<TreeDigest, DiskError> {
+    let options = CopyOptions::new(&[CopyMethod::Copy], Symlinks::Preserve);
+    let mut hasher = TreeHasher::new();
+    Copier { from, options, hasher: Some(&mut hasher), open_dirs: None }.run(to)?;
+    Ok(hasher.finish())
+}
+
+struct Copier<'a> {
+    from: &'a Path,
+    /// Methods are removed when they fail.
+    options: CopyOptions,
+    hasher: Option<&'a mut TreeHasher>,
+    /// The source directory of the latest hard link, and its handles.
+    open_dirs: Option<(PathBuf, DirPair)>,
+}
+
+impl Copier<'_> {
+    fn run(mut self, to: &RootedPath) -> Result<CopyMethod, DiskError> {
+        let to = to.checked()?;
+        let limits = if self.hasher.is_some() { TreeHasher::LIMITS } else { WalkLimits::default() };
+        let mut entries = walk(self.from, limits);
+        while let Some(entry) = entries.next().transpose()? {
+            if self.options.skip_hidden && entry.file_name().as_encoded_bytes().starts_with(b".") {
+                entries.exclude(&entry);
+            } else {
+                self.copy_entry(&entry, &to.join(entry.relative_path()))?;
+            }
+        }
+        Ok(self.options.methods.first().copied().unwrap_or(CopyMethod::Copy))
+    }
+
+    fn copy_entry(&mut self, copy_entry: &DirEntry, to: &Path) -> Result<(), DiskError> {
+        let (from, kind) = (copy_entry.path(), copy_entry.file_type());
+        if let Some(hasher) = &mut self.hasher {
+            hasher.add(copy_entry, Some(to))?;
+            if kind.is_file() {
+                return Ok(());
+            }
+        }
+        if kind.is_file() {
+            return self.copy_regular_file(from, to);
+        }
+        if kind.is_dir() {
+            let created = match self.options.symlinks {
+                Symlinks::Preserve => system::create_dir_like(&metadata(copy_entry)?, to),
+                Symlinks::Refuse | Symlinks::Resolve => fs::create_dir(to),
+            };
+            return created.map_err(DiskError::wrap("create the directory", to));
+        }
+        let copy_error = DiskError::wrap("copy", from);
+        match self.options.symlinks {
+            Symlinks::Preserve if kind.is_symlink() => copy_link(from, to),
+            Symlinks::Preserve => Err(copy_error(special_file_error())),
+            Symlinks::Resolve => self
+                .copy_regular_file(&resolve_file_within(self.from, from).map_err(copy_error)?, to),
+            Symlinks::Refuse => Err(copy_error(not_regular_file_error())),
+        }
+    }
+
+    fn copy_regular_file(&mut self, from: &Path, to: &Path) -> Result<(), DiskError> {
+        while let [method, rest @ ..] = self.options.methods {
+            let is_done = match method {
+                CopyMethod::Reflink => {
+                    system::reflink(from, to).map_err(DiskError::wrap("copy to", to))?
+                }
+                CopyMethod::HardLink => match self.hard_link(from, to) {
+                    Err(error) if rest.is_empty() => {
+                        return Err(DiskError::wrap("create a hard link at", to)(error));
+                    }
+                    // Whatever the reason (another file system, too many links), copying works.
+                    linked => linked.is_ok(),
+                },
+                CopyMethod::Copy => break,
+            };
+            if is_done {
+                return Ok(());
+            }
+            self.options.methods = rest;
+        }
+        copy_file(from, to)
+    }
+
+    fn hard_link(&mut self, from: &Path, to: &Path) -> io::Result<()> {
+        if let (Some(dir), Some(to), Some(name)) = (from.parent(), to.parent(), from.file_name()) {
+            if self.open_dirs.as_ref().is_none_or(|(open_dirs, _)| open_dirs != dir) {
+                self.open_dirs = DirPair::open(dir, to).ok().map(|pair| (dir.to_owned(), pair));
+            }
+            if self.open_dirs.as_ref().is_some_and(|(_, pair)| pair.link(name).is_ok()) {
+                return Ok(());
+            }
+        }
+        fs::hard_link(from, to)
+    }
+}
+
+fn copy_link(from: &Path, to: &Path) -> Result<(), DiskError> {
+    let target = fs::read_link(from).map_err(DiskError::wrap("read the link", from))?;
+    system::symlink_like(&target, from, to).map_err(DiskError::wrap("create a link at", to))
+}
+
+/// The regular file below the canonical directory `root` that `link` leads to.
+fn resolve_file_within(root: &Path, link: &Path) -> io::Result<PathBuf> {
+    let real = fs::canonicalize(link)?;
+    if !real.starts_with(root) {
+        return Err(io::Error::other(SymlinkInPathError));
+    }
+    if real.is_file() { Ok(real) } else { Err(not_regular_file_error()) }
+}
+
+pub(super) fn special_file_error() -> io::Error {
+    io::Error::other("it is not a file, directory or link")
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
+
+    use super::*;
+
+    #[test]
+    fn every_method_copies_the_whole_tree_with_modes_and_refuses_links() {
+        let from = tempfile::tempdir().unwrap();
+        let from = from.path();
+        fs::create_dir_all(from.join("d/empty")).unwrap();
+        fs::write(from.join("d/file"), "bytes").unwrap();
+        fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(0o755)).unwrap();
+        let plain = CopyOptions::new(&[CopyMethod::Copy], Symlinks::Refuse);
+        for options in [CopyOptions::REFLINKED, CopyOptions::HARD_LINKED, plain] {
+            let [to, again] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+            let (to, again) = (to.path(), again.path());
+            assert!(
+                options.methods.contains(&copy_tree(from, &RootedPath::new(to), options).unwrap())
+            );
+            assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes", "{options:?}");
+            assert_eq!(to.join("d/file").metadata().unwrap().mode() & 0o777, 0o755);
+            assert!(to.join("d/empty").is_dir());
+            symlink("d/file", to.join("link")).unwrap();
+            assert!(copy_tree(to, &RootedPath::new(again), options).is_err());
+        }
+    }
+
+    #[test]
+    fn resolved_copy_replaces_links_with_their_targets() {
+        let root = tempfile::tempdir().unwrap();
+        let (from, to) = (root.path().join("from"), root.path().join("to"));
+        fs::create_dir_all(from.join("d")).unwrap();
+        fs::write(from.join("d/file"), "bytes").unwrap();
+        symlink("d/file", from.join("link")).unwrap();
+        fs::create_dir(&to).unwrap();
+        copy_tree(&from, &RootedPath::new(&to), CopyOptions::RESOLVED).unwrap();
+        assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes");
+        assert!(!to.join("link").is_symlink() && to.join("link").is_file());
+        for target in ["d", "../to/d/file"] {
+            fs::remove_file(from.join("link")).unwrap();
+            symlink(target, from.join("link")).unwrap();
+            let again = tempfile::tempdir().unwrap();
+            assert!(
+                copy_tree(&from, &RootedPath::new(again.path()), CopyOptions::RESOLVED).is_err(),
+                "{target}"
+            );
+        }
+    }
+
+    #[test]
+    fn copies_are_files_of_their_own_with_the_same_modes() {
+        let root = tempfile::tempdir().unwrap();
+        let (from, to) = (root.path().join("from"), root.path().join("to"));
+        fs::create_dir_all(from.join("d")).unwrap();
+        fs::write(from.join("d/file"), "bytes").unwrap();
+        fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(0o755)).unwrap();
+        fs::create_dir(&to).unwrap();
+        copy_tree(&from, &RootedPath::new(&to), CopyOptions::RESOLVED).unwrap();
+        let copy = to.join("d/file").metadata().unwrap();
+        assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes");
+        assert_eq!((copy.nlink(), copy.mode() & 0o777), (1, 0o755));
+    }
+
+    #[test]
+    fn names_with_a_dot_are_left_out_and_links_stay_links() {
+        let root = tempfile::tempdir().unwrap();
+        let (from, to) = (root.path().join("from"), root.path().join("to"));
+        fs::create_dir_all(from.join(".git")).unwrap();
+        fs::create_dir_all(from.join("d")).unwrap();
+        fs::create_dir(&to).unwrap();
+        fs::write(from.join(".gitignore"), "").unwrap();
+        fs::write(from.join("d/x.sh"), "x").unwrap();
+        fs::set_permissions(from.join("d/x.sh"), fs::Permissions::from_mode(0o755)).unwrap();
+        fs::set_permissions(from.join("d"), fs::Permissions::from_mode(0o700)).unwrap();
+        symlink("d/x.sh", from.join("l")).unwrap();
+        symlink("/nowhere", from.join("broken")).unwrap();
+        copy_tree(&from, &RootedPath::new(&to), CopyOptions::VISIBLE_SHARED).unwrap();
+        let shared = root.path().join("shared");
+        fs::create_dir(&shared).unwrap();
+        copy_tree(&from, &RootedPath::new(&shared), CopyOptions::VISIBLE_SHARED).unwrap();
+        for to in [to, shared] {
+            let mut names: Vec<String> = crate::fs::list::file_names(&to).unwrap();
+            names.sort();
+            assert_eq!(names, ["broken", "d", "l"]);
+            assert_eq!(fs::read_link(to.join("l")).unwrap(), Path::new("d/x.sh"));
+            let mode = |path: &str| to.join(path).metadata().unwrap().permissions().mode() & 0o777;
+            assert_eq!((mode("d"), mode("d/x.sh")), (0o700, 0o755));
+        }
+    }
+
+    #[test]
+    fn nothing_is_copied_through_a_link() {
+        let [from, root, outside] = [(); 3].map(|()| tempfile::tempdir().unwrap());
+        fs::write(from.path().join("file"), "").unwrap();
+        symlink(outside.path(), root.path().join("link")).unwrap();
+        let to = RootedPath::new(root.path()).join("link");
+        copy_tree(from.path(), &to, CopyOptions::REFLINKED).unwrap_err();
+        assert_eq!(fs::read_dir(outside.path()).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn editing_a_copy_does_not_change_the_source() {
+        let root = tempfile::tempdir().unwrap();
+        let [from, to] = ["from", "to"].map(|name| root.path().join(name));
+        for dir in [&from, &to] {
+            fs::create_dir(dir).unwrap();
+        }
+        fs::write(from.join("file"), "good").unwrap();
+        copy_tree(&from, &RootedPath::new(&to), CopyOptions::REFLINKED).unwrap();
+        fs::write(to.join("file"), "evil").unwrap();
+        assert_eq!(fs::read(from.join("file")).unwrap(), b"good");
+    }
+}

@@ -1,0 +1,89 @@
+//! The SHA-256 of files.
+
+use std::fs::File;
+use std::io::{self, Write};
+use std::path::Path;
+
+use sha2::{Digest, Sha256};
+
+use crate::fs::error::DiskError;
+use crate::fs::read::open_file;
+use crate::fs::read_buffer::ReadBuffer;
+use crate::fs::resolved_path::real_path;
+use crate::fs::system;
+use crate::hash::Sha256Digest;
+
+/// The maximum size of a package. A sparse file takes no disk space, but reading it could take
+/// days.
+pub(super) const MAX_PACKAGE_SIZE: u64 = 8 << 30;
+
+/// From this size on, a package must take some disk space, so that a small disk cannot bring
+/// thousands of large files. No archive is compressed better than 1:1000.
+const SPARSE_CHECK_THRESHOLD: u64 = 1 << 30;
+
+/// Opens a package for reading, if it is not too large.
+fn open_package(path: &Path) -> io::Result<io::Take<File>> {
+    let file = open_file(&real_path(path)?)?;
+    let metadata = file.get_ref().metadata()?;
+    if metadata.len() > MAX_PACKAGE_SIZE {
+        let text = format!("it is larger than {} GiB", MAX_PACKAGE_SIZE >> 30);
+        return Err(io::Error::new(io::ErrorKind::FileTooLarge, text));
+    }
+    if metadata.len() > SPARSE_CHECK_THRESHOLD
+        && system::allocated_bytes(&metadata) < metadata.len() / 1000
+    {
+        return Err(io::Error::new(
+            io::ErrorKind::InvalidData,
+            "it is an almost empty sparse file",
+        ));
+    }
+    Ok(file)
+}
+
+/// The SHA-256 of the package at `path`, which is read in chunks.
+pub(crate) fn sha256_file(path: &Path) -> Result<Sha256Digest, DiskError> {
+    let (digest, _) = hash_package(path, io::sink()).map_err(DiskError::wrap("read", path))?;
+    Ok(digest)
+}
+
+/// The SHA-256 and size of the package at `path`, whose bytes are also written to `copy`.
+pub(super) fn hash_package(path: &Path, mut copy: impl Write) -> io::Result<(Sha256Digest, u64)> {
+    let mut hasher = Sha256::new();
+    let size =
+        ReadBuffer::new(ReadBuffer::DEFAULT_SIZE).for_each_chunk(open_package(path)?, |chunk| {
+            hasher.update(chunk);
+            copy.write_all(chunk)
+        })?;
+    Ok((Sha256Digest(hasher.finalize().into()), size))
+}
+
+/// The SHA-256 of a path's text, for file names derived from the path.
+pub(crate) fn sha256_path_text(path: &Path) -> Sha256Digest {
+    Sha256Digest(Sha256::digest(path.as_os_str().as_encoded_bytes()).into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn digest_is_that_of_the_whole_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("f");
+        let bytes = vec![7; ReadBuffer::DEFAULT_SIZE + 1];
+        std::fs::write(&path, &bytes).unwrap();
+        let expected = Sha256Digest(Sha256::digest(&bytes).into());
+        assert_eq!(sha256_file(&path).unwrap(), expected);
+        assert!(sha256_file(&dir.path().join("absent")).is_err());
+        let sparse = File::create(dir.path().join("sparse")).unwrap();
+        sparse.set_len(MAX_PACKAGE_SIZE + 1).unwrap();
+        let error = sha256_file(&dir.path().join("sparse")).unwrap_err();
+        assert_eq!(error.source.to_string(), "it is larger than 8 GiB");
+        #[cfg(unix)]
+        {
+            sparse.set_len(SPARSE_CHECK_THRESHOLD + 1).unwrap();
+            let error = sha256_file(&dir.path().join("sparse")).unwrap_err();
+            assert_eq!(error.source.to_string(), "it is an almost empty sparse file");
+        }
+    }
+}

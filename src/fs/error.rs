@@ -1,0 +1,131 @@
+//! The error type of this module: the failed action, the path and the cause.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::fs::rooted_path::SymlinkInPathError;
+use crate::fs::system;
+use crate::fs::walk::WalkLimitError;
+
+#[derive(Debug, thiserror::Error)]
+#[error("cannot {action} `{}`", path.display())]
+pub struct DiskError {
+    /// A verb that fits before the path, such as `read` or `create the directory`.
+    pub action: &'static str,
+    pub path: PathBuf,
+    pub source: io::Error,
+}
+
+impl DiskError {
+    /// Returns a closure that adds `action` and `path` to an I/O error.
+    pub fn wrap(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
+        move |source| Self { action, path: path.to_owned(), source }
+    }
+
+    /// Whether a walk exceeded its [`WalkLimits`](crate::fs::walk::WalkLimits).
+    pub fn is_over_limit(&self) -> bool {
+        matches!(self.source.get_ref(), Some(cause) if cause.is::<WalkLimitError>())
+    }
+
+    /// Whether this user has no permission, or the file system is read-only.
+    pub fn is_access_denied(&self) -> bool {
+        let kind = self.source.kind();
+        kind == io::ErrorKind::PermissionDenied || kind == io::ErrorKind::ReadOnlyFilesystem
+    }
+}
+
+/// Why a file is not accessible that is not on a disk, as the source of a [`DiskError`]. It has its own
+/// advice.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub(crate) struct RemoteIoError {
+    pub message: String,
+    pub advice: Classification,
+}
+
+impl Classify for DiskError {
+    fn classify(&self) -> Classification {
+        let cause = self.source.get_ref().and_then(|cause| cause.downcast_ref::<RemoteIoError>());
+        if let Some(remote) = cause {
+            return remote.advice.clone();
+        }
+        ExitCode::Local.hints(io_error_hint(&self.source))
+    }
+}
+
+/// The hint for an I/O error on a file or directory, if the error alone suggests one.
+pub(crate) fn io_error_hint(source: &io::Error) -> Option<&'static str> {
+    let kind = source.kind();
+    if kind == io::ErrorKind::PermissionDenied {
+        return Some("check the owner and the permissions of the path");
+    }
+    if kind == io::ErrorKind::StorageFull || kind == io::ErrorKind::QuotaExceeded {
+        return Some("free some disk space, or choose a directory on another disk");
+    }
+    if kind == io::ErrorKind::ReadOnlyFilesystem {
+        return Some("the file system is read-only; choose a directory on another one");
+    }
+    if kind == io::ErrorKind::NotADirectory || kind == io::ErrorKind::AlreadyExists {
+        return Some(
+            "a file is in the place of a directory; move the file, or choose another directory",
+        );
+    }
+    if let Some(cause) = source.get_ref()
+        && cause.is::<SymlinkInPathError>()
+    {
+        return Some(
+            "remove the link, or name its target instead; `TF_DATA_DIR` moves `.terraform`, and `TF_PLUGIN_CACHE_DIR` keeps providers in a plugin cache",
+        );
+    }
+    if system::is_too_many_open_files(source) {
+        return Some("raise the limit with `ulimit -n 4096`, or use a lower `--jobs`");
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use std::error::Error;
+
+    use super::*;
+
+    fn read_error(source: io::Error) -> DiskError {
+        DiskError::wrap("read", Path::new("some/file"))(source)
+    }
+
+    #[test]
+    fn message_names_the_path_and_leaves_the_cause_to_the_source() {
+        let error = read_error(io::Error::from(io::ErrorKind::NotFound));
+        assert_eq!(error.to_string(), "cannot read `some/file`");
+        assert_eq!(error.source().unwrap().to_string(), "entity not found");
+        assert_eq!(error.exit_code(), ExitCode::Local);
+    }
+
+    #[test]
+    fn hints_fit_the_cause() {
+        let cases = [
+            (io::ErrorKind::PermissionDenied, Some("permissions")),
+            (io::ErrorKind::StorageFull, Some("free some disk space")),
+            (io::ErrorKind::ReadOnlyFilesystem, Some("read-only")),
+            (io::ErrorKind::NotADirectory, Some("a file is in the place")),
+            (io::ErrorKind::NotFound, None),
+        ];
+        for (kind, expected) in cases {
+            let hints = read_error(io::Error::from(kind)).hints();
+            assert_eq!(hints.len(), usize::from(expected.is_some()), "{kind:?}");
+            assert!(
+                hints.iter().all(|hint| hint.to_string().contains(expected.unwrap())),
+                "{hints:?}"
+            );
+        }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn too_many_open_files_has_a_hint() {
+        const EMFILE: i32 = 24;
+        let hints = read_error(io::Error::from_raw_os_error(EMFILE)).hints();
+        assert!(hints[0].to_string().contains("ulimit"), "{hints:?}");
+    }
+}

@@ -1,0 +1,124 @@
+//! A lock between processes, of the kind that Go and C programs take with `fcntl`. On Unix, it is
+//! independent of [`FileLock`](crate::fs::lock::FileLock): neither kind sees the other.
+//!
+//! Such a lock belongs to the process. It does not exclude other threads, and is lost as soon as
+//! the process closes the file anywhere. This module therefore keeps a list of locked files and
+//! never opens one of them twice.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+
+use parking_lot::{Mutex, MutexGuard};
+
+use crate::fs::error::DiskError;
+use crate::fs::lock::{interpret_try_lock, open_lock_file};
+use crate::fs::rooted_path::RootedPath;
+use crate::fs::system;
+use crate::fs::temp::parent_or_current_dir;
+
+/// The files that this process has locked or is about to lock.
+static CLAIMED_PATHS: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+
+/// A held lock. It is released when it is dropped or the process ends in any way. The file is never
+/// removed.
+#[derive(Debug)]
+pub struct FcntlLock {
+    /// `None` if the file system does not support locks. Must be closed before the claim ends.
+    _file: Option<File>,
+    _claim: PathClaim,
+}
+
+impl FcntlLock {
+    /// Locks the file at `path` and creates it if it is missing; `None` if another process or
+    /// thread holds the lock. If the file system does not support locks, this logs a warning and
+    /// the lock counts as held.
+    pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
+        let Some(claim) = PathClaim::try_new(path.unchecked()) else {
+            return Ok(None);
+        };
+        let file = open_lock_file(path)?;
+        let locked = interpret_try_lock(system::try_fcntl_lock(&file), path.unchecked())?;
+        Ok(locked.map(|is_locked| Self { _file: is_locked.then_some(file), _claim: claim }))
+    }
+}
+
+/// Permission to open a lock file, which only one owner in this process has at a time.
+#[derive(Debug)]
+struct PathClaim(PathBuf);
+
+impl PathClaim {
+    fn try_new(path: &Path) -> Option<Self> {
+        // Use the same name for the file, whatever path leads to it.
+        let dir = fs::canonicalize(parent_or_current_dir(path));
+        let name = match (dir, path.file_name()) {
+            (Ok(dir), Some(name)) => dir.join(name),
+            _ => path.to_owned(),
+        };
+        let is_first = claimed_paths().insert(name.clone());
+        is_first.then(|| Self(name))
+    }
+}
+
+impl Drop for PathClaim {
+    fn drop(&mut self) {
+        claimed_paths().remove(&self.0);
+    }
+}
+
+fn claimed_paths() -> MutexGuard<'static, BTreeSet<PathBuf>> {
+    CLAIMED_PATHS.lock()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn second_lock_is_refused_until_the_first_is_dropped() {
+        let root = tempfile::tempdir().unwrap();
+        let path = RootedPath::new(root.path()).join("lock");
+        let lock = FcntlLock::try_exclusive(&path).unwrap().unwrap();
+        let alias = RootedPath::new(root.path()).join(".").join("lock");
+        assert!(FcntlLock::try_exclusive(&alias).unwrap().is_none());
+        drop(lock);
+        assert!(FcntlLock::try_exclusive(&alias).unwrap().is_some());
+        assert!(path.unchecked().is_file());
+    }
+
+    #[test]
+    fn file_that_cannot_be_opened_is_reported_and_not_claimed() {
+        let root = tempfile::tempdir().unwrap();
+        let path = RootedPath::new(root.path()).join("none/lock");
+        for _ in 0..2 {
+            assert_eq!(FcntlLock::try_exclusive(&path).unwrap_err().path, *path.unchecked());
+        }
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn lock_is_of_the_kind_that_other_programs_take() {
+        use std::os::unix::fs::MetadataExt;
+
+        let root = tempfile::tempdir().unwrap();
+        let path = RootedPath::new(root.path()).join("lock");
+        let inode = || path.unchecked().metadata().unwrap().ino();
+        let kinds = |inode: u64| -> Vec<String> {
+            let locks = fs::read_to_string("/proc/locks").unwrap();
+            let words = locks.lines().map(|line| line.split_whitespace());
+            let file_locks = words.filter(|words| {
+                let file_id = words.clone().nth(5).unwrap_or_default();
+                file_id.ends_with(&format!(":{inode}"))
+            });
+            let kind = file_locks.map(|words| words.skip(1).take(3).collect::<Vec<_>>().join(" "));
+            kind.collect()
+        };
+        let lock = FcntlLock::try_exclusive(&path).unwrap().unwrap();
+        assert_eq!(kinds(inode()), ["POSIX ADVISORY WRITE"]);
+        // A second attempt must not release the first lock.
+        assert!(FcntlLock::try_exclusive(&path).unwrap().is_none());
+        assert_eq!(kinds(inode()), ["POSIX ADVISORY WRITE"]);
+        drop(lock);
+        assert_eq!(kinds(inode()), [""; 0]);
+    }
+}

@@ -1,0 +1,107 @@
+//! Filling a directory that the user chose, which is empty or missing. Atomic where the system
+//! allows it.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::Path;
+
+use crate::fs::directory::TempDir;
+use crate::fs::error::DiskError;
+use crate::fs::rooted_path::RootedPath;
+use crate::fs::system;
+use crate::fs::temp::parent_or_current_dir;
+
+/// Whether `dir` is empty or missing.
+pub(crate) fn is_empty_or_missing(dir: &Path) -> Result<bool, DiskError> {
+    match fs::read_dir(dir) {
+        Ok(mut entries) => Ok(entries.next().is_none()),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(dir.symlink_metadata().is_err()),
+        Err(error) if error.kind() == ErrorKind::NotADirectory => Ok(false),
+        Err(error) => Err(DiskError::wrap("read the directory", dir)(error)),
+    }
+}
+
+/// Creates a temporary directory for [`fill_dir`]. It is inside `dir` if that exists, since `dir`
+/// may be a mount point or the working directory; otherwise it is next to `dir`.
+pub(crate) fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
+    if dir.is_dir() {
+        return TempDir::create_beside(&RootedPath::new(dir).join("staged"));
+    }
+    TempDir::create_beside(&RootedPath::from_file(dir))
+}
+
+/// Moves everything in `from`, a directory in `staged`, to `dir`. If `dir` is missing, it appears
+/// with all its contents at once; otherwise the entries are moved one by one.
+pub(crate) fn fill_dir(staged: &TempDir, from: &RootedPath, dir: &Path) -> Result<(), DiskError> {
+    let from = from.checked()?;
+    if !staged.path().unchecked().starts_with(dir) {
+        fs::rename(from, dir).map_err(DiskError::wrap("rename a directory to", dir))?;
+        let parent = parent_or_current_dir(dir);
+        return system::sync_dir(parent).map_err(DiskError::wrap("sync the directory", parent));
+    }
+    let read_error = || DiskError::wrap("read the directory", from);
+    for entry in fs::read_dir(from).map_err(read_error())? {
+        let name = entry.map_err(read_error())?.file_name();
+        let target = dir.join(&name);
+        if target.symlink_metadata().is_ok() {
+            let error = std::io::Error::from(ErrorKind::AlreadyExists);
+            return Err(DiskError::wrap("move to", &target)(error));
+        }
+        fs::rename(from.join(name), &target).map_err(DiskError::wrap("move to", &target))?;
+    }
+    system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn absent_and_empty_directories_are_filled_and_nothing_else_is_left() {
+        for name in ["absent/dir", "empty"] {
+            let root = tempfile::tempdir().unwrap();
+            fs::create_dir(root.path().join("empty")).unwrap();
+            let dir = root.path().join(name);
+            assert!(is_empty_or_missing(&dir).unwrap());
+            let staged = create_staging_dir(&dir).unwrap();
+            let from = staged.path().join("from");
+            fs::create_dir_all(from.join("d").unchecked()).unwrap();
+            fs::write(from.join("d/file").unchecked(), "").unwrap();
+            fill_dir(&staged, &from, &dir).unwrap();
+            drop(staged);
+            assert!(dir.join("d/file").is_file());
+            assert_eq!(fs::read_dir(&dir).unwrap().count(), 1);
+            assert!(!is_empty_or_missing(&dir).unwrap());
+        }
+    }
+
+    #[test]
+    fn files_created_concurrently_are_not_replaced() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path().join("dir");
+        for exists in [false, true] {
+            let staged = create_staging_dir(&dir).unwrap();
+            let from = staged.path().join("from");
+            fs::create_dir(from.unchecked()).unwrap();
+            fs::write(from.join("file").unchecked(), "ours").unwrap();
+            fs::create_dir_all(&dir).unwrap();
+            fs::write(dir.join("file"), "theirs").unwrap();
+            assert!(fill_dir(&staged, &from, &dir).is_err(), "{exists}");
+            assert_eq!(fs::read(dir.join("file")).unwrap(), b"theirs");
+        }
+    }
+
+    #[test]
+    fn files_and_broken_links_are_not_empty_directories() {
+        let root = tempfile::tempdir().unwrap();
+        let file = root.path().join("file");
+        fs::write(&file, "").unwrap();
+        assert!(!is_empty_or_missing(&file).unwrap());
+        #[cfg(unix)]
+        {
+            let link = root.path().join("link");
+            std::os::unix::fs::symlink("nowhere", &link).unwrap();
+            assert!(!is_empty_or_missing(&link).unwrap());
+        }
+    }
+}

@@ -1,0 +1,224 @@
+//! Detecting changes to a file without reading it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, Metadata, OpenOptions};
+use std::io;
+use std::path::Path;
+use std::thread::sleep;
+use std::time::{Duration, SystemTime, SystemTimeError, UNIX_EPOCH};
+
+use serde::{Deserialize, Serialize};
+
+use crate::fs::error::DiskError;
+use crate::fs::resolved_path::to_slash_string;
+use crate::fs::rooted_path::RootedPath;
+use crate::fs::system;
+use crate::fs::walk::{WalkLimits, walk};
+
+/// How far files are dated back, so that later changes cannot fall into the same tick of a coarse
+/// clock.
+const BACKDATE_BY: Duration = Duration::from_secs(10);
+
+/// File system clocks tick every few milliseconds. A file that changed just now could change again
+/// within the same tick and keep its stamp.
+const CLOCK_TICK: Duration = Duration::from_millis(20);
+
+/// The size, times and number of a regular file. Files with the same stamp have the same content.
+/// On systems with `changed_ns`, this is true even if a program has set the other times.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct FileFingerprint {
+    /// In bytes.
+    pub size: u64,
+    /// When the content last changed, in nanoseconds since 1970.
+    pub mtime_ns: i64,
+    /// The file's number; 0 if the system has none.
+    pub inode: u64,
+    /// The permissions, which all hard links share; 0 if the system has none.
+    pub mode: u32,
+    /// When anything about the file last changed, including its names, in nanoseconds since 1970.
+    /// Programs cannot set this time. 0 if the system has none.
+    #[serde(default)]
+    pub changed_ns: i64,
+}
+
+impl FileFingerprint {
+    /// The stamp of the file at `path`. Does not follow links.
+    pub fn read(path: &Path) -> Result<Self, DiskError> {
+        let read_metadata = || Self::from_metadata(&fs::symlink_metadata(path)?);
+        read_metadata().map_err(DiskError::wrap("access", path))
+    }
+
+    /// Whether the file is old enough that a later change must have another stamp. Never true on
+    /// systems that do not report change times.
+    pub fn is_reliable(&self) -> bool {
+        self.inode != 0 && self.changed_ns != 0 && self.age().is_ok_and(|age| age >= CLOCK_TICK)
+    }
+
+    /// The time since the last change.
+    fn age(&self) -> Result<Duration, SystemTimeError> {
+        let changed = Duration::from_nanos(u64::try_from(self.changed_ns).unwrap_or_default());
+        SystemTime::now().duration_since(UNIX_EPOCH + changed)
+    }
+
+    fn from_metadata(metadata: &Metadata) -> io::Result<Self> {
+        if !metadata.is_file() {
+            return Err(not_regular_file_error());
+        }
+        let age = metadata.modified()?.duration_since(UNIX_EPOCH);
+        let nanos = age.map_or(0, |age| age.as_nanos());
+        let system::Identity { inode, mode, changed_ns } = system::identity(metadata);
+        Ok(Self {
+            size: metadata.len(),
+            mtime_ns: i64::try_from(nanos).unwrap_or(i64::MAX),
+            inode,
+            mode,
+            changed_ns,
+        })
+    }
+}
+
+/// The stamps of all files below `dir`, by relative path with `/`.
+pub(crate) fn fingerprint_files(
+    dir: &Path,
+) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
+    let mut fingerprints = BTreeMap::new();
+    for entry in walk(dir, WalkLimits::default()) {
+        let entry = entry?;
+        if !entry.file_type().is_dir() {
+            fingerprints
+                .insert(path_key(entry.relative_path()), FileFingerprint::read(entry.path())?);
+        }
+    }
+    Ok(fingerprints)
+}
+
+/// The relative paths of all directories below `dir`.
+pub(crate) fn list_dirs_recursively(dir: &Path) -> Result<BTreeSet<String>, DiskError> {
+    let mut dirs = BTreeSet::new();
+    for entry in walk(dir, WalkLimits::default()) {
+        let entry = entry?;
+        if entry.file_type().is_dir() {
+            dirs.insert(path_key(entry.relative_path()));
+        }
+    }
+    Ok(dirs)
+}
+
+/// Waits until a change to any existing file must show in its stamp.
+pub(crate) fn wait_for_clock_tick() {
+    sleep(CLOCK_TICK);
+}
+
+/// Dates all files below `dir` back by a few seconds and returns their stamps. Any later write then
+/// changes a file's stamp. Files whose time cannot be set keep it.
+pub(crate) fn backdate_and_fingerprint(
+    dir: &RootedPath,
+) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
+    let dir = dir.checked()?;
+    let time = SystemTime::now() - BACKDATE_BY;
+    for entry in walk(dir, WalkLimits::default()) {
+        let entry = entry?;
+        if entry.file_type().is_file() {
+            set_modified(entry.path(), time).unwrap_or_else(|error| log_failure(&error));
+        }
+    }
+    fingerprint_files(dir)
+}
+
+/// Sets the modification time of the file at `path` to now. Creates the file if it is missing. A
+/// failure is only logged: the file may be read-only, or belong to another user.
+pub(crate) fn touch(path: &RootedPath) {
+    let touched = path.checked().and_then(|path| set_modified(path, SystemTime::now()));
+    touched.unwrap_or_else(|error| log_failure(&error));
+}
+
+fn log_failure(error: &DiskError) {
+    tracing::debug!("{error}: {}", error.source);
+}
+
+fn set_modified(path: &Path, time: SystemTime) -> Result<(), DiskError> {
+    let set = || {
+        let mut options = OpenOptions::new();
+        let file = options.write(true).create(true).truncate(false).open(path)?;
+        file.set_modified(time)
+    };
+    set().map_err(DiskError::wrap("set the time of", path))
+}
+
+/// A relative path as text. One that is not UTF-8 is escaped, after a `/` that no other starts with.
+fn path_key(name: &Path) -> String {
+    let escaped = || format!("/{}", name.as_os_str().as_encoded_bytes().escape_ascii());
+    name.to_str().map_or_else(escaped, |_| to_slash_string(name))
+}
+
+pub(super) fn not_regular_file_error() -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, "it is not a regular file")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_kind_of_change_is_detected() {
+        let root = tempfile::tempdir().unwrap();
+        let path = root.path().join("d/file");
+        fs::create_dir(root.path().join("d")).unwrap();
+        fs::write(&path, "old").unwrap();
+        let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
+        assert_eq!(before.keys().collect::<Vec<_>>(), ["d/file"]);
+        assert_eq!(fingerprint_files(root.path()).unwrap(), before);
+        fs::write(&path, "new").unwrap();
+        assert_ne!(fingerprint_files(root.path()).unwrap(), before);
+        let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
+        fs::write(root.path().join("more"), "").unwrap();
+        assert_ne!(fingerprint_files(root.path()).unwrap(), before);
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn hard_link_and_mode_changes_are_detected() {
+        use std::os::unix::fs::PermissionsExt;
+
+        let root = tempfile::tempdir().unwrap();
+        let (path, link) = (root.path().join("file"), root.path().join("link"));
+        fs::write(&path, "old").unwrap();
+        fs::hard_link(&path, &link).unwrap();
+        let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
+        fs::write(&link, "new").unwrap();
+        assert_ne!(FileFingerprint::read(&path).unwrap(), before["file"]);
+        let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
+        fs::set_permissions(&link, fs::Permissions::from_mode(0o755)).unwrap();
+        assert_ne!(FileFingerprint::read(&path).unwrap(), before["file"]);
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn edit_with_restored_mtime_is_detected() {
+        let root = tempfile::tempdir().unwrap();
+        let path = root.path().join("file");
+        fs::write(&path, "old").unwrap();
+        let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap()["file"];
+        let time = fs::metadata(&path).unwrap().modified().unwrap();
+        let is_detected = || {
+            fs::write(&path, "new").unwrap();
+            set_modified(&path, time).unwrap();
+            let edited = FileFingerprint::read(&path).unwrap();
+            assert_eq!(edited.mtime_ns, before.mtime_ns);
+            edited != before
+        };
+        // An edit may fall into the clock tick in which the stamp was taken.
+        assert!((0..1_000_000).any(|_| is_detected()));
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn links_have_no_fingerprint() {
+        let root = tempfile::tempdir().unwrap();
+        fs::write(root.path().join("file"), "").unwrap();
+        let link = root.path().join("link");
+        std::os::unix::fs::symlink("file", &link).unwrap();
+        assert!(FileFingerprint::read(&link).is_err());
+        assert!(fingerprint_files(root.path()).is_err());
+    }
+}

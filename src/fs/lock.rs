@@ -1,0 +1,128 @@
+//! A lock between processes, on a dedicated file.
+
+use std::fs::{File, OpenOptions, TryLockError};
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::{io, thread};
+
+use crate::fs::error::DiskError;
+use crate::fs::rooted_path::RootedPath;
+use crate::fs::system;
+use crate::fs::wait::{POLL_INTERVAL, POLLS_BEFORE_NOTICE};
+
+/// A held lock. It is released when it is dropped or the process ends in any way.
+///
+/// The file is never removed, because two processes could then lock two files with the same name.
+#[derive(Debug)]
+pub struct FileLock {
+    /// `None` if the file system does not support locks. Writes are atomic in any case.
+    _file: Option<File>,
+}
+
+impl FileLock {
+    /// Locks the file at `path` and creates it if it is missing. Waits for other processes, and
+    /// calls `on_wait` once after a second. Blocks until the lock is free or the user stops the
+    /// program ([`cancel_lock_waits`]).
+    ///
+    /// If the file system does not support locks, this logs a warning and the lock counts as held.
+    pub fn exclusive(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
+        let file = open_lock_file(path)?;
+        let mut on_wait = Some(on_wait);
+        for attempt in 0_usize.. {
+            if let Some(is_locked) = interpret_try_lock(file.try_lock(), path.unchecked())? {
+                return Ok(Self { _file: is_locked.then_some(file) });
+            }
+            if IS_CANCELLED.load(Ordering::Relaxed) {
+                break;
+            }
+            if attempt == POLLS_BEFORE_NOTICE
+                && let Some(on_wait) = on_wait.take()
+            {
+                on_wait();
+            }
+            thread::sleep(POLL_INTERVAL);
+        }
+        Err(DiskError::wrap("lock", path.unchecked())(io::ErrorKind::Interrupted.into()))
+    }
+
+    /// Like [`FileLock::exclusive`], but returns `None` instead of waiting.
+    pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
+        let file = open_lock_file(path)?;
+        Ok(interpret_try_lock(file.try_lock(), path.unchecked())?
+            .map(|is_locked| Self { _file: is_locked.then_some(file) }))
+    }
+
+    /// A lock that is already held on `file`; `None` if the file system does not support locks.
+    pub(super) fn from_locked_file(file: Option<File>) -> Self {
+        Self { _file: file }
+    }
+}
+
+/// Ends all current and future waits for locks, because the program is about to exit.
+pub(crate) fn cancel_lock_waits() {
+    IS_CANCELLED.store(true, Ordering::Relaxed);
+}
+
+static IS_CANCELLED: AtomicBool = AtomicBool::new(false);
+
+/// Opens a lock file and creates it if it is missing. Does not follow links.
+pub(super) fn open_lock_file(path: &RootedPath) -> Result<File, DiskError> {
+    path.check_no_symlink_parents()?;
+    let mut options = OpenOptions::new();
+    options.read(true).write(true).create(true).truncate(false);
+    system::set_no_follow(&mut options);
+    options.open(path.unchecked()).map_err(DiskError::wrap("open the lock file", path.unchecked()))
+}
+
+/// Interprets an attempt to lock: `Some(true)` if locked, `Some(false)` if the file system does not
+/// support locks, `None` if another process holds the lock.
+pub(super) fn interpret_try_lock(
+    result: Result<(), TryLockError>,
+    path: &Path,
+) -> Result<Option<bool>, DiskError> {
+    match result {
+        Ok(()) => Ok(Some(true)),
+        Err(TryLockError::WouldBlock) => Ok(None),
+        Err(TryLockError::Error(error)) if system::is_locking_unsupported(&error) => {
+            // Each message is shown once, so this one names the file system, not the file.
+            let root = system::mount_point(path).display();
+            tracing::warn!(
+                "the file system at `{root}` does not support locks; continuing without them"
+            );
+            Ok(Some(false))
+        }
+        Err(TryLockError::Error(error)) => Err(DiskError::wrap("lock", path)(error)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc;
+
+    use super::*;
+
+    #[test]
+    fn second_lock_is_refused_until_the_first_is_dropped() {
+        let root = tempfile::tempdir().unwrap();
+        let path = RootedPath::new(root.path()).join("lock");
+        let lock = FileLock::exclusive(&path, || panic!("nobody else holds it")).unwrap();
+        assert!(FileLock::try_exclusive(&path).unwrap().is_none());
+        drop(lock);
+        assert!(FileLock::try_exclusive(&path).unwrap().is_some());
+    }
+
+    #[test]
+    fn waiting_is_announced_and_ends_with_the_other_lock() {
+        let root = tempfile::tempdir().unwrap();
+        let path = RootedPath::new(root.path()).join("lock");
+        let lock = FileLock::exclusive(&path, || ()).unwrap();
+        let (sender, receiver) = mpsc::channel();
+        std::thread::scope(|scope| {
+            let waiter =
+                scope.spawn(|| FileLock::exclusive(&path, move || sender.send(()).unwrap()));
+            receiver.recv().unwrap();
+            drop(lock);
+            waiter.join().unwrap().unwrap();
+        });
+    }
+}

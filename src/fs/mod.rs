@@ -1,0 +1,104 @@
+//! Files and directories: errors that name the path, and writes that leave either the old or the
+//! new state.
+//!
+//! Floor 1. Everything here blocks; async callers use the blocking pool.
+//!
+//! Names from outside (archive entries, registry answers, lock files) are hostile:
+//!
+//! | attack | answer |
+//! |---|---|
+//! | a name escapes the root with `..` | [`SafePath`] refuses any `..` component, separated by `/` or `\` |
+//! | an absolute name, a drive letter, a UNC path | [`SafePath`] refuses them, or keeps them below the root if an archive has them |
+//! | a NUL byte truncates the name | [`SafePath`] refuses it |
+//! | an empty name makes the root itself the target | [`SafePath`] refuses it |
+//! | the name of a Windows device or stream | [`SafePath`] refuses it on Windows |
+//! | a planted symbolic link below a directory that the user specified redirects writes | everything that writes, deletes or locks takes a [`RootedPath`], which refuses links on the way |
+//! | a symbolic link in place of a directory to delete | [`remove_dir_all`] removes the link, never its target |
+//! | endlessly nested directories exhaust the stack | [`walk()`] does not recurse, and limits the depth |
+//! | a link in a downloaded tree points outside | [`detach`] refuses it, and [`ReadRoot`] does not read it |
+//! | a file too large for memory | [`read_capped`] stops at its cap |
+//! | a symbolic link with the name of a partial download | [`TempFile::resume_beside`] compares file and name after opening, and writes to its own file instead |
+//! | a pipe with the name of a temporary file blocks the clean-up | [`remove_stale_temps`] opens only regular files and directories |
+
+mod blocking;
+mod case;
+mod copy;
+mod copy_tree;
+mod cpu_pool;
+mod detach;
+mod digest;
+mod directory;
+mod error;
+mod executable;
+mod fcntl_lock;
+mod file_tree;
+mod fill;
+mod fingerprint;
+mod link;
+mod list;
+mod lock;
+mod normalize;
+mod partial;
+mod private_dir;
+mod read;
+mod read_buffer;
+mod read_root;
+mod resolved_path;
+mod rooted_path;
+mod safe_path;
+mod space;
+mod stale;
+mod system;
+mod temp;
+mod tree_digest;
+mod wait;
+mod walk;
+mod write;
+
+pub(crate) use blocking::run_blocking;
+pub(crate) use case::is_case_insensitive;
+pub(crate) use copy::{copy_hashed, copy_into};
+pub(crate) use copy_tree::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
+pub(crate) use cpu_pool::run_cpu_bound;
+pub(crate) use detach::{detach_subtree, lookup_cost};
+pub(crate) use digest::{sha256_file, sha256_path_text};
+pub(crate) use directory::{
+    TempDir, create_dir_all, is_incomplete, move_creating_parents, move_dir, remove_dir_all,
+    rename_dir,
+};
+pub(crate) use error::{DiskError, RemoteIoError, io_error_hint};
+pub use executable::make_executable;
+pub(crate) use executable::{create_new_file, is_executable};
+pub use fcntl_lock::FcntlLock;
+pub(crate) use file_tree::{
+    FileTree, LocalCopy, MirrorProtocol, TargetKind, TreeEntry, TreeEntryKind, TreeFile,
+    join_for_display,
+};
+pub(crate) use fill::{create_staging_dir, fill_dir, is_empty_or_missing};
+pub(crate) use fingerprint::{
+    FileFingerprint, backdate_and_fingerprint, fingerprint_files, list_dirs_recursively, touch,
+    wait_for_clock_tick,
+};
+pub(crate) use link::link_dir;
+pub(crate) use list::{file_names, sorted_entries};
+pub use lock::FileLock;
+pub(crate) use lock::cancel_lock_waits;
+pub(crate) use normalize::normalize_path;
+pub(crate) use partial::{parse_partial_name, partial_name};
+pub(crate) use private_dir::{create_private_dir_all, is_world_writable};
+pub(crate) use read::{open_file, read_capped};
+pub(crate) use read_buffer::{AlignedReader, ReadBuffer};
+pub use read_root::ReadRoot;
+pub(crate) use read_root::{LinkedFile, ReadRootError};
+pub(crate) use resolved_path::{ResolvedPath, real_path, resolve_links, to_slash_string};
+pub use rooted_path::RootedPath;
+pub use safe_path::SafePath;
+pub(crate) use safe_path::UnsafePathReason;
+pub(crate) use space::require_space;
+pub(crate) use stale::{has_temps_in_use, remove_stale_temps, remove_stale_temps_below};
+pub use temp::TempFile;
+pub(crate) use temp::is_temp_file;
+pub(crate) use tree_digest::{TreeDigest, hash_tree};
+pub(crate) use wait::poll_until_ready;
+pub(crate) use walk::{WalkLimits, walk};
+pub(crate) use write::{write_all_atomically, write_atomically, write_atomically_private};

@@ -1,0 +1,120 @@
+//! Reading whole files whose size is limited.
+
+use std::fs::{File, Metadata};
+use std::io::{self, Read};
+use std::path::Path;
+
+use crate::fs::error::DiskError;
+
+/// The directories of system devices and of the shell's own pipes (`<(COMMAND)`).
+const SYSTEM_DIRS: [&str; 2] = ["/dev", "/proc"];
+/// Every user can create files there.
+const SHARED_MEMORY_DIR: &str = "/dev/shm";
+
+/// Reads the file at `path`, which may have at most `max_size` bytes.
+///
+/// Never reads more than `max_size` + 1 bytes. Refuses pipes and devices, which someone could put in
+/// place of a file to make the read wait forever.
+pub(crate) fn read_capped(path: &Path, max_size: u64) -> Result<Vec<u8>, DiskError> {
+    read(path, max_size).map_err(DiskError::wrap("read", path))
+}
+
+/// Checks a file before reading. Reading a pipe or device that was put in place of a file might
+/// never end.
+pub(super) fn checked_metadata(path: &Path) -> io::Result<Metadata> {
+    let metadata = path.metadata()?;
+    if metadata.is_file() || metadata.is_dir() || is_system_path(path) {
+        return Ok(metadata);
+    }
+    Err(io::Error::new(io::ErrorKind::InvalidInput, "it is a pipe or device, not a file"))
+}
+
+fn is_system_path(path: &Path) -> bool {
+    SYSTEM_DIRS.iter().any(|dir| path.starts_with(dir)) && !path.starts_with(SHARED_MEMORY_DIR)
+}
+
+/// Opens a file that ends at the size that it reports, so that limits for sizes hold. A link may point to a
+/// system file, which reports none and may never end.
+pub(crate) fn open_file(path: &Path) -> io::Result<io::Take<File>> {
+    let metadata = checked_metadata(path)?;
+    Ok(File::open(path)?.take(metadata.len()))
+}
+
+pub(super) fn read(path: &Path, max_size: u64) -> io::Result<Vec<u8>> {
+    let mut file = open_file(path)?;
+    if is_system_path(path) || file.limit() > 0 {
+        file.set_limit(u64::MAX);
+    }
+    let mut bytes = Vec::new();
+    file.take(max_size.saturating_add(1)).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > max_size {
+        return Err(io::Error::new(
+            io::ErrorKind::FileTooLarge,
+            format!("the file is larger than {max_size} bytes"),
+        ));
+    }
+    Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn system_file_behind_a_link_has_only_the_size_that_it_reports() {
+        use crate::fs::copy::copy_hashed;
+        use crate::fs::digest::sha256_file;
+        use crate::fs::rooted_path::RootedPath;
+        use crate::fs::temp::TempFile;
+
+        let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let link = from.path().join("link");
+        std::os::unix::fs::symlink("/proc/version", &link).unwrap();
+        let copy = TempFile::create_beside(&RootedPath::new(to.path()).join("a")).unwrap();
+        assert_eq!(copy_hashed(&link, copy.file()).unwrap(), (sha256_file(&link).unwrap(), 0));
+        assert_eq!(read_capped(&link, 1).unwrap(), b"");
+    }
+
+    #[test]
+    fn refuses_file_larger_than_the_cap() {
+        let root = tempfile::tempdir().unwrap();
+        let path = root.path().join("file");
+        std::fs::write(&path, "12345").unwrap();
+        assert_eq!(read_capped(&path, 5).unwrap(), b"12345");
+        let error = read_capped(&path, 4).unwrap_err();
+        assert_eq!(error.source.to_string(), "the file is larger than 4 bytes");
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn a_pipe_in_place_of_a_file_is_not_opened() {
+        use rustix::fs::{CWD, FileType, Mode, mknodat};
+
+        let root = tempfile::tempdir().unwrap();
+        let path = root.path().join("pipe");
+        mknodat(CWD, &path, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).unwrap();
+        let error = read_capped(&path, 4).unwrap_err();
+        assert_eq!(error.source.to_string(), "it is a pipe or device, not a file");
+        assert_eq!(read_capped(Path::new("/dev/null"), 4).unwrap(), b"");
+        assert!(!is_system_path(Path::new("/dev/shm/.git")));
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn reading_a_link_to_a_system_file_does_not_block() {
+        let root = tempfile::tempdir().unwrap();
+        let link = root.path().join("link");
+        std::os::unix::fs::symlink("/proc/version", &link).unwrap();
+        assert_eq!(read_capped(&link, 999).unwrap(), b"");
+        assert_ne!(read_capped(Path::new("/proc/version"), 999).unwrap(), b"");
+    }
+
+    #[test]
+    fn names_the_missing_file() {
+        let root = tempfile::tempdir().unwrap();
+        let error = read_capped(&root.path().join("none"), 1).unwrap_err();
+        assert_eq!(error.path, root.path().join("none"));
+        assert_eq!(error.source.kind(), io::ErrorKind::NotFound);
+    }
+}

@@ -1,0 +1,197 @@
+//! Follows links, and notes what the result depends on.
+//!
+//! A check is only of use if the tools find the same file later. Attacks and answers:
+//! - *A link through `/proc/self/cwd`*, which leads each process to another place: refused.
+//! - *A link through a directory that `install` replaces*: callers judge the [`ResolvedPath::intermediate`].
+//! - *Links that take seconds to follow*: the number of steps is limited.
+
+use std::io;
+use std::path::{Component, Path, PathBuf};
+
+use crate::fs::system::canonicalize;
+
+/// How many names the links on one way may have together.
+const MAX_STEPS: usize = 1000;
+
+/// Where a path leads. Parts that do not exist are taken as they are written.
+#[derive(Debug, Default)]
+pub(crate) struct ResolvedPath {
+    pub target: PathBuf,
+    /// What links lead through before they reach the target: other links, and directories that `..`
+    /// leaves again.
+    pub intermediate: Vec<PathBuf>,
+    /// All links that are followed.
+    pub links: Vec<PathBuf>,
+}
+
+impl ResolvedPath {
+    pub(crate) fn resolve(path: &Path) -> io::Result<Self> {
+        let path = std::path::absolute(path)?;
+        match canonicalize(&path) {
+            Ok(target) if target == path => Ok(Self { target, ..Self::default() }),
+            Ok(_) | Err(_) => {
+                let resolution = Self::resolve_stepwise(Path::new(""), &path)?;
+                // The system's own spelling.
+                Ok(Self {
+                    target: canonicalize(&resolution.target).unwrap_or(resolution.target),
+                    ..resolution
+                })
+            }
+        }
+    }
+
+    /// A relative `path` starts at `base`, and stays relative until a link is absolute.
+    fn resolve_stepwise(base: &Path, path: &Path) -> io::Result<Self> {
+        let (mut resolution, mut steps) = (Self::default(), 0);
+        for part in path.components() {
+            let mut rest = resolution.step(base, part.as_ref())?;
+            while let Some(part) = rest.pop() {
+                steps += 1;
+                if steps > MAX_STEPS {
+                    return Err(io::Error::other("its links form a loop, or are too long"));
+                }
+                if is_parent(&part) {
+                    resolution.intermediate.push(resolution.target.clone());
+                }
+                let link_parts = resolution.step(base, &part)?;
+                if !link_parts.is_empty() {
+                    resolution.intermediate.push(resolution.target.join(part));
+                }
+                rest.extend(link_parts);
+            }
+        }
+        Ok(resolution)
+    }
+
+    /// Goes on to `part`. If that is a link, stays and returns the parts of its text, the last one first.
+    fn step(&mut self, base: &Path, part: &Path) -> io::Result<Vec<PathBuf>> {
+        if part == Path::new(".") {
+            return Ok(Vec::new());
+        }
+        if is_parent(part) {
+            if self.target.file_name().is_some() {
+                self.target.pop();
+            } else if !self.target.has_root() {
+                self.target.push(part);
+            }
+            return Ok(Vec::new());
+        }
+        let next: PathBuf = self.target.join(part).components().collect();
+        match base.join(&next).read_link() {
+            Ok(_) if next.starts_with("/proc") => {
+                Err(io::Error::other("it leads through `/proc`, which differs for each process"))
+            }
+            Ok(text) => {
+                self.links.push(next);
+                Ok(text.components().rev().map(|part| part.as_os_str().into()).collect())
+            }
+            // The system follows links that are too deep to be read by their full path.
+            Err(error) if error.kind() == io::ErrorKind::InvalidFilename => Err(error),
+            Err(_) => {
+                self.target = next;
+                Ok(Vec::new())
+            }
+        }
+    }
+}
+
+fn is_parent(part: &Path) -> bool {
+    part.components().eq([Component::ParentDir])
+}
+
+/// The existing file or directory that `path` leads to, in every process.
+pub(crate) fn real_path(path: &Path) -> io::Result<PathBuf> {
+    let target = ResolvedPath::resolve(path)?.target;
+    path.metadata().map(|_| target)
+}
+
+/// Resolves the links in `path`, which is absolute or relative to `base`, as the tools do for the
+/// record of installed modules (facts/modules 3.2). The result uses `/`, and is relative unless
+/// `path` or a link on the way is absolute. `base` itself is `.`.
+pub(crate) fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
+    let target = to_slash_string(&ResolvedPath::resolve_stepwise(base, Path::new(path))?.target);
+    // Text cannot hold every name, and may then be the name of another file.
+    if base.join(&target).canonicalize()? != base.join(path).canonicalize()? {
+        return Err(io::ErrorKind::InvalidFilename.into());
+    }
+    Ok(if target.is_empty() { ".".to_owned() } else { target })
+}
+
+/// The text of a path, with `/` between its parts. Except on Windows, `\` can be part of a name.
+pub(crate) fn to_slash_string(path: &Path) -> String {
+    path.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/")
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    #[test]
+    fn resolved_path_lists_intermediate_paths() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().canonicalize().unwrap();
+        std::fs::create_dir(root.join("a")).unwrap();
+        symlink("a/../second", root.join("first")).unwrap();
+        symlink("./missing", root.join("second")).unwrap();
+        symlink("loop", root.join("loop")).unwrap();
+        let resolution = ResolvedPath::resolve(&root.join("first/x")).unwrap();
+        assert_eq!(resolution.target, root.join("missing/x"));
+        assert_eq!(resolution.intermediate, [root.join("a"), root.join("second")]);
+        assert!(real_path(&root.join("first")).is_err());
+        assert!(ResolvedPath::resolve(&root.join("loop")).is_err());
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn links_that_depend_on_the_process_are_refused() {
+        let dir = tempfile::tempdir().unwrap();
+        for (name, text) in [("a", "/proc/self/cwd"), ("b", "/dev/fd/../cwd/missing")] {
+            symlink(text, dir.path().join(name)).unwrap();
+            assert!(ResolvedPath::resolve(&dir.path().join(name)).is_err(), "{text}");
+        }
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn link_never_leads_to_a_directory_with_a_similar_name() {
+        use std::os::unix::ffi::OsStrExt as _;
+
+        let dir = tempfile::tempdir().unwrap();
+        for (name, look_alike, expected) in
+            [(&b"a\\b"[..], "a/b", Some("a\\b")), (b"c\xff", "c\u{fffd}", None)]
+        {
+            let (name, link) = (std::ffi::OsStr::from_bytes(name), dir.path().join("link"));
+            std::fs::create_dir(dir.path().join(name)).unwrap();
+            std::fs::create_dir_all(dir.path().join(look_alike)).unwrap();
+            symlink(name, &link).unwrap();
+            assert_eq!(resolve_links(dir.path(), "link").ok().as_deref(), expected);
+            std::fs::remove_file(link).unwrap();
+        }
+    }
+
+    #[test]
+    fn links_are_followed_and_relative_paths_stay_relative() {
+        let dir = tempfile::tempdir().unwrap();
+        let base = dir.path().join("root");
+        std::fs::create_dir_all(base.join("a/b")).unwrap();
+        std::fs::create_dir(dir.path().join("far")).unwrap();
+        symlink("a/b", base.join("near")).unwrap();
+        symlink(dir.path().join("far"), base.join("out")).unwrap();
+        symlink("loop", base.join("loop")).unwrap();
+        let far = dir.path().join("far").to_string_lossy().into_owned();
+        for (path, expected) in [
+            ("a//b/", "a/b"),
+            (".", "."),
+            ("./a/../..", ".."),
+            ("near/..", "a"),
+            ("../root/a", "../root/a"),
+            ("out", far.as_str()),
+        ] {
+            assert_eq!(resolve_links(&base, path).unwrap(), expected, "{path}");
+        }
+        assert!(resolve_links(&base, "loop").is_err());
+        assert!(resolve_links(&base, "nope").is_err());
+    }
+}

@@ -1,0 +1,284 @@
+//! Paths below a directory that the user specified, on which links are not followed.
+//!
+//! Repositories and mirrors may come from strangers, including the links in them:
+//! `.terraform/modules` may point to `~/.config`, and `archives/HOST` in a mirror to `~/.ssh`.
+//! Checking the text of a path is not enough, because links are on the disk. Everything that
+//! creates, replaces, deletes or locks files therefore takes a [`RootedPath`]. It knows which part
+//! the user specified, and refuses links and `..` after that part.
+
+use std::ffi::OsStr;
+use std::fs::{self, File};
+use std::io;
+use std::path::{Component, Display, Path, PathBuf};
+
+use crate::fs::error::DiskError;
+use crate::fs::system;
+
+/// A symbolic link on the way to a file. Writing through it would break promise 2.
+#[derive(Debug, thiserror::Error)]
+#[error("it is a symbolic link, which could point elsewhere")]
+pub(super) struct SymlinkInPathError;
+
+/// A path that starts with a trusted directory, which the user specified or this program owns.
+/// Links on the way to that directory are allowed; links below it are not followed. The last
+/// component may be a link, which is itself replaced or deleted.
+///
+/// It does not convert to a [`Path`] implicitly, so that no call skips the check by accident.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct RootedPath {
+    root: PathBuf,
+    path: PathBuf,
+}
+
+impl RootedPath {
+    /// Creates a path from a directory that the user specified or this program owns.
+    pub fn new(root: impl Into<PathBuf>) -> Self {
+        let root = root.into();
+        Self { path: root.clone(), root }
+    }
+
+    /// Creates a path from a file that the user specified. Its directory becomes the root.
+    pub fn from_file(file: &Path) -> Self {
+        match (file.parent(), file.file_name()) {
+            (Some(dir), Some(name)) => Self::new(dir).join(name),
+            _ => Self::new(file),
+        }
+    }
+
+    /// Appends a relative path. If it leads outside, later operations refuse it.
+    #[must_use]
+    pub fn join(&self, relative: impl AsRef<Path>) -> Self {
+        // An absolute path would replace this one.
+        let relative = relative.as_ref();
+        let relative = relative.strip_prefix("/").unwrap_or(relative);
+        Self { root: self.root.clone(), path: self.path.join(relative) }
+    }
+
+    /// Converts a path that was found below this one.
+    #[must_use]
+    pub fn join_descendant(&self, descendant: &Path) -> Self {
+        self.join(descendant.strip_prefix(&self.path).unwrap_or(descendant))
+    }
+
+    /// The trusted directory.
+    pub fn root(&self) -> &Path {
+        &self.root
+    }
+
+    /// The plain path, without any check for links. Use it for reading that may follow links as the
+    /// tools do, for arguments of git, and for messages. Write through it only right after a check.
+    pub fn unchecked(&self) -> &Path {
+        &self.path
+    }
+
+    /// The plain path, for writing to it or below it right away. Fails if the path is a link or there
+    /// is one on the way.
+    pub fn checked(&self) -> Result<&Path, DiskError> {
+        self.check_no_symlinks()?;
+        Ok(&self.path)
+    }
+
+    /// The path for messages.
+    pub fn display(&self) -> Display<'_> {
+        self.path.display()
+    }
+
+    /// The last component, unless it is `..`.
+    pub fn file_name(&self) -> Option<&OsStr> {
+        self.path.file_name()
+    }
+
+    /// Creates a file that does not exist yet, in a directory that does. Fails if there is a link on
+    /// the way.
+    pub fn create_new(&self) -> Result<File, DiskError> {
+        self.check_no_symlink_parents()?;
+        File::create_new(&self.path).map_err(DiskError::wrap("create", &self.path))
+    }
+
+    /// Creates or overwrites a file in a private directory; unlike
+    /// [`write_atomically`](crate::fs::write::write_atomically), in place and without syncing. Fails if
+    /// the path is a link or there is one on the way.
+    pub fn write(&self, bytes: impl AsRef<[u8]>) -> Result<(), DiskError> {
+        fs::write(self.checked()?, bytes).map_err(DiskError::wrap("write", &self.path))
+    }
+
+    /// Creates a symbolic link to the directory `target`, in a directory that exists. Fails if there
+    /// is a link on the way.
+    pub fn symlink_to_dir(&self, target: &Path) -> Result<(), DiskError> {
+        self.check_no_symlink_parents()?;
+        system::symlink_dir(target, &self.path)
+            .map_err(DiskError::wrap("create a link at", &self.path))
+    }
+
+    /// Removes an empty directory. Fails if the path is a link or there is one on the way.
+    pub fn remove_empty_dir(&self) -> Result<(), DiskError> {
+        fs::remove_dir(self.checked()?).map_err(DiskError::wrap("remove", &self.path))
+    }
+
+    /// Replaces the last component.
+    #[must_use]
+    pub fn with_file_name(&self, name: impl AsRef<OsStr>) -> Self {
+        Self { root: self.root.clone(), path: self.path.with_file_name(name) }
+    }
+
+    /// The directory that holds the path; the root itself ends the way up.
+    pub fn parent_dir(&self) -> Option<Self> {
+        let is_root = self.path == self.root;
+        let path = self.path.parent().filter(|_| !is_root)?.to_owned();
+        Some(Self { root: self.root.clone(), path })
+    }
+
+    /// Fails if there is a link or `..` on the way from the root to the path. Does not check the
+    /// last component.
+    pub fn check_no_symlink_parents(&self) -> Result<(), DiskError> {
+        for dir in self.intermediate_dirs()? {
+            // Nothing can be below a missing directory.
+            if !exists_as_non_symlink(&dir)? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the path exists. Fails if it is a link or there is one on the way.
+    pub fn checked_exists(&self) -> Result<bool, DiskError> {
+        self.check_no_symlink_parents()?;
+        exists_as_non_symlink(&self.path)
+    }
+
+    /// Whether the path exists, without any link on the way. The target of one could be exchanged later.
+    pub fn exists_without_links(&self) -> bool {
+        self.checked_exists().is_ok_and(|it| it)
+    }
+
+    /// Fails if there is a link on the way to the path, or if it is one. Its root may be one.
+    pub fn check_no_symlinks(&self) -> Result<(), DiskError> {
+        if self.path != self.root {
+            self.checked_exists()?;
+        }
+        Ok(())
+    }
+
+    /// Creates the missing directories on the way to the path, but not the path itself.
+    pub(super) fn create_parents(&self) -> Result<(), DiskError> {
+        if self.path != self.root {
+            self.create_root()?;
+        }
+        self.intermediate_dirs()?.iter().try_for_each(|dir| create_dir_if_missing(dir))
+    }
+
+    /// Creates the directory and its missing parents.
+    pub(super) fn create_all(&self) -> Result<(), DiskError> {
+        if self.path == self.root {
+            return self.create_root();
+        }
+        self.create_parents()?;
+        create_dir_if_missing(&self.path)
+    }
+
+    fn create_root(&self) -> Result<(), DiskError> {
+        // The standard library cannot create `new/.`.
+        let root = self.root.components().as_path();
+        fs::create_dir_all(root).map_err(DiskError::wrap("create the directory", root))
+    }
+
+    /// The directories between the root and the path, from the top.
+    fn intermediate_dirs(&self) -> Result<Vec<PathBuf>, DiskError> {
+        let relative = self.path.strip_prefix(&self.root).unwrap_or(&self.path);
+        let is_name = |part: Component| matches!(part, Component::Normal(_) | Component::CurDir);
+        if !relative.components().all(is_name) {
+            let error = io::Error::other("it leads out of its directory");
+            return Err(DiskError::wrap("use", &self.path)(error));
+        }
+        let ancestors = self.path.ancestors().skip(1);
+        let mut dirs: Vec<_> =
+            ancestors.take_while(|dir| *dir != self.root).map(Path::to_owned).collect();
+        dirs.reverse();
+        Ok(dirs)
+    }
+}
+
+/// Creates a directory unless it exists. Another task may have just created it.
+fn create_dir_if_missing(dir: &Path) -> Result<(), DiskError> {
+    match fs::create_dir(dir) {
+        Err(error) if error.kind() != io::ErrorKind::AlreadyExists => {
+            Err(DiskError::wrap("create the directory", dir)(error))
+        }
+        Ok(()) | Err(_) => exists_as_non_symlink(dir).map(|_| ()),
+    }
+}
+
+/// Whether a path exists. Fails if it is a link.
+fn exists_as_non_symlink(dir: &Path) -> Result<bool, DiskError> {
+    match fs::symlink_metadata(dir) {
+        Ok(metadata) if metadata.is_symlink() => {
+            Err(DiskError::wrap("use", dir)(io::Error::other(SymlinkInPathError)))
+        }
+        Ok(_) => Ok(true),
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
+            Err(DiskError::wrap("access", dir)(error))
+        }
+        // Nothing can be below a file.
+        Err(_) => Ok(false),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parent_directories_are_created_but_not_the_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = RootedPath::new(dir.path().join("root/."));
+        let file = root.join("a/b/file");
+        file.check_no_symlink_parents().unwrap();
+        file.create_parents().unwrap();
+        file.create_parents().unwrap();
+        assert!(dir.path().join("root/a/b").is_dir() && !file.unchecked().exists());
+        file.create_all().unwrap();
+        assert!(file.unchecked().is_dir());
+    }
+
+    #[test]
+    fn paths_that_escape_the_root_are_refused() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = RootedPath::new(dir.path().join("root"));
+        for relative in ["..", "../x", "a/../../x", "a/.."] {
+            assert!(root.join(relative).check_no_symlink_parents().is_err(), "{relative}");
+            assert!(root.join(relative).create_parents().is_err(), "{relative}");
+        }
+        assert!(root.join("/etc/x").unchecked().starts_with(root.unchecked()));
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn planted_symlinks_are_not_followed() {
+        use std::os::unix::fs::symlink;
+
+        let [dir, outside] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        symlink(outside.path(), dir.path().join("link")).unwrap();
+        symlink("nowhere", dir.path().join("broken")).unwrap();
+        let root = RootedPath::new(dir.path());
+        for relative in ["link/file", "link/sub/file", "broken/file"] {
+            let path = root.join(relative);
+            let checks =
+                [path.check_no_symlink_parents(), path.create_parents(), path.create_all()];
+            let changes = [
+                path.create_new().map(drop),
+                path.write(""),
+                path.symlink_to_dir(dir.path()),
+                path.remove_empty_dir(),
+            ];
+            for result in checks.into_iter().chain(changes) {
+                let error = result.unwrap_err();
+                assert!(error.source.to_string().contains("symbolic link"), "{relative}");
+            }
+        }
+        assert_eq!(fs::read_dir(outside.path()).unwrap().count(), 0);
+        // The link itself may be replaced, and links on the way to the root are the user's.
+        root.join("link").check_no_symlink_parents().unwrap();
+        RootedPath::new(dir.path().join("link")).join("a/b").create_all().unwrap();
+        assert!(outside.path().join("a/b").is_dir());
+    }
+}

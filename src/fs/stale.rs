@@ -1,0 +1,220 @@
+//! Removing temporary files and directories of killed processes.
+
+use std::fs::{self, DirEntry, File, Metadata, OpenOptions, TryLockError};
+use std::io;
+use std::path::Path;
+use std::time::Duration;
+
+use crate::fs::directory::remove_dir_all;
+use crate::fs::error::DiskError;
+use crate::fs::list::file_names;
+use crate::fs::lock::FileLock;
+use crate::fs::partial::PART_SUFFIX;
+use crate::fs::rooted_path::RootedPath;
+use crate::fs::system;
+use crate::fs::temp::{TEMP_PREFIX, TEMP_SUFFIX};
+
+/// Partial downloads are kept for this long.
+const PARTIAL_MAX_AGE: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+/// Where locks do not work, older files count as leftovers.
+const UNLOCKED_MAX_AGE: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Removes the temporary files and directories in `dir` that no process uses, and returns their
+/// number.
+///
+/// A temporary file is in use while its owner holds the lock on it. If it cannot be locked, it
+/// counts as in use for a day. Partial downloads are kept for a week, so that another run can
+/// continue them. Leftovers that cannot be removed are only logged.
+pub(crate) fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
+    let mut removed = 0;
+    dir.check_no_symlink_parents()?;
+    for entry in fs::read_dir(dir.unchecked())
+        .map_err(DiskError::wrap("read the directory", dir.unchecked()))?
+    {
+        let entry = entry.map_err(DiskError::wrap("read the directory", dir.unchecked()))?;
+        // The lock is held until the leftover is removed, so that its name is not reused before.
+        let Some(_lock) = min_stale_age(&entry).and_then(|age| claim_if_stale(&entry, age)) else {
+            continue;
+        };
+        match remove_dir_all(&dir.join(entry.file_name())) {
+            Ok(()) => removed += 1,
+            Err(error) => tracing::info!("{error}: {}", error.source),
+        }
+    }
+    Ok(removed)
+}
+
+/// Like [`remove_stale_temps`], but also searches the directories below `dir`, up to `levels`
+/// levels.
+pub(crate) fn remove_stale_temps_below(dir: &RootedPath, levels: usize) -> Result<(), DiskError> {
+    let is_directory =
+        |path: &Path| path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir());
+    if levels == 0 || !is_directory(dir.unchecked()) {
+        return Ok(());
+    }
+    remove_stale_temps(dir)?;
+    for name in file_names(dir.unchecked())? {
+        if !name.starts_with(TEMP_PREFIX) {
+            remove_stale_temps_below(&dir.join(name), levels - 1)?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether a running process has a temporary file or directory in `dir`. On file systems without locks,
+/// this is unknown and counts as no.
+pub(crate) fn has_temps_in_use(dir: &RootedPath) -> Result<bool, DiskError> {
+    dir.check_no_symlink_parents()?;
+    for entry in fs::read_dir(dir.unchecked())
+        .map_err(DiskError::wrap("read the directory", dir.unchecked()))?
+    {
+        let entry = entry.map_err(DiskError::wrap("read the directory", dir.unchecked()))?;
+        let is_file_or_dir = entry.file_type().is_ok_and(|it| it.is_file() || it.is_dir());
+        if min_stale_age(&entry).is_some()
+            && is_file_or_dir
+            && matches!(lock(&entry.path()), Err(TryLockError::WouldBlock))
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// The minimum age at which an entry with one of our names is a leftover; `None` for other names.
+fn min_stale_age(entry: &DirEntry) -> Option<Duration> {
+    let name = entry.file_name();
+    let name = name.to_str()?.strip_prefix(TEMP_PREFIX)?;
+    if name.ends_with(PART_SUFFIX) {
+        return Some(PARTIAL_MAX_AGE);
+    }
+    name.ends_with(TEMP_SUFFIX).then_some(Duration::ZERO)
+}
+
+/// Claims a leftover, with a lock if possible; `None` if it is or might be in use, for example
+/// because it just vanished.
+fn claim_if_stale(entry: &DirEntry, age: Duration) -> Option<FileLock> {
+    let metadata = entry.metadata().ok()?;
+    // Opening a pipe or device could block. This program creates neither those nor links.
+    let is_file_or_dir = metadata.is_file() || metadata.is_dir();
+    if !is_file_or_dir || !is_older_than(&metadata, age) {
+        return None;
+    }
+    match lock(&entry.path()) {
+        Ok(file) => Some(FileLock::from_locked_file(Some(file))),
+        Err(TryLockError::WouldBlock) => None,
+        Err(TryLockError::Error(_)) => is_older_than(&metadata, age.max(UNLOCKED_MAX_AGE))
+            .then(|| FileLock::from_locked_file(None)),
+    }
+}
+
+fn lock(path: &Path) -> Result<File, TryLockError> {
+    let mut options = OpenOptions::new();
+    system::set_no_follow(options.read(true));
+    let file = options.open(path).map_err(TryLockError::Error)?;
+    file.try_lock()?;
+    Ok(file)
+}
+
+fn is_older_than(metadata: &Metadata, age: Duration) -> bool {
+    let elapsed = || metadata.modified()?.elapsed().map_err(io::Error::other);
+    age.is_zero() || elapsed().is_ok_and(|elapsed| elapsed >= age)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::SystemTime;
+
+    use super::*;
+    use crate::fs::directory::TempDir;
+    use crate::fs::temp::TempFile;
+
+    fn backdate(path: &Path, age: Duration) {
+        let past = SystemTime::now() - age;
+        File::open(path).unwrap().set_modified(past).unwrap();
+    }
+
+    #[test]
+    fn files_of_running_processes_are_in_use() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = RootedPath::new(root.path());
+        let path = |name: &str| root.path().join(format!("{TEMP_PREFIX}{name}{TEMP_SUFFIX}"));
+        fs::write(path("leftover"), "").unwrap();
+        assert!(!has_temps_in_use(&dir).unwrap());
+        let temp = TempFile::create_beside(&dir.join("target")).unwrap();
+        assert!(has_temps_in_use(&dir).unwrap());
+        drop(temp);
+        assert!(!has_temps_in_use(&dir).unwrap());
+    }
+
+    #[test]
+    fn partial_downloads_are_kept_for_a_week() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = ["waiting", "forgotten"].map(|name| {
+            let path = root.path().join(format!("{TEMP_PREFIX}{name}{PART_SUFFIX}"));
+            fs::write(&path, "").unwrap();
+            path
+        });
+        backdate(&paths[0], PARTIAL_MAX_AGE / 2);
+        backdate(&paths[1], 2 * PARTIAL_MAX_AGE);
+        assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 1);
+        assert!(paths[0].exists() && !paths[1].exists());
+    }
+
+    #[test]
+    fn removes_temporaries_that_no_process_uses() {
+        let root = tempfile::tempdir().unwrap();
+        let path = |name: &str| root.path().join(name);
+        let others = [".provender-lock", "provender.tmp", "file"].map(path);
+        for path in others.iter().chain([&path(".provender-left.tmp")]) {
+            fs::write(path, "").unwrap();
+        }
+        fs::create_dir_all(path(".provender-dir.tmp/inner")).unwrap();
+        fs::create_dir(path("below")).unwrap();
+        fs::write(path("below/.provender-left.tmp"), "").unwrap();
+        let dir = RootedPath::new(root.path());
+        assert_eq!(remove_stale_temps(&dir).unwrap(), 2);
+        assert!(others.iter().all(|path| path.exists()));
+        remove_stale_temps_below(&dir, 1).unwrap();
+        assert!(path("below/.provender-left.tmp").exists());
+        remove_stale_temps_below(&dir, 2).unwrap();
+        assert!(!path("below/.provender-left.tmp").exists());
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn leaves_temporaries_that_are_in_use() {
+        let root = tempfile::tempdir().unwrap();
+        let file = TempFile::create_beside(&RootedPath::new(root.path()).join("file")).unwrap();
+        let dir = TempDir::create_beside(&RootedPath::new(root.path()).join("dir")).unwrap();
+        assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 0);
+        assert!(file.path().exists() && dir.path().unchecked().exists());
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn leaves_a_link_with_the_name_of_a_temporary() {
+        let root = tempfile::tempdir().unwrap();
+        let link = RootedPath::new(root.path()).join(".provender-link.tmp");
+        std::os::unix::fs::symlink(
+            RootedPath::new(root.path()).join("none").unchecked(),
+            link.unchecked(),
+        )
+        .unwrap();
+        assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 0);
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn leaves_a_pipe_with_the_name_of_a_temporary_without_opening_it() {
+        use rustix::fs::{CWD, FileType, Mode, Timespec, Timestamps, mknodat, utimensat};
+
+        let root = tempfile::tempdir().unwrap();
+        let pipe = RootedPath::new(root.path()).join(".provender-pipe.tmp");
+        mknodat(CWD, pipe.unchecked(), FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).unwrap();
+        let past = Timespec { tv_sec: 0, tv_nsec: 0 };
+        let times = Timestamps { last_access: past, last_modification: past };
+        utimensat(CWD, pipe.unchecked(), &times, rustix::fs::AtFlags::empty()).unwrap();
+        assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 0);
+    }
+}

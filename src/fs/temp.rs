@@ -1,0 +1,276 @@
+//! A temporary file next to its target. It replaces the target atomically, or is removed.
+
+use std::collections::BTreeSet;
+use std::fs::{File, TryLockError};
+use std::io::{self, Write};
+use std::path::Path;
+
+use tempfile::NamedTempFile;
+use tokio::task::spawn_blocking;
+
+use crate::fs::directory::TempDir;
+use crate::fs::error::DiskError;
+use crate::fs::partial::{PART_SUFFIX, PartialFileGuard};
+use crate::fs::rooted_path::RootedPath;
+use crate::fs::system;
+use crate::fs::system::ReadableBy;
+
+/// The prefix of all temporary files and directories. `terraform` and `tofu` ignore such names.
+pub(super) const TEMP_PREFIX: &str = ".provender-";
+
+/// The suffix of temporary files, which distinguishes them from our other hidden files.
+pub(super) const TEMP_SUFFIX: &str = ".tmp";
+
+/// A file that is being written. Dropping it removes it; [`TempFile::persist`] moves it into place.
+///
+/// The file is locked as long as this value exists. This is how
+/// [`remove_stale_temps`](crate::fs::stale::remove_stale_temps) in another process distinguishes a file
+/// in use from a leftover.
+#[derive(Debug)]
+pub struct TempFile {
+    /// Decides what happens to a partial download. Must be dropped before the lock on the file.
+    partial_guard: Option<PartialFileGuard>,
+    inner: NamedTempFile,
+    /// A private directory that contains the file until others may read it.
+    _private_dir: Option<TempDir>,
+}
+
+impl TempFile {
+    /// Creates an empty file next to `target` that everyone can read (mode 0644). Creates missing
+    /// parents.
+    pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
+        target.create_parents()?;
+        Self::create(parent_or_current_dir(target.unchecked()), ReadableBy::All)
+    }
+
+    /// Like [`Self::create_beside`], but only this user can read the file until it is moved into
+    /// place.
+    pub fn create_hidden_beside(target: &RootedPath) -> Result<Self, DiskError> {
+        target.create_parents()?;
+        let dir = target.parent_dir();
+        let private_dir = TempDir::create_private_in(dir.as_ref().unwrap_or(target))?;
+        let file = Self::create_beside(&private_dir.path().join("file"))?;
+        Ok(Self { _private_dir: Some(private_dir), ..file })
+    }
+
+    /// Creates an empty file next to `target` that only its owner can read (mode 0600).
+    pub fn create_private_beside(target: &RootedPath) -> Result<Self, DiskError> {
+        target.check_no_symlink_parents()?;
+        Self::create(parent_or_current_dir(target.unchecked()), ReadableBy::Owner)
+    }
+
+    fn create(dir: &Path, readable_by: ReadableBy) -> Result<Self, DiskError> {
+        let mut builder = temp_builder();
+        system::set_mode(&mut builder, readable_by);
+        let mut marker = InUseMarker::default();
+        loop {
+            let created = builder.tempfile_in(dir);
+            let inner = created.map_err(DiskError::wrap("create a temporary file in", dir))?;
+            if marker.mark(inner.as_file(), inner.path()) {
+                return Ok(Self::new(inner, None));
+            }
+        }
+    }
+
+    pub(super) fn new(inner: NamedTempFile, partial_guard: Option<PartialFileGuard>) -> Self {
+        Self { partial_guard, inner, _private_dir: None }
+    }
+
+    /// Removes the file, even if a later run could continue it.
+    pub fn discard(mut self) {
+        if let Some(partial_guard) = &mut self.partial_guard {
+            partial_guard.discard();
+        }
+    }
+
+    /// Sets the size of the complete file. A later run can resume a large one from any part.
+    pub fn set_total_size(&self, size: u64) {
+        if let Some(partial_guard) = &self.partial_guard {
+            partial_guard.set_total_size(size);
+        }
+    }
+
+    /// The path until the file is moved into place.
+    pub fn path(&self) -> &Path {
+        self.inner.path()
+    }
+
+    pub fn file(&self) -> &File {
+        self.inner.as_file()
+    }
+
+    /// Starts to write the contents to disk in the background, so that [`Self::persist`] has less to
+    /// wait for.
+    pub fn start_sync(&self) {
+        let path = self.path().to_owned();
+        // Opened again, because the system reports a failed write once for each time that a file is
+        // open, and `persist` has to see it.
+        spawn_blocking(move || File::open(path).and_then(|file| file.sync_data()));
+    }
+
+    /// Syncs the file to disk, then renames it to `target` and replaces what is there.
+    ///
+    /// After a failure, the target is unchanged and the temporary file is removed.
+    pub fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
+        Self::persist_all(vec![(self, target)])
+    }
+
+    /// Like [`Self::persist`] for each file, but much faster: the disk saves all of them with the first.
+    pub(super) fn persist_all(files: Vec<(Self, &RootedPath)>) -> Result<(), DiskError> {
+        for (file, target) in &files {
+            target.check_no_symlink_parents()?;
+            file.file().sync_all().map_err(DiskError::wrap("write", target.unchecked()))?;
+        }
+        let dirs: BTreeSet<&Path> =
+            files.iter().map(|(_, target)| parent_or_current_dir(target.unchecked())).collect();
+        for (file, target) in files {
+            file.inner
+                .persist(target.unchecked())
+                .map_err(|error| DiskError::wrap("replace", target.unchecked())(error.error))?;
+            if let Some(partial_guard) = file.partial_guard {
+                partial_guard.disarm();
+            }
+        }
+        dirs.iter().try_for_each(|dir| {
+            system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))
+        })
+    }
+}
+
+impl Write for TempFile {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.inner.as_file_mut().write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.inner.as_file_mut().flush()
+    }
+}
+
+/// The naming scheme of temporary files and directories.
+pub(super) fn temp_builder() -> tempfile::Builder<'static, 'static> {
+    let mut builder = tempfile::Builder::new();
+    builder.prefix(TEMP_PREFIX).suffix(TEMP_SUFFIX).rand_bytes(10);
+    builder
+}
+
+/// Whether a path is one of our temporary files or partial downloads. The name alone is not enough,
+/// since a directory with such a name could hide files.
+pub(crate) fn is_temp_file(path: &Path) -> bool {
+    is_temp_name(&path.file_name().unwrap_or_default().to_string_lossy())
+        && path.symlink_metadata().is_ok_and(|metadata| metadata.is_file())
+}
+
+/// Whether a file with this name is one of them.
+pub(super) fn is_temp_name(name: &str) -> bool {
+    let rest = name.strip_prefix(TEMP_PREFIX);
+    let stem = rest.and_then(|rest| {
+        let part = rest.strip_suffix(PART_SUFFIX);
+        part.or_else(|| rest.strip_suffix(TEMP_SUFFIX))
+    });
+    stem.is_some_and(|stem| stem.chars().all(|c| c.is_ascii_alphanumeric()))
+}
+
+/// Marks a new temporary file or directory as being in use, in several tries if necessary.
+#[derive(Default)]
+pub(super) struct InUseMarker {
+    lost_races: usize,
+}
+
+impl InUseMarker {
+    /// Anyone who can read a file can lock it first, so it stays unlocked after this many tries.
+    const MAX_ATTEMPTS: usize = 10;
+
+    /// Locks the file; `false` if another process has just taken it for a leftover. On file systems
+    /// without locks, the age decides whether it is a leftover.
+    pub(super) fn mark(&mut self, file: &File, path: &Path) -> bool {
+        match file.try_lock() {
+            Ok(()) => path.symlink_metadata().is_ok(),
+            Err(TryLockError::WouldBlock) => {
+                self.lost_races += 1;
+                self.lost_races >= Self::MAX_ATTEMPTS
+            }
+            // Network file systems refuse locks with many different errors.
+            Err(TryLockError::Error(_)) => true,
+        }
+    }
+}
+
+/// The directory that contains `path`.
+pub(super) fn parent_or_current_dir(path: &Path) -> &Path {
+    match path.parent() {
+        Some(parent) if parent.as_os_str().is_empty() => Path::new("."),
+        Some(parent) => parent,
+        None => path,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn persist_replaces_the_target_and_leaves_nothing_else() {
+        let root = tempfile::tempdir().unwrap();
+        let target = RootedPath::new(root.path()).join("target");
+        std::fs::write(target.unchecked(), "old").unwrap();
+        let mut temp = TempFile::create_beside(&target).unwrap();
+        let name = temp.path().file_name().unwrap().to_str().unwrap().to_owned();
+        assert!(name.starts_with(TEMP_PREFIX) && name.ends_with(TEMP_SUFFIX), "{name}");
+        temp.write_all(b"new").unwrap();
+        assert_eq!(std::fs::read(target.unchecked()).unwrap(), b"old");
+        temp.persist(&target).unwrap();
+        assert_eq!(std::fs::read(target.unchecked()).unwrap(), b"new");
+        assert_eq!(std::fs::read_dir(root.path()).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn attempts_are_limited_if_others_lock_first() {
+        let locked = NamedTempFile::new().unwrap();
+        locked.as_file().lock().unwrap();
+        let (reopened, mut marker) = (locked.reopen().unwrap(), InUseMarker::default());
+        let attempts = (1..100).find(|_| marker.mark(&reopened, locked.path()));
+        assert_eq!(attempts, Some(InUseMarker::MAX_ATTEMPTS));
+    }
+
+    #[test]
+    fn drop_removes_the_file() {
+        let root = tempfile::tempdir().unwrap();
+        drop(TempFile::create_beside(&RootedPath::new(root.path()).join("target")).unwrap());
+        assert_eq!(std::fs::read_dir(root.path()).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn names_the_missing_directory() {
+        let root = tempfile::tempdir().unwrap();
+        let target = RootedPath::new(root.path()).join("none/target");
+        let error = TempFile::create_private_beside(&target).unwrap_err();
+        assert_eq!(error.path, root.path().join("none"));
+    }
+
+    #[test]
+    fn only_files_with_exact_names_are_temp_files() {
+        let root = tempfile::tempdir().unwrap();
+        let target = RootedPath::new(root.path()).join("target");
+        assert!(is_temp_file(TempFile::create_beside(&target).unwrap().path()));
+        for (name, is_temp) in [
+            (".provender-0a1b.part", true),
+            (".provender-x.html", false),
+            (".provender-x.html.tmp", false),
+            (".provender-x", false),
+            ("x.tmp", false),
+        ] {
+            std::fs::write(root.path().join(name), "").unwrap();
+            assert_eq!(is_temp_file(&root.path().join(name)), is_temp, "{name}");
+        }
+        let dir = root.path().join(".provender-dir.tmp");
+        std::fs::create_dir(&dir).unwrap();
+        assert!(!is_temp_file(&dir));
+    }
+
+    #[test]
+    fn parent_of_a_bare_name_is_the_working_directory() {
+        assert_eq!(parent_or_current_dir(Path::new("file")), Path::new("."));
+        assert_eq!(parent_or_current_dir(Path::new("a/file")), Path::new("a"));
+    }
+}

@@ -1,0 +1,72 @@
+//! Waiting for something that another process holds.
+
+use std::time::Duration;
+
+use crate::fs::blocking::run_blocking;
+
+/// How often to check. A blocking wait in the system could not be interrupted.
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// The number of checks before the user is informed, which take about a second.
+pub(super) const POLLS_BEFORE_NOTICE: usize = 20;
+
+/// Calls `poll` on the blocking pool until it finds something. Calls `on_wait` once if that takes
+/// longer than a second. Dropping the future ends the wait.
+pub(crate) async fn poll_until_ready<T, E, L>(
+    poll: impl Fn() -> L,
+    on_wait: impl FnOnce(),
+) -> Result<T, E>
+where
+    T: Send + 'static,
+    E: Send + 'static,
+    L: FnOnce() -> Result<Option<T>, E> + Send + 'static,
+{
+    for _ in 0..POLLS_BEFORE_NOTICE {
+        if let Some(value) = run_blocking(poll()).await? {
+            return Ok(value);
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    on_wait();
+    loop {
+        if let Some(value) = run_blocking(poll()).await? {
+            return Ok(value);
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use super::*;
+
+    async fn count_notices(busy_polls: usize) -> (Result<usize, ()>, usize) {
+        let (polls, notices) = (Arc::new(AtomicUsize::new(0)), Cell::new(0));
+        let poll = || {
+            let polls = Arc::clone(&polls);
+            move || {
+                let poll = polls.fetch_add(1, Ordering::Relaxed);
+                Ok((poll == busy_polls).then_some(poll))
+            }
+        };
+        let value = poll_until_ready(poll, || notices.set(notices.get() + 1)).await;
+        (value, notices.get())
+    }
+
+    #[tokio::test]
+    async fn long_waits_are_reported_once() {
+        for (busy_polls, expected) in [(0, 0), (2, 0), (POLLS_BEFORE_NOTICE + 1, 1)] {
+            assert_eq!(count_notices(busy_polls).await, (Ok(busy_polls), expected), "{busy_polls}");
+        }
+    }
+
+    #[tokio::test]
+    async fn failed_poll_ends_the_wait() {
+        let failed: Result<(), _> = poll_until_ready(|| || Err("broken"), || {}).await;
+        assert_eq!(failed, Err("broken"));
+    }
+}

@@ -1,0 +1,87 @@
+//! Writing whole files atomically.
+
+use std::io::Write;
+
+use crate::fs::error::DiskError;
+use crate::fs::rooted_path::RootedPath;
+use crate::fs::temp::TempFile;
+
+/// Replaces the file at `path` with one that contains `bytes`, with mode 0644.
+///
+/// Writes and syncs a temporary file next to the target, then renames it. Readers therefore see
+/// either the old or the new bytes, even after a crash. A symbolic link at `path` is replaced, not
+/// followed.
+///
+/// After a failure, the old file is unchanged.
+pub(crate) fn write_atomically(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
+    write_all_atomically(&[(path.clone(), bytes)])
+}
+
+/// Writes several files, each atomically, which is much faster than one after the other.
+pub(crate) fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), DiskError> {
+    let written = files.iter().map(|(path, bytes)| {
+        let mut temp = TempFile::create_beside(path)?;
+        temp.write_all(bytes).map_err(DiskError::wrap("write", path.unchecked()))?;
+        Ok((temp, path))
+    });
+    TempFile::persist_all(written.collect::<Result<_, _>>()?)
+}
+
+/// Like [`write_atomically`], but only the owner can read the file (mode 0600). Used for
+/// credentials.
+pub(crate) fn write_atomically_private(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
+    let mut temp = TempFile::create_private_beside(path)?;
+    temp.write_all(bytes).map_err(DiskError::wrap("write", path.unchecked()))?;
+    temp.persist(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::path::Path;
+
+    #[test]
+    fn replaces_old_content() {
+        let root = tempfile::tempdir().unwrap();
+        let path = RootedPath::new(root.path()).join("file");
+        write_atomically(&path, b"a longer old text").unwrap();
+        write_atomically(&path, b"new").unwrap();
+        assert_eq!(std::fs::read(path.unchecked()).unwrap(), b"new");
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn modes_are_0644_and_0600() {
+        use std::os::unix::fs::PermissionsExt;
+
+        let root = tempfile::tempdir().unwrap();
+        let mode = |path: &Path| path.metadata().unwrap().permissions().mode() & 0o777;
+        let (public, private) = (
+            RootedPath::new(root.path()).join("public"),
+            RootedPath::new(root.path()).join("private"),
+        );
+        // The umask of the machine applies, so compare with a file that the standard library
+        // creates.
+        std::fs::write(RootedPath::new(root.path()).join("usual").unchecked(), "").unwrap();
+        write_atomically(&public, b"").unwrap();
+        write_atomically_private(&private, b"").unwrap();
+        assert_eq!(
+            mode(public.unchecked()),
+            mode(RootedPath::new(root.path()).join("usual").unchecked()) & 0o644
+        );
+        assert_eq!(mode(private.unchecked()), 0o600);
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn replaces_a_link_instead_of_following_it() {
+        let root = tempfile::tempdir().unwrap();
+        let (link, other) =
+            (RootedPath::new(root.path()).join("link"), RootedPath::new(root.path()).join("other"));
+        std::fs::write(other.unchecked(), "theirs").unwrap();
+        std::os::unix::fs::symlink(other.unchecked(), link.unchecked()).unwrap();
+        write_atomically(&link, b"ours").unwrap();
+        assert_eq!(std::fs::read(other.unchecked()).unwrap(), b"theirs");
+        assert_eq!(std::fs::read(link.unchecked()).unwrap(), b"ours");
+    }
+}

@@ -1,0 +1,371 @@
+//! Writing the files of a repository and its submodules into a directory.
+//!
+//! The repository may be untrusted. Attacks and answers:
+//! - *Repeated trees that turn a few kilobytes into millions of files*: files are counted before
+//!   the first one is written.
+//! - *Attributes that make git write many times what is stored* (`ident`, `working-tree-encoding`):
+//!   they apply as for the tools, so files are also counted while git writes them.
+//! - *A submodule in place of a link or a directory of the repository*: only a commit entry counts
+//!   as a submodule, and links are not followed on the way to its directory.
+//! - *A submodule that refers to the local disk, or to another host by `../`*: refused, see
+//!   `source`.
+//! - *Endless submodules*: their depth and number are limited.
+
+use std::path::Path;
+use std::pin::pin;
+use std::time::Duration;
+
+use crate::address::OutsidePackageError;
+use crate::archive::{ModuleLimits, is_within_limits};
+use crate::diagnostic::ExitCode;
+use crate::fs;
+use crate::fs::{DiskError, RootedPath, SafePath, run_blocking};
+use crate::git::command::GitWorkspace;
+use crate::git::lfs::warn_if_lfs_pointers;
+use crate::git::repository::{GitRepository, require_utf8};
+use crate::git::source::GitSource;
+use crate::hash::CommitId;
+use crate::module::ModuleFetchError;
+
+/// The maximum nesting depth of submodules.
+const MAX_SUBMODULE_DEPTH: usize = 10;
+/// The maximum number of submodules in a package.
+const MAX_SUBMODULES: usize = 1000;
+/// No system has longer paths.
+const MAX_PATH_LEN: usize = 4096;
+/// Where a common filter (git-lfs) stores its downloads, below a repository.
+const LFS_DIR: &str = "lfs";
+/// How often to check what git has written.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// A directory that receives the files of a repository and then those of its submodules.
+#[derive(Debug)]
+pub(crate) struct GitCheckout {
+    dest: RootedPath,
+    usage: SizeCounter,
+    pending: Vec<CheckoutJob>,
+    submodule_count: usize,
+}
+
+/// A repository that still has to be checked out.
+#[derive(Debug, Clone)]
+pub struct CheckoutJob {
+    /// The repository and the wanted commit.
+    pub source: GitSource,
+    /// The directory of a submodule; `None` for the main repository.
+    submodule_path: Option<String>,
+    depth: usize,
+}
+
+impl CheckoutJob {
+    /// The part for the main repository.
+    pub fn root(source: GitSource) -> Self {
+        Self { source, submodule_path: None, depth: 0 }
+    }
+
+    pub fn is_submodule(&self) -> bool {
+        self.submodule_path.is_some()
+    }
+}
+
+/// The totals for all parts.
+#[derive(Debug)]
+struct SizeCounter {
+    limits: ModuleLimits,
+    entries: usize,
+    bytes: u64,
+}
+
+impl GitCheckout {
+    /// Starts with the repository of `source`, to be written to the empty directory `dest`.
+    pub(crate) fn new(source: GitSource, dest: &RootedPath, limits: ModuleLimits) -> Self {
+        Self {
+            dest: dest.to_owned(),
+            usage: SizeCounter::new(limits),
+            pending: vec![CheckoutJob::root(source)],
+            submodule_count: 0,
+        }
+    }
+
+    /// The next part. The caller has to find its repository and commit.
+    pub(crate) fn next_job(&mut self) -> Option<CheckoutJob> {
+        self.pending.pop()
+    }
+
+    pub(crate) async fn check_out(
+        &mut self,
+        job: CheckoutJob,
+        repository: GitRepository,
+        commit: &CommitId,
+    ) -> Result<(), ModuleFetchError> {
+        let TreeListing { submodules, has_gitmodules, .. } =
+            TreeListing::read(&repository, commit, &mut self.usage).await?;
+        let dir = self.prepare_dir(job.submodule_path.clone()).await?;
+        self.write_files_limited(&repository.workspace, dir.unchecked(), &commit.to_string())
+            .await?;
+        if repository.workspace.lfs_config.is_empty() {
+            warn_if_lfs_pointers(&job.source, dir.unchecked());
+        }
+        if has_gitmodules && !submodules.is_empty() {
+            let gitmodules = repository.read_submodules(dir.unchecked()).await?;
+            for (path, commit) in submodules {
+                if let Some(url) = gitmodules.url(&path)? {
+                    let source = job.source.submodule(url, &commit)?;
+                    self.queue_submodule(&job, &path, source)?;
+                }
+            }
+        }
+        repository.remove().await;
+        Ok(())
+    }
+
+    /// Lets git write files to `dir`, and stops it if there are too many.
+    async fn write_files_limited(
+        &self,
+        workspace: &GitWorkspace,
+        dir: &Path,
+        commit: &str,
+    ) -> Result<(), ModuleFetchError> {
+        let mut writing = pin!(workspace.write_files(dir, commit));
+        loop {
+            let written = tokio::time::timeout(POLL_INTERVAL, &mut writing).await;
+            let lfs_dir = workspace.git_dir().join(LFS_DIR);
+            let (dirs, limits) = ([self.dest.clone(), lfs_dir], self.usage.limits);
+            let is_within =
+                move || dirs.iter().all(|dir| is_within_limits(dir.unchecked(), limits));
+            if !run_blocking(is_within).await {
+                return Err(too_large(limits));
+            }
+            if let Ok(written) = written {
+                return written;
+            }
+        }
+    }
+
+    fn queue_submodule(
+        &mut self,
+        parent: &CheckoutJob,
+        path: &str,
+        source: GitSource,
+    ) -> Result<(), ModuleFetchError> {
+        self.submodule_count += 1;
+        if self.submodule_count > MAX_SUBMODULES || parent.depth == MAX_SUBMODULE_DEPTH {
+            let error = format!(
+                "the repository exceeds {MAX_SUBMODULES} submodules or {MAX_SUBMODULE_DEPTH} levels of nesting"
+            );
+            return Err(ExitCode::Verification.error(error).into());
+        }
+        let submodule_path = match &parent.submodule_path {
+            Some(parent_path) => format!("{parent_path}/{path}"),
+            None => path.to_owned(),
+        };
+        self.pending.push(CheckoutJob {
+            source,
+            submodule_path: Some(submodule_path),
+            depth: parent.depth + 1,
+        });
+        Ok(())
+    }
+
+    /// The directory for a part. Git created it empty for a submodule.
+    async fn prepare_dir(
+        &self,
+        submodule_path: Option<String>,
+    ) -> Result<RootedPath, ModuleFetchError> {
+        let Some(submodule_path) = submodule_path else {
+            return Ok(self.dest.clone());
+        };
+        let outside_error = || ModuleFetchError::from(OutsidePackageError(submodule_path.clone()));
+        let path: SafePath = submodule_path.parse().map_err(|_| outside_error())?;
+        let dir = self.dest.join(path.to_path(Path::new("")));
+        let prepared = run_blocking(move || {
+            let is_free = !dir.checked_exists()? || fs::is_empty_or_missing(dir.unchecked())?;
+            fs::create_dir_all(&dir)?;
+            Ok::<_, DiskError>((dir, is_free))
+        });
+        match prepared.await? {
+            (dir, true) => Ok(dir),
+            (_, false) => Err(outside_error()),
+        }
+    }
+}
+
+/// The entries of a commit, as listed by `git ls-tree -l -z`.
+struct TreeListing<'c> {
+    usage: &'c mut SizeCounter,
+    /// An incomplete entry from the last piece.
+    partial_entry: Vec<u8>,
+    submodules: Vec<(String, CommitId)>,
+    /// Whether there is a file `.gitmodules`.
+    has_gitmodules: bool,
+}
+
+impl<'c> TreeListing<'c> {
+    fn new(usage: &'c mut SizeCounter) -> Self {
+        Self { usage, partial_entry: Vec::new(), submodules: Vec::new(), has_gitmodules: false }
+    }
+
+    /// Fails as soon as the entries exceed the limits.
+    async fn read(
+        repository: &GitRepository,
+        commit: &CommitId,
+        usage: &'c mut SizeCounter,
+    ) -> Result<Self, ModuleFetchError> {
+        let mut tree = Self::new(usage);
+        let list = ["ls-tree", "-r", "-t", "-l", "-z", "--full-tree", &commit.to_string()];
+        repository.workspace.stream(&list, &mut |chunk: &[u8]| tree.feed(chunk)).await?;
+        Ok(tree)
+    }
+
+    fn feed(&mut self, chunk: &[u8]) -> Result<(), ModuleFetchError> {
+        let mut segments = chunk.split(|byte| *byte == 0).peekable();
+        while let Some(segment) = segments.next() {
+            self.partial_entry.extend_from_slice(segment);
+            if self.partial_entry.len() > 2 * MAX_PATH_LEN {
+                return Err(ModuleFetchError::bad_git_source(
+                    "it has a file whose path is too long",
+                ));
+            }
+            if segments.peek().is_some() {
+                let entry = std::mem::take(&mut self.partial_entry);
+                self.parse_entry(&entry)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Parses `MODE TYPE OBJECT SIZE<tab>PATH`.
+    fn parse_entry(&mut self, bytes: &[u8]) -> Result<(), ModuleFetchError> {
+        let entry = &*String::from_utf8_lossy(bytes);
+        let (head, path) = entry.split_once('\t').unwrap_or((entry, ""));
+        if path.split('/').count() > ModuleLimits::MAX_DEPTH {
+            return Err(ModuleFetchError::bad_git_source(
+                "it has a file with too many parent directories",
+            ));
+        }
+        self.has_gitmodules |= path == ".gitmodules" && head.starts_with("100");
+        let mut fields = head.split_whitespace().skip(1);
+        let (kind, object, size) = (fields.next(), fields.next(), fields.next());
+        self.usage.add(size.and_then(|size| size.parse().ok()))?;
+        if let (Some("commit"), Some(Ok(commit))) = (kind, object.map(str::parse)) {
+            require_utf8(bytes)?;
+            self.submodules.push((path.to_owned(), commit));
+        }
+        Ok(())
+    }
+}
+
+impl SizeCounter {
+    fn new(limits: ModuleLimits) -> Self {
+        Self { limits, entries: 0, bytes: 0 }
+    }
+
+    fn add(&mut self, bytes: Option<u64>) -> Result<(), ModuleFetchError> {
+        self.entries += 1;
+        self.bytes = self.bytes.saturating_add(bytes.unwrap_or_default());
+        let limits = self.limits;
+        if self.entries > limits.entries || self.bytes > limits.bytes {
+            return Err(too_large(limits));
+        }
+        Ok(())
+    }
+}
+
+fn too_large(limits: ModuleLimits) -> ModuleFetchError {
+    let ModuleLimits { entries, bytes } = limits;
+    let message =
+        format!("the repository exceeds {entries} files and directories or {bytes} bytes");
+    ExitCode::Verification.error(message).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::git::command::{CommandKind, GitClient, GitInput};
+
+    const COMMIT: &str = "1111111111111111111111111111111111111111";
+
+    fn submodules(chunks: &[&str], limits: ModuleLimits) -> Option<Vec<(String, CommitId)>> {
+        let mut usage = SizeCounter::new(limits);
+        let mut tree = TreeListing::new(&mut usage);
+        chunks.iter().try_for_each(|chunk| tree.feed(chunk.as_bytes())).ok()?;
+        Some(tree.submodules)
+    }
+
+    #[test]
+    fn only_submodule_paths_must_be_utf8() {
+        for (kind, is_accepted) in [("100644 blob", true), ("160000 commit", false)] {
+            let entry = [format!("{kind} {COMMIT} 1\t").as_bytes(), b"s\xff\0"].concat();
+            let mut usage = SizeCounter::new(ModuleLimits::default());
+            assert_eq!(TreeListing::new(&mut usage).feed(&entry).is_ok(), is_accepted, "{kind}");
+        }
+    }
+
+    #[test]
+    fn entries_are_counted_across_chunk_boundaries() {
+        let text = format!(
+            "100644 blob {COMMIT}      12\ta\0160000 commit {COMMIT}       -\tx/y z\0040000 tree {COMMIT}       -\td\0"
+        );
+        let limits = |entries, bytes| ModuleLimits { bytes, entries };
+        let expected = vec![("x/y z".to_owned(), COMMIT.parse().unwrap())];
+        for cut in 0..text.len() {
+            let (head, tail) = text.split_at(cut);
+            let actual = submodules(&[head, tail], limits(3, 12));
+            assert_eq!(actual, Some(expected.clone()), "{cut}");
+        }
+        assert_eq!(submodules(&[&text], limits(2, 12)), None);
+        assert_eq!(submodules(&[&text], limits(3, 11)), None);
+        let deep = format!("100644 blob {COMMIT} 1\t{}x\0", "d/".repeat(100));
+        assert_eq!(submodules(&[&deep], limits(3, 12)), None);
+        let long = format!("100644 blob {COMMIT} 1\t{}", "x".repeat(9000));
+        assert_eq!(submodules(&[&long], limits(3, 12)), None);
+    }
+
+    /// A repository with one text file, to which the attributes apply, and its commit.
+    async fn repository(attributes: &str, text: &str) -> (GitRepository, CommitId) {
+        let workspace = GitClient::default().create_workspace(None).await.unwrap();
+
+        let git = async |arguments: &[&str], input| {
+            let output = workspace.git(CommandKind::Local, arguments, input).await.unwrap();
+            String::from_utf8(output).unwrap()
+        };
+        git(&["init", "--quiet", "--template="], GitInput::Nothing).await;
+        let file = |name: &str, text: &str| {
+            format!("M 100644 inline {name}\ndata {}\n{text}\n", text.len())
+        };
+        let commit = "commit refs/heads/main\ncommitter t <t@example.test> 0 +0000\ndata 0\n";
+        let files = file(".gitattributes", attributes) + &file("main.tf", text);
+        let import = GitInput::from_text(format!("{commit}{files}"));
+        git(&["fast-import", "--quiet"], import).await;
+        let commit = git(&["rev-parse", "refs/heads/main"], GitInput::Nothing).await;
+        let commit = commit.trim().parse().unwrap();
+        let head = None;
+        (GitRepository { workspace, head, mirrored_packs: BTreeSet::new() }, commit)
+    }
+
+    #[tokio::test]
+    async fn files_expanded_by_attributes_count_toward_the_limits() {
+        let text = "$Id$\n".repeat(100);
+        for (attributes, is_refused) in [
+            ("", false),
+            ("* ident", true),
+            ("* working-tree-encoding=UTF-32", true),
+            ("* text eol=crlf", true),
+        ] {
+            let (repository, commit) = repository(attributes, &text).await;
+            let root = tempfile::tempdir().unwrap();
+            let limits =
+                ModuleLimits { bytes: (text.len() + 50) as u64, ..ModuleLimits::default() };
+            let source = GitSource::parse("https://h.example/a.git").unwrap();
+            let mut checkout = GitCheckout::new(source, &RootedPath::new(root.path()), limits);
+            let job = checkout.next_job().unwrap();
+            let result = checkout.check_out(job, repository, &commit).await;
+            let is_too_large = result
+                .as_ref()
+                .is_err_and(|it| it.to_string().starts_with("the repository exceeds"));
+            assert_eq!(is_too_large, is_refused, "{attributes}: {result:?}");
+        }
+    }
+}

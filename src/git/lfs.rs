@@ -1,0 +1,98 @@
+//! The filters that git runs when it writes the files of a module: git-lfs, and no other.
+//!
+//! Other filters would make the files depend on the machine. Git-lfs obeys the file `.lfsconfig` of a
+//! repository, whose settings can run commands (promise 1). So it works in another directory, whose
+//! `.lfsconfig` has nothing but the address of a web server. `mirror` never runs it (promise 6).
+
+use std::path::Path;
+
+use url::Url;
+
+use crate::fs::ReadRoot;
+use crate::git::command::{CommandKind, GitClient, GitInput, GitWorkspace};
+use crate::git::remote::is_http;
+use crate::git::source::GitSource;
+use crate::git::user_config::{GitUserConfig, quote};
+use crate::hash::CommitId;
+use crate::module::ModuleFetchError;
+use crate::secret::redact_url;
+
+const FILTER_KEYS: [&str; 3] = ["filter.lfs.smudge", "filter.lfs.clean", "filter.lfs.process"];
+
+/// A lock and the package cache need all files, whatever the user's checkouts leave out.
+const FETCH_ALL_CONFIG: [&str; 2] = ["lfs.fetchinclude=", "lfs.fetchexclude="];
+
+/// From a storage that the user's repositories share, a module would get any file whose digest it names.
+const PRIVATE_STORAGE_CONFIG: &str = "lfs.storage=lfs";
+
+/// Makes git-lfs fail if it has anything to download.
+const OFFLINE_CONFIG: &str = "lfs.url=file:///not/available/offline";
+
+/// Moves a filter into the clone, which has none of the repository's files.
+const CD_TO_CLONE: &str = r#"cd "$GIT_DIR/.." && export GIT_WORK_TREE="$PWD" || exit;"#;
+
+const ATTRIBUTES_CAP: u64 = 1 << 20;
+
+impl GitClient {
+    /// Enables git-lfs for the checkout of `commit`, if the user has set it up.
+    pub(crate) async fn enable_lfs(
+        &self,
+        workspace: &mut GitWorkspace,
+        commit: &CommitId,
+    ) -> Result<(), ModuleFetchError> {
+        if self.publishing_client().is_some() {
+            return Ok(());
+        }
+        let settings = self.user_config().await?;
+        let filters = FILTER_KEYS.into_iter();
+        let wrap_filter = |key| {
+            Some(format!("{key}={CD_TO_CLONE} {}", settings.value(key)?.replace(" --skip", "")))
+        };
+        let mut filters: Vec<String> = filters.filter_map(wrap_filter).collect();
+        if filters.is_empty() {
+            return Ok(());
+        }
+        let server = read_lfs_url(workspace, commit).await;
+        let text = server.map(|url| format!("[lfs]\n\turl = {}\n", quote(url.as_str())));
+        workspace.write_to_clone(".lfsconfig", &text.unwrap_or_default())?;
+        filters.extend(FETCH_ALL_CONFIG.map(str::to_owned));
+        filters.push(PRIVATE_STORAGE_CONFIG.to_owned());
+        let required = settings.value("filter.lfs.required");
+        filters.extend(required.map(|value| format!("filter.lfs.required={value}")));
+        filters.extend(self.http.is_none().then(|| OFFLINE_CONFIG.to_owned()));
+        workspace.lfs_config = filters;
+        Ok(())
+    }
+
+    /// Whether the checkout in `dir` has pointers in place of its large files.
+    pub async fn has_lfs_pointers(&self, dir: &Path) -> bool {
+        let has_lfs = |it: &GitUserConfig| FILTER_KEYS.iter().any(|key| it.value(key).is_some());
+        uses_lfs(dir) && !self.user_config().await.is_ok_and(has_lfs)
+    }
+}
+
+/// The web server that the `.lfsconfig` of a commit names.
+async fn read_lfs_url(workspace: &GitWorkspace, commit: &CommitId) -> Option<Url> {
+    let blob = format!("--blob={commit}:.lfsconfig");
+    let arguments =
+        ["config", &blob, "--no-includes", "--get-regexp", r"^(lfs\.|remote\.origin\.lfs)url$"];
+    // Git fails if there is no such file or setting.
+    let output = workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await.ok()?;
+    let (_, url) = str::from_utf8(&output).ok()?.lines().min()?.split_once(' ')?;
+    url.parse().ok().filter(is_http)
+}
+
+fn uses_lfs(dir: &Path) -> bool {
+    let attributes = ReadRoot::new(dir).read_capped(&dir.join(".gitattributes"), ATTRIBUTES_CAP);
+    attributes.is_ok_and(|it| String::from_utf8_lossy(&it).contains("filter=lfs"))
+}
+
+/// Warns if the files in `dir`, which were written without git-lfs, need it.
+pub(crate) fn warn_if_lfs_pointers(source: &GitSource, dir: &Path) {
+    if uses_lfs(dir) {
+        let url = redact_url(&source.url);
+        tracing::warn!(
+            "`{url}` uses git-lfs, but its large files were not downloaded; `mirror` never does that, and other commands need `git lfs install`"
+        );
+    }
+}

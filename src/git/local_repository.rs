@@ -1,0 +1,116 @@
+//! Repositories on the local disk, which may be part of an untrusted checkout.
+//!
+//! To clone one, git starts a second process that works in the repository and obeys its settings.
+//! That process therefore gets a view: a new directory with only the names and objects of the
+//! repository.
+
+use std::path::{Path, PathBuf};
+
+use crate::address::unescape;
+use crate::diagnostic::ExitCode;
+use crate::fs;
+use crate::fs::{DiskError, RootedPath};
+use crate::git::source::GitSource;
+use crate::mirror::{is_dir, is_file, settings};
+use crate::module::ModuleFetchError;
+
+/// The maximum size of a list of names.
+const MAX_FILE_SIZE: u64 = 256 << 20;
+
+/// The maximum size of a branch or tag file, and the maximum number of `/` in its name.
+const MAX_REF_FILE_SIZE: u64 = 4096;
+const MAX_REF_DEPTH: usize = 32;
+
+/// What git appends to a path to find a repository.
+const SUFFIXES: [&str; 4] = ["/.git", "", ".git/.git", ".git"];
+
+/// Where git-lfs keeps its files.
+const LFS_OBJECTS_DIR: &str = "lfs/objects";
+
+/// The files in a repository that list names or commits.
+const REF_LIST_FILES: [&str; 2] = ["packed-refs", "shallow"];
+
+/// Creates the directory `view` as a view of the repository of `source`. Fails if there
+/// is no repository that this program recognises, whatever git would find there. Returns `false` if
+/// the source is not on disk.
+pub(crate) fn create_sanitized_view(
+    source: &GitSource,
+    view: &RootedPath,
+) -> Result<bool, ModuleFetchError> {
+    if !source.is_local() {
+        return Ok(false);
+    }
+    let Some((repository, head)) = find_git_dir(source) else {
+        let error = format!("there is no git repository at `{}`", source.url);
+        let hint = "check the path in the module source";
+        return Err(ExitCode::NotFound.error(error).hint(hint).into());
+    };
+    let repository = fs::real_path(&repository).map_err(DiskError::wrap("read", &repository))?;
+    fs::create_dir_all(&view.join("objects"))?;
+    for name in fs::file_names(&repository.join("objects"))? {
+        // `info` is skipped, since it can include the objects of other repositories.
+        let relative = Path::new("objects").join(&name);
+        if (name == "pack" || name.len() == 2) && is_dir(&repository.join(&relative)) {
+            fs::link_dir(&repository.join(&relative), &view.join(&relative))?;
+        }
+    }
+    if is_dir(&repository.join(LFS_OBJECTS_DIR)) {
+        fs::create_dir_all(&view.join("lfs"))?;
+        fs::link_dir(&repository.join(LFS_OBJECTS_DIR), &view.join(LFS_OBJECTS_DIR))?;
+    }
+    copy_loose_refs(&repository.join("refs"), &view.join("refs"))?;
+    for (list, file) in
+        REF_LIST_FILES.map(|it| (it, repository.join(it))).into_iter().chain([("HEAD", head)])
+    {
+        if is_file(&file) {
+            fs::write_atomically(&view.join(list), &fs::read_capped(&file, MAX_FILE_SIZE)?)?;
+        }
+    }
+    let config = fs::read_capped(&repository.join("config"), MAX_FILE_SIZE).unwrap_or_default();
+    let config = String::from_utf8_lossy(&config).to_lowercase().replace(' ', "");
+    let is_sha256 = config.contains("objectformat=sha256");
+    fs::write_atomically(&view.join("config"), settings(is_sha256).as_bytes())?;
+    Ok(true)
+}
+
+/// Copies branches and tags, each of which is a file with a commit. Links are not followed, since
+/// they could point to any file.
+fn copy_loose_refs(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
+    fs::create_dir_all(to)?;
+    let mut entries = fs::walk(from, fs::WalkLimits::default());
+    while let Some(entry) = entries.next().transpose()? {
+        let (kind, copy) = (entry.file_type(), to.join(entry.relative_path()));
+        if entry.file_name().to_str().is_none() || (kind.is_dir() && entry.depth() > MAX_REF_DEPTH)
+        {
+            entries.exclude(&entry);
+        } else if kind.is_dir() {
+            fs::create_dir_all(&copy)?;
+        } else if kind.is_file() {
+            fs::write_atomically(&copy, &fs::read_capped(entry.path(), MAX_REF_FILE_SIZE)?)?;
+        }
+    }
+    Ok(())
+}
+
+/// The directory with the objects and refs, and the file `HEAD`. A worktree has that elsewhere.
+fn find_git_dir(source: &GitSource) -> Option<(PathBuf, PathBuf)> {
+    let path = source.url.get("file://".len()..)?;
+    let path = path.strip_prefix("localhost").filter(|it| it.starts_with('/')).unwrap_or(path);
+    let path = String::from_utf8(unescape(path)?).ok()?;
+    SUFFIXES.iter().find_map(|suffix| {
+        let dir = PathBuf::from(format!("{path}{suffix}"));
+        let dir = read_path_file(&dir, "gitdir: ").unwrap_or(dir);
+        let head = dir.join("HEAD");
+        let dir = read_path_file(&dir.join("commondir"), "").unwrap_or(dir);
+        let is_repository =
+            is_file(&head) && is_dir(&dir.join("objects")) && is_dir(&dir.join("refs"));
+        is_repository.then_some((dir, head))
+    })
+}
+
+/// The path after `prefix` in `file`, by which a worktree or submodule names its repository.
+fn read_path_file(file: &Path, prefix: &str) -> Option<PathBuf> {
+    let text = is_file(file).then(|| fs::read_capped(file, MAX_REF_FILE_SIZE))?.ok()?;
+    let path = str::from_utf8(&text).ok()?.strip_prefix(prefix)?;
+    Some(file.parent()?.join(path.trim_end()))
+}

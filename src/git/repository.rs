@@ -1,0 +1,260 @@
+//! A private repository with the layout of a clone of its origin.
+
+use std::collections::BTreeSet;
+
+use crate::archive::ModuleLimits;
+use crate::diagnostic::ExitCode;
+use crate::fs;
+use crate::fs::{RootedPath, run_blocking};
+use crate::git::checkout::{CheckoutJob, GitCheckout};
+use crate::git::command::{CommandKind, GitClient, GitInput, GitWorkspace};
+use crate::git::refs::{Head, Refs, parse_head};
+use crate::git::remote::GitRemote;
+use crate::git::source::GitSource;
+use crate::hash::CommitId;
+use crate::mirror::DEFAULT_BRANCH;
+use crate::module::ModuleFetchError;
+
+/// The maximum size of the file `HEAD`.
+const HEAD_CAP: u64 = 64 << 10;
+
+/// A repository that only this process uses.
+#[derive(Debug)]
+pub struct GitRepository {
+    pub(crate) workspace: GitWorkspace,
+    /// The default branch or commit.
+    pub(crate) head: Option<Head>,
+    /// The packs that are copies of those in a mirror.
+    pub(crate) mirrored_packs: BTreeSet<String>,
+}
+
+impl GitClient {
+    /// Writes the files of `source` with all submodules to the empty directory `dest`, and returns
+    /// their commit.
+    pub async fn fetch_module(
+        &self,
+        source: GitSource,
+        dest: &RootedPath,
+        limits: ModuleLimits,
+    ) -> Result<CommitId, ModuleFetchError> {
+        let mut checkout = GitCheckout::new(source, dest, limits);
+        let mut root_commit = None;
+        while let Some(job) = checkout.next_job() {
+            let (repository, commit) = self.clone_for_job(&job).await?;
+            checkout.check_out(job, repository, &commit).await?;
+            root_commit.get_or_insert(commit);
+        }
+        root_commit.ok_or_else(ModuleFetchError::bad_url)
+    }
+
+    /// Clones the repository of a part and finds its commit.
+    pub(crate) async fn clone_for_job(
+        &self,
+        job: &CheckoutJob,
+    ) -> Result<(GitRepository, CommitId), ModuleFetchError> {
+        let mut attempts = self.start_attempts(&job.source).await?;
+        loop {
+            let cloned = async {
+                let mut repository = self.clone_remote(attempts.remote()).await?;
+                let commit = repository.resolve_commit(job).await?;
+                self.enable_lfs(&mut repository.workspace, &commit).await?;
+                Ok((repository, commit))
+            };
+            match cloned.await {
+                Ok(cloned) => return Ok(cloned),
+                Err(error) => attempts.retry(error).await?,
+            }
+        }
+    }
+
+    async fn clone_remote(&self, remote: &GitRemote) -> Result<GitRepository, ModuleFetchError> {
+        let (workspace, source) = (self.create_workspace(Some(remote)).await?, &remote.source);
+        let mut arguments = vec!["clone", "--progress", "--no-checkout"];
+        arguments.extend(["--template=", "--origin=origin", "--no-local"]);
+        let depth = source.depth.filter(|_| source.commit().is_none());
+        let depth = depth.map(|depth| format!("--depth={depth}"));
+        let branch = source.reference.as_ref().filter(|_| depth.is_some());
+        // As one argument with its option, a ref cannot be mistaken for an option.
+        let branch = branch.map(|it| format!("--branch={it}"));
+        arguments.extend(depth.as_deref());
+        arguments.extend(branch.as_deref());
+        let dir = workspace.clone_dir();
+        let dir = dir.unchecked().to_string_lossy();
+        arguments.extend(["--", workspace.address(), &dir]);
+        match workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await {
+            Err(error) if branch.is_some() && error.is_missing_git_ref() => {
+                return Err(not_a_branch_or_tag_error(source));
+            }
+            cloned => cloned?,
+        };
+        let head = fs::read_capped(workspace.git_dir().join("HEAD").unchecked(), HEAD_CAP)?;
+        let head = parse_head(require_utf8(&head)?);
+        let repository = GitRepository { workspace, head, mirrored_packs: BTreeSet::new() };
+        repository.check_indexes().await?;
+        Ok(repository)
+    }
+
+    /// The current commit of the source; `None` if only a clone can resolve it, as for short
+    /// commits.
+    pub async fn current_commit(
+        &self,
+        source: &GitSource,
+    ) -> Result<Option<CommitId>, ModuleFetchError> {
+        let reference = source.reference.as_deref().unwrap_or("HEAD");
+        // The commit of a tag is listed only if requested by name.
+        let peeled = format!("{reference}^{{}}");
+        let names = [reference, &peeled];
+        let workspace = self.create_workspace(Some(&self.prepare_remote(source).await?)).await?;
+        Ok(list_remote_refs(&workspace, &["--quiet"], &names).await?.resolve(source))
+    }
+}
+
+fn not_a_branch_or_tag_error(source: &GitSource) -> ModuleFetchError {
+    let reference = source.reference.as_deref().unwrap_or_default();
+    let error = format!("the repository has no branch or tag `{reference}`");
+    let hint = "with `depth`, `ref` must be a branch or tag; remove `depth` to use a commit id";
+    ExitCode::NotFound.error(error).hint(hint).into()
+}
+
+/// Text in which git compares names by their bytes. Replacing invalid ones would confuse these names.
+pub(crate) fn require_utf8(text: &[u8]) -> Result<&str, ModuleFetchError> {
+    let reason = "the name of its default branch or of a submodule is not UTF-8";
+    str::from_utf8(text).map_err(|_| ModuleFetchError::bad_git_source(reason))
+}
+
+fn bad_index_error() -> ModuleFetchError {
+    let error = "the server sent a pack that does not match its index";
+    ExitCode::Verification.error(error).hint("ask the owner of the server to run `git fsck`").into()
+}
+
+pub(crate) fn no_such_ref_error(source: &GitSource) -> ModuleFetchError {
+    let reference = source.reference.as_deref().unwrap_or("HEAD");
+    ModuleFetchError::no_such_ref_error(reference)
+}
+
+/// The branches and tags of the origin that match `names`.
+pub(crate) async fn list_remote_refs(
+    workspace: &GitWorkspace,
+    options: &[&str],
+    names: &[&str],
+) -> Result<Refs, ModuleFetchError> {
+    let mut arguments = vec!["ls-remote"];
+    arguments.extend(options);
+    arguments.extend(["--", workspace.address()]);
+    arguments.extend(names);
+    let output = workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await?;
+    Ok(Refs::parse(&String::from_utf8_lossy(&output)))
+}
+
+impl GitRepository {
+    /// Finds the commit of a part by the rules of `git checkout`, except that a full commit never
+    /// means a branch or tag with that name. As in git, a submodule's commit is fetched if no
+    /// branch or tag leads to it.
+    pub(crate) async fn resolve_commit(
+        &self,
+        job: &CheckoutJob,
+    ) -> Result<CommitId, ModuleFetchError> {
+        let source = &job.source;
+        let mut resolved = self.find_commit(source).await?;
+        if let (None, Some(commit), true) = (&resolved, source.commit(), job.is_submodule()) {
+            self.fetch(&[commit.to_string()]).await?;
+            resolved = self.find_commit(source).await?;
+        }
+        resolved.ok_or_else(|| no_such_ref_error(source))
+    }
+
+    /// The commit that `source` refers to, if it exists. If `source` has the id of an object, that must be
+    /// the object's own: in a repository with ids of another length, a branch or tag can have that name.
+    pub(crate) async fn find_commit(
+        &self,
+        source: &GitSource,
+    ) -> Result<Option<CommitId>, ModuleFetchError> {
+        let names = self.candidate_refs(source);
+        let lines = names.iter().map(|name| format!("{name}\n{name}^{{commit}}\n"));
+        let input = GitInput::from_text(lines.collect());
+        let arguments = ["cat-file", "--batch-check"];
+        let output = self.workspace.git(CommandKind::Local, &arguments, input).await?;
+        let output = String::from_utf8_lossy(&output);
+        let output: Vec<&str> = output.lines().collect();
+        let mut commits = output.chunks(2).filter_map(|lines| {
+            let &[object, commit] = lines else { return None };
+            let is_requested_object =
+                source.commit().is_none_or(|id| object.starts_with(&format!("{id} ")));
+            let (commit, _) = commit.split_once(" commit ").filter(|_| is_requested_object)?;
+            commit.parse().ok()
+        });
+        Ok(commits.next())
+    }
+
+    /// The names that git may have for the ref of `source`, in the order in which `git checkout`
+    /// tries them.
+    fn candidate_refs(&self, source: &GitSource) -> Vec<String> {
+        let branch = |name: &str| format!("refs/remotes/origin/{name}");
+        if let Some(commit) = source.commit() {
+            return vec![commit.to_string()];
+        }
+        match &source.reference {
+            // A clone with a limited depth has only this ref.
+            Some(_) if source.depth.is_some() => vec!["HEAD".to_owned()],
+            // A repository from a mirror has neither `HEAD` nor a local branch.
+            Some(name) if self.is_head_alias(name) => vec![self.head_ref()],
+            Some(name) if DEFAULT_BRANCH.contains(&&**name) => {
+                vec![name.clone(), self.head_ref()]
+            }
+            Some(name) => vec![name.clone(), branch(name)],
+            None => vec![self.head_ref()],
+        }
+    }
+
+    /// Whether `name` means what a new clone has checked out.
+    pub(crate) fn is_head_alias(&self, name: &str) -> bool {
+        let is_default =
+            |branch| matches!(name.strip_suffix(branch), Some("" | "heads/" | "refs/heads/"));
+        ["HEAD", "@"].contains(&name)
+            || matches!(&self.head, Some(Head::Branch(it)) if is_default(&**it))
+    }
+
+    fn head_ref(&self) -> String {
+        match &self.head {
+            Some(Head::Branch(name)) => format!("refs/remotes/origin/{name}"),
+            Some(Head::Commit(commit)) => commit.to_string(),
+            None => "HEAD".to_owned(),
+        }
+    }
+
+    /// Fetches `refspecs`. They are passed on standard input, since there may be too many for
+    /// arguments.
+    pub(crate) async fn fetch(&self, refspecs: &[String]) -> Result<(), ModuleFetchError> {
+        let address = self.workspace.address();
+        let arguments = ["fetch", "--progress", "--no-tags", "--stdin", "--", address];
+        let input = GitInput::from_text(refspecs.join("\n"));
+        self.workspace.git(CommandKind::Remote, &arguments, input).await?;
+        self.check_indexes().await
+    }
+
+    /// Compares downloaded indexes with their packs. Some versions of git keep the index of a plain web server,
+    /// which can list any content under any id. Those that git has made itself are read-only.
+    async fn check_indexes(&self) -> Result<(), ModuleFetchError> {
+        for pack in self.pack_files()? {
+            if !pack.with_extension("idx").metadata().is_ok_and(|it| it.permissions().readonly()) {
+                let arguments = ["index-pack", "--verify", &pack.to_string_lossy()];
+                match self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await {
+                    Err(ModuleFetchError::Git { .. }) => return Err(bad_index_error()),
+                    checked => checked?,
+                };
+            }
+        }
+        Ok(())
+    }
+
+    /// Removes the repository on the blocking pool, since it may have thousands of files.
+    pub(crate) async fn remove(self) {
+        run_blocking(move || drop(self)).await;
+    }
+
+    /// Runs git in the repository and returns its output without surrounding space.
+    pub(crate) async fn output(&self, arguments: &[&str]) -> Result<String, ModuleFetchError> {
+        let output = self.workspace.git(CommandKind::Local, arguments, GitInput::Nothing).await?;
+        Ok(String::from_utf8_lossy(&output).trim().to_owned())
+    }
+}

@@ -1,0 +1,632 @@
+//! Parses the URL of a git source into the address for git, the requested ref, and the credentials.
+//!
+//! URL and ref come from configurations, registries and servers. Attacks and answers:
+//! - *A ref or URL that git mistakes for an option*: refs that start with `-` are refused, and URLs
+//!   must start with a scheme.
+//! - *A transport that runs commands* (`ext::…`, `https::file:///…`): only URLs with the schemes in
+//!   [`SCHEMES`] are accepted.
+//! - *A depth that is an option or a command*: only numbers are accepted.
+//! - *An ssh user or host that is a command*, which `ProxyCommand` in the user's settings would
+//!   run: refused.
+//! - *A line break in a URL or login*, which would start a new line in git's configuration:
+//!   refused.
+
+use std::net::Ipv6Addr;
+
+use url::Url;
+
+use crate::address::{Organisation, encode_pairs, query_pairs, unescape};
+use crate::hash::CommitId;
+use crate::http::SpecifiedBy;
+use crate::module::ModuleFetchError;
+use crate::registry::SpecifiedModule;
+use crate::secret::{Secret, redact_url};
+
+/// The transports that git may use.
+pub(crate) const SCHEMES: [&str; 7] = ["file", "git", "http", "https", "ssh", "git+ssh", "ssh+git"];
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GitSource {
+    /// The URL of the repository, without credentials and without the query keys for `terraform`
+    /// and `tofu`.
+    pub url: String,
+    /// A branch, tag or commit.
+    pub reference: Option<String>,
+    /// The number of commits to fetch.
+    pub depth: Option<u64>,
+    /// The credentials in an http(s) URL.
+    pub credentials: Option<UrlCredentials>,
+    /// The private key for ssh.
+    pub(crate) ssh_key: Option<Secret>,
+    /// The address to fetch from if it is not `url`: the target of a redirect, or a submodule's
+    /// `USER@HOST:PATH`. Such a path is relative to the home directory, which a URL cannot express.
+    pub(crate) fetch_address: Option<String>,
+    /// Who specified the source.
+    pub specified_by: SpecifiedBy,
+}
+
+/// The credentials in a URL.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UrlCredentials {
+    /// As in the URL, with its escapes.
+    encoded: Secret,
+    pub(crate) user: String,
+    /// If missing, git asks the user's credential helpers.
+    pub(crate) password: Option<Secret>,
+}
+
+impl GitSource {
+    pub fn from_module(module: &SpecifiedModule) -> Result<Self, ModuleFetchError> {
+        Ok(Self { specified_by: module.specified_by, ..Self::parse(module.module.url())? })
+    }
+
+    /// Parses the URL of a module source.
+    pub(crate) fn parse(url: &str) -> Result<Self, ModuleFetchError> {
+        let (address, query) = url.split_once('?').unwrap_or((url, ""));
+        // The tools leave a fragment in the URL for git, which then finds no repository.
+        if query.contains('#') {
+            return Err(ModuleFetchError::bad_git_source(
+                "its query is followed by a fragment; write `#` as `%23`",
+            ));
+        }
+        let (address, credentials) = split_credentials(address)?;
+        let mut pairs = query_pairs(query)
+            .ok_or_else(|| ModuleFetchError::bad_git_source("its query cannot be parsed"))?;
+        let mut take = |key: &str| {
+            let first = pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.clone());
+            pairs.retain(|(name, _)| name != key);
+            first.filter(|value| !value.is_empty())
+        };
+        if take("checksum").is_some() {
+            return Err(ModuleFetchError::checksum_of_directory());
+        }
+        if take("archive").is_some_and(|value| !matches!(value.as_str(), "false" | "0")) {
+            return Err(ModuleFetchError::bad_git_source("a repository is not an archive"));
+        }
+        let reference = take("ref");
+        if reference.as_ref().is_some_and(|it| it.starts_with('-')) {
+            return Err(ModuleFetchError::bad_git_source("its ref starts with `-`"));
+        }
+        if reference.as_ref().is_some_and(|it| it.contains(":/") || it.contains("^{/")) {
+            return Err(ModuleFetchError::bad_git_source(
+                "its ref is a search for a commit message",
+            ));
+        }
+        // Git would take a branch that is named like the id.
+        let start = reference.as_deref().and_then(|it| it.split_once(['~', '^', '@', ':']));
+        if start.is_some_and(|(start, _)| parse_pinned_commit(start).is_some()) {
+            return Err(ModuleFetchError::bad_git_source(
+                "its ref is a commit id with a suffix; use the id alone",
+            ));
+        }
+        let has_control = |it: &String| it.contains(char::is_control);
+        if reference.as_ref().is_some_and(has_control) {
+            return Err(ModuleFetchError::bad_git_source("its ref contains control characters"));
+        }
+        // `terraform` and `tofu` also ignore a depth that is not a number.
+        let depth = take("depth").and_then(|depth| depth.parse().ok());
+        let ssh_key = take("sshkey").map(|ssh_key| decode_ssh_key(&ssh_key)).transpose()?;
+        let rest = encode_pairs(&pairs);
+        check_no_brackets(&rest)?;
+        // Git would read the query as a part of the host.
+        if !rest.is_empty() && address.matches('/').count() < 3 {
+            return Err(ModuleFetchError::bad_git_source("its URL has a query but no path"));
+        }
+        Ok(Self {
+            url: if rest.is_empty() { address } else { format!("{address}?{rest}") },
+            reference,
+            depth: depth.filter(|depth| *depth > 0),
+            credentials,
+            ssh_key,
+            fetch_address: None,
+            specified_by: SpecifiedBy::User,
+        })
+    }
+
+    /// The commit, if the source names a full one. Branches and tags with that name are ignored.
+    pub fn commit(&self) -> Option<CommitId> {
+        parse_pinned_commit(self.reference.as_ref()?)
+    }
+
+    /// Whether the ref may depend on this tag, as `refs/tags/v1` and `v1~2` depend on `v1`.
+    pub(crate) fn may_refer_to_tag(&self, tag: &str) -> bool {
+        let name = self.reference.as_deref().and_then(|it| it.split(['~', '^']).next());
+        matches!(name.and_then(|it| it.strip_suffix(tag)), Some("" | "tags/" | "refs/tags/"))
+    }
+
+    /// Whether the repository is on the local disk.
+    pub fn is_local(&self) -> bool {
+        self.url.split_once(':').is_some_and(|(scheme, _)| scheme.eq_ignore_ascii_case("file"))
+    }
+
+    /// The URL with its user but without the password. A server's response depends on both.
+    pub fn url_with_user(&self) -> String {
+        let with_user = |credentials: &UrlCredentials| {
+            let mut url = Url::parse(&self.url).ok()?;
+            url.set_username(&credentials.user).ok()?;
+            Some(url.to_string())
+        };
+        let with_user = self.credentials.as_ref().and_then(with_user);
+        with_user.unwrap_or_else(|| self.url.clone())
+    }
+
+    /// The URL as clients of a mirror pass it to git; `None` if it has a secret. A user name is no
+    /// secret if it is the organisation in the path, as in the URLs of Azure DevOps.
+    pub fn public_url(&self) -> Option<String> {
+        let is_organisation = |credentials: &UrlCredentials| {
+            let organisation = self.fetch_url().map(|url| Organisation::url_path(&url));
+            credentials.password.is_none()
+                && organisation == Some(format!("/{}", credentials.user.to_lowercase()))
+        };
+        let is_public = redact_url(&self.url) == self.url
+            && self.credentials.as_ref().is_none_or(is_organisation);
+        is_public.then(|| self.url_with_user())
+    }
+
+    /// The address for git to fetch from, with the login of the source.
+    pub(crate) fn address_with_credentials(&self) -> Secret {
+        let address = self.fetch_address.as_deref().unwrap_or(&self.url);
+        Secret::new(match &self.credentials {
+            Some(credentials) => {
+                address.replacen("://", &format!("://{}@", credentials.encoded.expose()), 1)
+            }
+            None => address.to_owned(),
+        })
+    }
+
+    /// This source after a redirect to `target`. As in git, its login stays with its server.
+    pub(crate) fn redirected_to(&self, target: &Url) -> Result<Self, ModuleFetchError> {
+        let (address, credentials) = split_credentials(target.as_str())?;
+        let is_same_server = self.fetch_url().is_some_and(|it| it.origin() == target.origin());
+        let credentials =
+            credentials.or_else(|| self.credentials.clone().filter(|_| is_same_server));
+        let next = Self { fetch_address: Some(address), credentials, ..self.clone() };
+        Ok(Self { specified_by: self.specified_by_for(&next), ..next })
+    }
+
+    /// Who counts as having specified `other`, to which this source leads.
+    fn specified_by_for(&self, other: &Self) -> SpecifiedBy {
+        let owner = |it: &Self| Organisation::from_repository(&it.fetch_url()?);
+        match (owner(self), owner(other)) {
+            (Some(own), Some(other)) if own.includes(&other) => self.specified_by,
+            (_, _) => SpecifiedBy::ThirdParty,
+        }
+    }
+
+    /// The address to fetch from as a URL, without the login.
+    pub(crate) fn fetch_url(&self) -> Option<Url> {
+        // For git, `https:/HOST` is a path on the ssh server `https`.
+        let address = self.fetch_address.as_deref().filter(|it| it.contains("://"));
+        let address = address.and_then(|it| Url::parse(it).ok());
+        address.filter(Url::has_host).or_else(|| Url::parse(&self.url).ok())
+    }
+
+    /// The source of a submodule at `commit`. Its `url` may be relative to this source.
+    pub(crate) fn submodule(&self, url: &str, commit: &CommitId) -> Result<Self, ModuleFetchError> {
+        let bad = || ModuleFetchError::bad_git_source("the URL of a submodule is not valid");
+        if url.contains('?') {
+            return Err(bad());
+        }
+        let mut submodule = if url.starts_with("./") || url.starts_with("../") {
+            let url = self.join_relative(url).ok_or_else(bad)?;
+            // The host is the same, so the same credentials apply, as in git.
+            let (credentials, ssh_key) = (self.credentials.clone(), self.ssh_key.clone());
+            Self { credentials, ssh_key, ..Self::parse(&url)? }
+        } else if url.starts_with('/') {
+            Self::parse(&format!("file://{}", url.replace('%', "%25")))?
+        } else if url.contains("://") {
+            Self::parse(url)?
+        } else {
+            let (host, path) = url.split_once(':').ok_or_else(bad)?;
+            if host.starts_with('-') || host.contains('/') || path.starts_with(':') {
+                return Err(bad());
+            }
+            let full = format!("ssh://{host}/{}", path.trim_start_matches('/'));
+            Self { fetch_address: Some(url.to_owned()), ..Self::parse(&full)? }
+        };
+        if submodule.is_local() && !self.is_local() {
+            return Err(ModuleFetchError::bad_git_source("a submodule refers to the local disk"));
+        }
+        submodule.reference = Some(commit.to_string());
+        submodule.specified_by = self.specified_by_for(&submodule);
+        Ok(submodule)
+    }
+
+    /// Resolves a relative URL like git, but never above the root of the path, where git would
+    /// replace the host.
+    fn join_relative(&self, relative: &str) -> Option<String> {
+        let url = self.url.split_once('?').map_or(&*self.url, |(url, _)| url);
+        let (scheme, rest) = url.split_once("://")?;
+        let (host, path) = rest.split_at(rest.find('/')?);
+        let mut parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();
+        let mut relative = relative;
+        loop {
+            if let Some(rest) = relative.strip_prefix("../") {
+                parts.pop()?;
+                relative = rest;
+            } else if let Some(rest) = relative.strip_prefix("./") {
+                relative = rest;
+            } else {
+                break;
+            }
+        }
+        let segments = relative.split('/').filter(|part| !part.is_empty());
+        parts.extend(segments);
+        (!parts.contains(&"..")).then(|| format!("{scheme}://{host}/{}", parts.join("/")))
+    }
+}
+
+/// The commit whose full id is this name, or ends it as in the output of `git describe`: `NAME-gID`.
+pub(crate) fn parse_pinned_commit(name: &str) -> Option<CommitId> {
+    name.rsplit("-g").next()?.to_ascii_lowercase().parse().ok()
+}
+
+/// Separates the credentials from a URL.
+fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), ModuleFetchError> {
+    let (scheme, rest) = address
+        .split_once("://")
+        .map(|(scheme, rest)| (scheme.to_ascii_lowercase(), rest))
+        .filter(|(scheme, _)| SCHEMES.contains(&scheme.as_str()))
+        .ok_or_else(|| ModuleFetchError::bad_git_source("URLs of this kind are not supported"))?;
+    if address.contains(char::is_control) {
+        return Err(ModuleFetchError::bad_git_source("its URL contains control characters"));
+    }
+    let (is_local, is_http) = (scheme == "file", scheme.starts_with("http"));
+    // Git and URL parsers skip more slashes before a web server, and its login.
+    let rest = if is_http { rest.trim_start_matches('/') } else { rest };
+    let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    // Promise 6: the path decides which organisation a repository belongs to.
+    if !is_local && percent_decode(path)?.split(['/', '\\']).any(|part| part.starts_with("..")) {
+        return Err(ModuleFetchError::bad_git_source(
+            "its path contains `..`; write the path without it",
+        ));
+    }
+    check_no_brackets(path)?;
+    if !(is_local || is_http || is_safe_ssh_authority(&percent_decode(authority)?)) {
+        return Err(ModuleFetchError::bad_git_source(
+            "its user or host contains characters that ssh could interpret as commands",
+        ));
+    }
+    let Some((user, host)) = authority.rsplit_once('@') else {
+        check_host(address)?;
+        return Ok((format!("{scheme}://{rest}"), None));
+    };
+    // Git ends the login at the first `@`.
+    let encoded = Secret::new(user.replace('@', "%40"));
+    if user.contains(['#', '\\']) {
+        // For a URL parser, the host ends there.
+        return Err(ModuleFetchError::bad_git_source(
+            "its host is unclear; write `#` in a login as `%23`, and `\\` as `%5C`",
+        ));
+    }
+    let (user, password) = match user.split_once(':') {
+        Some((user, password)) => (user, Some(password)),
+        None => (user, None),
+    };
+    if password.is_some() && path.contains('@') {
+        // What seems to be the host may be a part of the password, and git would print it.
+        return Err(ModuleFetchError::bad_git_source(
+            "it is unclear where its password ends; write `/` in a password as `%2F`, and `@` in a path as `%40`",
+        ));
+    }
+    if is_local || scheme == "git" {
+        // Git would take it for a part of the host, and print it.
+        return Err(ModuleFetchError::bad_git_source(
+            "its URL has a login, which `git://` and `file://` do not support",
+        ));
+    }
+    if !is_http {
+        // ssh takes the user from the URL, but never a password.
+        return Ok((format!("{scheme}://{user}@{host}{path}"), None));
+    }
+    let url = format!("{scheme}://{host}{path}");
+    check_host(&url)?;
+    let credentials = UrlCredentials {
+        user: percent_decode(user)?,
+        password: password.map(percent_decode).transpose()?.map(Secret::new),
+        encoded,
+    };
+    Ok((url, Some(credentials)))
+}
+
+/// Over ssh, git takes what follows `@[` for the host, even in a path or query. The user's `insteadOf` can
+/// lead any URL to ssh.
+fn check_no_brackets(part: &str) -> Result<(), ModuleFetchError> {
+    if percent_decode(part)?.contains("@[") {
+        return Err(ModuleFetchError::bad_git_source(
+            "its path contains `@[`, which git would read as the start of a host",
+        ));
+    }
+    Ok(())
+}
+
+/// Whether user and host are safe for ssh, whose settings may insert both into a command line
+/// (`ProxyCommand`). Git decodes them first, so `%0A` would become a line break.
+///
+/// Git removes brackets, and looks for them before anything else. So they may only be around an IPv6
+/// address: `[git.example]@registry.example` would be another host for git than for a URL parser.
+fn is_safe_ssh_authority(authority: &str) -> bool {
+    let is_safe_char = |c: char| c.is_ascii_alphanumeric() || "._-+@:[]".contains(c);
+    let (user, host) = authority.rsplit_once('@').unwrap_or(("", authority));
+    let address = host.strip_prefix('[').and_then(|rest| rest.split_once(']'));
+    let is_ipv6 = address.is_some_and(|(address, port)| {
+        address.parse::<Ipv6Addr>().is_ok() && (port.is_empty() || port.starts_with(':'))
+    });
+    authority.chars().all(is_safe_char)
+        && !user.starts_with('-')
+        && !host.starts_with('-')
+        && !user.contains(['[', ']'])
+        && (is_ipv6 || !host.contains(['[', ']']))
+}
+
+/// Checks that the URL parses. An unencoded `/`, `?` or `#` in a password would end the host too
+/// early.
+fn check_host(url: &str) -> Result<(), ModuleFetchError> {
+    if !url.to_ascii_lowercase().starts_with("http") {
+        return Ok(());
+    }
+    let url = Url::parse(url).map_err(|_| {
+        ModuleFetchError::bad_git_source("its URL cannot be parsed; in a password, write `/` as `%2F`, `?` as `%3F` and `#` as `%23`")
+    })?;
+    // In the setting that fixes the address of a host, these start a command or match all hosts.
+    if url.host_str().is_some_and(|host| host.starts_with(['-', '+', '*'])) {
+        return Err(ModuleFetchError::bad_git_source("its host starts with `-`, `+` or `*`"));
+    }
+    Ok(())
+}
+
+fn percent_decode(text: &str) -> Result<String, ModuleFetchError> {
+    let text = unescape(text).and_then(|bytes| String::from_utf8(bytes).ok());
+    text.filter(|text| !text.contains(char::is_control)).ok_or_else(|| {
+        ModuleFetchError::bad_git_source(
+            "its URL has an invalid escape sequence or a control character",
+        )
+    })
+}
+
+fn decode_ssh_key(text: &str) -> Result<Secret, ModuleFetchError> {
+    use base64::Engine as _;
+
+    let engine = base64::engine::general_purpose::STANDARD;
+    let bytes = engine.decode(text.replace(' ', "+")).ok();
+    let key = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
+    key.map(Secret::new)
+        .ok_or_else(|| ModuleFetchError::bad_git_source("its `sshkey` is not base64"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const COMMIT: &str = "1111111111111111111111111111111111111111";
+
+    fn parse(url: &str) -> Result<GitSource, ModuleFetchError> {
+        GitSource::parse(url)
+    }
+
+    fn is_refused(url: &str) -> bool {
+        parse(url).is_err_and(|error| error.to_string().starts_with("refused the git source"))
+    }
+
+    #[test]
+    fn password_with_an_ambiguous_end_is_rejected() {
+        assert!(is_refused("https://u:p@ss/word@h/a.git"));
+        for url in ["https://u:p@ss@h/a.git?ref=a@1", "https://u@h/@a/b.git"] {
+            assert!(!is_refused(url), "{url}");
+        }
+    }
+
+    #[test]
+    fn credentials_that_could_be_the_host_are_rejected() {
+        for url in ["https://a.example#@b.example/a.git", r"https://a.example:1\x@b.example/a.git"]
+        {
+            assert!(is_refused(url), "{url}");
+        }
+    }
+
+    #[test]
+    fn credentials_are_rejected_for_git_and_file_urls() {
+        for url in ["git://token@h/a", "GIT://u:pw@h/a", "file://token@localhost/a"] {
+            assert!(is_refused(url), "{url}");
+        }
+        assert!(!is_refused("file:///home/a@b/c"));
+    }
+
+    #[test]
+    fn host_whose_address_cannot_be_pinned_is_rejected() {
+        for host in ["-a.example", "u:p@%2Da.example", "－a.example", "+a.example"] {
+            assert!(is_refused(&format!("http://{host}/a.git")), "{host}");
+        }
+    }
+
+    #[test]
+    fn query_parameters_are_parsed() {
+        let source = parse("https://h/a.git?z=1&ref=feature/x&depth=3&sshkey=aGk=").unwrap();
+        let expected = GitSource {
+            url: "https://h/a.git?z=1".to_owned(),
+            reference: Some("feature/x".to_owned()),
+            depth: Some(3),
+            credentials: None,
+            ssh_key: Some(Secret::new("hi")),
+            fetch_address: None,
+            specified_by: SpecifiedBy::User,
+        };
+        assert_eq!(source, expected);
+        assert_eq!(parse("ssh://git@h/a?depth=x").unwrap().depth, None);
+    }
+
+    #[test]
+    fn refuses_refs_that_are_options() {
+        for url in [
+            "https://h/a?ref=-h",
+            "https://h/a?ref=--upload-pack=evil",
+            "https://h/a?ref=%2Dx&depth=1",
+            "https://h/a?ref=a%0Ab",
+            "https://h/a?ref=:/text",
+        ] {
+            assert!(is_refused(url), "{url}");
+        }
+    }
+
+    #[test]
+    fn a_fragment_is_not_a_part_of_the_query() {
+        for url in ["https://h/a?ref=main#secret", "ssh://h/a?depth=1#", "https://h/a?x=y#&ref=v1"]
+        {
+            assert!(is_refused(url), "{url}");
+        }
+        assert_eq!(parse("https://h/a?ref=fix%231").unwrap().reference.unwrap(), "fix#1");
+    }
+
+    #[test]
+    fn refuses_transports_that_run_commands() {
+        for url in [
+            "ext::sh -c evil",
+            "ext:sh",
+            "fd::3",
+            "-u",
+            "foo://h/a",
+            "https::file:///x",
+            "https::ext::sh",
+            "file:x",
+            "https://h/a?sshkey=***",
+            &format!("https://h/a?ref={}^0", "0a".repeat(20)),
+            &format!("https://h/a?ref={}~1", "0A".repeat(32)),
+        ] {
+            assert!(is_refused(url), "{url}");
+        }
+        for url in ["https://[::1]/a.git", "https://[::1]:8443/a::b.git"] {
+            assert_eq!(parse(url).unwrap().url, url);
+        }
+    }
+
+    #[test]
+    fn refuses_users_and_hosts_that_ssh_could_run() {
+        for url in [
+            "ssh://$[+]%0Atouch%20x%0A@h.example/a",
+            "git+ssh://a;b@h.example/a",
+            "ssh://git@$(evil)/a",
+            "ssh://-oProxyCommand=evil@h/a",
+            "ssh://git@-oProxyCommand=evil/a",
+        ] {
+            assert!(is_refused(url), "{url}");
+        }
+        for url in [
+            "ssh://git@[git.corp]/a",
+            "ssh://git@[-x]/a",
+            "ssh://git@[git.corp]@h.example/a",
+            "ssh://[git.corp]@h.example/a",
+            "git://[git.corp]/a",
+            "ssh://h.example?x=@git.corp/a",
+            "git://h.example?x=.git.corp/a",
+            "ssh://h.example/@[git.corp]/a",
+            "https://h.example/@[git.corp]:a",
+            "git://h.example/%40%5bgit.corp%5d/a",
+            "ssh://h.example/a?x=@[git.corp]/a",
+        ] {
+            assert!(GitSource::parse(url).is_err(), "{url}");
+        }
+        for url in [
+            "ssh://git@h.example:22/a%20b",
+            "ssh://me%40corp.example@h:2022/a",
+            "ssh://first.last-1@[::1]/a",
+        ] {
+            assert!(parse(url).is_ok(), "{url}");
+        }
+    }
+
+    #[test]
+    fn credentials_are_split_from_the_url() {
+        let parts = |url: &str| {
+            let source = parse(url).unwrap();
+            let credentials = source.credentials.map(|credentials| {
+                let password = credentials.password.map(|it| it.expose().to_owned());
+                (credentials.user, password)
+            });
+            (source.url, credentials)
+        };
+        let credentials = |user: &str, password: Option<&str>| {
+            let password = password.map(str::to_owned);
+            Some((user.to_owned(), password))
+        };
+        for (url, expected, expected_credentials) in [
+            ("https://ci:p%2Fw@h:8443/a", "https://h:8443/a", credentials("ci", Some("p/w"))),
+            ("https:///ci:pw@h:8443/a", "https://h:8443/a", credentials("ci", Some("pw"))),
+            ("https://ci@h:8443/a", "https://h:8443/a", credentials("ci", None)),
+            ("ssh://git:pw@h/a", "ssh://git@h/a", None),
+            ("HTTPS://h/a", "https://h/a", None),
+            ("https://h/a@b", "https://h/a@b", None),
+        ] {
+            assert_eq!(parts(url), (expected.to_owned(), expected_credentials), "{url}");
+        }
+        for url in
+            ["https://ci:pa/ss@h/a.git", "https://ci:pass?x@h/a.git", "https://ci:a%0Ab@h/a.git"]
+        {
+            assert!(is_refused(url), "{url}");
+        }
+    }
+
+    #[test]
+    fn only_a_user_name_that_the_path_repeats_is_public() {
+        for (credentials, is_public) in
+            [("", true), ("Acme@", true), ("token@", false), ("acme:pw@", false)]
+        {
+            let url = format!("https://{credentials}dev.azure.com/acme/p/_git/a");
+            assert_eq!(parse(&url).unwrap().public_url(), is_public.then_some(url));
+        }
+    }
+
+    #[test]
+    fn only_a_full_commit_id_pins_a_commit() {
+        let commit = |query: &str| parse(&format!("https://h/a.git{query}")).unwrap().commit();
+        assert_eq!(commit(&format!("?ref={COMMIT}")).unwrap().to_string(), COMMIT);
+        let upper = "ABCDEF1111".repeat(4);
+        for name in [&upper, &format!("v1-0-g{COMMIT}"), &format!("a/b-g{COMMIT}")] {
+            assert!(commit(&format!("?ref={name}")).is_some(), "{name}");
+        }
+        for query in ["?ref=1111111", "?ref=main", ""] {
+            assert_eq!(commit(query), None);
+        }
+    }
+
+    #[test]
+    fn urls_of_submodules_are_relative_to_their_repository_and_stay_on_its_host() {
+        let commit: CommitId = COMMIT.parse().unwrap();
+        let resolved = |url: &str, sub: &str| {
+            let source = parse(url).unwrap().submodule(sub, &commit);
+            source.ok().map(|it| it.url)
+        };
+        let remote = "https://h.example/acme/net.git";
+        for (sub, expected) in [
+            ("../dns.git", Some("https://h.example/acme/dns.git")),
+            ("../../dns.git", Some("https://h.example/dns.git")),
+            ("./dns", Some("https://h.example/acme/net.git/dns")),
+            ("https://o.example/x.git", Some("https://o.example/x.git")),
+            ("git@o.example:a/b.git", Some("ssh://git@o.example/a/b.git")),
+            // Here git would contact the host `o.example`.
+            ("../../../o.example/x.git", None),
+            ("../x/../../../o.example/x.git", None),
+            ("ext::sh -c evil", None),
+            ("--upload-pack=evil", None),
+            ("-oProxyCommand=evil:x", None),
+            ("o.example:@[git.corp]:x", None),
+            ("/srv/x", None),
+            ("file:///srv/x", None),
+            ("x", None),
+            ("https://o.example/x?ref=y", None),
+        ] {
+            assert_eq!(resolved(remote, sub).as_deref(), expected, "{sub}");
+        }
+        for (sub, expected) in [("../x", "file:///srv/x"), ("/else/x", "file:///else/x")] {
+            assert_eq!(resolved("file:///srv/a", sub).as_deref(), Some(expected));
+        }
+    }
+
+    #[test]
+    fn only_relative_submodules_inherit_credentials() {
+        let commit: CommitId = COMMIT.parse().unwrap();
+        let source = parse("https://ci:pw@h/a/b").unwrap();
+        let credentials = |sub: &str| source.submodule(sub, &commit).unwrap().credentials;
+        assert_eq!(credentials("../c"), source.credentials);
+        assert_eq!(credentials("https://h/a/c"), None);
+    }
+}

@@ -1,0 +1,222 @@
+//! The user's git settings, as git lists them once per run.
+//!
+//! Git reads them itself when it fetches. The list serves the cases in which it would not, and shows
+//! which passwords to mask in its messages.
+
+use std::path::{Component, Path, PathBuf};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use url::Url;
+
+use crate::address::unescape;
+use crate::fs;
+use crate::git::command::{CommandKind, GitClient, GitInput};
+use crate::module::ModuleFetchError;
+use crate::secret::{Secret, looks_like_token};
+
+const LIST_ARGUMENTS: [&str; 3] = ["config", "--null", "--list"];
+
+/// The last parts of the `http.*` settings for trusted certificates, in lower case.
+const TLS_TRUST_KEYS: [&str; 4] = ["sslbackend", "sslcainfo", "sslcapath", "sslverify"];
+
+/// A key in lower case except for its middle part, and the value.
+type ConfigEntry = (String, Secret);
+
+#[derive(Debug, Default)]
+pub struct GitUserConfig {
+    /// All that apply in the user's working directory.
+    all: Vec<ConfigEntry>,
+    /// Those among them that `includeIf "gitdir:…"` adds there.
+    checkout_only: Vec<ConfigEntry>,
+}
+
+impl GitClient {
+    pub(crate) async fn user_config(&self) -> Result<&GitUserConfig, ModuleFetchError> {
+        self.user_config.get_or_try_init(|| self.load_user_config()).await
+    }
+
+    async fn load_user_config(&self) -> Result<GitUserConfig, ModuleFetchError> {
+        let workspace = self.create_empty_workspace().await?;
+        let all = parse(
+            &workspace.git_in_working_dir(&LIST_ARGUMENTS, workspace.git_dir().unchecked()).await?,
+        );
+        if !all.iter().any(|(key, _)| key.starts_with("includeif.gitdir")) {
+            return Ok(GitUserConfig { all, checkout_only: Vec::new() });
+        }
+        // The tools clone into the checkout. Git also matches the condition against the unresolved
+        // text of `GIT_DIR`, so it can name the private repository by way of the checkout.
+        workspace
+            .git(CommandKind::Local, &["init", "--quiet", "--template="], GitInput::Nothing)
+            .await?;
+        let repository = workspace.git_dir();
+        let outside_checkout =
+            parse(&workspace.git_in_working_dir(&LIST_ARGUMENTS, repository.unchecked()).await?);
+        let in_checkout = path_through(&self.working_dir, repository.unchecked());
+        let all = parse(&workspace.git_in_working_dir(&LIST_ARGUMENTS, &in_checkout).await?);
+        let is_added =
+            |it: &&ConfigEntry| !outside_checkout.contains(it) && !it.0.starts_with("include");
+        let checkout_only = all.iter().filter(is_added).cloned().collect();
+        Ok(GitUserConfig { all, checkout_only })
+    }
+}
+
+/// A path to the absolute `target` that starts with `dir`.
+fn path_through(dir: &Path, target: &Path) -> PathBuf {
+    let dir = fs::real_path(dir).unwrap_or_else(|_| dir.to_owned());
+    let is_name = |it: &Component<'_>| matches!(it, Component::Normal(_) | Component::ParentDir);
+    let up = dir.components().filter(is_name).map(|_| Component::ParentDir);
+    dir.components().chain(up).chain(target.components().filter(is_name)).collect()
+}
+
+fn parse(output: &[u8]) -> Vec<ConfigEntry> {
+    let output = String::from_utf8_lossy(output);
+    // A key without a value is true.
+    let entries =
+        output.split_terminator('\0').map(|it| it.split_once('\n').unwrap_or((it, "true")));
+    entries.map(|(key, value)| (key.to_owned(), Secret::new(value))).collect()
+}
+
+impl GitUserConfig {
+    pub(crate) fn value(&self, key: &str) -> Option<&str> {
+        let value = self.all.iter().rfind(|(name, _)| name == key).map(|(_, it)| it.expose());
+        value.filter(|it| !it.is_empty())
+    }
+
+    /// The keys that start with `prefix`.
+    pub(crate) fn keys_with_prefix<'s>(&'s self, prefix: &'s str) -> impl Iterator<Item = &'s str> {
+        self.all.iter().map(|(key, _)| key.as_str()).filter(move |key| key.starts_with(prefix))
+    }
+
+    /// The URLs of all settings `http.URL.NAME`. `name` is in lower case.
+    pub(crate) fn http_urls_with<'s>(&'s self, name: &'s str) -> impl Iterator<Item = &'s str> {
+        let keys = self.keys_with_prefix("http.");
+        keys.filter_map(move |key| key.strip_prefix("http.")?.strip_suffix(name)?.strip_suffix('.'))
+    }
+
+    /// Whether a setting `url.BASE.insteadOf` names the server of `url`.
+    pub(crate) fn rewrites_to(&self, url: &Url) -> bool {
+        let keys = self.keys_with_prefix("url.");
+        let mut bases = keys.filter_map(|key| key.strip_prefix("url.")?.strip_suffix(".insteadof"));
+        bases.any(|base| Url::parse(base).is_ok_and(|base| base.origin() == url.origin()))
+    }
+
+    /// The settings that apply only in the checkout, as a configuration file.
+    pub(crate) fn render_checkout_config(&self) -> String {
+        self.checkout_only.iter().filter_map(render).collect()
+    }
+
+    /// The settings for proxies and trusted certificates, as a configuration file for a git that
+    /// runs without the user's `home`.
+    pub(crate) fn render_network_config(&self, home: Option<&Path>) -> String {
+        let is_for_network = |(key, _): &&ConfigEntry| {
+            let name = key.rsplit('.').next().unwrap_or_default();
+            key.starts_with("http.")
+                && (name.starts_with("proxy") || TLS_TRUST_KEYS.contains(&name))
+        };
+        let expand_home =
+            |(key, value): &ConfigEntry| match home.zip(value.expose().strip_prefix("~/")) {
+                Some((home, path)) => (key.clone(), Secret::new(home.join(path).to_string_lossy())),
+                None => (key.clone(), value.clone()),
+            };
+        self.all.iter().filter(is_for_network).filter_map(|it| render(&expand_home(it))).collect()
+    }
+
+    /// The secrets in extra headers, and in the addresses of `url.*.insteadOf` and of proxies.
+    pub(crate) fn secrets(&self) -> impl Iterator<Item = Secret> {
+        let addresses = self.all.iter().filter_map(|(key, value)| match key.rsplit_once('.')? {
+            (section, "insteadof") => section.strip_prefix("url."),
+            (_, "proxy") => Some(value.expose()),
+            (_, _) => None,
+        });
+        let headers =
+            self.all.iter().filter(|(key, _)| key.rsplit('.').next() == Some("extraheader"));
+        let in_headers = headers.flat_map(|(_, header)| secrets_in_header(header.expose()));
+        addresses.flat_map(secrets_in_address).chain(in_headers)
+    }
+}
+
+/// The last word of a header, and the password in it if it is a Basic login.
+fn secrets_in_header(header: &str) -> impl Iterator<Item = Secret> {
+    let word = header.split_whitespace().next_back();
+    let credentials = word.and_then(|word| String::from_utf8(STANDARD.decode(word).ok()?).ok());
+    let password =
+        credentials.and_then(|credentials| Some(Secret::new(credentials.split_once(':')?.1)));
+    word.map(Secret::new).into_iter().chain(password)
+}
+
+/// What git or a server may print of the login in `address`, which need not be a valid URL.
+pub(crate) fn secrets_in_address(address: &str) -> Vec<Secret> {
+    let rest = address.split_once("://").map_or(address, |(_, rest)| rest);
+    let (credentials, _) = rest.rsplit_once('@').unwrap_or_default();
+    let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
+    let secrets = [password].into_iter().chain(looks_like_token(user).then_some(user));
+    let forms = secrets.flat_map(|secret| {
+        let decoded = unescape(secret).map(|it| String::from_utf8_lossy(&it).into_owned());
+        // Git takes what follows an unescaped delimiter for the host, and prints that.
+        secret.split(['@', '/', '?', '#']).map(str::to_owned).chain(decoded)
+    });
+    forms.filter(|form| !form.is_empty()).map(Secret::new).collect()
+}
+
+/// `text` as a value or subsection in a configuration file.
+pub(crate) fn quote(text: &str) -> String {
+    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n"))
+}
+
+fn render((key, value): &ConfigEntry) -> Option<String> {
+    let (section, name) = key.rsplit_once('.')?;
+    let section = match section.split_once('.') {
+        Some((section, subsection)) => &format!("{section} {}", quote(subsection)),
+        None => section,
+    };
+    Some(format!("[{section}]\n\t{name} = {}\n", quote(value.expose())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn anonymous_git_gets_only_the_network_config() {
+        let output = "http.proxy\nhttp://p:1\0http.extraheader\nX: y\0http.sslcert\nme.pem\0\
+            http.https://a.b/.sslcainfo\n~/a \"b\".pem\0credential.helper\nstore\0";
+        let config = GitUserConfig { all: parse(output.as_bytes()), checkout_only: Vec::new() };
+        let expected = "[http]\n\tproxy = \"http://p:1\"\n\
+            [http \"https://a.b/\"]\n\tsslcainfo = \"/me/a \\\"b\\\".pem\"\n";
+        assert_eq!(config.render_network_config(Some(Path::new("/me/"))), expected);
+    }
+
+    #[test]
+    fn instead_of_matches_only_its_own_origin() {
+        let all = parse(b"url.http://cache.insteadof\nhttps://github.com\0");
+        let config = GitUserConfig { all, checkout_only: Vec::new() };
+        for (url, expected) in [
+            ("http://cache/a", true),
+            ("http://cache.inner/a", false),
+            ("http://cache:81/a", false),
+        ] {
+            assert_eq!(config.rewrites_to(&url.parse().unwrap()), expected, "{url}");
+        }
+    }
+
+    #[test]
+    fn basic_auth_header_is_a_secret_encoded_and_decoded() {
+        let secrets: Vec<_> = secrets_in_header("Authorization: Basic Y2k6aHVudGVyMg==").collect();
+        assert_eq!(secrets, ["Y2k6aHVudGVyMg==", "hunter2"].map(Secret::new));
+    }
+
+    #[test]
+    fn every_form_of_url_credentials_is_a_secret() {
+        for (address, expected) in [
+            ("http://h:1", &[][..]),
+            ("https://acme@dev.azure.com/", &[]),
+            ("u:a%21b@h:1", &["a%21b", "a!b"]),
+            ("socks5://u:left@right@h", &["left", "right", "left@right"]),
+            ("https://a-token-that-is-long-enough@h/", &["a-token-that-is-long-enough"; 2]),
+        ] {
+            let secrets = secrets_in_address(address);
+            assert_eq!(secrets.iter().map(Secret::expose).collect::<Vec<_>>(), expected);
+        }
+    }
+}

@@ -1,0 +1,303 @@
+//! Reads an HCL file with constant values, such as a lock file, and lists all of its problems.
+//!
+//! The text comes from a repository that may be untrusted. Known attacks, and the answer to each:
+//!
+//! - *Nesting that exhausts the stack*: refused by the parser beyond a fixed depth, and the parser
+//!   runs on a large stack.
+//! - *References and functions*, to read something else: only constants are evaluated.
+//! - *A file full of problems*, to waste time: only the first ones are reported.
+
+use std::error::Error;
+use std::fmt;
+
+use crate::diagnostic::{
+    Classification, Classify, Diagnostic, ExitCode, Hint, Position, Problems, Snippet, SourceText,
+    with_causes,
+};
+use crate::hcl;
+use crate::hcl::constant::Constant;
+use crate::hcl::expression::Expression;
+use crate::hcl::large_stack::with_large_stack;
+use crate::hcl::lexer::SyntaxError;
+use crate::hcl::structure::{Attribute, Body};
+
+/// The file cannot be used at all, like a lock file with any problem (facts/providers 5.7). Contains
+/// all problems, in the order of the file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HclFileError {
+    /// At least one.
+    pub problems: Vec<HclProblem>,
+    messages: Problems,
+}
+
+impl HclFileError {
+    fn new(problems: Vec<HclProblem>) -> Self {
+        let messages = problems.iter().map(|it| (it.to_string(), it.snippet.clone())).collect();
+        Self { problems, messages }
+    }
+
+    /// The same error without lines of the file, if that `is_link`. A link may lead to a file of
+    /// another kind, such as one with the values of variables (promise 5).
+    #[must_use]
+    pub fn unquoted_if(self, is_link: bool) -> Self {
+        let unquoted = |problem| HclProblem { snippet: None, ..problem };
+        if is_link { Self::new(self.problems.into_iter().map(unquoted).collect()) } else { self }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HclProblem {
+    pub position: Position,
+    pub message: HclMessage,
+    /// `None` if the file must not be quoted.
+    snippet: Option<Snippet>,
+}
+
+/// What is wrong, and what to do about it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HclMessage {
+    pub text: String,
+    hints: Vec<Hint>,
+}
+
+impl HclMessage {
+    pub(crate) fn with_hint(self, hint: impl Into<Hint>) -> Self {
+        Self { hints: vec![hint.into()], ..self }
+    }
+
+    pub(crate) fn from_error(error: &impl Classify) -> Self {
+        Self { hints: error.hints(), ..with_causes(error).into() }
+    }
+}
+
+impl<T: Into<String>> From<T> for HclMessage {
+    fn from(text: T) -> Self {
+        Self { text: text.into(), hints: Vec::new() }
+    }
+}
+
+/// Reads `text` with `read`, which gets the content of the file and returns what it has read.
+/// Accepts a byte order mark, both kinds of line ends and comments.
+pub(crate) fn read_hcl_file<T: Send>(
+    text: &str,
+    conflict_hint: Hint,
+    read: impl FnOnce(&Body<'_>, &mut HclProblems) -> T + Send,
+) -> Result<T, HclFileError> {
+    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let source = SourceText::new(text);
+    let no_problems = || HclProblems { source: source.clone(), problems: Vec::new() };
+    let only = |(offset, message): (usize, HclMessage)| {
+        let mut problems = no_problems();
+        problems.add(offset, message);
+        problems.into_error()
+    };
+    let result = with_large_stack(|| {
+        let body =
+            hcl::scan(text).map_err(|error| only(syntax_error(text, &error, conflict_hint)))?;
+        let mut problems = no_problems();
+        let result = read(&body, &mut problems);
+        if problems.problems.is_empty() { Ok(result) } else { Err(problems.into_error()) }
+    });
+    result.unwrap_or_else(|error| {
+        Err(only((0, syntax_message(&format!("cannot start a thread to read it: {error}")))))
+    })
+}
+
+/// The offset and text of a syntax error. Reports a merge conflict as such.
+fn syntax_error(text: &str, error: &SyntaxError, conflict_hint: Hint) -> (usize, HclMessage) {
+    let Some(offset) = find_conflict_marker(text) else {
+        return (error.offset, syntax_message(error.message));
+    };
+    (offset, HclMessage::from("the file has an unresolved merge conflict").with_hint(conflict_hint))
+}
+
+/// The offset of the first line with a marker from a failed `git` merge.
+fn find_conflict_marker(text: &str) -> Option<usize> {
+    let is_marker = |line: &&str| line.starts_with("<<<<<<<") || line.starts_with(">>>>>>>");
+    let line = text.lines().find(is_marker)?;
+    Some(line.as_ptr().addr() - text.as_ptr().addr())
+}
+
+fn syntax_message(problem: &str) -> HclMessage {
+    format!("syntax error: {problem}").into()
+}
+
+/// How many problems are reported. A stranger's file can have any number.
+const MAX_PROBLEMS: usize = 100;
+
+/// The problems found so far in a text.
+pub(crate) struct HclProblems {
+    source: SourceText,
+    problems: Vec<HclProblem>,
+}
+
+impl HclProblems {
+    pub(crate) fn add(&mut self, offset: usize, message: impl Into<HclMessage>) {
+        if self.problems.len() < MAX_PROBLEMS {
+            let position = self.source.position(offset);
+            let snippet = Some(self.source.snippet(position));
+            self.problems.push(HclProblem { position, message: message.into(), snippet });
+        }
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.problems.len()
+    }
+
+    /// The number of the line with the offset `offset`.
+    pub(crate) fn line(&self, offset: usize) -> usize {
+        self.source.position(offset).line
+    }
+
+    /// The value of an argument; `None` if it is refused.
+    pub(crate) fn parse_expression(&mut self, argument: &Attribute<'_>) -> Option<Expression> {
+        let report = |error: SyntaxError| {
+            self.add(argument.expression_offset + error.offset, syntax_message(error.message));
+        };
+        hcl::parse_expression(argument.expression).map_err(report).ok()
+    }
+
+    /// The text that is the value at `offset`, in `argument`; `None` if it is refused.
+    pub(crate) fn decode_string(
+        &mut self,
+        argument: &str,
+        value: &Expression,
+        offset: usize,
+    ) -> Option<String> {
+        // A version such as `1.10` keeps its zero.
+        if let Expression::Number(literal) = value {
+            return Some(literal.to_string());
+        }
+        let text = Constant::evaluate(value).to_text();
+        if text.is_none() {
+            self.add(
+                offset,
+                format!("expected a string in `{argument}`, found {}", describe(value)),
+            );
+        }
+        text
+    }
+
+    /// The value of an argument that `read` accepts as text; `None` if it is refused.
+    pub(crate) fn decode_value<T, R: Into<HclMessage>>(
+        &mut self,
+        argument: &Attribute<'_>,
+        read: impl FnOnce(&str) -> Result<T, R>,
+    ) -> Option<T> {
+        let value = self.parse_expression(argument)?;
+        let text = self.decode_string(argument.name, &value, argument.expression_offset)?;
+        read(&text).map_err(|message| self.add(argument.expression_offset, message)).ok()
+    }
+
+    /// The items of an argument that `read` accepts as texts, without those that are refused.
+    pub(crate) fn decode_values<T, R: Into<HclMessage>>(
+        &mut self,
+        argument: &Attribute<'_>,
+        read: impl Fn(&str) -> Result<T, R>,
+    ) -> Vec<T> {
+        let mut values = Vec::new();
+        for (item, offset) in self.decode_list(argument).unwrap_or_default() {
+            if let Some(text) = self.decode_string(argument.name, &item, offset) {
+                values.extend(read(&text).map_err(|message| self.add(offset, message)));
+            }
+        }
+        values
+    }
+
+    /// The items of an argument that is a list, with their offsets; `None` if it is refused.
+    pub(crate) fn decode_list(
+        &mut self,
+        argument: &Attribute<'_>,
+    ) -> Option<Vec<(Expression, usize)>> {
+        let offset = argument.expression_offset;
+        let value = self.parse_expression(argument)?;
+        let Expression::List(items) = value else {
+            let is_single = Constant::evaluate(&value).to_text().is_some();
+            let found = if is_single { "a single value" } else { describe(&value) };
+            self.add(offset, format!("expected a list in `{}`, found {found}", argument.name));
+            return None;
+        };
+        // For a list in parentheses, the offsets of the items are unknown.
+        let offsets = hcl::list_item_offsets(argument.expression).into_iter();
+        let offsets = offsets.chain(std::iter::repeat(0)).map(|item_offset| offset + item_offset);
+        Some(items.into_iter().zip(offsets).collect())
+    }
+
+    fn into_error(mut self) -> HclFileError {
+        self.problems.sort_by_key(|problem| problem.position);
+        HclFileError::new(self.problems)
+    }
+}
+
+/// The kind of an expression that is not a constant string, for messages.
+fn describe(expression: &Expression) -> &'static str {
+    match expression {
+        Expression::Null => "null",
+        Expression::Bool(_) | Expression::Number(_) => "a single value",
+        Expression::Template(_) => "a template that is not constant",
+        Expression::List(_) => "a list",
+        Expression::Object(_) => "an object",
+        Expression::Call(_) => "a function call",
+        Expression::Name(_)
+        | Expression::Attribute(..)
+        | Expression::Index(..)
+        | Expression::Splat(_) => "a reference",
+        Expression::For(_) => "a `for` expression",
+        Expression::Conditional(_) | Expression::Unary(..) | Expression::Binary(..) => {
+            "a calculation"
+        }
+    }
+}
+
+impl fmt::Display for HclProblem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Position { line, column } = self.position;
+        write!(f, "line {line}, column {column}: {}", self.message.text)
+    }
+}
+
+impl fmt::Display for HclFileError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.problems[..] {
+            [only] => write!(f, "{only}"),
+            several => write!(f, "it has {} problems", several.len()),
+        }
+    }
+}
+
+impl Error for HclFileError {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        (self.problems.len() > 1).then_some(&self.messages)
+    }
+}
+
+impl Classify for HclFileError {
+    fn classify(&self) -> Classification {
+        let mut hints: Vec<&Hint> = Vec::new();
+        for hint in self.problems.iter().flat_map(|problem| &problem.message.hints) {
+            if !hints.contains(&hint) {
+                hints.push(hint);
+            }
+        }
+        ExitCode::Local.hints(hints.into_iter().cloned())
+    }
+
+    fn to_diagnostic(&self) -> Diagnostic {
+        let error = Diagnostic::from_error(ExitCode::Local, self).with_hints(self.hints());
+        match &self.problems[..] {
+            [only] => error.with_snippet(only.snippet.clone()),
+            [..] => error,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn conflict_markers_are_found() {
+        assert_eq!(find_conflict_marker("a\n<<<<<<< HEAD\n"), Some(2));
+        assert_eq!(find_conflict_marker("a\n <<<<<<<\n======="), None);
+    }
+}

@@ -1,0 +1,36 @@
+//! HCL's native syntax, as `terraform` and `tofu` read it.
+//!
+//! [`scan`] finds the arguments and blocks of a file. [`parse_expression`] parses the few
+//! expressions that are needed.
+
+mod constant;
+mod constant_file;
+mod expression;
+mod large_stack;
+mod lexer;
+mod number;
+mod parser;
+pub mod structure;
+mod template;
+pub mod v1;
+
+pub(crate) use constant::{Constant, MAX_VALUE_DEPTH};
+pub use constant_file::HclFileError;
+pub(crate) use constant_file::{HclMessage, HclProblem, HclProblems, read_hcl_file};
+pub(crate) use expression::{
+    BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Splat, TemplatePart,
+    UnaryOperator,
+};
+pub(crate) use large_stack::spawn_with_large_stack;
+pub use large_stack::with_large_stack;
+pub use lexer::SyntaxError;
+pub(crate) use lexer::decode;
+pub(crate) use number::{Number, may_be_number};
+pub use parser::{parse_expression, parse_template};
+pub use structure::scan;
+pub(crate) use structure::{Attribute, Block, list_item_offsets};
+pub(crate) use v1::{Item, Key, Value, ValueKind};
+
+/// The maximum size of an HCL file in bytes. Parsing may take about 50 times as much memory. Files
+/// written by people stay below 1 MB.
+pub const MAX_HCL_BYTES: u64 = 2 << 20;

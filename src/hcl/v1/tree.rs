@@ -1,0 +1,77 @@
+//! The tree for HCL 1 and its JSON syntax.
+
+use crate::diagnostic::Position;
+
+/// The items of a file or object in the order in which they were written. Nothing is merged.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Body {
+    pub items: Vec<Item>,
+}
+
+/// An item: `key = value`, or `key "label" { … }` with the labels as additional keys.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Item {
+    /// The key and the labels. Never empty.
+    pub keys: Vec<Key>,
+    pub value: Value,
+    /// Whether the item was written with `=`. Always true in JSON.
+    pub assigned: bool,
+}
+
+impl Item {
+    pub fn position(&self) -> Position {
+        self.keys.first().map_or(self.value.position, |key| key.position)
+    }
+}
+
+/// A key or label without its quotes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Key {
+    pub text: String,
+    pub position: Position,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Value {
+    pub kind: ValueKind,
+    pub position: Position,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ValueKind {
+    /// `null`, which only exists in JSON.
+    Null,
+    Bool(bool),
+    /// A number as written.
+    Number(String),
+    /// A string or heredoc with its escapes replaced.
+    String(String),
+    List(Vec<Value>),
+    Object(Body),
+}
+
+impl ValueKind {
+    /// The type for messages, with its article.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Null => "null",
+            Self::Bool(_) => "a boolean",
+            Self::Number(_) => "a number",
+            Self::String(_) => "a string",
+            Self::List(_) => "a list",
+            Self::Object(_) => "an object",
+        }
+    }
+
+    pub fn as_list(&self) -> Option<&[Value]> {
+        if let Self::List(values) = self { Some(values) } else { None }
+    }
+
+    pub fn as_object(&self) -> Option<&Body> {
+        if let Self::Object(body) = self { Some(body) } else { None }
+    }
+
+    pub fn as_str(&self) -> Option<&str> {
+        if let Self::String(text) = self { Some(text) } else { None }
+    }
+}

@@ -1,0 +1,329 @@
+//! One attempt: a request, its redirects, and the head of the response.
+
+use std::time::{Duration, SystemTime};
+
+use bytes::Bytes;
+use reqwest::Method;
+use reqwest::header::{
+    ACCEPT_ENCODING, AUTHORIZATION, CONTENT_LENGTH, HeaderMap, HeaderValue, LOCATION,
+};
+use url::Url;
+
+use crate::http::access::SpecifiedBy;
+use crate::http::basic_auth::url_secrets;
+use crate::http::client::{Client, Pool};
+use crate::http::encoding::GzipDecoder;
+use crate::http::error::HttpError;
+use crate::http::origin;
+use crate::http::request_body::RequestBody;
+use crate::http::response::header_str;
+use crate::http::retry::{is_transient_status, parse_retry_after};
+use crate::http::transport_error::{TransportError, TransportErrorKind};
+use crate::secret::{RedactedUrl, Secret};
+
+pub(crate) struct OutgoingRequest<'a> {
+    pub(crate) method: Method,
+    pub(crate) url: &'a Url,
+    pub(crate) headers: HeaderMap,
+    pub(crate) bearer: Option<&'a Secret>,
+    pub(crate) body: RequestBody,
+    pub(crate) max_redirects: usize,
+}
+
+/// Slower connections need too long for large packages.
+pub(crate) const MIN_UPLOAD_BYTES_PER_SEC: u64 = 32 << 10;
+
+impl<'a> OutgoingRequest<'a> {
+    pub(crate) fn get(
+        url: &'a Url,
+        headers: HeaderMap,
+        bearer: Option<&'a Secret>,
+        max_redirects: usize,
+    ) -> Self {
+        Self { method: Method::GET, url, headers, bearer, body: RequestBody::Empty, max_redirects }
+    }
+
+    /// The time that sending the body may take.
+    pub(crate) fn upload_timeout(&self) -> Duration {
+        Duration::from_secs(self.body.size() / MIN_UPLOAD_BYTES_PER_SEC)
+    }
+}
+
+/// The head of the final response. The body has not been read yet.
+pub(crate) struct ResponseStream {
+    pub(crate) response: reqwest::Response,
+    pub(crate) url: Url,
+    /// All requested URLs, the final one last.
+    pub(crate) redirect_chain: Vec<RedactedUrl>,
+    pub(crate) token_sent: bool,
+    /// Who chose the final URL.
+    pub(crate) specified_by: SpecifiedBy,
+    decoder: Option<GzipDecoder>,
+}
+
+impl ResponseStream {
+    /// The response to a request for `url` without a token or redirects.
+    pub(crate) fn new(response: reqwest::Response, url: Url, specified_by: SpecifiedBy) -> Self {
+        let decoder = GzipDecoder::for_headers(response.headers());
+        Self {
+            redirect_chain: vec![RedactedUrl::new(&url)],
+            response,
+            url,
+            token_sent: false,
+            specified_by,
+            decoder,
+        }
+    }
+
+    /// Whether lengths and ranges in the headers refer to compressed bytes.
+    pub(crate) fn is_compressed(&self) -> bool {
+        self.decoder.is_some()
+    }
+
+    /// The length of the decoded body, if it is known in advance.
+    pub(crate) fn content_length(&self) -> Option<u64> {
+        self.response.content_length().filter(|_| !self.is_compressed())
+    }
+
+    /// The next part of the decoded body, which may be empty. Waits for at most `stall_timeout`.
+    pub(crate) async fn chunk(
+        &mut self,
+        stall_timeout: Duration,
+    ) -> Result<Option<Bytes>, AttemptError> {
+        let next = receive_with_timeout(
+            self.response.chunk(),
+            &self.url,
+            TransportErrorKind::Stalled,
+            stall_timeout,
+        );
+        let Some(decoder) = &mut self.decoder else {
+            return next.await;
+        };
+        let invalid =
+            |source| HttpError::ContentEncoding { url: RedactedUrl::new(&self.url), source };
+        if decoder.needs_input() {
+            let Some(input) = next.await? else {
+                decoder.finish().map_err(invalid)?;
+                return Ok(None);
+            };
+            decoder.feed(input);
+        }
+        Ok(Some(decoder.decode_chunk().map_err(invalid)?))
+    }
+}
+
+/// Why an attempt failed.
+#[derive(Debug)]
+pub(crate) enum AttemptError {
+    /// A retry may help, depending on the kind.
+    Transport { url: RedactedUrl, source: TransportError },
+    /// An unexpected status, and the wait that the server requests.
+    Status { url: RedactedUrl, status: u16, retry_after: Option<Duration> },
+    /// A retry would fail in the same way.
+    Permanent(HttpError),
+}
+
+impl AttemptError {
+    /// The error that an answer with `status` and this `Retry-After` is.
+    pub(crate) fn from_status(url: &Url, status: u16, retry_after_header: Option<&str>) -> Self {
+        let retry_after = parse_retry_after(status, retry_after_header, SystemTime::now());
+        Self::Status { url: RedactedUrl::new(url), status, retry_after }
+    }
+
+    pub(crate) fn is_transient(&self) -> bool {
+        match self {
+            Self::Transport { source, .. } => source.kind().is_transient(),
+            Self::Status { status, .. } => is_transient_status(*status),
+            Self::Permanent(_) => false,
+        }
+    }
+
+    pub(crate) fn retry_after(&self) -> Option<Duration> {
+        match self {
+            Self::Status { retry_after, .. } => *retry_after,
+            Self::Transport { .. } | Self::Permanent(_) => None,
+        }
+    }
+
+    /// Whether the host has too many requests, and not another problem.
+    pub(crate) fn is_rate_limit(&self) -> bool {
+        match self {
+            Self::Status { status, retry_after, .. } => *status == 429 || retry_after.is_some(),
+            Self::Transport { .. } | Self::Permanent(_) => false,
+        }
+    }
+
+    /// Whether the only problem was that the connection ended.
+    pub(crate) fn is_unexpected_eof(&self) -> bool {
+        match self {
+            Self::Transport { source, .. } => source.is_unexpected_eof(),
+            Self::Status { .. } | Self::Permanent(_) => false,
+        }
+    }
+
+    /// The error to return after `attempts` attempts.
+    pub(crate) fn into_error(self, attempts: u32) -> HttpError {
+        match self {
+            Self::Transport { url, source } => HttpError::Transport { url, attempts, source },
+            Self::Status { url, status, .. } => {
+                HttpError::UnexpectedStatus { url, status, attempts }
+            }
+            Self::Permanent(error) => error,
+        }
+    }
+
+    /// The reason, for the log message before a retry.
+    pub(crate) fn reason(&self) -> String {
+        match self {
+            Self::Transport { source, .. } => source.to_string(),
+            Self::Status { status, .. } => format!("status {status}"),
+            Self::Permanent(error) => error.to_string(),
+        }
+    }
+}
+
+impl<E: Into<HttpError>> From<E> for AttemptError {
+    fn from(error: E) -> Self {
+        Self::Permanent(error.into())
+    }
+}
+
+/// Sends `request` and follows redirects according to the rules in the module's documentation.
+pub(crate) async fn send_following_redirects(
+    client: &Client,
+    pool: &Pool,
+    request: &OutgoingRequest<'_>,
+) -> Result<ResponseStream, AttemptError> {
+    origin::check_scheme(request.url)?;
+    let mut url = request.url.clone();
+    let mut bearer = request.bearer;
+    let mut specified_by = client.specified_by();
+    let mut redirect_chain = vec![RedactedUrl::new(&url)];
+    loop {
+        let http_client = client.client_for(pool, &url, specified_by).await?;
+        let timeout = client.timeouts().response_head + request.upload_timeout();
+        let response = send(request, &http_client, &url, bearer, timeout).await?;
+        let Some(target) = redirect_location(&response, &url, &request.method)? else {
+            return Ok(ResponseStream {
+                redirect_chain,
+                token_sent: bearer.is_some(),
+                ..ResponseStream::new(response, url, specified_by)
+            });
+        };
+        redirect_chain.push(RedactedUrl::new(&target));
+        if redirect_chain.len() > request.max_redirects + 1 {
+            return Err(HttpError::TooManyRedirects {
+                limit: request.max_redirects,
+                redirect_chain,
+            }
+            .into());
+        }
+        if !origin::is_same_origin(&url, &target) {
+            specified_by = SpecifiedBy::ThirdParty;
+            // Once dropped, the token is never sent again, even if a later redirect leads back to
+            // its host.
+            bearer = None;
+        }
+        url = target;
+    }
+}
+
+/// The target of a redirect. A redirect without `Location` is treated like any other response, and so is
+/// one that would turn another method into GET.
+fn redirect_location(
+    response: &reqwest::Response,
+    url: &Url,
+    method: &Method,
+) -> Result<Option<Url>, HttpError> {
+    let is_redirect = match response.status().as_u16() {
+        301..=303 => [Method::GET, Method::HEAD].contains(method),
+        status => matches!(status, 307 | 308),
+    };
+    if !is_redirect {
+        return Ok(None);
+    }
+    match response.headers().get(LOCATION) {
+        Some(location) => origin::redirect_target(url, location.as_bytes()).map(Some),
+        None => Ok(None),
+    }
+}
+
+async fn send(
+    request: &OutgoingRequest<'_>,
+    client: &reqwest::Client,
+    url: &Url,
+    token: Option<&Secret>,
+    timeout: Duration,
+) -> Result<reqwest::Response, AttemptError> {
+    let (method, mut headers) = (request.method.clone(), request.headers.clone());
+    headers.entry(ACCEPT_ENCODING).or_insert(HeaderValue::from_static("identity"));
+    let mut target = url.clone();
+    if let Some(token) = token {
+        headers.insert(AUTHORIZATION, bearer_header(token)?);
+        // User information in the URL would add a second `Authorization` header.
+        let _ = target.set_username("");
+        let _ = target.set_password(None);
+    }
+    tracing::info!("{method} `{}`", RedactedUrl::new(url));
+    let mut pending = client.request(method, target).headers(headers);
+    if !matches!(request.body, RequestBody::Empty) {
+        // The library does not know the size of a stream.
+        pending = pending.header(CONTENT_LENGTH, request.body.size());
+        pending = pending.body(request.body.to_reqwest());
+    }
+    let pending = pending.send();
+    let response = receive_with_timeout(pending, url, TransportErrorKind::Stalled, timeout).await?;
+    for secret in token.cloned().into_iter().chain(url_secrets(url)) {
+        response.headers().values().for_each(|value| secret.register_if_in(value.as_bytes()));
+    }
+    log_head(&response, url);
+    Ok(response)
+}
+
+fn bearer_header(token: &Secret) -> Result<HeaderValue, HttpError> {
+    let mut value = HeaderValue::from_str(&format!("Bearer {}", token.expose()))
+        .map_err(|_| HttpError::BadHeader { name: AUTHORIZATION.to_string() })?;
+    value.set_sensitive(true);
+    Ok(value)
+}
+
+/// Waits for the next part of a response, for at most `limit`.
+pub(crate) async fn receive_with_timeout<T>(
+    part: impl Future<Output = Result<T, reqwest::Error>>,
+    url: &Url,
+    kind: TransportErrorKind,
+    timeout: Duration,
+) -> Result<T, AttemptError> {
+    let transport_error = |source| AttemptError::Transport { url: RedactedUrl::new(url), source };
+    match tokio::time::timeout(timeout, part).await {
+        Ok(Ok(part)) => Ok(part),
+        Ok(Err(error)) => Err(transport_error(TransportError::from_reqwest(&error))),
+        Err(_) => Err(transport_error(TransportError::timeout(kind, timeout))),
+    }
+}
+
+/// The headers that help with debugging and are not meant for secrets.
+const LOGGED_HEADERS: [&str; 12] = [
+    "accept-ranges",
+    "age",
+    "content-encoding",
+    "content-length",
+    "content-range",
+    "content-type",
+    "date",
+    "etag",
+    "last-modified",
+    "retry-after",
+    "server",
+    "via",
+];
+
+fn log_head(response: &reqwest::Response, url: &Url) {
+    let status = response.status().as_u16();
+    tracing::info!("{status} from `{}` ({:?})", RedactedUrl::new(url), response.version());
+    for name in LOGGED_HEADERS {
+        if let Some(value) = header_str(response.headers(), name) {
+            tracing::debug!("  {name}: {value}");
+        }
+    }
+}

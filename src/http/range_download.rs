@@ -1,0 +1,266 @@
+//! Fetches the rest of a large package over several connections if one is slow.
+//!
+//! The first connection delivers the beginning as always. Meanwhile, others fetch the pieces that
+//! come a little later. The first connection ends only when it reaches pieces that have all arrived,
+//! so a server that ignores ranges, answers them wrongly or allows fewer connections costs no time.
+//! After a failure, one connection fetches the rest, and no other package from this host is fetched
+//! in pieces.
+//!
+//! A piece waits in memory for its turn. The file therefore grows from the front, and a later run
+//! can continue it.
+//!
+//! | attack | answer |
+//! |---|---|
+//! | pieces of different files | each piece needs the exact range and the validator of the beginning; only packages with a known digest are fetched in pieces, and downloaded again over one connection if the result does not match it |
+//! | pieces lead to another server | they come from the server that sent the beginning, with what it was allowed to get; redirects are refused |
+//! | pieces that fill the memory or never end | their size and number are limited, and so is the time, as for a single response |
+
+use std::collections::VecDeque;
+use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use bytes::{Bytes, BytesMut};
+use futures_util::FutureExt;
+use reqwest::header::HeaderMap;
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::task::JoinHandle;
+use tracing::Instrument;
+use url::Url;
+
+use crate::http::attempt::{
+    AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
+};
+use crate::http::client::Client;
+use crate::http::rate_limiter::RateLimiter;
+use crate::http::resume::{ContentRange, Validator};
+use crate::http::speed_monitor::SpeedMonitor;
+use crate::http::transport_error::TransportError;
+use crate::secret::{RedactedUrl, Secret};
+
+/// Large enough that the time between two requests hardly counts.
+pub(crate) const RANGE_SIZE: u64 = 2 << 20;
+
+const CONNECTIONS: usize = 4;
+
+/// The memory for downloads is divided into shares: one for each download, and several more for one
+/// in pieces. While many packages are on their way, none is fetched in pieces.
+pub(crate) const MEMORY_PERMITS: usize = 16;
+const RANGE_DOWNLOAD_PERMITS: u32 = 8;
+
+/// Bytes are passed on in parts of this size, because their receiver limits their number.
+const CHUNK_SIZE: usize = 256 << 10;
+
+/// The server that sends a package, and what identifies the file there.
+pub struct RangeSource {
+    pub(crate) client: Client,
+    pub(crate) url: Url,
+    pub(crate) bearer: Option<Secret>,
+    pub(crate) validator: Validator,
+    /// The size of the whole package.
+    pub(crate) total: u64,
+}
+
+impl RangeSource {
+    /// The server that sent `stream`, and nothing that it was not allowed to get.
+    pub(crate) fn new(
+        client: &Client,
+        stream: &ResponseStream,
+        bearer: Option<&Secret>,
+        validator: &Validator,
+        total: u64,
+    ) -> Self {
+        Self {
+            client: client.with_specified_by(stream.specified_by),
+            url: stream.url.clone(),
+            bearer: bearer.filter(|_| stream.token_sent).cloned(),
+            validator: validator.clone(),
+            total,
+        }
+    }
+
+    /// The size of the whole package.
+    pub fn total(&self) -> u64 {
+        self.total
+    }
+
+    /// The last `count` bytes of the package; `None` if the server does not send them.
+    pub async fn fetch_tail(&self, count: u64) -> Option<Bytes> {
+        if !self.rate_limiter().supports_ranges() {
+            return None;
+        }
+        let tail = self.fetch(self.total.saturating_sub(count)..self.total).await;
+        let tail = tail.inspect_err(|error| {
+            tracing::info!("no end of `{}`: {}", RedactedUrl::new(&self.url), error.reason());
+            self.rate_limiter().disable_ranges();
+        });
+        tail.ok()
+    }
+
+    fn rate_limiter(&self) -> Arc<RateLimiter> {
+        self.client.rate_limiter(&self.url)
+    }
+
+    async fn fetch(&self, range: Range<u64>) -> Result<Bytes, AttemptError> {
+        // A host that limits requests gets no additional ones.
+        let _permit =
+            self.rate_limiter().acquire().now_or_never().ok_or_else(|| self.wrong_range_error())?;
+        let mut headers = HeaderMap::new();
+        self.validator.request_range(&mut headers, &range);
+        let bearer = self.bearer.as_ref();
+        let outgoing = OutgoingRequest::get(&self.url, headers, bearer, 0);
+        let stream =
+            send_following_redirects(&self.client, self.client.package_pool(), &outgoing).await?;
+        let headers = stream.response.headers();
+        let (first, last, total) = (range.start, range.end - 1, Some(self.total));
+        let is_requested_range = stream.response.status() == 206
+            && !stream.is_compressed()
+            && ContentRange::from_headers(headers) == Some(ContentRange { first, last, total })
+            && self.validator.matches(headers);
+        if is_requested_range {
+            self.read(stream, range.end - range.start).await
+        } else {
+            Err(self.wrong_range_error())
+        }
+    }
+
+    async fn read(&self, mut stream: ResponseStream, size: u64) -> Result<Bytes, AttemptError> {
+        let stall_timeout = self.client.timeouts().stall;
+        let mut monitor = SpeedMonitor::start(0);
+        let mut buffer = BytesMut::with_capacity(usize::try_from(size).unwrap_or_default());
+        loop {
+            let chunk = stream.chunk(stall_timeout).await?;
+            buffer.extend_from_slice(chunk.as_deref().unwrap_or_default());
+            let received = buffer.len() as u64;
+            if received > size
+                || monitor.is_too_slow(received, stall_timeout)
+                || chunk.is_none() && received < size
+            {
+                return Err(self.wrong_range_error());
+            }
+            if chunk.is_none() {
+                return Ok(buffer.freeze());
+            }
+        }
+    }
+
+    fn wrong_range_error(&self) -> AttemptError {
+        AttemptError::Transport {
+            url: RedactedUrl::new(&self.url),
+            source: TransportError::wrong_range(),
+        }
+    }
+}
+
+/// A request for a piece. Dropping it ends the request.
+struct RangeRequest {
+    task: JoinHandle<Result<Bytes, AttemptError>>,
+    is_complete: Arc<AtomicBool>,
+}
+
+impl RangeRequest {
+    fn spawn(source: &Arc<RangeSource>, range: Range<u64>) -> Self {
+        let (source, is_complete) = (Arc::clone(source), Arc::new(AtomicBool::new(false)));
+        let completed = Arc::clone(&is_complete);
+        let task = async move {
+            let bytes = source.fetch(range).await?;
+            completed.store(true, Ordering::Relaxed);
+            Ok(bytes)
+        };
+        Self { task: tokio::spawn(task.in_current_span()), is_complete }
+    }
+}
+
+impl Drop for RangeRequest {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+/// The pieces of a package from a certain offset on.
+pub(crate) struct RangeDownload {
+    source: Arc<RangeSource>,
+    start: u64,
+    /// Where the next piece to request starts.
+    end: u64,
+    queue: VecDeque<RangeRequest>,
+    /// The rest of the piece whose turn it is.
+    current: Bytes,
+    _memory_permit: OwnedSemaphorePermit,
+}
+
+impl RangeDownload {
+    /// Requests the first pieces, while another connection continues at `offset`. Returns `None` if
+    /// the rest is short, the host has failed to send pieces, or many other downloads are running.
+    pub(crate) fn try_start(source: RangeSource, offset: u64) -> Option<Self> {
+        let start = offset + 2 * RANGE_SIZE;
+        if start + CONNECTIONS as u64 * RANGE_SIZE > source.total
+            || !source.rate_limiter().supports_ranges()
+        {
+            return None;
+        }
+        let permit = source.client.try_acquire_memory(RANGE_DOWNLOAD_PERMITS)?;
+        tracing::info!(
+            "fetching `{}` over {CONNECTIONS} connections",
+            RedactedUrl::new(&source.url)
+        );
+        let mut download = Self {
+            source: Arc::new(source),
+            start,
+            end: start,
+            queue: VecDeque::new(),
+            current: Bytes::new(),
+            _memory_permit: permit,
+        };
+        download.fill_queue(CONNECTIONS - 1);
+        Some(download)
+    }
+
+    /// How many bytes the first connection still has to deliver when it is at `offset`.
+    pub(crate) fn bytes_until_start(&self, offset: u64) -> usize {
+        usize::try_from(self.start.saturating_sub(offset)).unwrap_or(usize::MAX)
+    }
+
+    /// Whether all requested pieces have arrived.
+    pub(crate) fn is_ready(&self) -> bool {
+        self.queue.iter().all(|request| request.is_complete.load(Ordering::Relaxed))
+    }
+
+    /// Leaves the first piece to the first connection, which was faster.
+    pub(crate) fn skip_first(mut self) -> Option<Self> {
+        self.queue.pop_front();
+        self.start += RANGE_SIZE;
+        if self.queue.is_empty() {
+            self.abandon("the others are not faster");
+            return None;
+        }
+        Some(self)
+    }
+
+    /// The next bytes, or `None` at the end of the package.
+    pub(crate) async fn next_chunk(&mut self) -> Result<Option<Bytes>, AttemptError> {
+        if self.current.is_empty() {
+            self.fill_queue(CONNECTIONS);
+            let Some(mut request) = self.queue.pop_front() else { return Ok(None) };
+            self.current = (&mut request.task)
+                .await
+                .unwrap_or_else(|_| Err(self.source.wrong_range_error()))?;
+        }
+        Ok(Some(self.current.split_to(CHUNK_SIZE.min(self.current.len()))))
+    }
+
+    /// Fetches no more pieces from this host.
+    pub(crate) fn abandon(self, reason: &str) {
+        let url = RedactedUrl::new(&self.source.url);
+        tracing::info!("continuing `{url}` over one connection: {reason}");
+        self.source.rate_limiter().disable_ranges();
+    }
+
+    fn fill_queue(&mut self, max_len: usize) {
+        while self.queue.len() < max_len && self.end < self.source.total {
+            let range = self.end..self.source.total.min(self.end + RANGE_SIZE);
+            self.end = range.end;
+            self.queue.push_back(RangeRequest::spawn(&self.source, range));
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! A complete response in memory.
+
+use reqwest::header::HeaderMap;
+use url::Url;
+
+use crate::secret::RedactedUrl;
+
+/// A response with any status, after following redirects. The body is complete and within the size
+/// limit.
+#[derive(Debug, Clone)]
+pub struct Response {
+    pub status: u16,
+    /// The URL that sent the response, after redirects. Relative URLs in the body start from it.
+    pub final_url: Url,
+    /// Every requested URL, including redirects. The final URL is last.
+    pub redirect_chain: Vec<RedactedUrl>,
+    /// The `Content-Type`, as sent.
+    pub content_type: Option<String>,
+    /// The `Content-Length`, if sent for a body that is not compressed.
+    pub content_length: Option<u64>,
+    /// All headers with text values, in the order of the response, with lower-case names.
+    pub headers: Vec<(String, String)>,
+    /// For statuses other than 2xx, it may be cut short.
+    pub body: Vec<u8>,
+    /// Whether the token was sent to the final URL.
+    pub token_sent: bool,
+    pub attempts: u32,
+}
+
+impl Response {
+    /// The first value of the header `name`, which must be in lower case.
+    pub fn header(&self, name: &str) -> Option<&str> {
+        self.headers.iter().find(|(other, _)| other == name).map(|(_, value)| value.as_str())
+    }
+
+    pub fn is_success(&self) -> bool {
+        (200..=299).contains(&self.status)
+    }
+}
+
+/// The headers with text values.
+pub(crate) fn header_pairs(headers: &HeaderMap) -> Vec<(String, String)> {
+    headers
+        .iter()
+        .filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.to_owned())))
+        .collect()
+}
+
+pub(crate) fn header_str<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    headers.get(name)?.to_str().ok()
+}

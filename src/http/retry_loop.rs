@@ -1,0 +1,57 @@
+//! The tries of one request: when the next may begin, and whether there is one.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use url::Url;
+
+use crate::http::attempt::AttemptError;
+use crate::http::client::Client;
+use crate::http::rate_limiter::{Permit, RateLimiter};
+use crate::http::retry::RetryPolicy;
+
+pub(crate) struct Attempts<'a> {
+    url: &'a Url,
+    retry: RetryPolicy,
+    rate_limiter: Arc<RateLimiter>,
+    /// The number of this try.
+    pub(crate) count: u32,
+    /// How many failed tries count against the retries.
+    failures: u32,
+}
+
+impl<'a> Attempts<'a> {
+    pub(crate) fn new(client: &Client, url: &'a Url, retry: RetryPolicy) -> Self {
+        Self { url, retry, rate_limiter: client.rate_limiter(url), count: 1, failures: 0 }
+    }
+
+    /// Waits until the host takes one more request.
+    pub(crate) fn acquire_permit(&self) -> impl Future<Output = Permit> + Send + use<> {
+        Arc::clone(&self.rate_limiter).acquire()
+    }
+
+    pub(crate) fn record_success(&self) {
+        self.rate_limiter.record_success();
+    }
+
+    /// Counts only `failures` of the tries so far, as later ones made progress.
+    pub(crate) fn reset_failures(&mut self, failures: u32) {
+        self.failures = failures;
+    }
+
+    /// How long to wait after `error` before the next try; `None` if another try is useless.
+    pub(crate) fn record_failure(&mut self, error: &AttemptError) -> Option<Duration> {
+        self.failures += 1;
+        let retry_after = error.retry_after();
+        let is_final = self.failures > self.retry.retries || !error.is_transient();
+        if is_final || self.retry.exceeds_max_retry_after(self.url, retry_after) {
+            return None;
+        }
+        let delay = self.retry.next_delay(self.url, self.failures, &error.reason(), retry_after);
+        if error.is_rate_limit() {
+            self.rate_limiter.record_rate_limit(delay);
+        }
+        self.count += 1;
+        Some(delay)
+    }
+}

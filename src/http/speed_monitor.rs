@@ -1,0 +1,47 @@
+//! Detects servers that keep sending, but too slowly for a download to ever finish.
+
+use std::time::{Duration, Instant};
+
+/// Distinguishes a slow server from one that only keeps the connection open: a package must arrive
+/// at `MIN_BYTES_PER_PERIOD` bytes or more per stall timeout.
+pub(crate) struct SpeedMonitor {
+    started_at: Instant,
+    start_offset: u64,
+    period_start: Instant,
+    period_offset: u64,
+}
+
+impl SpeedMonitor {
+    const MIN_BYTES_PER_PERIOD: u64 = 64 << 10;
+    /// How many bytes show the speed of a connection.
+    const MIN_SAMPLE_BYTES: u64 = 1 << 20;
+
+    pub(crate) fn start(offset: u64) -> Self {
+        let now = Instant::now();
+        Self { started_at: now, start_offset: offset, period_start: now, period_offset: offset }
+    }
+
+    /// Whether the rest of a file of `total` bytes would take longer than `limit` at the speed so
+    /// far.
+    pub(crate) fn would_take_longer_than(&self, offset: u64, total: u64, limit: Duration) -> bool {
+        let (received, remaining) =
+            (offset.saturating_sub(self.start_offset), total.saturating_sub(offset));
+        let needed = self.started_at.elapsed().as_nanos().saturating_mul(remaining.into());
+        received >= Self::MIN_SAMPLE_BYTES
+            && needed > limit.as_nanos().saturating_mul(received.into())
+    }
+
+    /// Whether less has come in the last `period` than from any honest server.
+    pub(crate) fn is_too_slow(&mut self, offset: u64, period: Duration) -> bool {
+        if self.period_start.elapsed() < period {
+            return false;
+        }
+        let received = offset.saturating_sub(self.period_offset);
+        *self = Self {
+            started_at: self.started_at,
+            start_offset: self.start_offset,
+            ..Self::start(offset)
+        };
+        received < Self::MIN_BYTES_PER_PERIOD
+    }
+}

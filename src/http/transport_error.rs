@@ -1,0 +1,311 @@
+//! Why a request got no response: sorts the errors of the HTTP library and removes repetition.
+
+use std::error::Error;
+use std::time::Duration;
+use std::{fmt, io};
+
+/// Kinds of network errors.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum TransportErrorKind {
+    Dns,
+    /// No server is listening.
+    ConnectionRefused,
+    /// There is no route to the network or host.
+    Unreachable,
+    /// The proxy did not establish a connection.
+    Proxy,
+    /// The server's certificate was not issued by a trusted authority.
+    UnknownIssuer,
+    /// The server's certificate has another problem: expired, wrong host name, ...
+    Certificate,
+    /// The server's certificate has an unsupported form, such as X.509 version 1.
+    UnsupportedCertificate,
+    /// The server requires a client certificate.
+    ClientCertificateRequired,
+    /// Any other TLS error.
+    Tls,
+    ConnectTimeout,
+    /// The server stopped sending data.
+    Stalled,
+    /// The whole request took too long.
+    TimedOut,
+    /// The connection ended before the response was complete.
+    Truncated,
+    /// The request cannot be sent, usually because its URL is too long.
+    InvalidRequest,
+    Other,
+}
+
+impl TransportErrorKind {
+    /// Whether a retry may succeed. Certificates do not change between two attempts.
+    pub(crate) fn is_transient(self) -> bool {
+        !matches!(
+            self,
+            Self::UnknownIssuer
+                | Self::Certificate
+                | Self::UnsupportedCertificate
+                | Self::ClientCertificateRequired
+                | Self::InvalidRequest
+        )
+    }
+
+    fn description(self) -> &'static str {
+        match self {
+            Self::Dns => "the host name could not be resolved",
+            Self::ConnectionRefused => "the connection was refused",
+            Self::Unreachable => "the host is unreachable",
+            Self::Proxy => "cannot connect through the proxy",
+            Self::UnknownIssuer => {
+                "the server's certificate was issued by an authority that is not trusted"
+            }
+            Self::Certificate => "the server's certificate is not valid",
+            Self::UnsupportedCertificate => "the server's certificate has an unsupported form",
+            Self::ClientCertificateRequired => "the server requires a client certificate",
+            Self::Tls => "the TLS handshake failed",
+            Self::ConnectTimeout => "connecting took too long",
+            Self::Stalled => "the server stopped sending data",
+            Self::TimedOut => "the response took too long",
+            Self::Truncated => "the connection ended before the response was complete",
+            Self::InvalidRequest => "the request is too long or not valid",
+            Self::Other => "the request failed",
+        }
+    }
+}
+
+/// A request without a complete response. Prints what happened; the source has the message of the
+/// library.
+#[derive(Debug)]
+pub struct TransportError {
+    kind: TransportErrorKind,
+    detail: Option<Detail>,
+    is_unexpected_eof: bool,
+}
+
+/// The innermost message of the libraries.
+#[derive(Debug)]
+struct Detail(String);
+
+impl TransportError {
+    pub fn kind(&self) -> TransportErrorKind {
+        self.kind
+    }
+
+    /// Converts an error of the HTTP library.
+    pub(crate) fn from_reqwest(error: &reqwest::Error) -> Self {
+        Self {
+            kind: classify(error),
+            detail: innermost_detail(error),
+            is_unexpected_eof: is_unexpected_eof(error),
+        }
+    }
+
+    /// Whether the only problem was that the connection was closed early, without a TCP error.
+    pub(crate) fn is_unexpected_eof(&self) -> bool {
+        self.is_unexpected_eof
+    }
+
+    pub(crate) fn no_address() -> Self {
+        Self { kind: TransportErrorKind::Dns, detail: None, is_unexpected_eof: false }
+    }
+
+    /// One of our own timeouts, after `limit`.
+    pub(crate) fn timeout(kind: TransportErrorKind, limit: Duration) -> Self {
+        Self {
+            kind,
+            detail: Some(Detail(format!("the limit is {limit:?}"))),
+            is_unexpected_eof: false,
+        }
+    }
+
+    /// A body that ended early without a connection error.
+    pub(crate) fn truncated(got: u64, expected: u64) -> Self {
+        let detail = Detail(format!("got {got} of {expected} bytes"));
+        Self { kind: TransportErrorKind::Truncated, detail: Some(detail), is_unexpected_eof: false }
+    }
+
+    /// A body that arrives so slowly that it would take forever.
+    pub(crate) fn too_slow() -> Self {
+        Self {
+            kind: TransportErrorKind::Stalled,
+            detail: Some(Detail("receiving only a few bytes per second".to_owned())),
+            is_unexpected_eof: false,
+        }
+    }
+
+    /// A partial response that does not continue the existing part.
+    pub(crate) fn wrong_range() -> Self {
+        let detail = Detail("the server did not send the requested range".to_owned());
+        Self { kind: TransportErrorKind::Truncated, detail: Some(detail), is_unexpected_eof: false }
+    }
+}
+
+impl fmt::Display for TransportError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.kind.description())
+    }
+}
+
+impl Error for TransportError {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        self.detail.as_ref().map(|detail| detail as &dyn Error)
+    }
+}
+
+impl fmt::Display for Detail {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl Error for Detail {}
+
+/// The causes of `error`, outermost first. `source` skips an error that is wrapped in an I/O error,
+/// so look for it separately.
+fn causes(error: &reqwest::Error) -> Vec<&(dyn Error + 'static)> {
+    let mut causes = Vec::new();
+    let mut next = error.source();
+    while let Some(cause) = next {
+        causes.push(cause);
+        let wrapped = cause.downcast_ref::<io::Error>().and_then(io::Error::get_ref);
+        next = wrapped.map(|inner| inner as &(dyn Error + 'static)).or_else(|| cause.source());
+    }
+    causes
+}
+
+/// The last cause is the most specific. Those above it only add variants of "error while".
+fn innermost_detail(error: &reqwest::Error) -> Option<Detail> {
+    let last = causes(error).last()?.to_string();
+    // Some messages of the TLS library end with a link to its documentation.
+    let message = last.split(": https://").next().unwrap_or_default();
+    Some(Detail(message.to_owned()))
+}
+
+fn classify(error: &reqwest::Error) -> TransportErrorKind {
+    let causes = causes(error);
+    let find_tls = |cause: &&(dyn Error + 'static)| cause.downcast_ref::<rustls::Error>().cloned();
+    if let Some(tls) = causes.iter().find_map(find_tls) {
+        return classify_tls(&tls);
+    }
+    if error.is_dns() {
+        return TransportErrorKind::Dns;
+    }
+    if error.is_timeout() {
+        let is_connecting = error.is_connect();
+        return if is_connecting {
+            TransportErrorKind::ConnectTimeout
+        } else {
+            TransportErrorKind::Stalled
+        };
+    }
+    let io = causes.iter().find_map(|cause| cause.downcast_ref::<io::Error>());
+    match io {
+        Some(io) => classify_io(io.kind()),
+        // Errors while connecting are I/O errors, except those from talking to a proxy.
+        None if error.is_connect() => TransportErrorKind::Proxy,
+        None if error.is_builder() => TransportErrorKind::InvalidRequest,
+        // The remaining errors are violations of HTTP, and connections that ended early.
+        None if error.is_request() || error.is_body() || error.is_decode() => {
+            TransportErrorKind::Truncated
+        }
+        None => TransportErrorKind::Other,
+    }
+}
+
+fn is_unexpected_eof(error: &reqwest::Error) -> bool {
+    let causes = causes(error);
+    let mut io = causes.iter().filter_map(|cause| cause.downcast_ref::<io::Error>());
+    io.any(|io| io.kind() == io::ErrorKind::UnexpectedEof)
+}
+
+fn classify_tls(error: &rustls::Error) -> TransportErrorKind {
+    let certificate_required =
+        rustls::Error::AlertReceived(rustls::AlertDescription::CertificateRequired);
+    if *error == certificate_required {
+        return TransportErrorKind::ClientCertificateRequired;
+    }
+    let rustls::Error::InvalidCertificate(reason) = error else {
+        return TransportErrorKind::Tls;
+    };
+    // The verifier uses `Other` for errors that have no name in the protocol.
+    if matches!(reason, rustls::CertificateError::Other(_)) {
+        return TransportErrorKind::UnsupportedCertificate;
+    }
+    // If a private authority was replaced by one with the same name, the signature is invalid.
+    if matches!(
+        reason,
+        rustls::CertificateError::UnknownIssuer | rustls::CertificateError::BadSignature
+    ) {
+        TransportErrorKind::UnknownIssuer
+    } else {
+        TransportErrorKind::Certificate
+    }
+}
+
+fn classify_io(kind: io::ErrorKind) -> TransportErrorKind {
+    use io::ErrorKind::{
+        AddrNotAvailable, BrokenPipe, ConnectionAborted, ConnectionRefused, ConnectionReset,
+        HostUnreachable, NetworkUnreachable, UnexpectedEof,
+    };
+
+    if kind == ConnectionRefused {
+        TransportErrorKind::ConnectionRefused
+    } else if [NetworkUnreachable, HostUnreachable, AddrNotAvailable].contains(&kind) {
+        TransportErrorKind::Unreachable
+    } else if [ConnectionReset, ConnectionAborted, BrokenPipe, UnexpectedEof].contains(&kind) {
+        TransportErrorKind::Truncated
+    } else {
+        TransportErrorKind::Other
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn displays_the_kind_and_keeps_the_detail_as_source() {
+        let error = TransportError::truncated(3, 10);
+        assert_eq!(error.to_string(), "the connection ended before the response was complete");
+        assert_eq!(error.source().unwrap().to_string(), "got 3 of 10 bytes");
+    }
+
+    #[test]
+    fn certificate_errors_are_not_retried() {
+        for kind in [TransportErrorKind::UnknownIssuer, TransportErrorKind::Certificate] {
+            assert!(!kind.is_transient());
+        }
+        for kind in [
+            TransportErrorKind::Dns,
+            TransportErrorKind::ConnectionRefused,
+            TransportErrorKind::Truncated,
+        ] {
+            assert!(kind.is_transient());
+        }
+    }
+
+    #[test]
+    fn tls_errors_are_classified() {
+        use rustls::{CertificateError, Error, OtherError};
+
+        let webpki_error = || io::Error::other("UnsupportedCertVersion");
+
+        for (error, kind) in [
+            (CertificateError::UnknownIssuer, TransportErrorKind::UnknownIssuer),
+            (CertificateError::Expired, TransportErrorKind::Certificate),
+            (CertificateError::NotValidForName, TransportErrorKind::Certificate),
+            (
+                CertificateError::Other(OtherError(std::sync::Arc::new(webpki_error()))),
+                TransportErrorKind::UnsupportedCertificate,
+            ),
+        ] {
+            assert_eq!(classify_tls(&Error::InvalidCertificate(error)), kind);
+        }
+        assert_eq!(classify_tls(&Error::DecryptError), TransportErrorKind::Tls);
+        let certificate_required =
+            Error::AlertReceived(rustls::AlertDescription::CertificateRequired);
+        assert_eq!(
+            classify_tls(&certificate_required),
+            TransportErrorKind::ClientCertificateRequired
+        );
+    }
+}

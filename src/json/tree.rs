@@ -1,0 +1,177 @@
+//! A JSON document that can be rewritten by terraform's rules: keys are sorted, and numbers are
+//! kept exactly.
+//!
+//! The file belongs to the user, but other programs write to it. Nesting that would exhaust the
+//! stack is refused.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::Deserializer as _;
+use serde::de::{Error as _, MapAccess, Visitor};
+use serde_json::value::RawValue;
+
+use crate::json::to_go_string;
+
+/// The maximum nesting, which real documents never reach.
+const MAX_DEPTH: usize = 64;
+
+/// A value that keeps its original spelling where it matters.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum JsonTree {
+    /// A number, `true`, `false` or `null`, as written.
+    Literal(String),
+    String(String),
+    List(Vec<JsonTree>),
+    /// An object with its keys in byte order. If a name is repeated, the last member is kept.
+    Object(BTreeMap<String, JsonTree>),
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum JsonTreeError {
+    /// The text is not JSON, or there is more text after the first value.
+    #[error(transparent)]
+    Syntax(#[from] serde_json::Error),
+    #[error("the document is too deeply nested")]
+    TooDeep,
+}
+
+/// What happens if an object has a name twice.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum DuplicateKeys {
+    LastWins,
+    Reject,
+}
+
+impl JsonTree {
+    /// Parses the only value in `text`.
+    pub(crate) fn parse(text: &[u8]) -> Result<Self, JsonTreeError> {
+        Self::read(text, DuplicateKeys::LastWins)
+    }
+
+    /// Like [`Self::parse`], but refuses repeated names.
+    pub(crate) fn parse_unambiguous(text: &[u8]) -> Result<Self, JsonTreeError> {
+        Self::read(text, DuplicateKeys::Reject)
+    }
+
+    fn read(text: &[u8], duplicates: DuplicateKeys) -> Result<Self, JsonTreeError> {
+        Self::from_raw(serde_json::from_slice(text)?, MAX_DEPTH, duplicates)
+    }
+
+    fn from_raw(
+        raw: &RawValue,
+        depth: usize,
+        duplicates: DuplicateKeys,
+    ) -> Result<Self, JsonTreeError> {
+        let remaining_depth = depth.checked_sub(1).ok_or(JsonTreeError::TooDeep)?;
+        let text = raw.get();
+        match text.as_bytes().first() {
+            Some(b'"') => Ok(Self::String(serde_json::from_str(text)?)),
+            Some(b'[') => {
+                let elements: Vec<&RawValue> = serde_json::from_str(text)?;
+                let elements = elements
+                    .into_iter()
+                    .map(|raw| Self::from_raw(raw, remaining_depth, duplicates));
+                Ok(Self::List(elements.collect::<Result<_, _>>()?))
+            }
+            Some(b'{') => {
+                let members = json_members(text.as_bytes())?;
+                let member = |(key, raw): (String, &RawValue)| {
+                    Ok::<_, JsonTreeError>((key, Self::from_raw(raw, remaining_depth, duplicates)?))
+                };
+                let count = members.len();
+                let members = members.into_iter().map(member);
+                let members: BTreeMap<_, _> = members.collect::<Result<_, _>>()?;
+                if duplicates == DuplicateKeys::Reject && members.len() < count {
+                    return Err(serde_json::Error::custom("an object has a name twice").into());
+                }
+                Ok(Self::Object(members))
+            }
+            Some(_) | None => Ok(Self::Literal(text.to_owned())),
+        }
+    }
+
+    /// Prints the value, indented by two spaces and without a final line break.
+    pub(crate) fn render(&self) -> String {
+        let mut out = String::new();
+        self.print(&mut out, 0);
+        out
+    }
+
+    fn print(&self, out: &mut String, depth: usize) {
+        match self {
+            Self::Literal(text) => out.push_str(text),
+            Self::String(text) => out.push_str(&to_go_string(text)),
+            Self::List(elements) => {
+                print_all(out, depth, ('[', ']'), elements, |out, element| {
+                    element.print(out, depth + 1);
+                });
+            }
+            Self::Object(members) => {
+                print_all(out, depth, ('{', '}'), members, |out, (key, value)| {
+                    out.push_str(&to_go_string(key));
+                    out.push_str(": ");
+                    value.print(out, depth + 1);
+                });
+            }
+        }
+    }
+}
+
+fn print_all<T>(
+    out: &mut String,
+    depth: usize,
+    (open, close): (char, char),
+    items: impl IntoIterator<Item = T>,
+    mut print: impl FnMut(&mut String, T),
+) {
+    out.push(open);
+    let mut is_empty = true;
+    for item in items {
+        out.push_str(if is_empty { "\n" } else { ",\n" });
+        out.push_str(&"  ".repeat(depth + 1));
+        print(out, item);
+        is_empty = false;
+    }
+    if !is_empty {
+        out.push('\n');
+        out.push_str(&"  ".repeat(depth));
+    }
+    out.push(close);
+}
+
+/// The members of the object in `text`, in order and with repeated keys. Values stay unparsed.
+pub(crate) fn json_members(text: &[u8]) -> Result<Vec<(String, &RawValue)>, serde_json::Error> {
+    serde_json::Deserializer::from_slice(text).deserialize_map(MembersVisitor)
+}
+
+struct MembersVisitor;
+
+impl<'de> Visitor<'de> for MembersVisitor {
+    type Value = Vec<(String, &'de RawValue)>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        std::iter::from_fn(|| map.next_entry().transpose()).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn deep_nesting_is_refused() {
+        let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
+        assert!(matches!(JsonTree::parse(deep.as_bytes()), Err(JsonTreeError::TooDeep)));
+    }
+
+    #[test]
+    fn numbers_and_empty_collections_round_trip() {
+        let text = "{\n  \"a\": [],\n  \"b\": {},\n  \"n\": 1.10e+05\n}";
+        assert_eq!(JsonTree::parse(text.as_bytes()).unwrap().render(), text);
+    }
+}

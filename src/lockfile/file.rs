@@ -1,0 +1,98 @@
+//! Reads lock files, which a repository can replace with links.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::fs;
+use crate::fs::{DiskError, LinkedFile, ReadRoot, ReadRootError};
+use crate::hcl::{HclFileError, MAX_HCL_BYTES};
+use crate::lockfile::providers::LOCK_FILE_NAME;
+
+/// Why a lock file of either kind cannot be used.
+#[derive(Debug)]
+pub(crate) enum LockFileError {
+    /// It cannot be parsed. `name` is what messages call this kind of file.
+    Invalid {
+        name: &'static str,
+        path: PathBuf,
+        source: HclFileError,
+    },
+    Other(Diagnostic),
+}
+
+impl From<DiskError> for LockFileError {
+    fn from(error: DiskError) -> Self {
+        Self::Other(error.into())
+    }
+}
+
+impl From<LockFileError> for Diagnostic {
+    fn from(error: LockFileError) -> Self {
+        match error {
+            LockFileError::Invalid { name, path, source } => {
+                Self::from(source).context(format!("cannot use the {name} `{}`", path.display()))
+            }
+            LockFileError::Other(error) => error,
+        }
+    }
+}
+
+/// The error for a lock file that has to exist.
+pub(crate) fn no_lock_file(path: &Path) -> Diagnostic {
+    let hint = if path.ends_with(LOCK_FILE_NAME) {
+        hint!("create it with ", ["lock"], " or ", ["install"])
+            .or("use `--chdir DIR` to choose the root module's directory")
+    } else {
+        "pass the path of the file itself, e.g. `infra/.terraform.lock.hcl`".into()
+    };
+    ExitCode::Local.error(format!("the lock file `{}` does not exist", path.display())).hint(hint)
+}
+
+/// The text of a lock file of either kind.
+pub(crate) struct LockFileText {
+    /// Its lines end with `\n`, whatever the checkout has.
+    pub(crate) text: String,
+    /// Why the file is not part of the repository.
+    pub(crate) outside_error: Option<ReadRootError>,
+}
+
+impl LockFileText {
+    /// Reads the file, if it exists. `read_root` is its repository, unless the user named the file.
+    pub(crate) fn read(
+        path: &Path,
+        read_root: Option<&ReadRoot>,
+    ) -> Result<Option<Self>, DiskError> {
+        if !path.exists() {
+            return Ok(None);
+        }
+        let to_error = |error| DiskError::wrap("read", path)(io::Error::other(error));
+        let LinkedFile { bytes, outside: outside_error } = match read_root {
+            Some(read_root) => {
+                read_root.read_following_links(path, MAX_HCL_BYTES).map_err(to_error)?
+            }
+            None => LinkedFile { bytes: fs::read_capped(path, MAX_HCL_BYTES)?, outside: None },
+        };
+        Ok(Some(Self {
+            text: String::from_utf8_lossy(&bytes).replace("\r\n", "\n"),
+            outside_error,
+        }))
+    }
+
+    /// The error for the file at `path`, which cannot be parsed. It does not quote a file outside
+    /// the repository (promise 5).
+    pub(crate) fn redact_error(
+        self,
+        name: &'static str,
+        path: &Path,
+        source: HclFileError,
+    ) -> LockFileError {
+        let Some(outside_error) = self.outside_error else {
+            let source = source.unquoted_if(path.is_symlink());
+            return LockFileError::Invalid { name, path: path.to_owned(), source };
+        };
+        let error = ExitCode::Local.error(format!("the lock file `{}` is invalid", path.display()));
+        let hint = "files outside the repository are not quoted; for details, replace the link with a copy";
+        LockFileError::Other(error.caused_by(&outside_error).hint(hint))
+    }
+}

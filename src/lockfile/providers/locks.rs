@@ -1,0 +1,113 @@
+//! The contents of a lock file as values.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::address::ProviderAddr;
+use crate::hash::PackageHash;
+use crate::version::{Version, VersionConstraints};
+
+/// The lock file, which is in the root module's directory, not in `TF_DATA_DIR` (facts/providers
+/// 5.1).
+pub(crate) const LOCK_FILE_NAME: &str = ".terraform.lock.hcl";
+
+/// The selections in a lock file, in its order (facts 5.8). Clones share them, since a run can have
+/// thousands of lock files open.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Locks {
+    pub providers: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
+    pub other_blocks: OtherBlocks,
+}
+
+/// The text of blocks that only other releases of the tools understand, e.g. `module`.
+///
+/// They stay before or after the providers, so that two programs that take turns writing the file
+/// do not move them. Each block has a blank line before it.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct OtherBlocks {
+    /// The blocks before the first provider.
+    pub before: String,
+    /// The blocks after the first provider.
+    pub after: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ProviderLock {
+    pub version: Version,
+    /// The constraints that led to this version. They are informative and never checked against it.
+    pub constraints: VersionConstraints,
+    /// The accepted hashes as they were read, possibly unsorted and with duplicates. See
+    /// [`ProviderLock::sorted_hashes`].
+    pub hashes: Vec<PackageHash>,
+}
+
+impl ProviderLock {
+    /// The hashes as they are written: sorted bytewise and without duplicates.
+    pub fn sorted_hashes(&self) -> Vec<&PackageHash> {
+        let mut hashes: Vec<&PackageHash> = self.hashes.iter().collect();
+        hashes.sort();
+        hashes.dedup();
+        hashes
+    }
+}
+
+impl Locks {
+    /// Whether the tools would replace a lock file that contains these locks with `next` (facts
+    /// 5.9).
+    ///
+    /// They do if a provider, a version or a list of hashes differs. A list that was read unsorted
+    /// or with duplicates differs from its sorted form. Differences in constraints alone do not
+    /// count.
+    pub fn is_outdated_by(&self, next: &Self) -> bool {
+        self.providers.len() != next.providers.len()
+            || self.providers.iter().any(|(addr, lock)| match next.providers.get(addr) {
+                Some(other) => lock.is_outdated_by(other),
+                None => true,
+            })
+    }
+}
+
+impl ProviderLock {
+    fn is_outdated_by(&self, next: &Self) -> bool {
+        self.version != next.version || !self.hashes.iter().eq(next.sorted_hashes())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::address::Tool;
+
+    fn locks(version: &str, constraints: &str, hashes: &str) -> Locks {
+        let text = format!(
+            "provider \"a.b/c/d\" {{\n version = \"{version}\"\n constraints = \"{constraints}\"\n hashes = [{hashes}]\n}}\n"
+        );
+        Locks::parse(&text, Tool::Terraform).unwrap()
+    }
+
+    #[test]
+    fn file_is_outdated_by_versions_and_hashes_but_not_by_constraints() {
+        let before = locks("1.0.0", "~> 1.0", "\"h1:a\", \"h1:b\"");
+        let cases = [
+            (locks("1.0.0", "~> 1.0", "\"h1:a\", \"h1:b\""), false),
+            (locks("1.0.0", ">= 1.0.0", "\"h1:b\", \"h1:a\""), false),
+            (locks("1.0.1", "~> 1.0", "\"h1:a\", \"h1:b\""), true),
+            (locks("1.0.0", "~> 1.0", "\"h1:a\""), true),
+            (Locks::default(), true),
+        ];
+        for (next, outdated) in cases {
+            assert_eq!(before.is_outdated_by(&next), outdated, "{next:?}");
+        }
+    }
+
+    #[test]
+    fn unsorted_or_repeated_hashes_outdate_the_file() {
+        let sorted = locks("1.0.0", "", "\"h1:a\", \"h1:b\"");
+        for hashes in ["\"h1:b\", \"h1:a\"", "\"h1:a\", \"h1:b\", \"h1:b\""] {
+            let read = locks("1.0.0", "", hashes);
+            assert!(read.is_outdated_by(&read), "{hashes}");
+            assert!(read.is_outdated_by(&sorted), "{hashes}");
+        }
+        assert!(!sorted.is_outdated_by(&sorted));
+    }
+}

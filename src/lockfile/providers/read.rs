@@ -1,0 +1,220 @@
+//! Reads a lock file and reports all of its problems (facts/providers 5.1 to 5.7).
+//!
+//! The text comes from a repository that may be untrusted. Known attacks, and the answer to each,
+//! besides those in [`hcl_file`](crate::hcl::constant_file):
+//!
+//! - *An address or version that leaves its directory*, because both become paths: they are parsed
+//!   into their own types, and only the canonical spelling is accepted.
+//! - *Two blocks for one provider*, of which different readers may use different ones: refused.
+//! - *A lock hidden in a block of another type*: such blocks are kept as text and lock nothing.
+
+use std::collections::btree_map::Entry;
+use std::str::FromStr;
+use std::sync::Arc;
+
+use crate::address::{ProviderAddr, Tool};
+use crate::diagnostic::{Classify, Hint, hint};
+use crate::hash::PackageHash;
+use crate::hcl::{
+    Attribute, Block, Expression, HclFileError, HclMessage, HclProblems, read_hcl_file,
+};
+use crate::lockfile::providers::locks::{Locks, ProviderLock};
+use crate::version::{Version, VersionConstraints};
+
+fn conflict_hint() -> Hint {
+    hint!(
+        "keep one side, e.g. with `git checkout --ours .terraform.lock.hcl`, then run ",
+        retry["install"],
+        " to complete it"
+    )
+}
+
+/// How to read `constraints` that are invalid or not in canonical form.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum NonCanonicalConstraints {
+    /// As the tools do.
+    Reject,
+    /// For a caller that writes the constraints anew.
+    Accept,
+}
+
+impl Locks {
+    /// Reads the text of a lock file by the rules of `tool`.
+    ///
+    /// Invalid UTF-8 is only allowed in comments, and the caller may replace it beforehand.
+    pub fn parse(text: &str, tool: Tool) -> Result<Self, HclFileError> {
+        Self::parse_with(text, tool, NonCanonicalConstraints::Reject)
+    }
+
+    /// Like [`Self::parse`], with a choice about `constraints`.
+    pub fn parse_with(
+        text: &str,
+        tool: Tool,
+        non_canonical: NonCanonicalConstraints,
+    ) -> Result<Self, HclFileError> {
+        read_hcl_file(text, conflict_hint(), |body, problems| {
+            let mut reader = Reader { tool, non_canonical, locks: Self::default(), problems };
+            for attribute in &body.attributes {
+                reader.reject_argument(attribute);
+            }
+            for block in &body.blocks {
+                match block.kind {
+                    "provider" => reader.read_provider(block),
+                    _ => reader.keep_block(block),
+                }
+            }
+            reader.locks
+        })
+    }
+}
+
+struct Reader<'r> {
+    tool: Tool,
+    non_canonical: NonCanonicalConstraints,
+    locks: Locks,
+    problems: &'r mut HclProblems,
+}
+
+const NO_VERSION: &str = "`version` is missing";
+
+/// The valid arguments of one block.
+#[derive(Default)]
+struct ProviderArguments {
+    version: Option<Version>,
+    has_version: bool,
+    constraints: VersionConstraints,
+    hashes: Vec<PackageHash>,
+}
+
+impl Reader<'_> {
+    fn reject_argument(&mut self, attribute: &Attribute<'_>) {
+        self.problems.add(attribute.offset, format!("unexpected argument `{}`", attribute.name));
+    }
+
+    /// Newer releases may write blocks of unknown types.
+    fn keep_block(&mut self, block: &Block<'_>) {
+        let Locks { providers, other_blocks } = &mut self.locks;
+        let side =
+            if providers.is_empty() { &mut other_blocks.before } else { &mut other_blocks.after };
+        side.extend(["\n", block.text, "\n"]);
+    }
+
+    /// Reads a `provider` block. If its address is invalid, its content is not checked.
+    fn read_provider(&mut self, block: &Block<'_>) {
+        let [label] = &block.labels[..] else {
+            let count = block.labels.len();
+            return self.problems.add(
+                block.offset,
+                format!(
+                    "a `provider` block must have one label, the provider's address, not {count}"
+                ),
+            );
+        };
+        let addr = match ProviderAddr::parse_canonical_for(label, self.tool) {
+            Ok(addr) => addr,
+            Err(error) => {
+                return self.problems.add(block.labels_offset, HclMessage::from_error(&error));
+            }
+        };
+        if self.locks.providers.contains_key(&addr) {
+            return self
+                .problems
+                .add(block.labels_offset, format!("provider `{addr}` is locked twice"));
+        }
+        let arguments = self.read_arguments(block);
+        if !arguments.has_version {
+            self.problems.add(block.offset, NO_VERSION);
+        }
+        // A placeholder for a missing or invalid version, so that a second block is still detected.
+        // The file is refused anyway.
+        let version = arguments.version.unwrap_or_else(|| Version::new(0, 0, 0));
+        if let Entry::Vacant(entry) = self.locks.providers.entry(addr) {
+            let ProviderArguments { constraints, hashes, .. } = arguments;
+            entry.insert(Arc::new(ProviderLock { version, constraints, hashes }));
+        }
+    }
+
+    fn read_arguments(&mut self, block: &Block<'_>) -> ProviderArguments {
+        let mut arguments = ProviderArguments::default();
+        for inner in &block.body.blocks {
+            // It would be lost when the file is written.
+            self.problems.add(inner.offset, format!("unexpected block `{}`", inner.kind));
+        }
+        for attribute in &block.body.attributes {
+            match attribute.name {
+                "version" => {
+                    arguments.has_version = true;
+                    arguments.version = self.read_version(attribute);
+                }
+                "constraints" => arguments.constraints = self.read_constraints(attribute),
+                "hashes" => arguments.hashes = self.read_hashes(attribute),
+                _ => self.reject_argument(attribute),
+            }
+        }
+        arguments
+    }
+
+    fn read_version(&mut self, attribute: &Attribute<'_>) -> Option<Version> {
+        let (value, offset) =
+            (self.problems.parse_expression(attribute)?, attribute.expression_offset);
+        if value == Expression::Null {
+            self.problems.add(offset, NO_VERSION);
+            return None;
+        }
+        self.read_canonical("version", &value, offset)
+    }
+
+    fn read_constraints(&mut self, attribute: &Attribute<'_>) -> VersionConstraints {
+        let value = self.problems.parse_expression(attribute);
+        let offset = attribute.expression_offset;
+        let read = |value| match self.non_canonical {
+            NonCanonicalConstraints::Reject => self.read_canonical("constraints", &value, offset),
+            NonCanonicalConstraints::Accept => {
+                self.problems.decode_string("constraints", &value, offset)?.parse().ok()
+            }
+        };
+        value.and_then(read).unwrap_or_default()
+    }
+
+    /// Reads a value that must be written as it is displayed.
+    fn read_canonical<T: FromStr<Err: Classify> + ToString>(
+        &mut self,
+        argument: &str,
+        value: &Expression,
+        offset: usize,
+    ) -> Option<T> {
+        let text = self.problems.decode_string(argument, value, offset)?;
+        let read = text
+            .parse::<T>()
+            .map_err(|error| self.problems.add(offset, HclMessage::from_error(&error)));
+        let canonical = read.as_ref().ok()?.to_string();
+        if text != canonical {
+            let message = format!("`{argument}` has `{text}`, which is not in canonical form");
+            let mut hint = hint!("write it as `{canonical}`");
+            if argument == "constraints" {
+                hint = hint.or(hint!("run ", ["lock"]));
+            }
+            self.problems.add(offset, HclMessage::from(message).with_hint(hint));
+        }
+        read.ok()
+    }
+
+    fn read_hashes(&mut self, attribute: &Attribute<'_>) -> Vec<PackageHash> {
+        let items = self.problems.decode_list(attribute);
+        if items.as_ref().is_some_and(Vec::is_empty) {
+            let message = HclMessage::from("`hashes` cannot be an empty list");
+            let message = message.with_hint("remove the argument `hashes`");
+            self.problems.add(attribute.expression_offset, message);
+        }
+        let items = items.unwrap_or_default();
+        items.iter().filter_map(|(item, offset)| self.read_hash(item, *offset)).collect()
+    }
+
+    fn read_hash(&mut self, element: &Expression, offset: usize) -> Option<PackageHash> {
+        let hash = self.problems.decode_string("hashes", element, offset)?.parse();
+        hash.map_err(|error| self.problems.add(offset, HclMessage::from_error(&error))).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests;

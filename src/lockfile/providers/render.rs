@@ -1,0 +1,116 @@
+//! Renders lock files exactly as the tools write them (facts/providers 5.8).
+
+use std::fmt::{self, Display, Formatter, Write};
+
+use crate::address::{ProviderAddr, Tool};
+use crate::lockfile::providers::locks::{Locks, ProviderLock};
+
+impl Locks {
+    /// The exact text that `tool` would write, with the other blocks as they were read.
+    pub fn render(&self, tool: Tool) -> String {
+        let mut text = header(tool) + "\n# Manual edits may be lost in future updates.\n";
+        text.push_str(&self.other_blocks.before);
+        let providers = self.providers.iter();
+        text.extend(providers.map(|(addr, lock)| Block { addr, lock }.to_string()));
+        text + &self.other_blocks.after
+    }
+}
+
+/// The first line of the file.
+fn header(tool: Tool) -> String {
+    format!("# This file is maintained automatically by \"{} init\".", tool.name())
+}
+
+/// The tool that wrote `text` according to its first line, or `None` if it was neither.
+pub fn parse_header_tool(text: &str) -> Option<Tool> {
+    let first = text.lines().next()?;
+    [Tool::Terraform, Tool::Tofu].into_iter().find(|tool| header(*tool) == first)
+}
+
+/// A block with the blank line before it. The equals signs of `version` and `constraints` are
+/// aligned.
+struct Block<'l> {
+    addr: &'l ProviderAddr,
+    lock: &'l ProviderLock,
+}
+
+impl Display for Block<'_> {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let version = HclString(self.lock.version.to_string());
+        writeln!(f, "\nprovider {} {{", HclString(self.addr.to_string()))?;
+        if self.lock.constraints.is_empty() {
+            writeln!(f, "  version = {version}")?;
+        } else {
+            let constraints = HclString(self.lock.constraints.to_string());
+            writeln!(f, "  version     = {version}\n  constraints = {constraints}")?;
+        }
+        let hashes = self.lock.sorted_hashes();
+        if !hashes.is_empty() {
+            writeln!(f, "  hashes = [")?;
+            for hash in hashes {
+                writeln!(f, "    {},", HclString(hash.as_str()))?;
+            }
+            writeln!(f, "  ]")?;
+        }
+        writeln!(f, "}}")
+    }
+}
+
+/// A string in HCL quotes.
+pub(crate) struct HclString<T>(pub(crate) T);
+
+impl<T: AsRef<str>> Display for HclString<T> {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_char('"')?;
+        let mut chars = self.0.as_ref().chars().peekable();
+        while let Some(c) = chars.next() {
+            match c {
+                '\n' => f.write_str("\\n"),
+                '\r' => f.write_str("\\r"),
+                '\t' => f.write_str("\\t"),
+                '"' | '\\' => write!(f, "\\{c}"),
+                // The start of a template is escaped by doubling its first character.
+                '$' | '%' if chars.peek() == Some(&'{') => write!(f, "{c}{c}"),
+                c if is_printable(c) => f.write_char(c),
+                c if u32::from(c) > 0xffff => write!(f, "\\U{:08x}", u32::from(c)),
+                c => write!(f, "\\u{:04x}", u32::from(c)),
+            }?;
+        }
+        f.write_char('"')
+    }
+}
+
+/// Whether the tools write the character unchanged. This is exact enough for the characters in
+/// hashes and names.
+fn is_printable(c: char) -> bool {
+    c == ' ' || !(c.is_control() || c.is_whitespace())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::hcl::{Constant, parse_expression};
+
+    #[test]
+    fn strings_are_quoted_so_that_they_read_back() {
+        let cases = [
+            ("a\"b\\c", r#""a\"b\\c""#),
+            ("a${b}%{c}$d", r#""a$${b}%%{c}$d""#),
+            ("\n\r\t\u{1}\u{a0}é", "\"\\n\\r\\t\\u0001\\u00a0é\""),
+        ];
+        for (text, quoted) in cases {
+            assert_eq!(HclString(text).to_string(), quoted);
+            let expression = parse_expression(quoted).unwrap();
+            assert_eq!(Constant::evaluate(&expression), Constant::String(text.to_owned()));
+        }
+    }
+
+    #[test]
+    fn header_identifies_the_tool() {
+        for tool in [Tool::Terraform, Tool::Tofu] {
+            assert_eq!(parse_header_tool(&Locks::default().render(tool)), Some(tool));
+        }
+        assert_eq!(parse_header_tool("# by hand\n"), None);
+        assert_eq!(parse_header_tool(""), None);
+    }
+}

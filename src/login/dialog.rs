@@ -1,0 +1,40 @@
+//! How a login communicates with the user, whatever displays it.
+
+use std::io;
+use std::sync::Arc;
+
+use tokio::sync::mpsc;
+use url::Url;
+
+use crate::secret::Secret;
+
+/// Prints messages and asks questions. Questions block, so each runs on its own thread.
+pub(crate) trait LoginDialog: Send + Sync {
+    /// For messages that are worth a line in a normal run.
+    fn note(&self, text: &str);
+    /// Prints a URL to open, alone on its line so that people and scripts can copy it. It is shown
+    /// in any case.
+    fn show_url(&self, show_url: &Url);
+    /// Whether a person answers the questions, not a script.
+    fn is_interactive(&self) -> bool;
+    /// Asks for a line that is shown while it is typed.
+    fn prompt(&self, question: &str) -> io::Result<String>;
+    /// Asks for a line that must not be shown.
+    fn prompt_secret(&self, question: &str) -> io::Result<Secret>;
+    /// The lines of standard input from now on. The channel closes at the end of the input.
+    fn stdin_lines(&self) -> mpsc::Receiver<Secret>;
+}
+
+/// Runs a question on its own thread. If the command is interrupted, nothing waits for that thread.
+pub(crate) async fn spawn_prompt<T: Send + 'static>(
+    dialog: &Arc<dyn LoginDialog>,
+    question: impl FnOnce(&dyn LoginDialog) -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
+    let dialog = Arc::clone(dialog);
+    let (sender, receiver) = tokio::sync::oneshot::channel();
+    std::thread::spawn(move || {
+        // Fails if the command was interrupted and no longer waits for the answer.
+        let _ = sender.send(question(dialog.as_ref()));
+    });
+    receiver.await.unwrap_or_else(|_| Err(io::ErrorKind::UnexpectedEof.into()))
+}

@@ -1,0 +1,288 @@
+//! `login`: gets a token for a host and stores it where the tools find it (facts/login 2, 4.7).
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use url::Url;
+
+use crate::address::Hostname;
+use crate::credentials::{CredentialsHelper, EditOutcome, TokenStorage, token_variable_name};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::http::Client;
+use crate::login::authorization_code::{
+    BrowserLogin, BrowserMode, authorize, exchange_code, no_response_error,
+};
+use crate::login::callback::ResultPage;
+use crate::login::confirm_hosts::confirm_hosts;
+use crate::login::confirmed_hosts::ConfirmedHosts;
+use crate::login::dialog::LoginDialog;
+use crate::login::method::{LoginMethod, TFE_V2, discovery_error, select_login_method};
+use crate::login::oauth::TokenResponse;
+use crate::login::token::{password_grant, prompt_for_token, read_token, validate_token};
+use crate::registry::DiscoveryClient;
+use crate::secret::Secret;
+use crate::settings::{CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir};
+
+#[derive(Debug, Clone)]
+pub(crate) struct LoginRequest {
+    pub host: Hostname,
+    pub token_source: TokenSource,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TokenSource {
+    /// From the login that the host supports.
+    Host {
+        browser: BrowserMode,
+        /// How long to wait for the browser.
+        timeout: Duration,
+    },
+    /// From the first line of standard input.
+    StandardInput,
+}
+
+/// The clients and settings that a login uses.
+pub(crate) struct LoginContext<'a> {
+    /// For requests to token endpoints and account APIs.
+    pub http: &'a Client,
+    /// Finds the services. Does not send the host's old token, which may have expired.
+    pub discovery: &'a DiscoveryClient,
+    pub config: &'a CliConfig,
+    pub environment: &'a Environment,
+    /// The tool's credentials file.
+    pub credentials_file: Option<PathBuf>,
+    /// `false` under `--offline`.
+    pub is_online: bool,
+    /// The directory for this program's own data.
+    pub data_dir: Option<PathBuf>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LoginOutcome {
+    pub host: Hostname,
+    /// Where the token is stored.
+    pub storage: TokenStorage,
+    /// The user name, if the host returns it.
+    pub account: Option<String>,
+    /// The lifetime of the token in seconds, if the host returns it.
+    pub expires_in: Option<u64>,
+}
+
+/// Logs in and stores the token.
+pub(crate) async fn log_in(
+    request: &LoginRequest,
+    context: &LoginContext<'_>,
+    helper: Option<Result<CredentialsHelper, Diagnostic>>,
+    dialog: Arc<dyn LoginDialog>,
+) -> Result<LoginOutcome, Diagnostic> {
+    let host = &request.host;
+    let storage =
+        TokenStorage::for_host(host, context.config, context.credentials_file.as_deref(), helper)?;
+    let shadowed = shadowed_tofu_dir(&storage, context.environment);
+    storage.check_writable(host).await?;
+    dialog.note(&format!("the token for `{host}` will be stored in {storage}"));
+    warn_about_shadowing(host, &storage, shadowed.as_deref(), context);
+    let login = Login { host, context, storage, dialog };
+    match request.token_source {
+        TokenSource::StandardInput => login.run_stdin_login().await,
+        TokenSource::Host { .. } if !context.is_online => {
+            Err(ExitCode::Usage.error("cannot log in with `--offline`"))
+        }
+        TokenSource::Host { browser, timeout } => login.run_host_login(browser, timeout).await,
+    }
+}
+
+struct Login<'a> {
+    host: &'a Hostname,
+    context: &'a LoginContext<'a>,
+    storage: TokenStorage,
+    dialog: Arc<dyn LoginDialog>,
+}
+
+impl Login<'_> {
+    async fn run_host_login(
+        &self,
+        browser: BrowserMode,
+        timeout: Duration,
+    ) -> Result<LoginOutcome, Diagnostic> {
+        let (host, context, dialog) = (self.host, self.context, &self.dialog);
+        let services = context.discovery.services(host).await;
+        let services = services.map_err(|source| discovery_error(host, source))?;
+        let method = select_login_method(host, &services)?;
+        // The services of a `host` block need no confirmation, because the user has written them.
+        if !services.redirect_chain().is_empty() {
+            let confirmed = context.data_dir.as_deref().map(ConfirmedHosts::in_dir);
+            confirm_hosts(host, &method, confirmed.as_ref(), dialog).await?;
+        }
+        match method {
+            LoginMethod::Browser { service, authz, token } => {
+                let login = BrowserLogin {
+                    host,
+                    service: &service,
+                    authz: &authz,
+                    browser,
+                    timeout,
+                    environment: context.environment,
+                };
+                self.run_browser_login(&login, &token).await
+            }
+            LoginMethod::Password { service, token } => {
+                let response = password_grant(host, &service, &token, context.http, dialog).await?;
+                self.store_token(response, None).await
+            }
+            LoginMethod::PasteToken { tfe } => {
+                let token = prompt_for_token(host, &tfe, browser, context, dialog).await?;
+                let account = validate_token(host, &tfe, &token, context.http).await?;
+                self.store_token(token_without_expiry(token), account).await
+            }
+        }
+    }
+
+    /// The browser gets its last page after the token has been stored or the login has failed.
+    async fn run_browser_login(
+        &self,
+        login: &BrowserLogin<'_>,
+        token_endpoint: &Url,
+    ) -> Result<LoginOutcome, Diagnostic> {
+        let mut authorization = authorize(login, &self.dialog).await?;
+        let callback_request = authorization.callback_request.take();
+        let code = std::mem::replace(&mut authorization.code, Err(no_response_error()));
+        let outcome = match code {
+            Ok(code) => {
+                let response =
+                    exchange_code(self.context.http, login, token_endpoint, &authorization, &code)
+                        .await;
+                match response {
+                    Ok(response) => self.store_token(response, None).await,
+                    Err(error) => Err(error),
+                }
+            }
+            Err(error) => Err(error),
+        };
+        if let Some(callback_request) = callback_request {
+            callback_request.respond(self.result_page(&outcome)).await;
+        }
+        outcome
+    }
+
+    fn result_page(&self, outcome: &Result<LoginOutcome, Diagnostic>) -> ResultPage {
+        match outcome {
+            Ok(_) => ResultPage::success(format!(
+                "The token for {} is stored on this machine. You can close this page.",
+                self.host
+            )),
+            Err(error) => {
+                let cause = std::error::Error::source(error);
+                let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
+                ResultPage::failure(format!("{error}{cause}. See the terminal for details."))
+            }
+        }
+    }
+
+    /// `--token-stdin`: checks the token if the host has an API for that, and stores it unless the
+    /// host refuses it.
+    async fn run_stdin_login(&self) -> Result<LoginOutcome, Diagnostic> {
+        let host = self.host;
+        let token = read_token(host, &self.dialog).await?;
+        let mut account = None;
+        if self.context.is_online {
+            match self.context.discovery.services(host).await {
+                Ok(services) => {
+                    if let Ok(tfe) = services.url(TFE_V2) {
+                        account = validate_token(host, &tfe, &token, self.context.http).await?;
+                    }
+                }
+                Err(error) => {
+                    tracing::warn!("the token will be stored without a check by `{host}`: {error}");
+                }
+            }
+        }
+        self.store_token(token_without_expiry(token), account).await
+    }
+
+    async fn store_token(
+        &self,
+        response: TokenResponse,
+        account: Option<String>,
+    ) -> Result<LoginOutcome, Diagnostic> {
+        let edited = self.storage.store(self.host, &response.access_token).await?;
+        self.warn_about_edit(&edited);
+        Ok(LoginOutcome {
+            host: self.host.clone(),
+            storage: self.storage.clone(),
+            account,
+            expires_in: response.expires_in,
+        })
+    }
+
+    fn warn_about_edit(&self, edited: &EditOutcome) {
+        if let Some(reason) = &edited.unreadable_reason {
+            tracing::warn!(
+                "`terraform` and `tofu` cannot read {} or any token in it: {reason}",
+                self.storage
+            );
+        }
+        if edited.replaced_link {
+            tracing::warn!("{} was a symbolic link and is now a regular file", self.storage);
+        }
+    }
+}
+
+fn token_without_expiry(access_token: Secret) -> TokenResponse {
+    TokenResponse { access_token, expires_in: None }
+}
+
+/// The directory with tokens that `tofu` will no longer read, because the login creates another
+/// directory.
+fn shadowed_tofu_dir(storage: &TokenStorage, environment: &Environment) -> Option<PathBuf> {
+    let TokenStorage::File(path) = storage else {
+        return None;
+    };
+    let dir = tofu_xdg_config_dir(environment, home_dir(environment).as_deref())?;
+    let has_tokens = dir.join(path.file_name()?).exists();
+    (has_tokens && path.parent() != Some(&dir)).then_some(dir)
+}
+
+/// Warns about everything that will hide the new token, or other tokens, from the tools.
+fn warn_about_shadowing(
+    host: &Hostname,
+    storage: &TokenStorage,
+    shadowed: Option<&Path>,
+    context: &LoginContext<'_>,
+) {
+    let credentials =
+        crate::credentials::Credentials::new(context.environment, &CliConfig::default());
+    let overriding_source = credentials
+        .configured_token(host)
+        .map(|credential| credential.source)
+        .or_else(|| credentials.empty_source(host).cloned());
+    if let Some(source) = overriding_source {
+        tracing::warn!("{source} is set and hides the new token from all tools");
+    }
+    let TokenStorage::File(path) = storage else {
+        return;
+    };
+    let variables = [environment::TF_CLI_CONFIG_FILE, environment::TERRAFORM_CONFIG];
+    let set_variable =
+        variables.into_iter().find(|name| context.environment.non_empty(name).is_some());
+    if let Some(name) = set_variable
+        && !context.config.files.contains(path)
+    {
+        let instead = token_variable_name(host);
+        let instead = instead.map_or_else(String::new, |it| format!(", or set `{it}` instead"));
+        tracing::warn!("`{name}` is set, so the tools do not read {storage}; unset it{instead}");
+    }
+    if let Some(entry) = context.config.credentials.get(host)
+        && entry.location.file != *path
+    {
+        tracing::warn!("`{}` hides the new token", entry.location);
+    }
+    if let Some(shadowed) = shadowed {
+        tracing::warn!(
+            "the login creates `{}`, so `tofu` will no longer read `{}`",
+            path.parent().unwrap_or(path).display(),
+            shadowed.display()
+        );
+    }
+}

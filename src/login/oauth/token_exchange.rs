@@ -1,0 +1,43 @@
+//! Requests a token from a token endpoint: one form, no redirects, a limited response size
+//! (facts/login 2.6, 2.7).
+
+use url::Url;
+
+use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use crate::http::{Client, PostRequest};
+use crate::login::oauth::token_response::{TokenResponse, TokenResponseError};
+use crate::secret::RedactedUrl;
+
+/// The same limit as in the tools.
+const MAX_RESPONSE_SIZE: u64 = 1 << 20;
+
+pub(crate) async fn request_token(
+    http: &Client,
+    endpoint: &Url,
+    fields: &[(&str, &str)],
+) -> Result<TokenResponse, Diagnostic> {
+    let request = PostRequest { url: endpoint.clone(), fields, max_size: MAX_RESPONSE_SIZE };
+    let response = http.post_form(&request).await;
+    let response = response.context("cannot reach the token endpoint")?;
+    let content_type = response.content_type.as_deref();
+    let location = response.header("location");
+    let parsed = TokenResponse::parse(response.status, content_type, location, &response.body);
+    parsed.map_err(|cause| no_token(endpoint, &cause))
+}
+
+fn no_token(endpoint: &Url, cause: &TokenResponseError) -> Diagnostic {
+    let exit_code = match cause {
+        TokenResponseError::Rejected(_)
+        | TokenResponseError::Redirected { oauth_error: Some(_) } => ExitCode::Authentication,
+        TokenResponseError::Redirected { oauth_error: None }
+        | TokenResponseError::Status { .. }
+        | TokenResponseError::Malformed { .. }
+        | TokenResponseError::MissingToken
+        | TokenResponseError::UnusableToken
+        | TokenResponseError::InvalidExpiry => ExitCode::Remote,
+    };
+    exit_code
+        .error(format!("no token from `{}`", RedactedUrl::new(endpoint)))
+        .caused_by(cause)
+        .hint("try again; if it keeps failing, contact the operator of the host")
+}

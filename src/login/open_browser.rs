@@ -1,0 +1,140 @@
+//! Opens the login page in a browser (facts/login 2.4).
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use url::Url;
+
+use crate::settings::{Environment, environment};
+
+/// The command that shows a page in the user's browser.
+#[derive(Debug)]
+pub(crate) struct Browser(Command);
+
+/// Browsers that run in the terminal, which the login itself uses.
+const TERMINAL_BROWSERS: [&str; 7] =
+    ["w3m", "lynx", "links", "links2", "elinks", "browsh", "www-browser"];
+
+impl Browser {
+    /// The command for `url`: `BROWSER` with its arguments, otherwise the system's launcher. Returns
+    /// `None` if no window can open, as over SSH, or if `url` is not a web page.
+    pub(crate) fn find(environment: &Environment, url: &Url) -> Option<Self> {
+        // Other schemes could start another program (promise 1).
+        if !matches!(url.scheme(), "http" | "https") {
+            return None;
+        }
+        let command = match environment.non_empty(environment::BROWSER) {
+            Some(command_line) => configured_browser(command_line, url),
+            None => system_launcher(environment, url),
+        };
+        command.map(Self)
+    }
+
+    /// The program, for messages.
+    pub(crate) fn program(&self) -> &Path {
+        Path::new(self.0.get_program())
+    }
+
+    /// Starts the browser without waiting for it, and discards its output. It inherits the
+    /// environment, which launchers such as those of remote editors need.
+    pub(crate) fn open(&mut self) -> std::io::Result<()> {
+        let command = self.0.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        detach(command);
+        let mut child = command.spawn()?;
+        std::thread::spawn(move || {
+            // Only prevents a zombie process; the exit status does not matter.
+            let _ = child.wait();
+        });
+        Ok(())
+    }
+}
+
+#[expect(clippy::disallowed_methods, reason = "starts the browser of the user")]
+fn configured_browser(command_line: &str, url: &Url) -> Option<Command> {
+    // `%s` stands for the page, which is added last.
+    let mut words = command_line.split_whitespace().filter(|it| *it != "%s");
+    let program = Path::new(words.next()?);
+    let mut command = Command::new(program);
+    command.args(words).arg(url.as_str());
+    (!TERMINAL_BROWSERS.iter().any(|name| program.ends_with(name))).then_some(command)
+}
+
+/// The first of the system's launchers that is installed.
+fn system_launcher(environment: &Environment, url: &Url) -> Option<Command> {
+    let mut launchers = open::commands(url.as_str()).into_iter();
+    if cfg!(any(target_os = "macos", windows)) {
+        return launchers.next();
+    }
+    let is_set = |name| environment.non_empty(name).is_some();
+    if is_set(environment::SSH_CONNECTION)
+        || !(is_set(environment::DISPLAY) || is_set(environment::WAYLAND_DISPLAY))
+    {
+        return None;
+    }
+    launchers.find(|it| environment.find_program(&it.get_program().to_string_lossy()).is_some())
+}
+
+/// Ctrl-C in the terminal should stop the login, not the browser.
+#[cfg(unix)]
+fn detach(command: &mut Command) {
+    std::os::unix::process::CommandExt::process_group(command, 0);
+}
+
+#[cfg(windows)]
+fn detach(command: &mut Command) {
+    const CREATE_NEW_PROCESS_GROUP: u32 = 0x200;
+    // The launcher is PowerShell, which must not share the console.
+    const CREATE_NO_WINDOW: u32 = 0x0800_0000;
+    let flags = CREATE_NEW_PROCESS_GROUP | CREATE_NO_WINDOW;
+    std::os::windows::process::CommandExt::creation_flags(command, flags);
+}
+
+#[cfg(not(any(unix, windows)))]
+fn detach(_command: &mut Command) {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PAGE: &str = "https://example.com/login";
+
+    /// The program and arguments that would open `url`.
+    fn command(variables: &[(&str, &str)], url: &str) -> Option<String> {
+        let variables = variables.iter().map(|&(name, value)| (name.to_owned(), value.to_owned()));
+        let Browser(command) = Browser::find(&variables.collect(), &url.parse().unwrap())?;
+        let words = std::iter::once(command.get_program()).chain(command.get_args());
+        Some(words.map(|word| word.to_str().unwrap()).collect::<Vec<_>>().join(" "))
+    }
+
+    #[test]
+    fn configured_browser_keeps_its_arguments() {
+        let command = command(&[("BROWSER", "firefox --private-window %s")], PAGE);
+        assert_eq!(command, Some(format!("firefox --private-window {PAGE}")));
+    }
+
+    #[test]
+    fn browsers_that_need_the_terminal_are_not_started() {
+        for command_line in ["w3m", "/usr/bin/lynx -accept_all_cookies", "www-browser"] {
+            assert_eq!(command(&[("BROWSER", command_line)], PAGE), None);
+        }
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn launcher_is_started_only_with_a_local_display() {
+        let directory = tempfile::tempdir().unwrap();
+        let (path, display) = (("PATH", directory.path().to_str().unwrap()), ("DISPLAY", ":10"));
+        assert_eq!(command(&[path, display], PAGE), None);
+        std::fs::write(directory.path().join("gio"), "").unwrap();
+        assert_eq!(command(&[path, display], PAGE), Some(format!("gio open {PAGE}")));
+        assert_eq!(command(&[path], PAGE), None);
+        assert_eq!(command(&[path, display, ("SSH_CONNECTION", "1 2 3 4")], PAGE), None);
+    }
+
+    #[test]
+    fn only_web_pages_are_opened() {
+        for url in ["file:///etc/passwd", "javascript:alert(1)"] {
+            assert_eq!(command(&[("BROWSER", "firefox")], url), None, "{url}");
+        }
+    }
+}

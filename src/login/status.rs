@@ -1,0 +1,78 @@
+//! `auth status` and `auth token`: which source provides a host's credentials, and its token.
+
+use std::collections::BTreeSet;
+
+use crate::address::Hostname;
+use crate::credentials::{Credentials, CredentialsSource};
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::login::method::manual_token_hint;
+use crate::secret::Secret;
+
+/// Describes a host's credentials, but never contains the token.
+#[derive(Debug)]
+pub struct HostStatus {
+    pub host: Hostname,
+    /// The source that takes precedence, if any has the host.
+    pub source: Option<CredentialsSource>,
+    /// Whether the source has a usable token.
+    pub has_token: bool,
+    /// Why the credentials helper could not be asked.
+    pub failure: Option<Diagnostic>,
+}
+
+/// The status of `hosts`. Without hosts, it covers all hosts in variables and files, and those
+/// `in_keyring`.
+pub(crate) async fn auth_status(
+    hosts: &[Hostname],
+    credentials: &Credentials,
+    in_keyring: BTreeSet<Hostname>,
+) -> Vec<HostStatus> {
+    let selected: BTreeSet<Hostname> = if hosts.is_empty() {
+        credentials.hosts().cloned().chain(in_keyring).collect()
+    } else {
+        hosts.iter().cloned().collect()
+    };
+    let mut statuses = Vec::new();
+    for host in selected {
+        statuses.push(host_status(host, credentials).await);
+    }
+    statuses
+}
+
+async fn host_status(host: Hostname, credentials: &Credentials) -> HostStatus {
+    let unusable = credentials.empty_source(&host).cloned();
+    let mut failure = None;
+    let mut credential = credentials.configured_token(&host);
+    if credential.is_none() && unusable.is_none() {
+        match credentials.query_helper(&host).await {
+            Ok(response) => credential = response,
+            Err(error) => failure = Some(error),
+        }
+    }
+    HostStatus {
+        has_token: credential.is_some(),
+        source: credential.map(|credential| credential.source).or(unusable),
+        failure,
+        host,
+    }
+}
+
+pub(crate) async fn auth_token(
+    host: &Hostname,
+    credentials: &Credentials,
+) -> Result<Secret, Diagnostic> {
+    if let Some(credential) = credentials.configured_token(host) {
+        return Ok(credential.token);
+    }
+    if let Some(source) = credentials.empty_source(host) {
+        let error = ExitCode::Authentication.error(format!("{source} has no usable token"));
+        let hint = "fix the token there; it must be text without control characters";
+        return Err(error.hint(hint));
+    }
+    if let Some(credential) = credentials.query_helper(host).await? {
+        return Ok(credential.token);
+    }
+    credentials.warn_if_token_ignored(host);
+    let error = ExitCode::Authentication.error(format!("there is no token for `{host}`"));
+    Err(error.hint(hint!("log in with ", ["login", host])).hint(manual_token_hint(host)))
+}

@@ -1,0 +1,148 @@
+//! Logins without a browser callback: with an existing token or a password (facts/login 2.9, 3,
+//! 7.2).
+
+use std::io;
+use std::sync::Arc;
+
+use serde_json::Value;
+use url::Url;
+
+use crate::address::Hostname;
+use crate::credentials::sanitize_token;
+use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use crate::http::{Client, GetRequest};
+use crate::login::authorization_code::BrowserMode;
+use crate::login::dialog::{LoginDialog, spawn_prompt};
+use crate::login::flow::LoginContext;
+use crate::login::oauth::{TokenResponse, password_form, request_token, sanitize_server_text};
+use crate::login::open_browser::Browser;
+use crate::registry::LoginService;
+use crate::secret::Secret;
+
+/// No account document is larger.
+const MAX_ACCOUNT_BYTES: u64 = 1 << 20;
+
+/// The page where users of this API create tokens. Unlike the tools, this keeps the port.
+pub(crate) fn token_page_url(tfe: &Url) -> Option<Url> {
+    let mut page = tfe.join("/app/settings/tokens").ok()?;
+    page.set_query(Some("source=terraform-login"));
+    page.set_fragment(None);
+    Some(page)
+}
+
+/// Shows the page for tokens, and asks for the token that the user creates there.
+pub(crate) async fn prompt_for_token(
+    host: &Hostname,
+    tfe: &Url,
+    browser: BrowserMode,
+    context: &LoginContext<'_>,
+    dialog: &Arc<dyn LoginDialog>,
+) -> Result<Secret, Diagnostic> {
+    dialog.note(&format!("create a token for `{host}` on this page:"));
+    if let Some(page) = token_page_url(tfe) {
+        dialog.show_url(&page);
+        if browser == BrowserMode::Open
+            && let Some(mut program) = Browser::find(context.environment, &page)
+            && let Err(error) = program.open()
+        {
+            tracing::warn!("cannot start the browser: {error}; open the page yourself");
+        }
+    }
+    let question = format!("token for {host} (not shown): ");
+    let entered = spawn_prompt(dialog, move |dialog| dialog.prompt_secret(&question)).await;
+    parse_token_input(host, entered)
+}
+
+/// Reads the token from the first line of standard input. A terminal does not show it.
+pub(crate) async fn read_token(
+    host: &Hostname,
+    dialog: &Arc<dyn LoginDialog>,
+) -> Result<Secret, Diagnostic> {
+    let question = format!("token for {host} (not shown): ");
+    let entered = spawn_prompt(dialog, move |dialog| dialog.prompt_secret(&question)).await;
+    parse_token_input(host, entered)
+}
+
+/// Empty input, and input that is not text, is not a token.
+fn parse_token_input(host: &Hostname, entered: io::Result<Secret>) -> Result<Secret, Diagnostic> {
+    use io::ErrorKind::{InvalidData, UnexpectedEof};
+
+    match entered {
+        Ok(token) => trim_token(host, &token),
+        Err(error) if [UnexpectedEof, InvalidData].contains(&error.kind()) => {
+            Err(invalid_token_error(host))
+        }
+        Err(error) => Err(input_error(&error)),
+    }
+}
+
+/// Removes white space around a pasted token. White space within it is part of the token.
+fn trim_token(host: &Hostname, raw: &Secret) -> Result<Secret, Diagnostic> {
+    let token = sanitize_token(raw);
+    token.ok_or_else(|| invalid_token_error(host))
+}
+
+fn invalid_token_error(host: &Hostname) -> Diagnostic {
+    let error = ExitCode::Authentication.error(format!("the input for `{host}` is not a token"));
+    error.hint("enter only the token, on one line")
+}
+
+pub(crate) fn input_error(error: &io::Error) -> Diagnostic {
+    if error.kind() == io::ErrorKind::Interrupted {
+        return ExitCode::Interrupted.error("interrupted");
+    }
+    ExitCode::Local.error("cannot read the answer").caused_by(error)
+}
+
+/// Checks the token with the API. Returns the user name, if the answer contains one.
+pub(crate) async fn validate_token(
+    host: &Hostname,
+    tfe: &Url,
+    token: &Secret,
+    http: &Client,
+) -> Result<Option<String>, Diagnostic> {
+    let mut base = tfe.clone();
+    if !base.path().ends_with('/') {
+        base.set_path(&format!("{}/", tfe.path()));
+    }
+    let Ok(url) = base.join("account/details") else {
+        return Ok(None);
+    };
+    let request = GetRequest {
+        accept: Some("application/vnd.api+json"),
+        bearer: Some(token),
+        max_redirects: 0,
+        ..GetRequest::new(url, MAX_ACCOUNT_BYTES)
+    };
+    let response = http.get(&request).await;
+    let response = response.with_context(|| format!("cannot check the token with `{host}`"))?;
+    if response.status != 200 || !response.token_sent {
+        let error = format!("`{host}` does not accept the token ({})", response.status);
+        let hint = "create a new token on the host's settings page and try again";
+        return Err(ExitCode::Authentication.error(error).hint(hint));
+    }
+    let account: Option<Value> = serde_json::from_slice(&response.body).ok();
+    let name =
+        account.as_ref().and_then(|account| account["data"]["attributes"]["username"].as_str());
+    Ok(name.map(sanitize_server_text).filter(|name| !name.is_empty()))
+}
+
+/// Logs in with the resource owner password grant.
+pub(crate) async fn password_grant(
+    host: &Hostname,
+    service: &LoginService,
+    token_endpoint: &Url,
+    http: &Client,
+    dialog: &Arc<dyn LoginDialog>,
+) -> Result<TokenResponse, Diagnostic> {
+    let question = format!("user name for {host}: ");
+    let username = spawn_prompt(dialog, move |dialog| dialog.prompt(&question)).await;
+    let username = username.map_err(|error| input_error(&error))?;
+    let question = format!("password for {host} (not shown): ");
+    let password = spawn_prompt(dialog, move |dialog| dialog.prompt_secret(&question)).await;
+    let password = password.map_err(|error| input_error(&error))?;
+    let scope = service.scopes.join(" ");
+    let fields = password_form(&service.client, username.trim(), password.expose(), &scope);
+    let response = request_token(http, token_endpoint, &fields).await;
+    response.with_context(|| format!("cannot get a token for `{host}`"))
+}

@@ -1,0 +1,13 @@
+//! Git repositories in a mirror.
+
+mod changes;
+mod default_branch;
+mod mirrored;
+mod ref_names;
+mod served;
+mod verify_mirrored;
+
+pub(crate) use mirrored::{FetchPolicy, Publication, RepositoryChange, RepositoryUpdate};
+pub(crate) use ref_names::DEFAULT_BRANCH;
+pub(crate) use served::{ServedRepository, is_dir, is_file, settings};
+pub(crate) use verify_mirrored::RepositoryFinding;

@@ -1,0 +1,67 @@
+//! The request for a run.
+
+use std::path::PathBuf;
+
+use crate::address::{ModuleRequest, Tool};
+use crate::configuration::RootModule;
+use crate::mirror::providers::VersionLimit;
+use crate::mirror::store::PresentCheck;
+use crate::report::WriteMode;
+use crate::version::Prereleases;
+
+#[derive(Debug, Clone)]
+pub(crate) struct MirrorModulesRequest {
+    pub modules: Vec<ModuleMirrorRequirement>,
+    /// Root modules, whose calls are followed.
+    pub roots: Vec<RootModule>,
+    /// How many versions to mirror of what root modules and other modules need.
+    pub options: VersionLimit,
+    /// Whether constraints match prereleases.
+    pub prereleases: Prereleases,
+    /// Whether to include what the modules call and require.
+    pub dependencies: Dependencies,
+    /// How packages that are already in the mirror are checked.
+    pub present: PresentCheck,
+    /// How many packages are processed at once.
+    pub jobs: usize,
+    pub tool: Tool,
+    /// Directory for files that are only read.
+    pub temporary: PathBuf,
+    /// A preview fetches nothing, so the calls in unknown packages stay unknown.
+    pub effect: WriteMode,
+}
+
+/// A module given by address.
+#[derive(Debug, Clone)]
+pub(crate) struct ModuleMirrorRequirement {
+    pub request: ModuleRequest,
+    /// How many versions to mirror.
+    pub options: VersionLimit,
+}
+
+impl MirrorModulesRequest {
+    /// A request without modules, for work on the content of a mirror, whose bytes are verified
+    /// first.
+    pub(crate) fn empty(tool: Tool, jobs: usize, temporary: PathBuf) -> Self {
+        Self {
+            modules: Vec::new(),
+            roots: Vec::new(),
+            options: VersionLimit::Default,
+            prereleases: Prereleases::ExactOnly,
+            dependencies: Dependencies::Exclude,
+            present: PresentCheck::Bytes,
+            jobs,
+            tool,
+            temporary,
+            effect: WriteMode::Write,
+        }
+    }
+}
+
+/// Whether to include what modules call and require.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Dependencies {
+    Include,
+    /// `--no-dependencies`.
+    Exclude,
+}

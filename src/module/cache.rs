@@ -1,0 +1,225 @@
+//! Module packages in the package cache.
+//!
+//! The cache is only used if it is known which package is wanted: because the caller knows it,
+//! because the source names it (a full commit, a checksum), because the server of a repository says
+//! that the ref still points there, or because no server can be asked under `--offline`.
+
+use std::path::Path;
+
+use crate::address::{RemoteModule, query_pairs, split_query};
+use crate::archive::ChecksumSource;
+use crate::cache::{CacheError, ModuleCache, ModuleCacheKey, PackageCache};
+use crate::fs;
+use crate::fs::{RootedPath, run_blocking};
+use crate::git::GitSource;
+use crate::hash::PackageIdentity;
+use crate::module::cached_fetcher::ModulePackageSource;
+use crate::module::getter::{ModuleFetchError, ModuleFetcher};
+use crate::provider::tolerate_cache_error;
+use crate::registry::SpecifiedModule;
+use crate::secret::{RedactedUrl, redact_known_secrets};
+
+pub(crate) struct ModuleCacheClient {
+    cache: Option<ModuleCache>,
+}
+
+impl ModuleCacheClient {
+    pub(crate) fn new(cache: Option<&PackageCache>) -> Self {
+        Self { cache: cache.map(PackageCache::modules) }
+    }
+
+    /// If the cache has the `expected` package, puts it into the new directory `dest` and returns
+    /// its identity. Otherwise `dest` does not exist. Makes no requests.
+    pub(crate) async fn restore(
+        &self,
+        origin: &ModulePackageSource,
+        expected: Option<&PackageIdentity>,
+        dest: &RootedPath,
+    ) -> Option<PackageIdentity> {
+        let (cache, identity) = (self.cache.clone()?, expected?.clone());
+        let (key, dest) = (origin.cache_key(), dest.to_owned());
+        let restored = run_blocking(move || {
+            let restored = copy_from_cache(&cache, key, identity, &dest)?;
+            let Some(restored) = restored else {
+                return Ok(None);
+            };
+            // Another package may be the latest, but any is better than none.
+            cache.repair_latest(key, &restored).unwrap_or_else(log_error);
+            Ok(Some(restored))
+        });
+        Self::ok_or_warn(restored.await).flatten()
+    }
+
+    /// Like [`Self::restore`], but for the package that the source points to now, if that is known
+    /// without fetching it.
+    pub(crate) async fn restore_current(
+        &self,
+        origin: &ModulePackageSource,
+        getter: &ModuleFetcher,
+        dest: &RootedPath,
+    ) -> Option<PackageIdentity> {
+        let cache = self.cache.clone()?;
+        let key = origin.cache_key();
+        let cache_handle = cache.clone();
+        // A first run has nothing in the cache, so no request is needed.
+        let latest = run_blocking(move || cache_handle.latest(key)).await?;
+        let identity = current_identity(origin, latest, getter).await?;
+        let dest = dest.to_owned();
+        let restored = run_blocking(move || {
+            let restored = copy_from_cache(&cache, key, identity, &dest)?;
+            if let Some(restored) = &restored {
+                cache.set_latest(key, restored).unwrap_or_else(log_error);
+            }
+            Ok(restored)
+        });
+        Self::ok_or_warn(restored.await).flatten()
+    }
+
+    /// Adds a fetched package to the cache. Its files are in `tree`.
+    pub(crate) async fn insert(
+        &self,
+        origin: &ModulePackageSource,
+        identity: &PackageIdentity,
+        tree: &Path,
+    ) {
+        let Some(cache) = self.cache.clone().filter(|_| origin.is_cacheable()) else {
+            return;
+        };
+        let (key, source) = (origin.cache_key(), origin.redacted());
+        let (identity, tree) = (identity.clone(), tree.to_owned());
+        let inserted = run_blocking(move || cache.insert(key, &source, &identity, &tree));
+        Self::ok_or_warn(inserted.await);
+    }
+
+    fn ok_or_warn<T>(result: Result<T, CacheError>) -> Option<T> {
+        // All errors of this part of the cache are disk errors.
+        tolerate_cache_error(result).ok().flatten()
+    }
+}
+
+/// Packages from a read-only cache are still used.
+#[expect(clippy::needless_pass_by_value, reason = "`unwrap_or_else` passes it by value")]
+fn log_error(error: CacheError) {
+    tracing::info!("{error}");
+}
+
+/// The package that is wanted, if that is known without fetching it. `latest` is what the source
+/// pointed to when it was last fetched.
+async fn current_identity(
+    origin: &ModulePackageSource,
+    latest: PackageIdentity,
+    getter: &ModuleFetcher,
+) -> Option<PackageIdentity> {
+    let is_offline = getter.http.is_none();
+    let module = match origin {
+        ModulePackageSource::Source(module) => module,
+        ModulePackageSource::Direct(_) => return is_offline.then_some(latest),
+        ModulePackageSource::Cached { .. } => return Some(latest),
+    };
+    let source = &module.module;
+    if is_offline && !source.is_local_path() {
+        return Some(latest);
+    }
+    match source.getter().as_str() {
+        "git" => git_commit(module, getter).await,
+        "http" | "https" | "s3" | "gcs" => is_pinned_by_checksum(source).then_some(latest),
+        "oci" => split_query(source.url()).1.starts_with("digest=").then_some(latest),
+        _ => None,
+    }
+}
+
+async fn git_commit(module: &SpecifiedModule, getter: &ModuleFetcher) -> Option<PackageIdentity> {
+    let commit = async {
+        let source = GitSource::from_module(module)?;
+        match source.commit() {
+            Some(commit) => Ok(Some(commit)),
+            None => getter.git.current_commit(&source).await,
+        }
+    };
+    let commit: Result<_, ModuleFetchError> = commit.await;
+    match commit {
+        Ok(commit) => commit.map(PackageIdentity::Commit),
+        Err(error) => {
+            // The clone that follows reports the problem.
+            let source = module.module.redacted();
+            tracing::info!("cannot find the current commit of `{source}`: {error}");
+            None
+        }
+    }
+}
+
+/// Whether the source itself names the bytes of its archive. Then the cache can have no others for
+/// it.
+fn is_pinned_by_checksum(module: &RemoteModule) -> bool {
+    let (_, query) = split_query(module.url());
+    let pairs = query_pairs(query).unwrap_or_default();
+    let checksum = pairs.iter().find(|(key, _)| key == "checksum");
+    checksum.is_some_and(|(_, text)| {
+        matches!(ChecksumSource::parse(text), Ok(ChecksumSource::Digest(_)))
+    })
+}
+
+fn copy_from_cache(
+    cache: &ModuleCache,
+    key: ModuleCacheKey,
+    identity: PackageIdentity,
+    dest: &RootedPath,
+) -> Result<Option<PackageIdentity>, CacheError> {
+    fs::create_dir_all(dest)?;
+    let restored = cache.copy_to(key, &identity, dest);
+    if !matches!(restored, Ok(true)) {
+        fs::remove_dir_all(dest)?;
+        return restored.map(|_| None);
+    }
+    Ok(Some(identity))
+}
+
+impl ModulePackageSource {
+    /// The key of its packages in the cache.
+    pub(crate) fn cache_key(&self) -> ModuleCacheKey {
+        match self {
+            Self::Cached { key, .. } => *key,
+            Self::Source(_) | Self::Direct(_) => ModuleCacheKey::from_source(&self.key()),
+        }
+    }
+
+    /// The source without secrets, for messages.
+    pub(crate) fn redacted(&self) -> String {
+        match self {
+            Self::Source(module) => redact_known_secrets(&module.module.redacted()),
+            Self::Direct(archive) => RedactedUrl::new(&archive.url).to_string(),
+            Self::Cached { source, .. } => source.clone(),
+        }
+    }
+
+    /// What is on a local disk is not copied to the cache, except for git clones.
+    fn is_cacheable(&self) -> bool {
+        match self {
+            Self::Source(module) => module.module.getter() != "file",
+            Self::Direct(_) => true,
+            Self::Cached { .. } => false,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::address::{ModuleSource, Tool};
+
+    #[test]
+    fn only_an_inline_checksum_pins_the_archive() {
+        for (query, expected) in [
+            ("", false),
+            ("?archive=zip", false),
+            ("?checksum=file:https://h/SUMS", false),
+            ("?checksum=nonsense", false),
+            ("?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", true),
+        ] {
+            let text = format!("https://h/a.zip{query}");
+            let source = ModuleSource::parse(&text, Tool::Terraform).unwrap();
+            let ModuleSource::Remote(module) = source else { panic!("{text}") };
+            assert_eq!(is_pinned_by_checksum(&module), expected, "{query}");
+        }
+    }
+}

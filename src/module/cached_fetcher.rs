@@ -1,0 +1,311 @@
+//! Module packages on their way to where they are read. Each is fetched once per run or taken from
+//! the package cache; further uses are copies (facts/modules 3.3).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex as SyncMutex;
+use tokio::sync::Mutex;
+
+use crate::address::{ModuleAddr, PackageDir};
+use crate::archive::check_installable;
+use crate::cache::{ModuleCacheKey, ModuleReleaseIndex, PackageCache};
+use crate::fs;
+use crate::fs::{RootedPath, TempDir, run_blocking};
+use crate::hash::PackageIdentity;
+use crate::lockfile::LockedModule;
+use crate::module::cache::ModuleCacheClient;
+use crate::module::error::ModuleInstallError;
+use crate::module::getter::{FetchedModule, Subdir};
+use crate::module::mismatch::{DownloadedModule, check_directory, check_package};
+use crate::module::persist::{copy_package, persist_package};
+use crate::module::releases::{OfflineVersions, lookup_release, record_release};
+use crate::module::resolver::{ModulePackage, ModuleResolver};
+use crate::module::visitor::ResolvedModuleJob;
+use crate::registry::{DirectArchive, SpecifiedModule};
+use crate::version::ModuleVersion;
+
+/// Where a package is.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ModulePackageSource {
+    /// Fetched by a getter.
+    Source(SpecifiedModule),
+    /// An archive that the registry itself serves.
+    Direct(DirectArchive),
+    /// The package cache, which had the package when it was checked: a locked package, or any
+    /// package under `--offline`. `source` is the text for messages.
+    Cached { key: ModuleCacheKey, source: String },
+}
+
+impl ModulePackageSource {
+    /// Identifies uses of the same package by their exact text, as the tools do (facts 1.6).
+    pub(crate) fn key(&self) -> String {
+        match self {
+            Self::Source(module) => module.module.package().to_owned(),
+            Self::Direct(archive) => archive.url.to_string(),
+            Self::Cached { key, .. } => format!("cached {}", key.digest()),
+        }
+    }
+}
+
+/// A package that was put somewhere in this run.
+#[derive(Debug, Clone)]
+struct PackageCopy {
+    dir: RootedPath,
+    downloaded: DownloadedModule,
+    /// Whether the source points to this package now, as far as it was asked.
+    is_current: bool,
+}
+
+/// The uses of a package. Locked while the package is fetched.
+type PackageCopies = Arc<Mutex<Vec<PackageCopy>>>;
+
+/// A package that is only read.
+pub(crate) struct FetchedModulePackage {
+    pub(crate) downloaded: DownloadedModule,
+    /// The module's directory in it, according to its call and the registry.
+    pub(crate) subdir: Subdir,
+}
+
+/// Obtains module packages for all commands that use them on this machine. A locked package comes
+/// from an earlier use in this run or from the cache, without any request. Otherwise the source is
+/// asked what it points to, and that package comes from an earlier use, from the cache, or from a
+/// download, which is added to the cache.
+pub(crate) struct CachedModuleFetcher<'g> {
+    resolver: &'g ModuleResolver,
+    releases: Option<ModuleReleaseIndex>,
+    cache: ModuleCacheClient,
+    /// The first use in each modules directory, by name.
+    copies: SyncMutex<BTreeMap<String, PackageCopies>>,
+}
+
+impl<'g> CachedModuleFetcher<'g> {
+    pub(crate) fn new(resolver: &'g ModuleResolver, cache: Option<&PackageCache>) -> Self {
+        Self {
+            resolver,
+            releases: cache.map(PackageCache::module_releases),
+            cache: ModuleCacheClient::new(cache),
+            copies: SyncMutex::default(),
+        }
+    }
+
+    pub(crate) fn resolver(&self) -> &'g ModuleResolver {
+        self.resolver
+    }
+
+    pub(crate) fn offline_versions(&self) -> OfflineVersions<'_> {
+        OfflineVersions::Cache(self.releases.as_ref())
+    }
+
+    /// Puts the package of a call into the directory `target`, replacing what is there, and returns
+    /// the module's directory in it. If it is not the locked package, `target` does not change.
+    pub(crate) async fn install(
+        &self,
+        resolved: &ResolvedModuleJob,
+        target: &RootedPath,
+    ) -> Result<PackageDir, ModuleInstallError> {
+        let locked = resolved.job.locked_package();
+        let (origin, subdir) = self.locate(resolved).await?;
+        if let (Subdir::Literal(directory), Some(locked)) = (&subdir, locked) {
+            check_directory(locked, directory)?;
+        }
+        let copies = self.copies_for(&origin);
+        let existing = self.find_or_fetch(resolved, &origin, &copies, target, locked).await?;
+        if existing.dir != *target {
+            check_package(&existing.downloaded, locked).await?;
+            copy_package(existing.dir.unchecked().to_owned(), target.to_owned()).await?;
+            record_copy(
+                &mut *copies.lock().await,
+                PackageCopy { dir: target.to_owned(), ..existing },
+            );
+        }
+        let package = target.to_owned();
+        let directory = run_blocking(move || subdir.find(package.unchecked())).await?;
+        locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
+        Ok(directory)
+    }
+
+    /// Returns the package of a call from an earlier use in this run, or puts it into the directory
+    /// `target`. It may differ from the locked package; the caller has to compare them.
+    pub(crate) async fn fetch(
+        &self,
+        resolved: &ResolvedModuleJob,
+        target: &RootedPath,
+    ) -> Result<FetchedModulePackage, ModuleInstallError> {
+        let (origin, subdir) = self.locate(resolved).await?;
+        let copies = self.copies_for(&origin);
+        let existing = self.find_or_fetch(resolved, &origin, &copies, target, None).await?;
+        Ok(FetchedModulePackage { downloaded: existing.downloaded, subdir })
+    }
+
+    /// Where the package is, and the module's directory in it. The registry is only asked if the
+    /// cache is not enough.
+    async fn locate(
+        &self,
+        ResolvedModuleJob { job, package, subdir }: &ResolvedModuleJob,
+    ) -> Result<(ModulePackageSource, Subdir), ModuleInstallError> {
+        let (addr, version) = match package {
+            ModulePackage::Release(addr, version) => (addr, version),
+            ModulePackage::Remote(module) => {
+                return Ok((ModulePackageSource::Source(module.clone()), subdir.clone()));
+            }
+        };
+        let (tool, is_offline) = (self.resolver.tool(), self.resolver.registry.is_none());
+        let locked = job.locked_package();
+        let cached = match &self.releases {
+            Some(it) => lookup_release(it, (addr, version), tool, locked, is_offline).await,
+            None => None,
+        };
+        let (origin, registry_subdir) = match cached {
+            Some(cached) => cached,
+            None => self.query_registry(addr, version).await?,
+        };
+        // The directory from the registry comes first, then that of the call (facts 2.3).
+        Ok((origin, subdir.with_prefix(&registry_subdir)))
+    }
+
+    async fn query_registry(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<(ModulePackageSource, PackageDir), ModuleInstallError> {
+        let (origin, registry_subdir) = self.resolver.locate(addr, version).await?;
+        if let Some(releases) = &self.releases {
+            let tool = self.resolver.tool();
+            record_release(releases, (addr, version), tool, &origin, &registry_subdir).await;
+        }
+        Ok((origin, registry_subdir))
+    }
+
+    fn copies_for(&self, origin: &ModulePackageSource) -> PackageCopies {
+        let mut copies = self.copies.lock();
+        Arc::clone(copies.entry(origin.key()).or_default())
+    }
+
+    /// An earlier use of the package, or a new one in `target` if the package is the `required` one.
+    async fn find_or_fetch(
+        &self,
+        resolved: &ResolvedModuleJob,
+        origin: &ModulePackageSource,
+        copies: &PackageCopies,
+        target: &RootedPath,
+        required: Option<&LockedModule>,
+    ) -> Result<PackageCopy, ModuleInstallError> {
+        let mut copies = copies.lock().await;
+        let expected = resolved.job.locked_package().map(|locked| &locked.identity);
+        if let Some(earlier) = find_copy(&copies, target, expected) {
+            return Ok(earlier);
+        }
+        let target_dir = target.to_owned();
+        let staged = run_blocking(move || TempDir::create_beside(&target_dir)).await?;
+        // Git and archives fill a subdirectory, so that the mode of the temporary directory does
+        // not stay.
+        let content = staged.path().join("package");
+        let restored = self.cache.restore(origin, expected, &content).await;
+        let is_current = restored.is_none();
+        let fetched = match (restored, find_copy(&copies, target, None)) {
+            (Some(identity), _) => FetchedModule::Files(identity),
+            (None, Some(current)) => return Ok(current),
+            (None, None) => self.fetch_current(resolved, origin, &content).await?,
+        };
+        let downloaded = DownloadedModule::new(fetched.identity(), target.unchecked().to_owned());
+        if matches!(fetched, FetchedModule::Files(_)) {
+            run_blocking(move || check_installable(content.unchecked())).await?;
+        }
+        persist_package(fetched, staged, target, required).await?;
+        let new_copy = PackageCopy { dir: target.to_owned(), downloaded, is_current };
+        record_copy(&mut copies, new_copy.clone());
+        Ok(new_copy)
+    }
+
+    /// Puts the package that the source points to now into the new directory `content`.
+    async fn fetch_current(
+        &self,
+        resolved: &ResolvedModuleJob,
+        origin: &ModulePackageSource,
+        content: &RootedPath,
+    ) -> Result<FetchedModule, ModuleInstallError> {
+        let cached = if let Some(locked) = resolved.job.locked_package() {
+            // The cache does not have the locked package, and no other package there is of use.
+            self.restore_repacked(origin, locked, content).await?
+        } else {
+            let getter = &self.resolver.getter;
+            self.cache.restore_current(origin, getter, content).await
+        };
+        if let Some(identity) = cached {
+            return Ok(FetchedModule::Files(identity));
+        }
+        let located;
+        let origin =
+            if let (ModulePackage::Release(addr, version), ModulePackageSource::Cached { .. }) =
+                (&resolved.package, origin)
+            {
+                // The cache has lost the package.
+                located = self.query_registry(addr, version).await?.0;
+                &located
+            } else {
+                origin
+            };
+        fs::create_dir_all(content)?;
+        let fetched = self.resolver.fetch(origin, content).await?;
+        let identity = fetched.identity();
+        // The user may set up git-lfs before the next run.
+        let is_partial = matches!(identity, PackageIdentity::Commit(_))
+            && self.resolver.getter.git.has_lfs_pointers(content.unchecked()).await;
+        if !is_partial {
+            self.cache.insert(origin, &identity, content.unchecked()).await;
+        }
+        Ok(fetched)
+    }
+
+    /// For offline use behind a mirror: the cache has the mirror's archive of the locked files,
+    /// whose digest differs from the locked one.
+    async fn restore_repacked(
+        &self,
+        origin: &ModulePackageSource,
+        locked: &LockedModule,
+        content: &RootedPath,
+    ) -> Result<Option<PackageIdentity>, ModuleInstallError> {
+        let getter = &self.resolver.getter;
+        if getter.http.is_some() || locked.version.is_none() {
+            return Ok(None);
+        }
+        let Some(identity) = self.cache.restore_current(origin, getter, content).await else {
+            return Ok(None);
+        };
+        let downloaded = DownloadedModule::new(identity, content.unchecked().to_owned());
+        let checked = check_package(&downloaded, Some(locked)).await;
+        if checked.is_err() {
+            fs::remove_dir_all(content)?;
+            return Ok(None);
+        }
+        Ok(Some(downloaded.identity))
+    }
+}
+
+/// An earlier use of the `expected` package, or else of the one that the source points to now.
+/// Prefers a use beside `target`.
+fn find_copy(
+    copies: &[PackageCopy],
+    target: &RootedPath,
+    expected: Option<&PackageIdentity>,
+) -> Option<PackageCopy> {
+    let is_match = |it: &&PackageCopy| match expected {
+        Some(expected) => it.downloaded.identity == *expected,
+        None => it.is_current,
+    };
+    let matching = || copies.iter().filter(is_match);
+    let sibling = matching().find(|it| it.dir.unchecked().parent() == target.unchecked().parent());
+    sibling.or_else(|| matching().next()).cloned()
+}
+
+fn record_copy(copies: &mut Vec<PackageCopy>, new: PackageCopy) {
+    let copy_key = |it: &PackageCopy| (it.downloaded.identity.clone(), it.is_current);
+    let is_duplicate = |it: &PackageCopy| {
+        it.dir.unchecked().parent() == new.dir.unchecked().parent()
+            && copy_key(it) == copy_key(&new)
+    };
+    if !copies.iter().any(is_duplicate) {
+        copies.push(new);
+    }
+}

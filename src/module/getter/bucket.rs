@@ -1,0 +1,240 @@
+//! Module packages from buckets: an archive, or a directory of objects (facts/modules 4.5).
+//!
+//! Modules and registries of others name buckets, too. Attacks and answers:
+//! - *An address that gets this machine's credentials, or a private package with their help*: who chose
+//!   the address decides which credentials are used (see [`BucketCredentials`]).
+//! - *Credentials in the address, such as the name of a profile*: only count in the user's own modules.
+//! - *Objects with the names of other files*: they are created like the files of archives.
+
+use std::fs::File;
+
+use futures_util::{StreamExt, TryStreamExt, stream};
+use url::Url;
+
+use crate::archive::{ModuleArchiveError, ModuleLimits, ModuleWriter, digest_module};
+use crate::bucket::{
+    InlineCredentials, ListedObject, ObjectAddress, ObjectReader, aws_profile_variables,
+    named_aws_profile_variables,
+};
+use crate::diagnostic::{Classify, Diagnostic, ExitCode};
+use crate::fs::{DiskError, RootedPath, run_blocking};
+use crate::hash::Sha256Digest;
+use crate::http::{AccessLevel, Client, SpecifiedBy, host_and_port};
+use crate::module::getter::error::ModuleFetchError;
+use crate::registry::SpecifiedModule;
+use crate::settings::{Environment, environment, home_dir};
+
+/// How many objects of a directory are fetched at once.
+const MAX_CONCURRENT_DOWNLOADS: usize = 16;
+
+/// The object or directory that a source names.
+#[derive(Debug)]
+pub(super) struct BucketGetter {
+    reader: ObjectReader,
+    /// The server that would need a login, if this machine's own is withheld.
+    unauthenticated_server: Option<Url>,
+}
+
+/// The credentials for a request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum BucketCredentials {
+    /// Everything that the library finds, also at the servers that give credentials to a cloud's machines.
+    Any,
+    /// Those in the environment and in files, for the cloud to which they belong.
+    Environment,
+    /// Those that the source names.
+    Inline(InlineCredentials),
+    None,
+}
+
+impl BucketGetter {
+    /// Finds the bucket and the credentials for it. Makes no request.
+    pub(super) fn open(
+        module: &SpecifiedModule,
+        http: &Client,
+        environment: &Environment,
+    ) -> Result<Self, ModuleFetchError> {
+        let source = &module.module;
+        let url = Url::parse(source.url()).map_err(|_| ModuleFetchError::bad_url())?;
+        let address = ObjectAddress::parse(&source.getter(), &url)?;
+        // Everybody's buckets are on the hosts of Amazon and Google, so that naming these allows nothing.
+        let server = address.allowlist_url();
+        let access = server
+            .as_ref()
+            .map(|server| http.access_rules().access_to_bucket(module.specified_by, server));
+        let access = access.unwrap_or(AccessLevel::PublicNetwork);
+        let credentials =
+            BucketCredentials::select(&address, module.specified_by, access, environment);
+        let variables = credentials.variables(environment)?;
+        let specified_by = match credentials {
+            BucketCredentials::Any | BucketCredentials::Inline(_) => SpecifiedBy::User,
+            BucketCredentials::Environment | BucketCredentials::None => SpecifiedBy::ThirdParty,
+        };
+        let unauthenticated_server = server.filter(|_| credentials == BucketCredentials::None);
+        let reader =
+            ObjectReader::open(address, &variables, &http.with_specified_by(specified_by))?;
+        Ok(Self { reader, unauthenticated_server })
+    }
+
+    /// Writes the object to a file. Blocks while it writes.
+    pub(super) async fn download(&self, to: &File, cap: u64) -> Result<(), ModuleFetchError> {
+        self.reader.download(to, cap).await.map_err(|error| self.map_error(error))
+    }
+
+    /// Writes all objects below the directory to the empty directory `dest`. Returns the digest in the
+    /// `h1:` hash of the files, which takes the place of an archive's digest.
+    pub(super) async fn fetch_directory(
+        &self,
+        dest: &RootedPath,
+        limits: ModuleLimits,
+    ) -> Result<Sha256Digest, ModuleFetchError> {
+        let objects = self.reader.list(limits.entries).await;
+        let objects = objects.map_err(|error| self.map_error(error))?;
+        if objects.is_empty() {
+            let error = format!("`{}/` has no objects", self.reader.location());
+            let hint = "for an archive without a known extension, add `?archive=zip` or another format to the module source";
+            return Err(ExitCode::NotFound.error(error).hint(hint).into());
+        }
+        let mut writer = ModuleWriter::new(dest, limits)?;
+        // Before anything is downloaded.
+        for object in &objects {
+            writer.count_entry()?;
+            writer.add_bytes(object.size)?;
+        }
+        let files =
+            objects.into_iter().map(|object| Ok((create_file(&mut writer, &object)?, object)));
+        let files = stream::iter(files).map(|file| self.download_object(file));
+        files.buffer_unordered(MAX_CONCURRENT_DOWNLOADS).try_collect::<()>().await?;
+        writer.finish()?;
+        let dir = dest.unchecked().to_path_buf();
+        let digest = run_blocking(move || digest_module(&dir)).await;
+        Ok(digest.map_err(|error| error.exit_code().error(error.to_string()))?)
+    }
+
+    async fn download_object(
+        &self,
+        file: Result<(Option<File>, ListedObject), ModuleArchiveError>,
+    ) -> Result<(), ModuleFetchError> {
+        let (Some(file), object) = file? else {
+            return Ok(());
+        };
+        let result = self.reader.download_listed(&object, &file).await;
+        result.map_err(|error| self.map_error(error))
+    }
+
+    fn map_error(&self, error: DiskError) -> ModuleFetchError {
+        let is_denied = error.exit_code() == ExitCode::Authentication;
+        match self.unauthenticated_server.as_ref().filter(|_| is_denied) {
+            Some(server) => ModuleFetchError::credentials_not_allowed(server),
+            None => error.into(),
+        }
+    }
+}
+
+/// Creates the file of an object. `None` for files that are left out.
+fn create_file(
+    writer: &mut ModuleWriter<'_>,
+    object: &ListedObject,
+) -> Result<Option<File>, ModuleArchiveError> {
+    Ok(writer.create_file(object.name.as_bytes(), 0)?.map(|(_, file)| file))
+}
+
+impl BucketCredentials {
+    fn select(
+        address: &ObjectAddress,
+        specified_by: SpecifiedBy,
+        access: AccessLevel,
+        environment: &Environment,
+    ) -> Self {
+        match (access, specified_by, &address.credentials) {
+            (AccessLevel::Full, SpecifiedBy::User, Some(credentials)) => {
+                Self::Inline(credentials.clone())
+            }
+            (AccessLevel::Full, _, _) => Self::Any,
+            (AccessLevel::HostCredentials, _, _) if has_credentials(address, environment) => {
+                Self::Environment
+            }
+            (
+                AccessLevel::HostCredentials
+                | AccessLevel::PrivateNetwork
+                | AccessLevel::PublicNetwork,
+                _,
+                _,
+            ) => Self::None,
+        }
+    }
+
+    /// The variables in which the library looks for settings.
+    fn variables(&self, environment: &Environment) -> Result<Vec<(String, String)>, Diagnostic> {
+        let owned = |(name, value): (&str, &str)| (name.to_owned(), value.to_owned());
+        let variable = |name: &str, value: &str| owned((name, value));
+        if matches!(self, Self::Any | Self::Environment) {
+            let profile = aws_profile_variables(environment);
+            let profile = profile.into_iter().map(|(name, value)| (name.to_owned(), value));
+            return Ok(environment.iter().map(owned).chain(profile).collect());
+        }
+        let mut variables: Vec<_> =
+            environment.iter().filter(is_endpoint_variable).map(owned).collect();
+        match self {
+            Self::Inline(InlineCredentials::Profile(profile)) => {
+                let profile_variables = named_aws_profile_variables(environment, profile);
+                if !profile_variables
+                    .iter()
+                    .any(|(name, _)| *name == environment::AWS_ACCESS_KEY_ID)
+                {
+                    return Err(missing_key_error(profile));
+                }
+                variables.extend(
+                    profile_variables.into_iter().map(|(name, value)| (name.to_owned(), value)),
+                );
+            }
+            Self::Inline(InlineCredentials::Key { id, secret, token }) => {
+                variables.push(variable(environment::AWS_ACCESS_KEY_ID, id));
+                variables.push(variable(environment::AWS_SECRET_ACCESS_KEY, secret.expose()));
+                let token = Some(token.expose()).filter(|token| !token.is_empty());
+                variables.extend(token.map(|it| variable(environment::AWS_SESSION_TOKEN, it)));
+            }
+            Self::Any | Self::Environment | Self::None => variables.extend([
+                variable("AWS_SKIP_SIGNATURE", "true"),
+                variable("GOOGLE_SKIP_SIGNATURE", "true"),
+            ]),
+        }
+        Ok(variables)
+    }
+}
+
+/// Whether a variable only says how a store is reached.
+fn is_endpoint_variable((name, _): &(&str, &str)) -> bool {
+    environment::AWS_ENDPOINTS.contains(name)
+        || [environment::AWS_ALLOW_HTTP, environment::GOOGLE_BASE_URL].contains(name)
+}
+
+fn missing_key_error(profile: &str) -> Diagnostic {
+    let error = format!("the AWS profile `{profile}` does not exist, or has no access key");
+    // The name comes from a configuration, so it must not be in a command.
+    let hint = "for a profile with SSO or a role, remove `aws_profile` from the module source, and run `eval \"$(aws configure export-credentials --profile NAME --format env)\"`";
+    ExitCode::Authentication.error(error).hint(hint)
+}
+
+/// Whether the environment or a file has credentials for the cloud or server of an address.
+fn has_credentials(address: &ObjectAddress, environment: &Environment) -> bool {
+    let is_set = |name: &&str| environment.non_empty(name).is_some();
+    if address.is_gcs() {
+        let default_file = ".config/gcloud/application_default_credentials.json";
+        return is_set(&environment::GOOGLE_OAUTH_ACCESS_TOKEN)
+            || environment::GOOGLE_CREDENTIALS.iter().any(is_set)
+            || home_dir(environment).is_some_and(|home| home.join(default_file).is_file());
+    }
+    let profile = aws_profile_variables(environment);
+    let env_endpoint =
+        environment::AWS_ENDPOINTS.iter().find_map(|name| environment.non_empty(name));
+    let profile_endpoint =
+        || profile.iter().find(|(name, _)| *name == environment::AWS_ENDPOINT_URL);
+    let endpoint = env_endpoint.or_else(|| Some(&*profile_endpoint()?.1));
+    let endpoint = endpoint.and_then(|server| host_and_port(&server.parse().ok()?));
+    let is_configured_endpoint =
+        address.custom_endpoint().is_none_or(|server| host_and_port(server) == endpoint);
+    let has_key = profile.iter().any(|(name, _)| *name == environment::AWS_ACCESS_KEY_ID);
+    let names = [environment::AWS_ACCESS_KEY_ID, environment::AWS_WEB_IDENTITY_TOKEN_FILE];
+    is_configured_endpoint && (has_key || names.iter().any(is_set))
+}

@@ -1,0 +1,268 @@
+//! Fetches remote module sources: selects the getter for a source and follows the redirects of
+//! servers (facts/modules 1.4, 2.5, 4).
+//!
+//! Sources come from configurations, registries and redirects. Attacks and answers:
+//! - *A registry or server that refers to the local disk*: only sources in configurations may do
+//!   that. The registry client refuses such locations, and redirects are checked here.
+//! - *Endless redirects*: refused after [`MAX_REDIRECTS`].
+//! - *A subdirectory that is a link to the outside, or contains `..`*: refused when it is resolved.
+//! - For attacks by archives, git and its servers see `unpack_module` and `git`.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use crate::address::{PackageDir, RemoteModule, Tool};
+use url::Url;
+
+use crate::archive::{ModuleLimits, unpack_module};
+use crate::diagnostic::ExitCode;
+use crate::fs::{DiskError, RootedPath, TempDir, TempFile, run_blocking};
+use crate::git::{GitClient, GitSource};
+use crate::hash::{PackageIdentity, Sha256Digest};
+use crate::http::{Client, RetryPolicy, SpecifiedBy, is_safe_reference};
+use crate::module::getter::bucket::BucketGetter;
+use crate::module::getter::error::ModuleFetchError;
+use crate::module::getter::file::LocalModule;
+use crate::module::getter::http::HttpGetter;
+use crate::module::getter::subdir::find_subdir;
+use crate::module::getter::{file, http, oci};
+use crate::oci::OciClient;
+use crate::registry::{DirectArchive, SpecifiedModule};
+use crate::settings::Environment;
+
+/// The maximum number of redirects (facts 2.5).
+const MAX_REDIRECTS: usize = 10;
+
+/// Fetches packages of remote modules.
+#[derive(Debug, Clone)]
+pub struct ModuleFetcher {
+    /// `None` with `--offline`.
+    pub http: Option<Client>,
+    /// `None` with `--offline`.
+    pub oci: Option<OciClient>,
+    pub retry: RetryPolicy,
+    /// Determines the available formats and getters.
+    pub tool: Tool,
+    /// The limits for archives and repositories.
+    pub limits: ModuleLimits,
+    pub git: GitClient,
+    /// The credentials for buckets are there.
+    pub environment: Environment,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum FetchedModule {
+    /// The package's files are in the destination directory. The value identifies what was fetched.
+    Files(PackageIdentity),
+    /// The package is this local directory, to which `terraform` and `tofu` create a link.
+    Symlink(PathBuf),
+}
+
+impl FetchedModule {
+    pub fn identity(&self) -> PackageIdentity {
+        match self {
+            Self::Files(identity) => identity.clone(),
+            Self::Symlink(_) => PackageIdentity::Directory,
+        }
+    }
+}
+
+impl ModuleFetcher {
+    /// Fetches the whole package of `module` into the empty directory `dest`.
+    pub async fn fetch(
+        &self,
+        module: &SpecifiedModule,
+        dest: &RootedPath,
+    ) -> Result<FetchedModule, ModuleFetchError> {
+        let mut module = module.without_subdir();
+        let mut subdirs: Vec<PackageDir> = Vec::new();
+        for _ in 0..=MAX_REDIRECTS {
+            let Some(next) = self.resolve_redirect(&module).await? else {
+                return Box::pin(self.fetch_subdir(&module, &subdirs, dest)).await;
+            };
+            let subdir: PackageDir = next.module.subdir().parse()?;
+            if !subdir.is_root() {
+                subdirs.insert(0, subdir);
+            }
+            module = next.without_subdir();
+        }
+        Err(ModuleFetchError::too_many_hops(MAX_REDIRECTS))
+    }
+
+    /// The server's redirect for an http source that is not an archive; `None` for all other
+    /// sources.
+    pub async fn resolve_redirect(
+        &self,
+        module: &SpecifiedModule,
+    ) -> Result<Option<SpecifiedModule>, ModuleFetchError> {
+        let source = &module.module;
+        if !matches!(source.getter().as_str(), "http" | "https") {
+            return Ok(None);
+        }
+        let getter = self.http_getter(module.specified_by)?;
+        getter.resolve_redirect(source.url(), self.tool).await
+    }
+
+    async fn fetch_subdir(
+        &self,
+        module: &SpecifiedModule,
+        subdirs: &[PackageDir],
+        dest: &RootedPath,
+    ) -> Result<FetchedModule, ModuleFetchError> {
+        if subdirs.is_empty() {
+            return self.fetch_package(module, dest).await;
+        }
+        // A redirect named a subdirectory, which becomes the module's package.
+        let staging = TempDir::create_beside(dest)?;
+        let fetched = self.fetch_package(module, staging.path()).await?;
+        let identity = fetched.identity();
+        let (subdirs, dest) = (subdirs.to_vec(), dest.to_owned());
+        run_blocking(move || {
+            let mut from = staging.path().unchecked().to_path_buf();
+            for subdir in subdirs {
+                from = find_subdir(&from, &subdir)?.to_path(&from);
+            }
+            move_children(&from, &dest)
+        })
+        .await?;
+        Ok(FetchedModule::Files(identity))
+    }
+
+    async fn fetch_package(
+        &self,
+        module: &SpecifiedModule,
+        dest: &RootedPath,
+    ) -> Result<FetchedModule, ModuleFetchError> {
+        let source = &module.module;
+        let getter = source.getter();
+        match getter.as_str() {
+            "http" | "https" => {
+                let getter = self.http_getter(module.specified_by)?;
+                let digest = getter.fetch_and_unpack(source.url(), dest, self.tool).await?;
+                Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
+            }
+            "s3" | "gcs" => {
+                let getter = self.archive_getter(module)?;
+                let digest = getter.fetch_objects(source.url(), dest, self.tool).await?;
+                Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
+            }
+            "oci" => {
+                let registry = self.oci.as_ref().ok_or(ModuleFetchError::Offline)?;
+                let registry = registry.specified_by(module.specified_by);
+                let digest = oci::fetch(&registry, source.url(), dest, self.limits).await?;
+                Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
+            }
+            "git" => {
+                let source = GitSource::from_module(module)?;
+                let commit = self.git.fetch_module(source, dest, self.limits).await?;
+                Ok(FetchedModule::Files(PackageIdentity::Commit(commit)))
+            }
+            "file" => self.fetch_local(source, dest).await,
+            getter => Err(unsupported_getter(getter)),
+        }
+    }
+
+    async fn fetch_local(
+        &self,
+        module: &RemoteModule,
+        dest: &RootedPath,
+    ) -> Result<FetchedModule, ModuleFetchError> {
+        let (url, tool) = (module.url().to_owned(), self.tool);
+        match file::resolve_file_url(&url, tool)? {
+            LocalModule::Directory(dir) => Ok(FetchedModule::Symlink(dir)),
+            LocalModule::Archive(archive) => {
+                let (dest, limits) = (dest.to_owned(), self.limits);
+                let unpack = move || file::unpack(&archive, &dest, limits);
+                let digest = run_blocking(unpack).await?;
+                Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
+            }
+        }
+    }
+
+    /// Fetches an archive whose content determines its format (facts 2.4).
+    pub async fn fetch_direct(
+        &self,
+        archive: &DirectArchive,
+        dest: &RootedPath,
+    ) -> Result<PackageIdentity, ModuleFetchError> {
+        let digest = self.http_getter(archive.specified_by)?.fetch_direct(archive, dest).await?;
+        Ok(PackageIdentity::Archive(digest))
+    }
+
+    /// Downloads the archive of the http or bucket source `module` to a file next to `near`, and checks it
+    /// against the `checksum` of the source.
+    pub async fn fetch_archive(
+        &self,
+        module: &SpecifiedModule,
+        near: &RootedPath,
+    ) -> Result<(TempFile, Sha256Digest), ModuleFetchError> {
+        let getter = self.archive_getter(module)?;
+        let url = module.module.url();
+        getter.fetch_archive(url, near, self.tool).await
+    }
+
+    /// Unpacks `archive`, the archive of `module`, into the empty directory `dest`. Blocks.
+    pub fn unpack(
+        &self,
+        module: &RemoteModule,
+        archive: &Path,
+        dest: &RootedPath,
+    ) -> Result<(), ModuleFetchError> {
+        let format = http::archive_format(module.url(), self.tool)?;
+        Ok(unpack_module(archive, format, dest, self.limits)?)
+    }
+
+    fn http_getter(&self, specified_by: SpecifiedBy) -> Result<HttpGetter, ModuleFetchError> {
+        let http = self.http.as_ref().ok_or(ModuleFetchError::Offline)?;
+        let (retry, limits) = (self.retry, self.limits);
+        Ok(HttpGetter { http: http.with_specified_by(specified_by), retry, limits, bucket: None })
+    }
+
+    fn archive_getter(&self, module: &SpecifiedModule) -> Result<HttpGetter, ModuleFetchError> {
+        let mut getter = self.http_getter(module.specified_by)?;
+        if matches!(module.module.getter().as_str(), "s3" | "gcs") {
+            getter.bucket = Some(BucketGetter::open(module, &getter.http, &self.environment)?);
+        }
+        Ok(getter)
+    }
+}
+
+/// Refuses redirects to addresses that the server at `url` must not use.
+pub(crate) fn validate_redirect(
+    url: &str,
+    next: SpecifiedModule,
+) -> Result<SpecifiedModule, ModuleFetchError> {
+    let request_url = Url::parse(url).map_err(|_| ModuleFetchError::bad_url())?;
+    match next.module.redirect_refusal_reason(|to| is_safe_reference(&request_url, to)) {
+        Some(reason) => Err(ModuleFetchError::refused_redirect(&next.module.redacted(), reason)),
+        None => Ok(next),
+    }
+}
+
+/// Whether the http source `module` is an archive, according to its extension or query.
+pub(crate) fn is_archive(module: &RemoteModule, tool: Tool) -> bool {
+    http::archive_format(module.url(), tool).is_ok()
+}
+
+/// The error for a getter that is not supported.
+pub(crate) fn unsupported_getter(getter: &str) -> ModuleFetchError {
+    if getter == "hg" {
+        let hint =
+            "convert the repository to git, or install this module with `terraform` or `tofu`";
+        return ExitCode::Local.error("`hg` sources are not supported yet").hint(hint).into();
+    }
+    let error = ExitCode::Local.error(format!("unknown getter `{getter}`"));
+    error.hint("`terraform` and `tofu` support `git::`, `hg::`, `s3::`, `gcs::`, and http, https and file URLs; `tofu` also supports `oci://`").into()
+}
+
+/// Moves everything in `from` to the empty directory `to` on the same file system.
+fn move_children(from: &Path, to: &RootedPath) -> Result<(), ModuleFetchError> {
+    let to = to.checked()?;
+    let read_error = || DiskError::wrap("read the directory", from);
+    for entry in fs::read_dir(from).map_err(read_error())? {
+        let name = entry.map_err(read_error())?.file_name();
+        let target = to.join(&name);
+        fs::rename(from.join(name), &target).map_err(DiskError::wrap("move to", &target))?;
+    }
+    Ok(())
+}

@@ -1,0 +1,92 @@
+//! Module packages on the local disk: a directory, which `terraform` and `tofu` link to, or an
+//! archive (facts/modules 4.4).
+
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use crate::address::{ModuleSource, Tool, query_pairs, split_query};
+use crate::archive::{
+    ChecksumSource, ModuleArchiveError, ModuleChecksum, ModuleFormat, ModuleLimits, UrlFormat,
+    unpack_module,
+};
+use crate::diagnostic::ExitCode;
+use crate::fs;
+use crate::fs::{DiskError, RootedPath};
+use crate::hash::Sha256Digest;
+use crate::module::getter::error::ModuleFetchError;
+use crate::module::getter::http::{ArchiveFile, verify_checksum};
+
+#[derive(Debug)]
+pub(super) enum LocalModule {
+    Directory(PathBuf),
+    Archive(ArchiveFile),
+}
+
+/// The local directory that a module source refers to, if any.
+pub(crate) fn local_directory(source: &str, tool: Tool) -> Option<PathBuf> {
+    let Ok(ModuleSource::Remote(module)) = ModuleSource::parse(source, tool) else {
+        return None;
+    };
+    match module.is_local_path().then(|| resolve_file_url(module.url(), tool)) {
+        Some(Ok(LocalModule::Directory(dir))) => Some(dir),
+        Some(Ok(LocalModule::Archive(_)) | Err(_)) | None => None,
+    }
+}
+
+/// Finds the target of a `file:` URL.
+pub(super) fn resolve_file_url(url: &str, tool: Tool) -> Result<LocalModule, ModuleFetchError> {
+    let (address, query) = split_query(url);
+    let path = address.split_once("://").map_or(address, |(_, path)| path);
+    let pairs = query_pairs(query).unwrap_or_default();
+    let value =
+        |key: &str| pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.as_str());
+    let url_format = UrlFormat::detect(path, value("archive"), tool);
+    let checksum = match value("checksum") {
+        None => None,
+        Some(text) => match ChecksumSource::parse(text)? {
+            ChecksumSource::Digest(checksum) => Some(checksum),
+            ChecksumSource::File(_) => {
+                let error = "the checksum of a local archive must be given directly, not as a file";
+                return Err(ExitCode::Local.error(error).into());
+            }
+        },
+    };
+    let path = PathBuf::from(path);
+    if !path.is_absolute() {
+        return Err(ModuleFetchError::no_local(&path));
+    }
+    match url_format {
+        UrlFormat::Archive(format) => local_archive(&path, format, checksum),
+        UrlFormat::SingleFile => Err(ModuleFetchError::single_file()),
+        UrlFormat::None if checksum.is_some() => Err(ModuleFetchError::checksum_of_directory()),
+        UrlFormat::None if path.is_dir() => Ok(LocalModule::Directory(path)),
+        UrlFormat::None => Err(ModuleFetchError::no_local(&path)),
+    }
+}
+
+fn local_archive(
+    path: &Path,
+    format: ModuleFormat,
+    checksum: Option<ModuleChecksum>,
+) -> Result<LocalModule, ModuleFetchError> {
+    if !path.is_file() {
+        return Err(ModuleFetchError::no_local(path));
+    }
+    let path = fs::real_path(path).map_err(DiskError::wrap("read", path))?;
+    Ok(LocalModule::Archive(ArchiveFile { path, format, checksum }))
+}
+
+/// A source can name any file. So errors do not quote it, and only have the digest of a real archive.
+pub(super) fn unpack(
+    archive: &ArchiveFile,
+    dest: &RootedPath,
+    limits: ModuleLimits,
+) -> Result<Sha256Digest, ModuleFetchError> {
+    let mut unpacked = unpack_module(&archive.path, archive.format, dest, limits);
+    if let Err(ModuleArchiveError::Corrupt { source, .. }) = &mut unpacked {
+        *source = ErrorKind::InvalidData.into();
+    }
+    unpacked?;
+    verify_checksum(&archive.path, archive.checksum.as_ref())?;
+    Ok(fs::sha256_file(&archive.path)?)
+}

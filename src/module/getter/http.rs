@@ -1,0 +1,372 @@
+//! Module packages from http servers: archives, and pages that contain the module's location
+//! (facts/modules 2.5, 4.1, 4.3). Archives in buckets differ only in how they are downloaded.
+//!
+//! Servers may be hostile. Answers are capped, archives go through `unpack_module`, and the format
+//! is determined by the requested URL, never by the target of a redirect.
+
+use std::fs::File;
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+use url::Url;
+
+use crate::address::{RemoteModule, Tool, encode_pairs, query_pairs};
+use crate::archive::{
+    ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, UrlFormat, unpack_module,
+};
+use crate::diagnostic::ExitCode;
+use crate::fs;
+use crate::fs::{DiskError, RootedPath, TempFile, run_blocking};
+use crate::hash::Sha256Digest;
+use crate::http::{
+    Client, DownloadRequest, GetRequest, HttpError, NoProgress, OverflowPolicy, RetryPolicy,
+    SpecifiedBy,
+};
+use crate::module::getter::bucket::BucketGetter;
+use crate::module::getter::error::ModuleFetchError;
+use crate::module::getter::fetcher::validate_redirect;
+use crate::module::getter::html_meta::find_meta_location;
+use crate::registry::{DirectArchive, SpecifiedModule};
+use crate::secret::{RedactedUrl, Secret, excerpt, redact_url};
+
+/// The maximum size of an archive.
+const ARCHIVE_CAP: u64 = 2 << 30;
+/// How much of a page is read. The location is in its head.
+const PAGE_CAP: u64 = 1 << 20;
+/// The maximum size of a checksum file.
+const CHECKSUM_FILE_CAP: u64 = 1 << 20;
+/// The default of Go's HTTP client, which `terraform` and `tofu` use for packages.
+const MAX_REDIRECTS: usize = 10;
+
+/// Fetches what http and https URLs refer to, or objects in a bucket.
+pub(super) struct HttpGetter {
+    pub(super) http: Client,
+    pub(super) retry: RetryPolicy,
+    pub(super) limits: ModuleLimits,
+    /// Where the package is, if not on an http server.
+    pub(super) bucket: Option<BucketGetter>,
+}
+
+/// The parsed URL of a module source.
+struct SourceUrl {
+    url: Url,
+    format: UrlFormat,
+    checksum: Option<ChecksumSource>,
+}
+
+/// An archive on disk with its expected checksum.
+#[derive(Debug)]
+pub(super) struct ArchiveFile {
+    pub(super) path: PathBuf,
+    pub(super) format: ModuleFormat,
+    pub(super) checksum: Option<ModuleChecksum>,
+}
+
+impl HttpGetter {
+    /// The location that the server returns, unless the URL is an archive.
+    pub(super) async fn resolve_redirect(
+        &self,
+        url: &str,
+        tool: Tool,
+    ) -> Result<Option<SpecifiedModule>, ModuleFetchError> {
+        let source = SourceUrl::parse(url, tool)?;
+        if source.is_archive()? {
+            return Ok(None);
+        }
+        let mut url = self.http.url_with_credentials(&source.url);
+        let (location, final_url) = self.fetch_location(&mut url).await?;
+        let module = RemoteModule::parse_url(&location, tool);
+        let module = module.map_err(|_| {
+            let to = redact_and_truncate(&location);
+            ExitCode::Remote
+                .error(format!("the server redirects to `{to}`, which is not a complete URL"))
+        })?;
+        let specified_by = SpecifiedBy::ThirdParty;
+        validate_redirect(final_url.as_str(), SpecifiedModule { module, specified_by }).map(Some)
+    }
+
+    /// The location, and the URL that returned it after redirects.
+    async fn fetch_location(&self, url: &mut Url) -> Result<(String, Url), ModuleFetchError> {
+        let mut pairs = query_pairs(url.query().unwrap_or_default()).unwrap_or_default();
+        pairs.retain(|(key, _)| key != "terraform-get");
+        pairs.push(("terraform-get".to_owned(), "1".to_owned()));
+        pairs.sort();
+        url.set_query(Some(&encode_pairs(&pairs)));
+        let request = GetRequest {
+            retry: self.retry,
+            overflow: OverflowPolicy::Truncate,
+            ..GetRequest::new(url.clone(), PAGE_CAP)
+        };
+        let response = self.http.get(&request).await.map_err(ModuleFetchError::http)?;
+        if self.needs_forbidden_credentials(&response.final_url, response.status) {
+            return Err(ModuleFetchError::credentials_not_allowed(&response.final_url));
+        }
+        if !response.is_success() {
+            return Err(ModuleFetchError::status(
+                &RedactedUrl::new(&response.final_url),
+                response.status,
+            ));
+        }
+        let header_location = response.header("x-terraform-get").filter(|it| !it.is_empty());
+        let location =
+            header_location.map(str::to_owned).or_else(|| find_meta_location(&response.body));
+        location.map(|it| (it, response.final_url.clone())).ok_or_else(|| {
+            let url = RedactedUrl::new(&response.final_url);
+            let error = format!("`{url}` does not look like an archive, and its response names no module: it has neither an `X-Terraform-Get` header nor a `terraform-get` meta element");
+            let hint = "for an archive, add `?archive=zip` or another format to the module source; for a git repository, start the source with `git::`";
+            ExitCode::Remote.error(error).hint(hint).into()
+        })
+    }
+
+    /// Fetches an archive or a directory in a bucket into `dest`.
+    pub(super) async fn fetch_objects(
+        &self,
+        url: &str,
+        dest: &RootedPath,
+        tool: Tool,
+    ) -> Result<Sha256Digest, ModuleFetchError> {
+        match &self.bucket {
+            Some(bucket) if !SourceUrl::parse(url, tool)?.is_archive()? => {
+                bucket.fetch_directory(dest, self.limits).await
+            }
+            Some(_) | None => self.fetch_and_unpack(url, dest, tool).await,
+        }
+    }
+
+    /// Downloads the archive at `url`, checks it, and unpacks it into `dest`.
+    pub(super) async fn fetch_and_unpack(
+        &self,
+        url: &str,
+        dest: &RootedPath,
+        tool: Tool,
+    ) -> Result<Sha256Digest, ModuleFetchError> {
+        let (source, format) = SourceUrl::parse_archive(url, tool)?;
+        let checksum = self.expected_checksum(&source).await?;
+        let file = self.download(&source.url, None, dest).await?;
+        self.unpack(file, format, checksum, dest).await
+    }
+
+    /// Downloads the archive at `url` to a file next to `near`, and checks it.
+    pub(super) async fn fetch_archive(
+        &self,
+        url: &str,
+        near: &RootedPath,
+        tool: Tool,
+    ) -> Result<(TempFile, Sha256Digest), ModuleFetchError> {
+        let (source, _) = SourceUrl::parse_archive(url, tool)?;
+        let checksum = self.expected_checksum(&source).await?;
+        let file = self.download(&source.url, None, near).await?;
+        run_blocking(move || {
+            verify_checksum(file.path(), checksum.as_ref())?;
+            let digest = fs::sha256_file(file.path())?;
+            Ok((file, digest))
+        })
+        .await
+    }
+
+    /// The expected checksum, if the source has one.
+    async fn expected_checksum(
+        &self,
+        source: &SourceUrl,
+    ) -> Result<Option<ModuleChecksum>, ModuleFetchError> {
+        match &source.checksum {
+            None => Ok(None),
+            Some(ChecksumSource::Digest(checksum)) => Ok(Some(checksum.clone())),
+            Some(ChecksumSource::File(checksum_file)) => {
+                self.fetch_checksum(&source.url, checksum_file).await.map(Some)
+            }
+        }
+    }
+
+    /// Downloads an archive whose content determines its format, as `tofu` does for some
+    /// registries.
+    pub(super) async fn fetch_direct(
+        &self,
+        archive: &DirectArchive,
+        dest: &RootedPath,
+    ) -> Result<Sha256Digest, ModuleFetchError> {
+        let bearer = archive.bearer.clone();
+        let file = self.download(&archive.url, bearer, dest).await?;
+        let format = detect_format(file.path())?;
+        self.unpack(file, format, None, dest).await
+    }
+
+    /// Whether a server refused a request for lack of credentials that must not be sent.
+    fn needs_forbidden_credentials(&self, url: &Url, status: u16) -> bool {
+        matches!(status, 401 | 403) && self.http.denies_credentials(url)
+    }
+
+    async fn download(
+        &self,
+        url: &Url,
+        bearer: Option<Secret>,
+        dest: &RootedPath,
+    ) -> Result<TempFile, ModuleFetchError> {
+        let file = TempFile::create_beside(dest)?;
+        if let Some(bucket) = &self.bucket {
+            bucket.download(file.file(), ARCHIVE_CAP).await?;
+            return Ok(file);
+        }
+        let request = DownloadRequest {
+            url: url.clone(),
+            digest: None,
+            expected_size: None,
+            bearer,
+            max_size: ARCHIVE_CAP,
+            max_redirects: MAX_REDIRECTS,
+            retry: self.retry,
+        };
+        let downloaded = self.http.download(&request, &file, &NoProgress).await;
+        match downloaded {
+            Ok(_) => Ok(file),
+            Err(HttpError::UnexpectedStatus { status, .. })
+                if self.needs_forbidden_credentials(url, status) =>
+            {
+                Err(ModuleFetchError::credentials_not_allowed(url))
+            }
+            Err(error) => Err(ModuleFetchError::http(error)),
+        }
+    }
+
+    async fn unpack(
+        &self,
+        file: TempFile,
+        format: ModuleFormat,
+        checksum: Option<ModuleChecksum>,
+        dest: &RootedPath,
+    ) -> Result<Sha256Digest, ModuleFetchError> {
+        let (dest, limits) = (dest.to_owned(), self.limits);
+        run_blocking(move || {
+            let path = file.path().to_owned();
+            let archive = ArchiveFile { path, format, checksum };
+            let result = verify_and_unpack(&archive, &dest, limits);
+            file.discard();
+            result
+        })
+        .await
+    }
+
+    /// The checksum for the archive at `url` from a checksum file.
+    async fn fetch_checksum(
+        &self,
+        url: &Url,
+        checksum_file: &str,
+    ) -> Result<ModuleChecksum, ModuleFetchError> {
+        let name = url.path().rsplit('/').next().unwrap_or_default();
+        let bad = || {
+            let file = redact_and_truncate(checksum_file);
+            ExitCode::Remote.error(format!("`{file}` has no checksum for `{name}`"))
+        };
+        let checksum_url =
+            Url::parse(checksum_file).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+        let not_http = || {
+            let error = format!(
+                "the checksum file `{}` is not on a web server",
+                redact_and_truncate(checksum_file)
+            );
+            ExitCode::Local.error(error).hint("use an https URL, or write `checksum=sha256:DIGEST`")
+        };
+        let checksum_url = self.http.url_with_credentials(&checksum_url.ok_or_else(not_http)?);
+        let request =
+            GetRequest { retry: self.retry, ..GetRequest::new(checksum_url, CHECKSUM_FILE_CAP) };
+        let response = self.http.get(&request).await.map_err(ModuleFetchError::http)?;
+        if !response.is_success() {
+            return Err(ModuleFetchError::status(
+                &RedactedUrl::new(&response.final_url),
+                response.status,
+            ));
+        }
+        ModuleChecksum::from_checksum_file(&String::from_utf8_lossy(&response.body), name)
+            .ok_or_else(|| bad().into())
+    }
+}
+
+impl SourceUrl {
+    /// Parses the URL of an archive and determines its format.
+    fn parse_archive(text: &str, tool: Tool) -> Result<(Self, ModuleFormat), ModuleFetchError> {
+        let source = Self::parse(text, tool)?;
+        match source.format {
+            UrlFormat::Archive(format) => Ok((source, format)),
+            UrlFormat::SingleFile | UrlFormat::None => Err(ModuleFetchError::single_file()),
+        }
+    }
+
+    /// Whether the URL is that of an archive, and not of a page or directory.
+    fn is_archive(&self) -> Result<bool, ModuleFetchError> {
+        match (self.format, &self.checksum) {
+            (UrlFormat::Archive(_), _) => Ok(true),
+            (UrlFormat::SingleFile, _) => Err(ModuleFetchError::single_file()),
+            (UrlFormat::None, Some(_)) => Err(ModuleFetchError::checksum_of_directory()),
+            (UrlFormat::None, None) => Ok(false),
+        }
+    }
+
+    /// Removes `archive`, `checksum` and `filename` from the query. The remaining keys are sorted
+    /// and encoded again.
+    fn parse(text: &str, tool: Tool) -> Result<Self, ModuleFetchError> {
+        let bad = ModuleFetchError::bad_url;
+        let mut url = Url::parse(text).map_err(|_| bad())?;
+        let mut pairs = query_pairs(url.query().unwrap_or_default()).ok_or_else(bad)?;
+        let mut take = |key: &str| {
+            let first = pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.clone());
+            pairs.retain(|(name, _)| name != key);
+            first
+        };
+        let (archive, checksum, _) = (take("archive"), take("checksum"), take("filename"));
+        pairs.sort_by(|a, b| a.0.cmp(&b.0));
+        let query = encode_pairs(&pairs);
+        url.set_query(Some(query.as_str()).filter(|query| !query.is_empty()));
+        let format = UrlFormat::detect(url.path(), archive.as_deref(), tool);
+        let checksum = checksum.map(|text| ChecksumSource::parse(&text)).transpose()?;
+        Ok(Self { url, format, checksum })
+    }
+}
+
+/// Checks an archive, unpacks it into the empty directory `dest`, and returns the archive's digest.
+/// Blocks.
+fn verify_and_unpack(
+    archive: &ArchiveFile,
+    dest: &RootedPath,
+    limits: ModuleLimits,
+) -> Result<Sha256Digest, ModuleFetchError> {
+    verify_checksum(&archive.path, archive.checksum.as_ref())?;
+    unpack_module(&archive.path, archive.format, dest, limits)?;
+    Ok(fs::sha256_file(&archive.path)?)
+}
+
+pub(super) fn verify_checksum(
+    path: &Path,
+    expected: Option<&ModuleChecksum>,
+) -> Result<(), ModuleFetchError> {
+    let Some(expected) = expected else {
+        return Ok(());
+    };
+    let got = expected.digest_file(path).map_err(DiskError::wrap("read", path))?;
+    if got == expected.hex() {
+        return Ok(());
+    }
+    let error = format!("the archive has the checksum `{got}`, expected `{expected}`");
+    Err(ExitCode::Verification.error(error).into())
+}
+
+/// The format of the archive at `url`, according to its extension or query.
+pub(super) fn archive_format(url: &str, tool: Tool) -> Result<ModuleFormat, ModuleFetchError> {
+    SourceUrl::parse_archive(url, tool).map(|(_, format)| format)
+}
+
+fn detect_format(path: &Path) -> Result<ModuleFormat, ModuleFetchError> {
+    let mut start = Vec::new();
+    let file = File::open(path).map_err(DiskError::wrap("open", path))?;
+    file.take(6).read_to_end(&mut start).map_err(DiskError::wrap("read", path))?;
+    match &start[..] {
+        [b'P', b'K', ..] => Ok(ModuleFormat::Zip),
+        [0x1f, 0x8b, ..] => Ok(ModuleFormat::TarGz),
+        [0xfd, b'7', b'z', b'X', b'Z', 0] => Ok(ModuleFormat::TarXz),
+        [b'B', b'Z', b'h', ..] => Ok(ModuleFormat::TarBz2),
+        _ => Err(ExitCode::Remote.error("the content is not an archive of a known format").into()),
+    }
+}
+
+fn redact_and_truncate(text: &str) -> String {
+    excerpt(&redact_url(text), 200)
+}

@@ -1,0 +1,117 @@
+//! Module packages from OCI registries, which only OpenTofu knows: `oci://REGISTRY/REPOSITORY[?tag=TAG|?digest=DIGEST]`
+//! (facts/providers 10.10).
+
+use crate::address::{OciRepository, query_pairs, split_query};
+use crate::archive::{ModuleFormat, ModuleLimits, unpack_module};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::{RootedPath, TempFile, run_blocking};
+use crate::hash::Sha256Digest;
+use crate::module::getter::error::ModuleFetchError;
+use crate::oci::{ArtifactType, OciClient, OciManifest, PulledManifest};
+
+/// The maximum size of an archive.
+const ARCHIVE_CAP: u64 = 2 << 30;
+
+/// What a source names in its repository.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Reference {
+    Tag(String),
+    Digest(Sha256Digest),
+}
+
+/// Fetches the package at `url` into the empty directory `dest`.
+pub(super) async fn fetch(
+    registry: &OciClient,
+    url: &str,
+    dest: &RootedPath,
+    limits: ModuleLimits,
+) -> Result<Sha256Digest, ModuleFetchError> {
+    let (repository, reference) = parse(url)?;
+    let pulled = match &reference {
+        Reference::Tag(tag) => registry.pull_manifest(&repository, tag).await?,
+        Reference::Digest(digest) => registry.pull_manifest_by_digest(&repository, *digest).await?,
+    };
+    let pulled = pulled.ok_or_else(|| {
+        let error = format!("`{repository}` does not exist, or does not have this tag or digest");
+        ExitCode::NotFound.error(error)
+    })?;
+    let (digest, size) = find_package_layer(&repository, &pulled)?;
+    let archive = TempFile::create_beside(dest)?;
+    registry.pull_file(&repository, (digest, size), &archive).await?;
+    let dest = dest.to_owned();
+    let unpack = move || unpack_module(archive.path(), ModuleFormat::Zip, &dest, limits);
+    run_blocking(unpack).await?;
+    Ok(digest)
+}
+
+fn find_package_layer(
+    repository: &OciRepository,
+    pulled: &PulledManifest,
+) -> Result<(Sha256Digest, u64), Diagnostic> {
+    let manifest = pulled.manifest.as_ref().filter(|it| it.artifact_type == ArtifactType::Module);
+    let package = manifest.and_then(OciManifest::package).filter(|it| it.size <= ARCHIVE_CAP);
+    let package = package.map(|package| (package.digest, package.size));
+    package.ok_or_else(|| {
+        let error = format!("what `{repository}` has there is not a module package of OpenTofu");
+        ExitCode::Remote.error(error)
+    })
+}
+
+fn parse(url: &str) -> Result<(OciRepository, Reference), Diagnostic> {
+    let (address, query) = split_query(url);
+    let repository = address.strip_prefix("oci://").unwrap_or_default().parse();
+    let repository: OciRepository = repository.map_err(|_| bad_source())?;
+    let pairs = query_pairs(query).unwrap_or_default();
+    let reference = match pairs.as_slice() {
+        [] if query.is_empty() => Reference::Tag("latest".to_owned()),
+        [(key, tag)] if key == "tag" && is_tag(tag) => Reference::Tag(tag.clone()),
+        [(key, digest)] if key == "digest" => {
+            let digest = digest.strip_prefix("sha256:").and_then(|hex| hex.parse().ok());
+            Reference::Digest(digest.ok_or_else(bad_source)?)
+        }
+        _ => return Err(bad_source()),
+    };
+    Ok((repository, reference))
+}
+
+fn is_tag(text: &str) -> bool {
+    let is_tag_char = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+    !text.is_empty()
+        && text.len() <= 128
+        && text.chars().all(is_tag_char)
+        && !text.starts_with(['.', '-'])
+}
+
+fn bad_source() -> Diagnostic {
+    let error = "the source is not `oci://REGISTRY/REPOSITORY`, with at most `?tag=TAG` or `?digest=DIGEST`";
+    ExitCode::Local.error(error)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sources_name_a_repository_and_a_tag_or_digest() {
+        let digest = "0a".repeat(32);
+        let tag = |tag: &str| Some(Reference::Tag(tag.to_owned()));
+        for (query, reference) in [
+            ("", tag("latest")),
+            ("?tag=1.0.0", tag("1.0.0")),
+            (
+                &*format!("?digest=sha256:{digest}"),
+                Some(Reference::Digest(digest.parse().unwrap())),
+            ),
+            ("?tag=", None),
+            ("?tag=..", None),
+            ("?tag=a/../b", None),
+            ("?tag=1&tag=2", None),
+            ("?tag=1&digest=x", None),
+            ("?archive=zip", None),
+        ] {
+            let parsed = parse(&format!("oci://r.example/a/b{query}")).ok();
+            assert_eq!(parsed.map(|(_, reference)| reference), reference, "{query}");
+        }
+        assert!(parse("oci://r.example").is_err() && parse("https://r.example/a").is_err());
+    }
+}

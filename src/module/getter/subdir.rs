@@ -1,0 +1,186 @@
+//! Finds the directory of a module in its package, by name or pattern (facts/modules 2.3, 2.5).
+//!
+//! The package may be untrusted. A directory that is outside the package because of `..` or a link
+//! is refused.
+
+use std::fs;
+use std::path::Path;
+
+use crate::address::{OutsidePackageError, PackageDir};
+use crate::diagnostic::ExitCode;
+use crate::fs::ReadRoot;
+use crate::module::getter::error::ModuleFetchError;
+use crate::module::getter::glob::Glob;
+
+/// The maximum number of directories that match a part of a pattern. Links can multiply them with
+/// each part.
+const MAX_MATCHES: usize = 10_000;
+
+/// The maximum number of names that are compared with a pattern. Many links can lead to one large
+/// directory, and thousands of calls can have the pattern.
+const MAX_NAMES: usize = 20_000;
+
+/// How the directory of a module is named.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Subdir {
+    /// By a registry; taken literally.
+    Literal(PackageDir),
+    /// By any other source; may contain wildcards, and must match exactly one directory.
+    Pattern(PackageDir),
+}
+
+impl Subdir {
+    /// The same directory, if a registry names `prefix` as the directory of its module.
+    #[must_use]
+    pub(crate) fn with_prefix(&self, prefix: &PackageDir) -> Self {
+        match self {
+            Self::Literal(dir) => Self::Literal(prefix.join(dir)),
+            Self::Pattern(pattern) => Self::Pattern(prefix.join(pattern)),
+        }
+    }
+
+    /// Finds the directory in the package in `root`. Blocks.
+    pub(crate) fn find(&self, root: &Path) -> Result<PackageDir, ModuleFetchError> {
+        match self {
+            Self::Literal(dir) if dir.to_path(root).is_dir() => check_inside(root, dir.clone()),
+            Self::Literal(dir) => Err(no_subdir(dir)),
+            Self::Pattern(pattern) => find_subdir(root, pattern),
+        }
+    }
+}
+
+fn no_subdir(subdir: &PackageDir) -> ModuleFetchError {
+    let message = format!("the package has no directory `{subdir}`");
+    ModuleFetchError::Subdir(ExitCode::NotFound.error(message))
+}
+
+/// Finds the only directory of the package in `root` that matches `pattern`. Blocks.
+pub(crate) fn find_subdir(
+    root: &Path,
+    pattern: &PackageDir,
+) -> Result<PackageDir, ModuleFetchError> {
+    let ambiguous = |count| {
+        let message = format!("the package has {count} directories that match `{pattern}`");
+        ModuleFetchError::Subdir(ExitCode::NotFound.error(message))
+    };
+    let (mut matches, mut names) = (vec![String::new()], 0);
+    for part in pattern.parts() {
+        let (pattern, mut next) = (Glob::parse(part), Vec::new());
+        for dir in &matches {
+            next.extend(matching_entries(root, dir, part, pattern.as_ref(), &mut names));
+            if next.len() > MAX_MATCHES || names > MAX_NAMES {
+                return Err(ambiguous(next.len().max(matches.len())));
+            }
+        }
+        matches = next;
+    }
+    match &matches[..] {
+        [one] if !root.join(one).is_file() => check_inside(root, one.parse()?),
+        [] | [_] => Err(no_subdir(pattern)),
+        many => Err(ambiguous(many.len())),
+    }
+}
+
+/// The entries of `dir` that match a part of a pattern. Adds the number of all to `names`.
+fn matching_entries(
+    root: &Path,
+    dir: &str,
+    part: &str,
+    pattern: Option<&Glob>,
+    names: &mut usize,
+) -> Vec<String> {
+    let join = |name: &str| {
+        if dir.is_empty() { name.to_owned() } else { format!("{dir}/{name}") }
+    };
+    if !part.contains(PackageDir::WILDCARDS) {
+        let path = join(part);
+        let exists = root.join(&path).exists();
+        return exists.then_some(path).into_iter().collect();
+    }
+    let (Some(pattern), Ok(entries)) = (pattern, fs::read_dir(root.join(dir))) else {
+        return Vec::new();
+    };
+    let entries = entries.flatten().inspect(|_| *names += 1);
+    let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
+    names.filter(|name| pattern.is_match(name)).map(|name| join(&name)).collect()
+}
+
+/// Refuses a directory that is outside the package because of a link.
+fn check_inside(root: &Path, dir: PackageDir) -> Result<PackageDir, ModuleFetchError> {
+    match ReadRoot::new(root).resolve(&dir.to_path(root)) {
+        Ok(_) => Ok(dir),
+        Err(_) => Err(OutsidePackageError(dir.to_string()).into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::diagnostic::Diagnostic;
+
+    #[test]
+    fn patterns_must_match_exactly_one() {
+        let dir = tempfile::tempdir().unwrap();
+        for name in ["top-1.0/sub", "other"] {
+            fs::create_dir_all(dir.path().join(name)).unwrap();
+        }
+        let find = |subdir: &str| {
+            let result = find_subdir(dir.path(), &subdir.parse().unwrap());
+            result.ok().map(|result| result.to_string())
+        };
+        assert_eq!(find("top-*").as_deref(), Some("top-1.0"));
+        assert_eq!(find("*/sub").as_deref(), Some("top-1.0/sub"));
+        assert_eq!(find("o?her").as_deref(), Some("other"));
+        fs::create_dir(dir.path().join("[o]ther")).unwrap();
+        assert_eq!(find("[o]ther").as_deref(), Some("other"));
+        assert_eq!(find("*"), None);
+        assert_eq!(find("nope"), None);
+        fs::write(dir.path().join("main.tf"), "").unwrap();
+        assert_eq!(find("m*"), None);
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn links_do_not_multiply_the_matches() {
+        let dir = tempfile::tempdir().unwrap();
+        for number in 0..300 {
+            std::os::unix::fs::symlink(".", dir.path().join(number.to_string())).unwrap();
+        }
+        let result = find_subdir(dir.path(), &"*/*/*/*/*/*".parse().unwrap());
+        let message = result.unwrap_err().to_string();
+        let count: usize = message.split(' ').find_map(|word| word.parse().ok()).unwrap();
+        assert!(count < 2 * MAX_MATCHES, "{count}");
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_large_directory_is_not_read_for_each_link_to_it() {
+        let dir = tempfile::tempdir().unwrap();
+        fs::create_dir(dir.path().join("large")).unwrap();
+        for number in 0..1500 {
+            fs::write(dir.path().join(format!("large/{number}")), "").unwrap();
+            std::os::unix::fs::symlink("large", dir.path().join(format!("l{number}"))).unwrap();
+        }
+        let result = find_subdir(dir.path(), &"l*/z*".parse().unwrap());
+        assert!(result.unwrap_err().to_string().contains("directories that match"));
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn rejects_directories_outside_the_package() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().join("root");
+        fs::create_dir_all(root.join("in")).unwrap();
+        std::os::unix::fs::symlink("..", root.join("up")).unwrap();
+        std::os::unix::fs::symlink("in", root.join("near")).unwrap();
+        for subdir in ["up", "u*"] {
+            let result = find_subdir(&root, &subdir.parse().unwrap());
+            assert_eq!(Diagnostic::from(result.unwrap_err()).exit_code(), ExitCode::Verification);
+        }
+        let literal = |subdir: &str| Subdir::Literal(subdir.parse().unwrap()).find(&root);
+        assert!(literal("up").is_err());
+        let near: PackageDir = "near".parse().unwrap();
+        assert_eq!(find_subdir(&root, &near).unwrap(), near);
+        assert!(literal("near").is_ok());
+    }
+}

@@ -1,0 +1,306 @@
+//! `install` for modules: does what `init` does for `.terraform/modules` (facts/modules 3).
+//!
+//! Follows the calls, and installs the modules that are missing or differ from the module lock. The
+//! module manifest is written at the end, without the calls that failed, as the tools do. If there
+//! is a module lock, locked calls get exactly the locked packages; see `binding`.
+
+use futures_util::{StreamExt, stream};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use tracing::Instrument;
+
+use crate::address::{CallKey, ModuleSource};
+use crate::configuration::{ModuleWalk, RootModule, UnresolvedCall};
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::module::cached_fetcher::CachedModuleFetcher;
+use crate::module::error::ModuleInstallError;
+use crate::module::lock_check::ModuleLockCheck;
+use crate::module::manifest::{ModuleRecord, ModulesManifest};
+use crate::module::mismatch::check_installed_files;
+use crate::module::modules_dir::ModulesDir;
+use crate::module::resolver::ModuleResolver;
+use crate::module::visitor::{
+    ModuleJob, ModuleVisitor, ResolvedModuleJob, fetch_each, visit_modules,
+};
+use crate::provider::{LockMode, ProviderFetcher};
+use crate::report::{Action, ModuleOutcome, Reporter, module_span};
+
+/// Installs the modules of all root modules in a run.
+pub(crate) struct ModuleInstaller<'i> {
+    module_fetcher: CachedModuleFetcher<'i>,
+    jobs: usize,
+    reporter: &'i dyn Reporter,
+}
+
+/// The result for the modules of a root module.
+pub(crate) struct InstalledModules {
+    /// The module tree, as far as it could be installed.
+    pub(crate) walk: ModuleWalk,
+    /// One entry for each call of a module that is not local.
+    pub(crate) outcomes: Vec<ModuleOutcome>,
+}
+
+/// A root module whose modules are being installed.
+struct RootModuleInstaller<'s, 'i> {
+    installer: &'s ModuleInstaller<'i>,
+    modules_dir: ModulesDir,
+    walk: ModuleWalk,
+    manifest: ModulesManifest,
+    lock_check: ModuleLockCheck,
+    /// What was there for the calls whose modules are being installed.
+    previous_states: BTreeMap<CallKey, InstallState>,
+    outcomes: Vec<ModuleOutcome>,
+}
+
+/// What is installed for a call.
+enum InstallState {
+    /// Its module, and the directory of the package if that is known.
+    UpToDate(ModuleRecord, Option<PathBuf>),
+    /// Its module, with other files than the locked ones.
+    Modified(ModuleInstallError),
+    /// Another module, or another version.
+    Outdated,
+    Missing,
+}
+
+impl<'i> ModuleInstaller<'i> {
+    pub(crate) fn new(
+        resolver: &'i ModuleResolver,
+        jobs: usize,
+        fetcher: &'i ProviderFetcher<'_>,
+    ) -> Self {
+        let reporter = fetcher.reporter;
+        Self { module_fetcher: CachedModuleFetcher::new(resolver, fetcher.cache), jobs, reporter }
+    }
+
+    pub(crate) fn resolver(&self) -> &'i ModuleResolver {
+        self.module_fetcher.resolver()
+    }
+
+    /// Installs the modules of `root`. Failures of single modules are in the outcomes.
+    ///
+    /// `data_dir_owner` is the root module whose modules this run has installed in the same directory.
+    pub(crate) async fn install(
+        &self,
+        root: &RootModule,
+        data_dir_owner: Option<&RootModule>,
+        lock_mode: LockMode,
+    ) -> Result<InstalledModules, Diagnostic> {
+        let modules_dir = ModulesDir::for_root(root);
+        let mut walk = start_walk(root)?;
+        let has_calls = !walk.advance().is_empty();
+        if let (true, Some(other)) = (has_calls, data_dir_owner) {
+            // Both root modules could have a module of the same name.
+            let (dir, other) = (root.data_dir.display(), other.dir.display());
+            let message = format!("`{dir}` already contains the modules of `{other}`");
+            let hint = "set `TF_DATA_DIR` to a relative path, so that each root module has its own directory";
+            return Err(ExitCode::Local.error(message).hint(hint));
+        }
+        let _lock = if has_calls { modules_dir.lock(self.reporter).await } else { None };
+        let old = modules_dir.read_manifest(root.tool)?;
+        if has_calls {
+            modules_dir.ensure_manifest()?;
+        }
+        let mut manifest = old.clone();
+        if lock_mode == LockMode::Upgrade {
+            manifest.records.clear();
+        }
+        let mut root_installer = RootModuleInstaller {
+            installer: self,
+            modules_dir,
+            walk,
+            manifest,
+            lock_check: ModuleLockCheck::read(root, lock_mode)?,
+            previous_states: BTreeMap::new(),
+            outcomes: Vec::new(),
+        };
+        visit_modules(
+            &mut root_installer,
+            self.resolver(),
+            self.module_fetcher.offline_versions(),
+            self.jobs,
+        )
+        .await;
+        root_installer.finish(&old).await
+    }
+}
+
+impl ModuleVisitor for RootModuleInstaller<'_, '_> {
+    /// Its directory as in the manifest.
+    type Module = String;
+    type Error = ModuleInstallError;
+
+    async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
+        let open = self.walk.advance();
+        if open.is_empty() {
+            return None;
+        }
+        let (accepted, rejected) = self.lock_check.partition_calls(open);
+        for (call, error) in rejected {
+            self.record(ModuleJob::new(call, None), Err(error)).await;
+        }
+        for call in &accepted {
+            let record = self.manifest.records.get(&call.key);
+            if !record.is_some_and(|it| it.satisfies(&call.source, call.constraints.as_ref())) {
+                self.manifest.remove_subtree(&call.key);
+            }
+        }
+        let checks = accepted.into_iter().map(async |call| {
+            (self.check_installed(&call).instrument(module_span(&call)).await, call)
+        });
+        let checked: Vec<_> = stream::iter(checks).buffered(self.installer.jobs).collect().await;
+        let mut job = Vec::new();
+        for (installed, call) in checked {
+            match installed {
+                InstallState::UpToDate(record, package) => {
+                    let version = record.version.as_ref();
+                    self.outcomes.push(ModuleOutcome::for_call(&call, version, Action::Kept));
+                    self.walk.resolve_call(&call.key, package, record.dir, record.version);
+                }
+                other @ (InstallState::Modified(_)
+                | InstallState::Outdated
+                | InstallState::Missing) => {
+                    self.previous_states.insert(call.key.clone(), other);
+                    let locked = self.lock_check.lock_entry(&call).cloned();
+                    let previous = self.lock_check.locked_version(&call);
+                    job.push(ModuleJob { previous, ..ModuleJob::new(call, locked) });
+                }
+            }
+        }
+        Some(job)
+    }
+
+    async fn fetch(
+        &self,
+        calls: Vec<ResolvedModuleJob>,
+    ) -> Vec<(ModuleJob, Result<String, ModuleInstallError>)> {
+        let ModuleInstaller { module_fetcher, jobs, reporter } = self.installer;
+        let install = async |resolved: &ResolvedModuleJob| {
+            let ModuleJob { call, version, .. } = &resolved.job;
+            let dir =
+                module_fetcher.install(resolved, &self.modules_dir.package_dir(&call.key)).await?;
+            let (key, source) = (&call.key, call.source.redacted());
+            let version = version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
+            reporter.note(&format!("installed module `{key}` from `{source}`{version}"));
+            Ok(self.modules_dir.manifest_dir(key, &dir))
+        };
+        fetch_each(calls, *jobs, install).await
+    }
+
+    async fn record(&mut self, job: ModuleJob, result: Result<String, ModuleInstallError>) {
+        let ModuleJob { call, version, .. } = job;
+        let result = match (result, self.previous_states.remove(&call.key)) {
+            // The problem with the installed files is the more useful error.
+            (Err(error), Some(InstallState::Modified(mismatch))) if error.is_offline() => {
+                Err(mismatch)
+            }
+            (Ok(dir), Some(InstallState::Outdated)) => {
+                // Another version may call other modules.
+                self.manifest.remove_subtree(&call.key);
+                Ok(dir)
+            }
+            // A module that failed keeps its record.
+            (result, _) => result,
+        };
+        let outcome = ModuleOutcome::for_call(&call, version.as_ref(), Action::Installed);
+        match result {
+            Ok(dir) => {
+                let package = self.modules_dir.package_dir(&call.key).unchecked().to_owned();
+                self.walk.resolve_call(&call.key, Some(package), dir, version);
+                self.outcomes.push(outcome);
+            }
+            Err(error) => {
+                self.walk.skip_call(&call.key);
+                let error = error.of_call("install", &call, self.installer.resolver());
+                self.outcomes.push(outcome.failed(error));
+            }
+        }
+    }
+}
+
+impl RootModuleInstaller<'_, '_> {
+    /// Compares what is installed for a call with the call and its lock entry.
+    async fn check_installed(&self, call: &UnresolvedCall) -> InstallState {
+        let (key, modules_dir) = (&call.key, &self.modules_dir);
+        let Some(record) = modules_dir.installed_record(&self.manifest, call).cloned() else {
+            return InstallState::Missing;
+        };
+        if let (ModuleSource::Registry(module), Some(version)) = (&call.source, &record.version)
+            && self.installer.resolver().policy.rules.check_module(&module.addr, version).is_err()
+        {
+            return InstallState::Outdated;
+        }
+        let (Some(lock), Some(locked)) = (&self.lock_check.lock, self.lock_check.lock_entry(call))
+        else {
+            let package = modules_dir.own_package(key, &record.dir);
+            let is_plausible = modules_dir.is_plausible_dir(key, &record.dir, &call.source);
+            return if is_plausible {
+                InstallState::UpToDate(record, package)
+            } else {
+                InstallState::Outdated
+            };
+        };
+        if locked.version != record.version {
+            return InstallState::Outdated;
+        }
+        if let Some(package) = modules_dir.find_package(key, &record.dir, &locked.directory) {
+            return match check_installed_files(package.clone(), lock, locked).await {
+                Ok(()) => InstallState::UpToDate(record, Some(package)),
+                Err(error) => InstallState::Modified(error),
+            };
+        }
+        // Perhaps only the record is wrong.
+        let (own_package, dir) = (
+            modules_dir.package_dir(key).unchecked().to_owned(),
+            modules_dir.manifest_dir(key, &locked.directory),
+        );
+        let exists = modules_dir.is_trusted_dir(key, &dir, &record.source);
+        match check_installed_files(own_package.clone(), lock, locked).await {
+            Ok(()) if exists => {
+                InstallState::UpToDate(ModuleRecord { dir, ..record }, Some(own_package))
+            }
+            Ok(()) | Err(_) => InstallState::Outdated,
+        }
+    }
+
+    /// Writes the module manifest.
+    async fn finish(mut self, old: &ModulesManifest) -> Result<InstalledModules, Diagnostic> {
+        self.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
+        record_tree(&mut self.manifest, &self.walk);
+        self.modules_dir.write_manifest(old, &self.manifest).await?;
+        self.lock_check.report(self.installer.reporter);
+        let has_failed = self.outcomes.iter().any(|it| it.error.is_some());
+        if !has_failed && self.walk.failures.is_empty() {
+            self.lock_check.reject_unused_entries()?;
+        }
+        Ok(InstalledModules { walk: self.walk, outcomes: self.outcomes })
+    }
+}
+
+/// Starts a walk over the module tree of `root`, with the given values of its variables.
+pub(crate) fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
+    let walk = ModuleWalk::start(root, &root.inputs())?;
+    if walk.modules.values().all(|it| it.source.is_none() && it.scan.declarations.files.is_empty())
+    {
+        let message = format!("`{}` contains no configuration files", root.dir.display());
+        let hint = hint!("use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one")
+.and(hint!(["install", "ADDRESS", "--dir", "DIR"], " and ", ["mirror", "ADDRESS"], " need none"));
+        return Err(ExitCode::Local.error(message).hint(hint));
+    }
+    Ok(walk)
+}
+
+/// Records the root module, the local modules and the installed ones.
+fn record_tree(manifest: &mut ModulesManifest, walk: &ModuleWalk) {
+    for (key, module) in &walk.modules {
+        let record = match &module.source {
+            None => ModuleRecord::root(),
+            Some(source) => ModuleRecord {
+                source: source.to_string(),
+                version: module.version.clone(),
+                dir: module.dir.clone(),
+            },
+        };
+        manifest.records.insert(key.clone(), record);
+    }
+}

@@ -1,0 +1,245 @@
+//! How the module lock of a root module restricts its calls during an installation.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use crate::address::{CallKey, ModuleSource, RemoteModule, Tool, query_pairs, split_query};
+use crate::archive::UrlFormat;
+use crate::configuration::{RootModule, UnresolvedCall};
+use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
+use crate::fs::ReadRoot;
+use crate::hash::PackageIdentity;
+use crate::lockfile::{LockFileError, LockFileText, LockedModule, MODULE_LOCK_NAME, ModuleLock};
+use crate::module::error::ModuleInstallError;
+use crate::provider::LockMode;
+use crate::report::Reporter;
+use crate::version::ModuleVersion;
+
+/// Why a module lock does not cover a call.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ModuleLockGap {
+    /// The call has no entry.
+    Absent,
+    /// The entry is for another source, or for a version that the call does not allow.
+    Other(Box<LockedModule>),
+    /// The entry does not identify the package.
+    Incomplete,
+}
+
+impl ModuleLockGap {
+    /// The error under `--locked`.
+    fn error(&self) -> Diagnostic {
+        let problem = match self {
+            Self::Absent => "has no entry for it, and `--locked` requires one".to_owned(),
+            Self::Other(locked) => {
+                let LockedModule { source, version, directory, .. } = &**locked;
+                let version = version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
+                let directory = if directory.is_root() {
+                    String::new()
+                } else {
+                    format!(" in the directory `{directory}`")
+                };
+                format!(
+                    "locks it from `{source}`{version}{directory}, which does not match the call"
+                )
+            }
+            Self::Incomplete => {
+                "locks it without the `commit` or `archive` of its package".to_owned()
+            }
+        };
+        ExitCode::Difference.error(format!("`{MODULE_LOCK_NAME}` {problem}")).hint(lock_hint())
+    }
+}
+
+fn lock_hint() -> Hint {
+    hint!("run ", ["lock"], ", then commit the file")
+}
+
+/// The error of `install --locked` and `lock --check`.
+pub(crate) fn module_lock_differs(changes: &[String]) -> Diagnostic {
+    let changes = changes.join("; ");
+    ExitCode::Difference
+        .error(format!("the module lock `{MODULE_LOCK_NAME}` would change: {changes}"))
+}
+
+/// Reads the module lock of a root module; `None` if there is none. Blocks.
+pub(crate) fn read_module_lock(root: &RootModule) -> Result<Option<ModuleLock>, LockFileError> {
+    read_module_lock_in(&root.dir, Some(&root.repository))
+}
+
+pub(crate) fn read_module_lock_in(
+    dir: &Path,
+    read_root: Option<&ReadRoot>,
+) -> Result<Option<ModuleLock>, LockFileError> {
+    let path = dir.join(MODULE_LOCK_NAME);
+    let Some(file) = LockFileText::read(&path, read_root)? else {
+        return Ok(None);
+    };
+    let lock = ModuleLock::parse(&file.text);
+    let lock = lock.map_err(|error| file.redact_error("module lock", &path, error))?;
+    Ok(Some(lock))
+}
+
+/// The lock entry of a call, if it still matches the call's source and constraints.
+pub(crate) fn find_lock_entry<'l>(
+    lock: &'l ModuleLock,
+    call: &UnresolvedCall,
+) -> Option<&'l LockedModule> {
+    let locked = lock.calls.get(&call.key)?;
+    let constraints = call.constraints.as_ref();
+    let is_allowed = match (&call.source, &locked.version) {
+        (ModuleSource::Registry(_), Some(version)) => {
+            constraints.is_none_or(|constraints| constraints.allows(version))
+        }
+        (ModuleSource::Remote(_), None) => true,
+        (ModuleSource::Registry(_), None)
+        | (ModuleSource::Remote(_), Some(_))
+        | (ModuleSource::Local(_), _) => false,
+    };
+    let is_same =
+        locked.source == call.source.redacted() && call.source.matches_dir(&locked.directory);
+    (is_allowed && is_same).then_some(locked)
+}
+
+/// Whether a lock entry identifies the package of a call. Only a local directory has neither a
+/// commit nor an archive.
+pub(crate) fn pins_package(locked: &LockedModule, source: &ModuleSource) -> bool {
+    match (source, &locked.identity) {
+        (_, PackageIdentity::Commit(_) | PackageIdentity::Archive(_)) => true,
+        (ModuleSource::Remote(module), PackageIdentity::Directory) => may_be_directory(module),
+        (ModuleSource::Registry(_) | ModuleSource::Local(_), PackageIdentity::Directory) => false,
+    }
+}
+
+/// What the module lock lacks for a call; `None` if the call is locked.
+pub(crate) fn find_lock_gap(lock: &ModuleLock, call: &UnresolvedCall) -> Option<ModuleLockGap> {
+    match (find_lock_entry(lock, call), lock.calls.get(&call.key)) {
+        (Some(locked), _) if pins_package(locked, &call.source) => None,
+        (Some(_), _) => Some(ModuleLockGap::Incomplete),
+        (None, Some(other)) => Some(ModuleLockGap::Other(Box::new(other.clone()))),
+        (None, None) => Some(ModuleLockGap::Absent),
+    }
+}
+
+/// A module lock, and how strictly it applies.
+pub(crate) struct ModuleLockCheck {
+    pub(super) lock: Option<ModuleLock>,
+    mode: LockMode,
+    /// All calls seen so far, and those among them that are not locked.
+    seen: BTreeSet<CallKey>,
+    unlocked: BTreeMap<CallKey, ModuleLockGap>,
+}
+
+impl ModuleLockCheck {
+    pub(crate) fn read(root: &RootModule, mode: LockMode) -> Result<Self, Diagnostic> {
+        Ok(Self {
+            lock: read_module_lock(root)?,
+            mode,
+            seen: BTreeSet::new(),
+            unlocked: BTreeMap::new(),
+        })
+    }
+
+    /// The lock entry that the call's package has to match. It also holds with `--upgrade` (promise 4),
+    /// because only `lock` writes the module lock.
+    pub(crate) fn lock_entry(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
+        let lock = self.lock.as_ref()?;
+        find_lock_entry(lock, call).filter(|locked| pins_package(locked, &call.source))
+    }
+
+    /// The version that is locked now, whether it may change or not.
+    pub(crate) fn locked_version(&self, call: &UnresolvedCall) -> Option<ModuleVersion> {
+        find_lock_entry(self.lock.as_ref()?, call)?.version.clone()
+    }
+
+    /// Separates the calls that must not be followed, with the reason: under `--locked`, those that
+    /// are not locked.
+    pub(crate) fn partition_calls(
+        &mut self,
+        open: Vec<UnresolvedCall>,
+    ) -> (Vec<UnresolvedCall>, Vec<(UnresolvedCall, ModuleInstallError)>) {
+        let (mut allowed, mut rejected) = (Vec::new(), Vec::new());
+        for call in open {
+            self.seen.insert(call.key.clone());
+            let gap = match &self.lock {
+                Some(lock) => find_lock_gap(lock, &call),
+                // Nothing is locked, whether the module lock was deleted or never written.
+                None => (self.mode == LockMode::Locked).then_some(ModuleLockGap::Absent),
+            };
+            if let Some(gap) = &gap {
+                self.unlocked.insert(call.key.clone(), gap.clone());
+            }
+            match gap.filter(|_| self.mode == LockMode::Locked) {
+                Some(gap) => rejected.push((call, ModuleInstallError::Call(gap.error()))),
+                None => allowed.push(call),
+            }
+        }
+        (allowed, rejected)
+    }
+
+    /// Tells the user what is left for `provender lock` to do.
+    pub(crate) fn report(&self, reporter: &dyn Reporter) {
+        if self.lock.is_none() || self.seen.is_empty() {
+            return;
+        }
+        match self.mode {
+            LockMode::Locked => {}
+            LockMode::Upgrade => reporter.note(&format!(
+                "note: the modules in `{MODULE_LOCK_NAME}` keep their versions; run `provender lock --upgrade` to upgrade them"
+            )),
+            LockMode::Keep if self.unlocked.is_empty() => {}
+            LockMode::Keep => reporter.note(&format!(
+                "note: {}; run `provender lock` to lock them",
+                describe_unlocked(&self.unlocked)
+            )),
+        }
+    }
+
+    /// Under `--locked`, fails if a locked module is no longer called. All calls have to be known.
+    pub(crate) fn reject_unused_entries(&self) -> Result<(), Diagnostic> {
+        if self.mode != LockMode::Locked {
+            return Ok(());
+        }
+        let locked = self.lock.iter().flat_map(|lock| lock.calls.keys());
+        let unused = locked.filter(|key| !self.seen.contains(*key));
+        let changes: Vec<String> =
+            unused.map(|key| format!("module `{key}` is locked but no longer called")).collect();
+        if changes.is_empty() {
+            return Ok(());
+        }
+        Err(module_lock_differs(&changes).hint(lock_hint()))
+    }
+}
+
+/// Lists the calls that are not locked, grouped by the reason.
+fn describe_unlocked(unlocked: &BTreeMap<CallKey, ModuleLockGap>) -> String {
+    let mut by_reason: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for (key, gap) in unlocked {
+        let text = match gap {
+            ModuleLockGap::Absent => "missing from",
+            ModuleLockGap::Other(_) => "different in",
+            ModuleLockGap::Incomplete => "without `commit` or `archive` in",
+        };
+        by_reason.entry(text).or_default().push(format!("`{key}`"));
+    }
+    let parts = by_reason.iter();
+    let parts =
+        parts.map(|(text, keys)| format!("{text} `{MODULE_LOCK_NAME}`: {}", keys.join(", ")));
+    parts.collect::<Vec<_>>().join("; ")
+}
+
+/// Whether the source may be a directory. A local archive is recognized by its name or by an
+/// `archive` argument.
+fn may_be_directory(module: &RemoteModule) -> bool {
+    if !module.getter().eq_ignore_ascii_case("file") {
+        return false;
+    }
+    let (path, query) = split_query(module.url());
+    let pairs = query_pairs(query).unwrap_or_default();
+    let archive = pairs.iter().find(|(key, _)| key == "archive");
+    let archive = archive.map(|(_, value)| value.as_str());
+    // What is an archive for one tool can be a directory for the other.
+    [Tool::Terraform, Tool::Tofu]
+        .iter()
+        .any(|tool| UrlFormat::detect(path, archive, *tool) == UrlFormat::None)
+}

@@ -1,0 +1,66 @@
+//! The last step of an installation: moves a module package into place atomically.
+
+use std::path::PathBuf;
+
+use crate::fs;
+use crate::fs::{CopyMethod, CopyOptions, RootedPath, TempDir, run_blocking};
+use crate::lockfile::LockedModule;
+use crate::module::error::ModuleInstallError;
+use crate::module::getter::FetchedModule;
+use crate::module::mismatch::{DownloadedModule, check_package};
+
+/// Moves the package to `target`, if it is the `locked` one.
+pub(crate) async fn persist_package(
+    fetched: FetchedModule,
+    staged: TempDir,
+    target: &RootedPath,
+    locked: Option<&LockedModule>,
+) -> Result<(), ModuleInstallError> {
+    let (target, identity) = (target.to_owned(), fetched.identity());
+    let content = staged.path().join("package");
+    let files = match &fetched {
+        FetchedModule::Files(_) => content.unchecked().to_owned(),
+        FetchedModule::Symlink(dir) => dir.clone(),
+    };
+    let downloaded = DownloadedModule::new(identity, files);
+    check_package(&downloaded, locked).await?;
+    run_blocking(move || {
+        // Dropped at the end, which removes the staged files.
+        let _staged = staged;
+        match fetched {
+            FetchedModule::Files(_) => fs::move_dir(&content, &target),
+            FetchedModule::Symlink(dir) => fs::link_dir(&dir, &target),
+        }
+    })
+    .await?;
+    Ok(())
+}
+
+/// Copies an installed package. Copies in the same modules directory can share their files; a copy
+/// in another one is independent,
+/// and has the hidden files, because it is the first use there. If the package is a link to a local directory, which may be a
+/// whole disk, only the link is copied.
+pub(crate) async fn copy_package(
+    from: PathBuf,
+    target: RootedPath,
+) -> Result<(), ModuleInstallError> {
+    let copied = run_blocking(move || {
+        if let Ok(linked) = from.read_link() {
+            return fs::link_dir(&linked, &target);
+        }
+        let staged = TempDir::create_beside(&target)?;
+        let content = staged.path().join("package");
+        fs::create_dir_all(&content)?;
+        let copy_method = if from.parent() == target.unchecked().parent() {
+            fs::copy_tree(&from, &content, CopyOptions::VISIBLE_SHARED)?
+        } else {
+            fs::copy_tree_hashed(&from, &content)?;
+            CopyMethod::Copy
+        };
+        tracing::debug!("placed `{}` by {copy_method}", target.display());
+        // Not synced here: the module manifest is written to the same directory later, which syncs
+        // both.
+        fs::move_dir(&content, &target)
+    });
+    Ok(copied.await?)
+}

@@ -1,0 +1,82 @@
+//! What the package cache knows about modules from registries: locked packages, which need no
+//! request, and the versions that are available under `--offline`, which a mirror lists as well.
+
+use crate::address::{ModuleAddr, PackageDir, Tool};
+use crate::cache::{CachedRelease, ModuleReleaseIndex};
+use crate::fs::run_blocking;
+use crate::lockfile::LockedModule;
+use crate::mirror::ModuleMirror;
+use crate::module::cached_fetcher::ModulePackageSource;
+use crate::version::ModuleVersion;
+
+/// The package of a version, and the module's directory in it, if the cache is enough to get it:
+/// because it has the locked package, or because no registry can be asked.
+pub(crate) async fn lookup_release(
+    releases: &ModuleReleaseIndex,
+    (addr, version): (&ModuleAddr, &ModuleVersion),
+    tool: Tool,
+    locked: Option<&LockedModule>,
+    is_offline: bool,
+) -> Option<(ModulePackageSource, PackageDir)> {
+    let (releases, addr, version) = (releases.clone(), addr.clone(), version.clone());
+    let identity = locked.map(|locked| locked.identity.clone());
+    let release = run_blocking(move || {
+        let release = releases.find(&addr, tool, &version)?;
+        let is_cached = identity.is_some_and(|identity| releases.is_cached(&release, &identity));
+        (is_cached || is_offline).then_some(release)
+    });
+    let CachedRelease { key, source, subdir } = release.await?;
+    Some((ModulePackageSource::Cached { key, source }, subdir))
+}
+
+/// What lists the versions of modules under `--offline`.
+#[derive(Clone, Copy)]
+pub(crate) enum OfflineVersions<'r> {
+    /// The package cache, if it is in use.
+    Cache(Option<&'r ModuleReleaseIndex>),
+    Mirror(&'r ModuleMirror),
+}
+
+impl OfflineVersions<'_> {
+    pub(crate) async fn list(self, addr: &ModuleAddr, tool: Tool) -> Vec<ModuleVersion> {
+        let addr = addr.clone();
+        let versions = match self {
+            Self::Cache(None) => Ok(Vec::new()),
+            Self::Cache(Some(releases)) => {
+                let releases = releases.clone();
+                let versions = run_blocking(move || releases.versions(&addr, tool)).await;
+                versions.map_err(|error| format!("the package cache cannot be read: {error}"))
+            }
+            Self::Mirror(mirror) => {
+                let mirror = mirror.clone();
+                let versions = run_blocking(move || mirror.listed_versions(&addr)).await;
+                versions.map_err(|error| error.to_string())
+            }
+        };
+        versions.unwrap_or_else(|error| {
+            tracing::warn!("{error}");
+            Vec::new()
+        })
+    }
+}
+
+/// Records the registry's answer for later runs with `--offline`. A failure to write it is only
+/// logged.
+pub(crate) async fn record_release(
+    releases: &ModuleReleaseIndex,
+    (addr, version): (&ModuleAddr, &ModuleVersion),
+    tool: Tool,
+    origin: &ModulePackageSource,
+    subdir: &PackageDir,
+) {
+    let release = CachedRelease {
+        key: origin.cache_key(),
+        source: origin.redacted(),
+        subdir: subdir.clone(),
+    };
+    let (releases, addr, version) = (releases.clone(), addr.clone(), version.clone());
+    let inserted = run_blocking(move || releases.insert(&addr, tool, &version, &release)).await;
+    if let Err(error) = inserted {
+        tracing::info!("{error}");
+    }
+}

@@ -1,0 +1,330 @@
+//! Where modules come from: the version for a call, and the location of its package (facts/modules
+//! 2.3, 3.4).
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use url::Url;
+
+use crate::address::{Hostname, ModuleAddr, ModuleSource, PackageDir, RegistryModule, Tool};
+use crate::archive::ModuleLimits;
+use crate::configuration::UnresolvedCall;
+use crate::diagnostic::{ExitCode, hint};
+use crate::fs::RootedPath;
+use crate::git::GitClient;
+use crate::http::{RetryPolicy, SingleFlightCache, SpecifiedBy};
+use crate::module::cached_fetcher::ModulePackageSource;
+use crate::module::error::ModuleInstallError;
+use crate::module::getter::{FetchedModule, ModuleFetchError, ModuleFetcher, Subdir};
+use crate::module::releases::OfflineVersions;
+use crate::module::visitor::{ModuleJob, ResolvedModuleJob};
+use crate::provider::{ReleasePolicy, VersionSelection, select_latest, without_date};
+use crate::registry::{ModuleLocation, ModuleRegistryClient, SpecifiedModule};
+use crate::settings::{BlockedRelease, Environment};
+use crate::version::{
+    LatestVersions, ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases,
+};
+
+/// The clients that modules are fetched with.
+#[derive(Debug)]
+pub struct ModuleResolver {
+    /// `None` under `--offline`.
+    pub registry: Option<ModuleRegistryClient>,
+    pub getter: ModuleFetcher,
+    /// Which releases may be chosen.
+    pub policy: Arc<ReleasePolicy>,
+    /// Whether all providers come from mirrors, as on the far side of an air gap.
+    pub is_behind_mirror: bool,
+    pub version_cache: ModuleVersionCache,
+}
+
+/// The versions of each module that a run can choose from, newest first. Of several equal ones, the first
+/// is chosen.
+pub type ModuleVersionCache = SingleFlightCache<ModuleAddr, Vec<ModuleVersion>>;
+
+/// The maximum number of versions of a module that are compared with the constraints of each call. No
+/// module has that many.
+const MAX_VERSIONS: usize = 100_000;
+
+/// A module package, as calls name it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ModulePackage {
+    /// A version of a module in a registry.
+    Release(ModuleAddr, ModuleVersion),
+    Remote(SpecifiedModule),
+}
+
+impl ModulePackage {
+    /// Identifies the package among all others.
+    pub(crate) fn key(&self) -> String {
+        match self {
+            Self::Release(addr, version) => format!("{addr} {version}"),
+            Self::Remote(module) => module.module.package().to_owned(),
+        }
+    }
+}
+
+impl ModuleResolver {
+    /// Makes no requests; only local directories and archives can be used.
+    pub fn offline(tool: Tool) -> Self {
+        Self {
+            registry: None,
+            getter: ModuleFetcher {
+                oci: None,
+                http: None,
+                retry: RetryPolicy::none(),
+                tool,
+                limits: ModuleLimits::default(),
+                git: GitClient::default(),
+                environment: Environment::default(),
+            },
+            policy: Arc::default(),
+            is_behind_mirror: false,
+            version_cache: ModuleVersionCache::default(),
+        }
+    }
+
+    /// The tool whose rules apply.
+    pub(crate) fn tool(&self) -> Tool {
+        self.getter.tool
+    }
+
+    /// Finds the package of a call, and how the call names the module's directory in it. Selects
+    /// a version unless the call has one.
+    pub(crate) async fn resolve(
+        &self,
+        mut job: ModuleJob,
+        offline: OfflineVersions<'_>,
+    ) -> Result<ResolvedModuleJob, (ModuleJob, ModuleInstallError)> {
+        self.register_call_host(&job.call);
+        match self.resolve_package(&job, offline).await {
+            Ok((package, subdir)) => {
+                if let ModulePackage::Release(_, version) = &package {
+                    job.version = Some(version.clone());
+                }
+                Ok(ResolvedModuleJob { job, package, subdir })
+            }
+            Err(error) => Err((job, error)),
+        }
+    }
+
+    async fn resolve_package(
+        &self,
+        job: &ModuleJob,
+        offline: OfflineVersions<'_>,
+    ) -> Result<(ModulePackage, Subdir), ModuleInstallError> {
+        let call = &job.call;
+        let dir = call.source.directory().map_err(ModuleFetchError::from)?;
+        match &call.source {
+            ModuleSource::Registry(RegistryModule { addr, .. }) => {
+                let version = if let Some(version) = &job.version {
+                    self.policy.rules.check_module(addr, version)?;
+                    version.clone()
+                } else {
+                    let (constraints, locked) = (&call.constraints, &job.previous);
+                    self.select_version(addr, constraints.as_ref(), offline, locked.as_ref())
+                        .await?
+                };
+                Ok((ModulePackage::Release(addr.clone(), version), Subdir::Literal(dir)))
+            }
+            ModuleSource::Remote(module) if module.is_local_path() && !call.is_first_party => {
+                Err(ModuleFetchError::local_path_in_download().into())
+            }
+            ModuleSource::Remote(module) => {
+                let specified_by =
+                    if call.is_user_named { SpecifiedBy::User } else { SpecifiedBy::ThirdParty };
+                let module = module.with_subdir("");
+                Ok((
+                    ModulePackage::Remote(SpecifiedModule { module, specified_by }),
+                    Subdir::Pattern(dir),
+                ))
+            }
+            ModuleSource::Local(path) => Err(ModuleFetchError::no_local(path.as_ref()).into()),
+        }
+    }
+
+    /// Records the hosts of registries that the user named.
+    pub fn trust_hosts<'h>(&self, hosts: impl IntoIterator<Item = &'h Hostname>) {
+        if let Some(http) = &self.getter.http {
+            let urls = hosts.into_iter().map(|host| host.url("/"));
+            urls.for_each(|url| http.access_rules().add_user_origin(&url));
+        }
+    }
+
+    /// Records the hosts of registries that modules of others need.
+    pub(crate) fn register_third_party_hosts(&self, hosts: &BTreeSet<Hostname>) {
+        if let Some(http) = &self.getter.http {
+            let urls = hosts.iter().map(|host| host.url("/"));
+            urls.for_each(|url| http.access_rules().add_third_party_registry(&url));
+        }
+    }
+
+    /// Records who has chosen the source's address.
+    pub(crate) fn register_call_host(&self, call: &UnresolvedCall) {
+        let url = match &call.source {
+            ModuleSource::Registry(module) => Some(module.addr.hostname().url("/")),
+            ModuleSource::Remote(module) => Url::parse(module.url()).ok(),
+            ModuleSource::Local(_) => None,
+        };
+        match (&self.getter.http, url) {
+            (Some(http), Some(url)) if call.is_first_party => {
+                http.access_rules().add_user_origin(&url)
+            }
+            (Some(http), Some(url)) => http.access_rules().add_third_party_registry(&url),
+            (None, _) | (_, None) => {}
+        }
+    }
+
+    /// Selects the version that matches the constraints from those in the registry, or under
+    /// `--offline` from those in the cache or mirror.
+    pub(crate) async fn select_version(
+        &self,
+        addr: &ModuleAddr,
+        constraints: Option<&ModuleConstraints>,
+        offline: OfflineVersions<'_>,
+        locked: Option<&ModuleVersion>,
+    ) -> Result<ModuleVersion, ModuleInstallError> {
+        let constraints = constraints.cloned().unwrap_or_default();
+        let selection_rules = (LatestVersions::ONE, Prereleases::ExactOnly);
+        let available = self.available_versions(addr, offline).await?;
+        let selection =
+            self.select_latest(addr, &constraints, selection_rules, &available, locked).await?;
+        if let Some(version) = selection.into_versions()?.pop() {
+            return Ok(version);
+        }
+        if self.registry.is_none() {
+            return Err(ModuleFetchError::Offline.into());
+        }
+        Err(no_matching_module_version(addr, &constraints, &available))
+    }
+
+    /// The versions in the registry, or under `--offline` those in the cache or mirror.
+    pub(crate) async fn available_versions(
+        &self,
+        addr: &ModuleAddr,
+        offline: OfflineVersions<'_>,
+    ) -> Result<Arc<Vec<ModuleVersion>>, ModuleInstallError> {
+        let load = async || {
+            let mut versions = match &self.registry {
+                Some(registry) => registry.available_versions(addr).await?.versions.clone(),
+                None => offline.list(addr, self.tool()).await,
+            };
+            // The sort is stable, so the order of equal versions stays.
+            versions.sort_by(|a, b| b.total_cmp(a));
+            versions.dedup();
+            versions.truncate(MAX_VERSIONS);
+            let rules = &self.policy.rules;
+            let denied = versions.iter().filter_map(|it| rules.check_module(addr, it).err());
+            self.policy.record_denied(denied);
+            Ok::<_, ModuleInstallError>(versions)
+        };
+        self.version_cache.get_or_try_init(addr.clone(), load).await
+    }
+
+    /// The newest versions among `offered` that constraints and rules allow. `locked` is the version
+    /// that a lock file has, which may have any age.
+    pub(crate) async fn select_latest(
+        &self,
+        addr: &ModuleAddr,
+        constraints: &ModuleConstraints,
+        (latest, prereleases): (LatestVersions, Prereleases),
+        available: &[ModuleVersion],
+        locked: Option<&ModuleVersion>,
+    ) -> Result<VersionSelection<ModuleVersion>, ModuleInstallError> {
+        let matching = constraints.matching(available, prereleases, prerelease_syntax(self.tool()));
+        let check = async |version| self.check_release(addr, version, locked).await;
+        select_latest(matching, latest, check).await
+    }
+
+    /// Why the rules do not allow a version.
+    async fn check_release(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+        locked: Option<&ModuleVersion>,
+    ) -> Result<Option<Box<BlockedRelease>>, ModuleInstallError> {
+        let rules = &self.policy.rules;
+        if let Err(denied) = rules.check_module(addr, version) {
+            return Ok(Some(denied));
+        }
+        let limit = rules.module_age_limit(addr, version);
+        let Some(limit) = limit.filter(|_| locked != Some(version)) else {
+            return Ok(None);
+        };
+        let released = match &self.registry {
+            Some(registry) => registry.published_at(addr, version).await,
+            None => Ok(None),
+        };
+        let released = released.map_err(|error| {
+            let message = format!("cannot find out when version {version} was released");
+            ModuleInstallError::Call(without_date(error).context(message))
+        })?;
+        Ok(self.policy.check_age((addr, addr.hostname(), version), limit, released))
+    }
+
+    /// The location of a version's package, and the module's directory in it.
+    pub(crate) async fn locate(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<(ModulePackageSource, PackageDir), ModuleInstallError> {
+        let registry = self.registry.as_ref().ok_or(ModuleFetchError::Offline)?;
+        let location = registry.location(addr, version, self.tool()).await?;
+        Ok(match &*location {
+            ModuleLocation::Source(remote) => {
+                let dir = remote.module.subdir().parse().map_err(ModuleFetchError::from)?;
+                (ModulePackageSource::Source(remote.without_subdir()), dir)
+            }
+            ModuleLocation::Direct(archive) => {
+                (ModulePackageSource::Direct(archive.clone()), PackageDir::root())
+            }
+        })
+    }
+
+    /// Fetches a package into the empty directory `dir`.
+    pub(crate) async fn fetch(
+        &self,
+        origin: &ModulePackageSource,
+        dir: &RootedPath,
+    ) -> Result<FetchedModule, ModuleFetchError> {
+        match origin {
+            ModulePackageSource::Source(module) => self.getter.fetch(module, dir).await,
+            ModulePackageSource::Direct(archive) => {
+                Ok(FetchedModule::Files(self.getter.fetch_direct(archive, dir).await?))
+            }
+            ModulePackageSource::Cached { .. } => Err(ModuleFetchError::Offline),
+        }
+    }
+}
+
+/// How constraints have to name prereleases for `tool`.
+pub(crate) fn prerelease_syntax(tool: Tool) -> PrereleaseSyntax {
+    match tool {
+        Tool::Terraform => PrereleaseSyntax::Bare,
+        Tool::Tofu => PrereleaseSyntax::WithV,
+    }
+}
+
+/// The error for constraints that match none of `offered`, which is sorted from newest to oldest.
+pub(super) fn no_matching_module_version(
+    addr: &ModuleAddr,
+    constraints: &ModuleConstraints,
+    available: &[ModuleVersion],
+) -> ModuleInstallError {
+    let (message, hint) = match available.iter().find(|version| !version.is_prerelease()) {
+        None => (
+            format!("the registry has no versions of module `{addr}`"),
+            hint!(
+                "check the address, because some registries list no versions for an unknown module"
+            )
+            .and(hint!("run ", ["versions", addr], " to list prereleases")),
+        ),
+        Some(newest) => (
+            format!(
+                "no version of module `{addr}` matches `{constraints}`; the newest is {newest}"
+            ),
+            hint!("run ", ["versions", addr], " to list the available versions"),
+        ),
+    };
+    ModuleInstallError::Call(ExitCode::NotFound.error(message).hint(hint))
+}

@@ -1,0 +1,56 @@
+//! A place for packages that are only read.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use tokio::sync::OnceCell;
+
+use crate::configuration::ModuleWalk;
+use crate::fs;
+use crate::fs::{DiskError, RootedPath, TempDir, run_blocking};
+
+/// A temporary directory, which is created when it is first needed and exists as long as this value.
+pub(crate) struct ScratchDir {
+    parent: RootedPath,
+    dir: OnceCell<TempDir>,
+    /// How many packages have a place in it.
+    count: AtomicUsize,
+}
+
+impl ScratchDir {
+    pub(crate) fn new(parent: &Path) -> Self {
+        let parent = RootedPath::new(parent);
+        Self { parent, dir: OnceCell::new(), count: AtomicUsize::new(0) }
+    }
+
+    /// A path for a package. There is nothing yet.
+    pub(crate) async fn next_path(&self) -> Result<RootedPath, DiskError> {
+        let parent = self.parent.clone();
+        let make = || {
+            run_blocking(move || {
+                fs::create_dir_all(&parent)?;
+                TempDir::create_private_in(&parent)
+            })
+        };
+        let dir = self.dir.get_or_try_init(make).await?;
+        let index = self.count.fetch_add(1, Ordering::Relaxed);
+        Ok(dir.path().join(index.to_string()))
+    }
+
+    /// Keeps temporary paths out of the failures of a walk. They are gone when the user reads about them.
+    pub(crate) fn redact_paths(&self, walk: &mut ModuleWalk) {
+        walk.failures
+            .iter_mut()
+            .for_each(|failure| failure.map_paths(|path| self.display_path(path)));
+    }
+
+    /// The path for messages: `<package>/…` for what is here.
+    pub(crate) fn display_path(&self, path: &Path) -> PathBuf {
+        match self.dir.get().and_then(|dir| path.strip_prefix(dir.path().unchecked()).ok()) {
+            Some(relative) => {
+                Path::new("<package>").iter().chain(relative.iter().skip(1)).collect()
+            }
+            None => path.to_owned(),
+        }
+    }
+}

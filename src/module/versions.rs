@@ -1,0 +1,54 @@
+//! `versions` for modules.
+
+use crate::address::{ModuleAddr, ModuleRequest, Tool};
+use crate::diagnostic::Diagnostic;
+use crate::module::error::ModuleInstallError;
+use crate::module::getter::ModuleFetchError;
+use crate::module::releases::OfflineVersions;
+use crate::module::resolver::{ModuleResolver, no_matching_module_version, prerelease_syntax};
+use crate::version::{ModuleVersion, Prereleases};
+
+/// Versions of a module, newest first.
+#[derive(Debug)]
+pub(crate) struct ListedModuleVersions {
+    pub addr: ModuleAddr,
+    /// Only versions that match the constraints.
+    pub versions: Vec<ModuleVersion>,
+}
+
+/// Lists the versions that match the requested constraints. Without constraints, it lists all
+/// versions, including prereleases.
+pub(crate) async fn list_module_versions(
+    resolver: &ModuleResolver,
+    request: &ModuleRequest,
+    tool: Tool,
+) -> Result<ListedModuleVersions, Diagnostic> {
+    let listed = list(resolver, request, tool).await;
+    listed.map_err(|source| module_versions_error(&request.addr, source))
+}
+
+async fn list(
+    resolver: &ModuleResolver,
+    request: &ModuleRequest,
+    tool: Tool,
+) -> Result<ListedModuleVersions, ModuleInstallError> {
+    if resolver.registry.is_none() {
+        return Err(ModuleFetchError::Offline.into());
+    }
+    let available =
+        resolver.available_versions(&request.addr, OfflineVersions::Cache(None)).await?;
+    let constraints = request.constraints.clone().unwrap_or_default();
+    let prereleases =
+        if request.constraints.is_some() { Prereleases::ExactOnly } else { Prereleases::Included };
+    let versions = constraints.matching(&*available, prereleases, prerelease_syntax(tool));
+    let versions: Vec<ModuleVersion> = versions.cloned().collect();
+    if versions.is_empty() {
+        return Err(no_matching_module_version(&request.addr, &constraints, &available));
+    }
+    Ok(ListedModuleVersions { addr: request.addr.clone(), versions })
+}
+
+/// The error for a module whose versions cannot be listed or chosen.
+pub(crate) fn module_versions_error(addr: &ModuleAddr, cause: ModuleInstallError) -> Diagnostic {
+    Diagnostic::from(cause).context(format!("cannot find the versions of module `{addr}`"))
+}

@@ -1,0 +1,518 @@
+//! Requests for tags, manifests and blobs, with the login that the registry asks for.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex as SyncMutex;
+use serde::Deserialize;
+use tokio::sync::Mutex;
+use url::Url;
+
+use crate::address::OciRepository;
+use crate::diagnostic::ExitCode;
+use crate::hash::Sha256Digest;
+use crate::http::{
+    Client, GetRequest, Method, PostRequest, RequestBody, Response, RetryPolicy, SpecifiedBy,
+    allow_host_hint, is_same_origin, set_userinfo,
+};
+use crate::json;
+use crate::oci::challenge::Challenge;
+use crate::oci::credentials::{OciCredential, OciCredentialStore};
+use crate::oci::error::OciError;
+use crate::oci::manifest::{ArtifactType, MAX_MANIFEST_BYTES, OciManifest};
+use crate::secret::{RedactedUrl, Secret};
+
+/// A tag has at most 128 characters.
+const TAGS_CAP: u64 = 8 << 20;
+/// Far more than any repository has.
+const MAX_LIST_ENTRIES: usize = 500_000;
+const MAX_TAG_LEN: usize = 128;
+/// No name of a repository is longer.
+const MAX_REPOSITORY_NAME_LEN: usize = 255;
+const TOKEN_CAP: u64 = 1 << 20;
+const CLIENT_ID: &str = "provender";
+/// How often a manifest is sent that collides with another one.
+const MAX_ATTEMPTS: u32 = 5;
+
+/// One registry. Clones share its tokens.
+#[derive(Debug, Clone)]
+pub struct OciClient {
+    pub(super) http: Client,
+    retry: RetryPolicy,
+    credentials: Arc<OciCredentialStore>,
+    auth_cache: Arc<SyncMutex<BTreeMap<OciRepository, AuthSlot>>>,
+}
+
+/// What a registry has asked for, for one repository. Locked while it is asked for anew.
+type AuthSlot = Arc<Mutex<Option<Authorization>>>;
+
+/// Proves to a registry who asks.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Authorization {
+    Password { username: String, password: Secret },
+    Token(Secret),
+}
+
+/// A manifest as the registry sends it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PulledManifest {
+    pub digest: Sha256Digest,
+    pub size: u64,
+    /// `None` for images of other kinds.
+    pub manifest: Option<OciManifest>,
+    /// Whether it is not valid. Other programs may read something in it.
+    pub is_invalid: bool,
+}
+
+impl PulledManifest {
+    /// The approximate memory that it needs.
+    pub fn memory_size(&self) -> u64 {
+        const ENTRY_SIZE: usize = 512;
+        let entries = self.manifest.as_ref().map_or(0, |it| it.content.len());
+        self.size + (ENTRY_SIZE * entries) as u64
+    }
+}
+
+/// A request to a registry.
+#[derive(Debug, Clone)]
+pub(super) struct OciRequest<'a> {
+    pub(super) method: Method,
+    pub(super) repository: &'a OciRepository,
+    pub(super) url: Url,
+    pub(super) headers: Vec<(&'static str, String)>,
+    pub(super) content: RequestBody,
+    pub(super) cap: u64,
+    pub(super) retry: RetryPolicy,
+}
+
+impl OciClient {
+    pub fn new(http: Client, retry: RetryPolicy, credentials: Arc<OciCredentialStore>) -> Self {
+        Self { http, retry, credentials, auth_cache: Arc::default() }
+    }
+
+    /// The same registry for repositories chosen by `specified_by`.
+    #[must_use]
+    pub fn specified_by(&self, specified_by: SpecifiedBy) -> Self {
+        let auth_cache = if specified_by == self.http.specified_by() {
+            Arc::clone(&self.auth_cache)
+        } else {
+            Arc::default()
+        };
+        Self { http: self.http.with_specified_by(specified_by), auth_cache, ..self.clone() }
+    }
+
+    /// The tags of a repository; `None` if it does not exist.
+    pub async fn list_tags(
+        &self,
+        repository: &OciRepository,
+    ) -> Result<Option<Vec<String>>, OciError> {
+        let mut tags = Vec::new();
+        let mut next = Some(repository_url(repository, "tags/list?n=1000"));
+        while tags.len() < MAX_LIST_ENTRIES {
+            let Some(url) = next else {
+                return Ok(Some(tags));
+            };
+            let before = tags.len();
+            let response = self.get(repository, url.clone(), TAGS_CAP).await?;
+            match response.status {
+                200 => {}
+                404 => return Ok(None),
+                _ => return Err(OciError::from_response("to list tags", &response)),
+            }
+            let page = parse_json::<TagsResponse>(&response)?.tags.unwrap_or_default();
+            tags.extend(page.into_iter().filter(|tag| tag.len() <= MAX_TAG_LEN));
+            next = next_page(&response).filter(|_| tags.len() > before);
+        }
+        Err(OciError::too_large(repository))
+    }
+
+    /// The names of all repositories; `None` if the registry does not list them.
+    pub async fn list_repositories(
+        &self,
+        repository: &OciRepository,
+    ) -> Result<Option<Vec<String>>, OciError> {
+        let mut names = Vec::new();
+        let mut next = repository_url(repository, "").join("/v2/_catalog?n=1000").ok();
+        while let Some(url) = next.filter(|_| names.len() < MAX_LIST_ENTRIES) {
+            let before = names.len();
+            let response = match self.get(repository, url, TAGS_CAP).await {
+                Err(OciError::Unauthorized(_) | OciError::Rejected { .. }) => return Ok(None),
+                response => response?,
+            };
+            if response.status != 200 {
+                return Ok(None);
+            }
+            let page = parse_json::<CatalogResponse>(&response)?.repositories.unwrap_or_default();
+            names.extend(page.into_iter().filter(|name| name.len() <= MAX_REPOSITORY_NAME_LEN));
+            next = next_page(&response).filter(|_| names.len() > before);
+        }
+        Ok(Some(names))
+    }
+
+    /// The manifest with this digest; `None` if it does not exist.
+    pub async fn pull_manifest_by_digest(
+        &self,
+        repository: &OciRepository,
+        digest: Sha256Digest,
+    ) -> Result<Option<PulledManifest>, OciError> {
+        let reference = format!("sha256:{digest}");
+        let manifest = self.pull_manifest(repository, &reference).await?;
+        match manifest {
+            Some(manifest) if manifest.digest != digest => Err(OciError::mismatch(
+                &repository_url(repository, &format!("manifests/{reference}")),
+            )),
+            manifest => Ok(manifest),
+        }
+    }
+
+    /// The manifest with this tag or digest; `None` if it does not exist.
+    pub async fn pull_manifest(
+        &self,
+        repository: &OciRepository,
+        reference: &str,
+    ) -> Result<Option<PulledManifest>, OciError> {
+        let accept = [ArtifactType::Provider, ArtifactType::Target].map(ArtifactType::media_type);
+        let oci_request = OciRequest {
+            headers: vec![("accept", accept.join(", "))],
+            ..self.request(Method::GET, repository, &format!("manifests/{reference}"))
+        };
+        let response =
+            self.send_authenticated(OciRequest { cap: MAX_MANIFEST_BYTES, ..oci_request }).await?;
+        match response.status {
+            200 => {}
+            404 => return Ok(None),
+            _ => return Err(OciError::from_response("to send a manifest", &response)),
+        }
+        let manifest = OciManifest::parse(&response.body);
+        if let Err(error) = &manifest {
+            tracing::info!(
+                "`{}` is not a valid manifest: {error}",
+                RedactedUrl::new(&response.final_url)
+            );
+        }
+        let (digest, size) = (Sha256Digest::compute(&response.body), response.body.len() as u64);
+        let is_invalid = manifest.is_err();
+        Ok(Some(PulledManifest { digest, size, manifest: manifest.ok().flatten(), is_invalid }))
+    }
+
+    /// Stores a manifest, under a tag if there is one. What it leads to has to be there.
+    pub async fn push_manifest(
+        &self,
+        repository: &OciRepository,
+        tag: Option<&str>,
+        manifest: &OciManifest,
+    ) -> Result<PulledManifest, OciError> {
+        let bytes = manifest.render();
+        let (digest, size) = (Sha256Digest::compute(&bytes), bytes.len() as u64);
+        let reference = tag.map_or_else(|| format!("sha256:{digest}"), str::to_owned);
+        let media_type = manifest.artifact_type.media_type();
+        let oci_request = OciRequest {
+            headers: vec![("content-type", media_type.to_owned())],
+            content: RequestBody::Bytes(bytes.into()),
+            ..self.request(Method::PUT, repository, &format!("manifests/{reference}"))
+        };
+        let mut attempts = 0;
+        loop {
+            let response = self.send_authenticated(oci_request.clone()).await?;
+            if response.is_success() {
+                break;
+            }
+            let action = if manifest.artifact_type == ArtifactType::Provider {
+                "an index of OpenTofu's packages"
+            } else {
+                "a manifest with an `artifactType`"
+            };
+            attempts += 1;
+            // Docker's registry says so if another process stores the same manifest at this moment.
+            let error = OciError::from_response(action, &response);
+            let is_collision =
+                matches!(&error, OciError::Rejected { code, .. } if code == "DIGEST_INVALID");
+            if !is_collision || attempts == MAX_ATTEMPTS {
+                return Err(error);
+            }
+        }
+        let manifest = Some(manifest.clone());
+        Ok(PulledManifest { digest, size, manifest, is_invalid: false })
+    }
+
+    /// Deletes a manifest with all its tags.
+    pub async fn delete_manifest(
+        &self,
+        repository: &OciRepository,
+        digest: Sha256Digest,
+    ) -> Result<(), OciError> {
+        let oci_request =
+            self.request(Method::DELETE, repository, &format!("manifests/sha256:{digest}"));
+        let response = self.send_authenticated(oci_request).await?;
+        if response.is_success() || response.status == 404 {
+            return Ok(());
+        }
+        Err(OciError::from_response("to delete a manifest", &response))
+    }
+
+    pub(super) fn request<'a>(
+        &self,
+        method: Method,
+        repository: &'a OciRepository,
+        path: &str,
+    ) -> OciRequest<'a> {
+        OciRequest {
+            method,
+            repository,
+            url: repository_url(repository, path),
+            headers: Vec::new(),
+            content: RequestBody::Empty,
+            cap: 1 << 20,
+            retry: self.retry,
+        }
+    }
+
+    async fn get(
+        &self,
+        repository: &OciRepository,
+        url: Url,
+        cap: u64,
+    ) -> Result<Response, OciError> {
+        self.send_authenticated(OciRequest {
+            url,
+            cap,
+            ..self.request(Method::GET, repository, "")
+        })
+        .await
+    }
+
+    /// Sends a request, and sends it again with a login if the registry asks for one.
+    pub(super) async fn send_authenticated(
+        &self,
+        oci_request: OciRequest<'_>,
+    ) -> Result<Response, OciError> {
+        let auth = self.cached_auth(oci_request.repository).await;
+        let response = self.send(&oci_request, auth.as_ref()).await?;
+        // Other servers, to which the registry leads, get no login.
+        let is_registry_origin =
+            is_same_origin(&repository_url(oci_request.repository, ""), &response.final_url);
+        if response.status != 401 || !is_registry_origin {
+            return Ok(response);
+        }
+        let auth = self.authenticate(oci_request.repository, &response, auth).await?;
+        let response = self.send(&oci_request, Some(&auth)).await?;
+        if response.status == 401 {
+            return Err(self.unauthorized_error(oci_request.repository).await);
+        }
+        Ok(response)
+    }
+
+    async fn send(
+        &self,
+        oci_request: &OciRequest<'_>,
+        auth: Option<&Authorization>,
+    ) -> Result<Response, OciError> {
+        // Uploads may go to another server, which gets no login and no certificate.
+        let is_registry_origin =
+            is_same_origin(&repository_url(oci_request.repository, ""), &oci_request.url);
+        let specified_by =
+            if is_registry_origin { self.http.specified_by() } else { SpecifiedBy::ThirdParty };
+        let auth = auth.filter(|_| is_registry_origin);
+        let (url, bearer) = apply_auth(oci_request.url.clone(), auth);
+        let request = GetRequest {
+            bearer,
+            headers: oci_request.headers.clone(),
+            retry: oci_request.retry,
+            ..GetRequest::new(url, oci_request.cap)
+        };
+        let http = self.http.with_specified_by(specified_by);
+        let mut response =
+            http.send(oci_request.method.clone(), oci_request.content.clone(), &request).await?;
+        if auth.is_some() && !response.is_success() {
+            // The registry may also know what its token server got.
+            if let Some(
+                OciCredential::Password { password: secret, .. }
+                | OciCredential::Token { refresh: Some(secret), .. },
+            ) = self.find_credential(oci_request.repository).await?
+            {
+                response.body = secret.redact_bytes(response.body);
+            }
+        }
+        Ok(response)
+    }
+
+    /// What the registry has asked for so far.
+    pub(super) async fn cached_auth(&self, repository: &OciRepository) -> Option<Authorization> {
+        self.auth_slot(repository).lock().await.clone()
+    }
+
+    fn auth_slot(&self, repository: &OciRepository) -> AuthSlot {
+        let mut slots = self.auth_cache.lock();
+        Arc::clone(slots.entry(repository.clone()).or_default())
+    }
+
+    /// What the registry asks for in an answer to a request with the `old` key.
+    async fn authenticate(
+        &self,
+        repository: &OciRepository,
+        response: &Response,
+        old: Option<Authorization>,
+    ) -> Result<Authorization, OciError> {
+        // Others wait, because they need the same.
+        let slot = self.auth_slot(repository);
+        let mut cached = slot.lock().await;
+        if let Some(cached) = cached.as_ref().filter(|cached| Some(*cached) != old.as_ref()) {
+            return Ok(cached.clone());
+        }
+        let challenges = response.headers.iter().filter(|(name, _)| name == "www-authenticate");
+        let mut challenges = challenges.filter_map(|(_, value)| Challenge::parse(value));
+        let auth = match (challenges.next(), self.find_credential(repository).await?) {
+            (
+                Some(Challenge::Bearer { .. }),
+                Some(OciCredential::Token { access: Some(token), .. }),
+            ) => Some(Authorization::Token(token)),
+            (Some(challenge @ Challenge::Bearer { .. }), credential) => {
+                self.fetch_token(repository, challenge, credential).await?.map(Authorization::Token)
+            }
+            (_, Some(OciCredential::Password { username, password })) => {
+                Some(Authorization::Password { username, password })
+            }
+            (_, _) => None,
+        };
+        let Some(auth) = auth.filter(|auth| old.as_ref() != Some(auth)) else {
+            return Err(self.unauthorized_error(repository).await);
+        };
+        *cached = Some(auth.clone());
+        Ok(auth)
+    }
+
+    /// The user's login, unless somebody else has named the registry.
+    async fn find_credential(
+        &self,
+        repository: &OciRepository,
+    ) -> Result<Option<OciCredential>, OciError> {
+        if self.http.denies_credentials(&repository_url(repository, "")) {
+            return Ok(None);
+        }
+        Ok(self.credentials.find(repository.registry(), repository.name()).await?)
+    }
+
+    /// The error for a registry that wants another login.
+    async fn unauthorized_error(&self, repository: &OciRepository) -> OciError {
+        let registry = repository.registry();
+        let log_in =
+            || format!("log in with `docker login {registry}` or `podman login {registry}`");
+        let (problem, hint) = if self.http.denies_credentials(&repository_url(repository, "")) {
+            (
+                "requires a login, which is sent only to registries that you specified",
+                allow_host_hint(registry),
+            )
+        } else if matches!(self.find_credential(repository).await, Ok(Some(_))) {
+            ("does not accept the login", log_in())
+        } else {
+            ("requires a login", log_in())
+        };
+        let error = ExitCode::Authentication.error(format!("`{registry}` {problem}"));
+        OciError::Unauthorized(error.hint(hint))
+    }
+
+    /// A token from the server that the registry names; `None` if the server refuses.
+    async fn fetch_token(
+        &self,
+        repository: &OciRepository,
+        challenge: Challenge,
+        credential: Option<OciCredential>,
+    ) -> Result<Option<Secret>, OciError> {
+        let Challenge::Bearer { realm, service, scope } = challenge else {
+            return Ok(None);
+        };
+        let Some(mut url) = Url::parse(&realm).ok().filter(|url| url.scheme() == "https") else {
+            let url = RedactedUrl::new(&repository_url(repository, ""));
+            let message = format!("the token server of `{url}` does not have an https address");
+            let hint = "logins are only sent over TLS; ask the operator of the registry to change its `realm`";
+            return Err(ExitCode::Authentication.error(message).hint(hint).into());
+        };
+        let http = self.http.on_behalf_of(repository_url(repository, ""));
+        let scope = scope.unwrap_or_else(|| format!("repository:{}:pull", repository.name()));
+        let service = service.unwrap_or_default();
+        let response = if let Some(OciCredential::Token { refresh: Some(refresh), .. }) =
+            &credential
+        {
+            let fields = [
+                ("grant_type", "refresh_token"),
+                ("service", &service),
+                ("client_id", CLIENT_ID),
+                ("scope", &scope),
+                ("refresh_token", refresh.expose()),
+            ];
+            let response =
+                http.post_form(&PostRequest { url, fields: &fields, max_size: TOKEN_CAP }).await?;
+            if response.is_success() {
+                response
+            } else {
+                Response { body: refresh.redact_bytes(response.body), ..response }
+            }
+        } else {
+            url.query_pairs_mut().append_pair("service", &service).append_pair("scope", &scope);
+            if let Some(OciCredential::Password { username, password }) = credential {
+                (url, _) = apply_auth(url, Some(&Authorization::Password { username, password }));
+            }
+            let request = GetRequest { retry: self.retry, ..GetRequest::new(url, TOKEN_CAP) };
+            http.get(&request).await?
+        };
+        match response.status {
+            200 => {
+                // An error about its text could contain the token.
+                let parsed = json::from_slice::<TokenResponse>(&response.body);
+                let parsed =
+                    parsed.map_err(|_| OciError::from_response("to give a token", &response))?;
+                let token = parsed.token.or(parsed.access_token);
+                Ok(token.filter(|token| !token.is_empty()).map(Secret::new))
+            }
+            400..=403 => Ok(None),
+            _ => Err(OciError::from_response("to give a token", &response)),
+        }
+    }
+}
+
+pub(super) fn apply_auth(mut url: Url, auth: Option<&Authorization>) -> (Url, Option<&Secret>) {
+    match auth {
+        Some(Authorization::Token(token)) => (url, Some(token)),
+        Some(Authorization::Password { username, password }) => {
+            set_userinfo(&mut url, username, password);
+            (url, None)
+        }
+        None => (url, None),
+    }
+}
+
+pub(super) fn repository_url(repository: &OciRepository, path: &str) -> Url {
+    let text = format!("https://{}/v2/{}/{path}", repository.registry(), repository.name());
+    text.parse().expect("a repository has a valid registry and name")
+}
+
+#[derive(Deserialize)]
+struct TagsResponse {
+    tags: Option<Vec<String>>,
+}
+
+#[derive(Deserialize)]
+struct CatalogResponse {
+    repositories: Option<Vec<String>>,
+}
+
+#[derive(Deserialize)]
+struct TokenResponse {
+    token: Option<String>,
+    access_token: Option<String>,
+}
+
+fn parse_json<'a, T: Deserialize<'a>>(response: &'a Response) -> Result<T, OciError> {
+    json::from_slice(&response.body).map_err(|cause| {
+        let url = RedactedUrl::new(&response.final_url);
+        let message = format!("the registry's answer from `{url}` is not valid");
+        ExitCode::Remote.error(message).caused_by(&cause).into()
+    })
+}
+
+/// The next page of a list: `Link: </v2/…>; rel="next"`. It has to be on the same server.
+fn next_page(response: &Response) -> Option<Url> {
+    let (url, rest) = response.header("link")?.trim().strip_prefix('<')?.split_once('>')?;
+    let next = response.final_url.join(url).ok()?;
+    (rest.contains("next") && is_same_origin(&next, &response.final_url)).then_some(next)
+}

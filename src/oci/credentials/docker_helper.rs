@@ -1,0 +1,92 @@
+//! Asks `docker-credential-NAME`, a program that stores logins for Docker and similar programs.
+//!
+//! The user has chosen the program, but its output is still not trusted. See also `auth::program`.
+//!
+//! | problem | answer |
+//! |---|---|
+//! | a name that leads to a program outside of `PATH` | no program has this name |
+//! | output that is not a login | an error; the output, which may hold a password, is not shown |
+
+use std::path::PathBuf;
+
+use serde::Deserialize;
+
+use crate::credentials::{HelperOutput, error_message, run_helper};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::json;
+use crate::json::JsonError;
+use crate::oci::credentials::lookup::OciCredential;
+use crate::secret::Secret;
+use crate::settings::{Environment, is_helper_name};
+
+/// All helpers say this if they have no login for a registry.
+const NOT_FOUND_MESSAGE: &str = "credentials not found in native keychain";
+/// The user name if the secret is an identity token.
+const IDENTITY_TOKEN_USERNAME: &str = "<token>";
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct DockerCredentialHelper {
+    pub(super) name: String,
+    /// The file that names the helper.
+    pub(super) file: PathBuf,
+}
+
+impl DockerCredentialHelper {
+    pub(super) async fn get(
+        &self,
+        registry: &str,
+        environment: &Environment,
+    ) -> Result<Option<OciCredential>, Diagnostic> {
+        let program = format!("docker-credential-{}", self.name);
+        let path = environment.find_program(&program).filter(|_| is_helper_name(&self.name));
+        let Some(path) = path else {
+            let file = self.file.display();
+            let hint =
+                format!("install `{program}` in a directory of `PATH`, or remove it from `{file}`");
+            return Err(ExitCode::Local.error(format!("`{program}` is not installed")).hint(hint));
+        };
+        tracing::info!("asking `{program}` for the login for `{registry}`");
+        let output = run_helper(&path, ["get"], Some(&format!("https://{registry}"))).await;
+        let output = output.map_err(|cause| {
+            ExitCode::Local.error(format!("cannot run `{program}`")).caused_by(&cause)
+        })?;
+        if output.status.success() {
+            return parse_credential(&output.stdout).map_err(|_| {
+                ExitCode::Local.error(format!("`{program}` did not answer with a login"))
+            });
+        }
+        let message = helper_error_message(&output);
+        if message == NOT_FOUND_MESSAGE {
+            return Ok(None);
+        }
+        Err(ExitCode::Local
+            .error(format!("`{program}` failed to get the login for `{registry}`: {message}")))
+    }
+}
+
+/// What a helper prints for `get`.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct HelperResponse {
+    #[serde(deserialize_with = "json::null_as_default")]
+    username: String,
+    #[serde(deserialize_with = "json::null_as_default")]
+    secret: String,
+}
+
+fn parse_credential(output: &[u8]) -> Result<Option<OciCredential>, JsonError> {
+    let HelperResponse { username, secret } = json::from_slice(output)?;
+    let secret = Secret::new(secret);
+    if username == IDENTITY_TOKEN_USERNAME {
+        return Ok(Some(OciCredential::Token { access: None, refresh: Some(secret) }));
+    }
+    let is_empty = username.is_empty() && secret.expose().is_empty();
+    Ok((!is_empty).then_some(OciCredential::Password { username, password: secret }))
+}
+
+/// Helpers print errors to standard output, where a login would be as well.
+fn helper_error_message(output: &HelperOutput) -> String {
+    let stdout = output.stdout.trim_ascii();
+    let is_text = !stdout.is_empty() && !stdout.contains(&b'{');
+    error_message(if is_text { stdout } else { &output.stderr }, None)
+}

@@ -1,0 +1,345 @@
+//! Selects the login for a repository.
+
+use std::cmp::Reverse;
+use std::fmt;
+
+use tokio::sync::OnceCell;
+
+use crate::credentials::sanitize_token;
+use crate::diagnostic::Diagnostic;
+use crate::fs::run_blocking;
+use crate::http::SingleFlightCache;
+use crate::oci::credentials::docker_files::{read_configured_entries, read_default_entries};
+use crate::oci::credentials::docker_helper::DockerCredentialHelper;
+use crate::secret::Secret;
+use crate::settings::{Environment, OciAuthMethod, OciSettings, SettingLocation};
+
+/// A login for an OCI registry. It goes only to this registry, not to other hosts that it names.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum OciCredential {
+    Password {
+        username: String,
+        password: Secret,
+    },
+    /// `refresh` is exchanged for an access token at the registry's token server.
+    Token {
+        access: Option<Secret>,
+        refresh: Option<Secret>,
+    },
+}
+
+/// Finds logins as `tofu` does: `oci_credentials` and `oci_default_credentials` blocks, then the
+/// files of Podman and Docker, with their helpers.
+pub struct OciCredentialStore {
+    settings: OciSettings,
+    environment: Environment,
+    entries: OnceCell<Result<Vec<CredentialEntry>, Diagnostic>>,
+    /// By the name of the helper and the registry.
+    helper_cache: SingleFlightCache<(String, String), Result<Option<OciCredential>, Diagnostic>>,
+}
+
+/// A login, and the repositories that it is for.
+#[derive(Debug, Clone)]
+pub(super) struct CredentialEntry {
+    /// `DOMAIN` or `DOMAIN/PATH`. `None` for all registries.
+    pub(super) prefix: Option<String>,
+    pub(super) source: EntrySource,
+}
+
+#[derive(Debug, Clone)]
+pub(super) enum EntrySource {
+    Static(OciCredential),
+    Helper(DockerCredentialHelper),
+}
+
+impl OciCredentialStore {
+    /// Reads no file yet.
+    pub fn new(settings: OciSettings, environment: &Environment) -> Self {
+        let environment = environment.clone();
+        Self {
+            settings,
+            environment,
+            entries: OnceCell::new(),
+            helper_cache: SingleFlightCache::default(),
+        }
+    }
+
+    /// The most specific login for a repository, such as `corp/mirror/hashicorp/aws` on
+    /// `registry.example.com:5000`.
+    ///
+    /// May run a helper that asks the user to unlock a keyring, so call this only if the registry
+    /// requires a login. Each answer is remembered, even if it is an error.
+    pub async fn find(
+        &self,
+        registry: &str,
+        repository: &str,
+    ) -> Result<Option<OciCredential>, Diagnostic> {
+        let entries = self.entries.get_or_init(|| self.load_entries()).await.as_ref();
+        match find_most_specific(entries.map_err(Clone::clone)?, registry, repository) {
+            None => Ok(None),
+            Some(EntrySource::Static(login)) => Ok(Some(login.clone())),
+            Some(EntrySource::Helper(helper)) => {
+                let key = (helper.name.clone(), registry.to_owned());
+                let fetch = || helper.get(registry, &self.environment);
+                self.helper_cache.get_or_init(key, fetch).await.as_ref().clone()
+            }
+        }
+    }
+
+    /// All entries, the preferred ones first.
+    async fn load_entries(&self) -> Result<Vec<CredentialEntry>, Diagnostic> {
+        let mut entries = cli_config_entries(&self.settings);
+        let configured_files = self.settings.defaults.as_ref().and_then(|it| it.files.clone());
+        let environment = self.environment.clone();
+        let stored = run_blocking(move || match configured_files {
+            Some(files) => read_configured_entries(&files),
+            None => Ok(read_default_entries(&environment)),
+        });
+        let hint = "correct the file, or `docker_style_config_files` in the CLI configuration";
+        entries.extend(stored.await.map_err(|error| Diagnostic::from(error).hint(hint))?);
+        Ok(entries)
+    }
+}
+
+/// Without the logins and the environment, which hold secrets.
+impl fmt::Debug for OciCredentialStore {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("OciLogins").finish_non_exhaustive()
+    }
+}
+
+/// The entries of the CLI configuration.
+fn cli_config_entries(settings: &OciSettings) -> Vec<CredentialEntry> {
+    let helper = |name: &str, location: &SettingLocation| {
+        EntrySource::Helper(DockerCredentialHelper {
+            name: name.to_owned(),
+            file: location.file.clone(),
+        })
+    };
+    let blocks = settings.credentials.iter().map(|(label, block)| {
+        let source = match &block.auth {
+            OciAuthMethod::Password { username, password } => {
+                EntrySource::Static(OciCredential::Password {
+                    username: username.clone(),
+                    password: password.clone(),
+                })
+            }
+            OciAuthMethod::Tokens { access, refresh } => {
+                EntrySource::Static(OciCredential::Token {
+                    access: sanitize_token(access),
+                    refresh: sanitize_token(refresh),
+                })
+            }
+            OciAuthMethod::Helper(name) => helper(name, &block.location),
+        };
+        CredentialEntry { prefix: Some(label.clone()), source }
+    });
+    let default = settings.defaults.iter().filter_map(|block| {
+        Some(CredentialEntry {
+            prefix: None,
+            source: helper(block.helper.as_ref()?, &block.location),
+        })
+    });
+    blocks.chain(default).collect()
+}
+
+/// The login for the longest matching prefix, or the first of them.
+fn find_most_specific<'e>(
+    entries: &'e [CredentialEntry],
+    registry: &str,
+    repository: &str,
+) -> Option<&'e EntrySource> {
+    let matching = entries.iter().filter_map(|entry| {
+        let prefix = entry.prefix.as_deref();
+        let matched = prefix.map_or(Some(0), |it| matching_segments(it, registry, repository))?;
+        Some((matched, &entry.source))
+    });
+    matching.min_by_key(|(matched, _)| Reverse(*matched)).map(|(_, source)| source)
+}
+
+/// The number of parts in `prefix`, if the repository is below it. Names with a scheme, such as
+/// `https://index.docker.io/v1/`, never match.
+fn matching_segments(prefix: &str, registry: &str, repository: &str) -> Option<usize> {
+    let full_name = format!("{registry}/{repository}/");
+    let is_below = full_name.strip_prefix(prefix)?.starts_with('/');
+    is_below.then(|| prefix.split('/').count())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_whole_path_segments_match() {
+        for (prefix, matched) in [
+            ("x.example:5000", Some(1)),
+            ("x.example:5000/a", Some(2)),
+            ("x.example:5000/a/b", Some(3)),
+            ("x.example:5000/a/b/c", None),
+            ("x.example:5000/a/", None),
+            ("x.example:5000/aa", None),
+            ("x.example:5000/b", None),
+            ("x.example", None),
+            ("X.example:5000", None),
+            ("https://x.example:5000", None),
+            ("https://x.example:5000/a", None),
+            ("", None),
+        ] {
+            assert_eq!(matching_segments(prefix, "x.example:5000", "a/b"), matched, "{prefix}");
+        }
+        assert_eq!(matching_segments("x.example/a", "x.example", "ab"), None);
+    }
+}
+
+#[cfg(unix)]
+#[cfg(test)]
+mod searches {
+    use std::os::unix::fs::PermissionsExt;
+    use std::path::Path;
+
+    use base64::Engine as _;
+    use base64::engine::general_purpose::STANDARD;
+    use tempfile::TempDir;
+
+    use super::*;
+    use crate::address::Tool;
+    use crate::settings::CliConfig;
+
+    const PODMAN: &str = ".config/containers/auth.json";
+    const DOCKER: &str = ".docker/config.json";
+
+    /// A home directory with these files.
+    fn home(files: &[(&str, &str)]) -> TempDir {
+        let home = tempfile::tempdir().unwrap();
+        for (name, text) in files {
+            let file = home.path().join(name);
+            std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+            std::fs::write(&file, text).unwrap();
+            std::fs::set_permissions(&file, PermissionsExt::from_mode(0o755)).unwrap();
+        }
+        home
+    }
+
+    fn credential_store(home: &Path) -> OciCredentialStore {
+        let home = home.display().to_string();
+        let path = format!("{home}/bin");
+        let environment = [("HOME".to_owned(), home.clone()), ("PATH".to_owned(), path)];
+        let environment = environment.into_iter().collect();
+        let config = CliConfig::load(Tool::Terraform, &environment, None, Path::new(&home));
+        assert_eq!(config.warnings, []);
+        OciCredentialStore::new(config.oci, &environment)
+    }
+
+    /// The user name of the login, or the error.
+    async fn find_username(
+        credential_store: &OciCredentialStore,
+        registry: &str,
+        repository: &str,
+    ) -> String {
+        match credential_store.find(registry, repository).await {
+            Ok(Some(OciCredential::Password { username, .. })) => username,
+            Ok(other) => format!("{other:?}"),
+            Err(error) => format!(
+                "{error}: {:?}",
+                error.hints().iter().map(ToString::to_string).collect::<Vec<_>>()
+            ),
+        }
+    }
+
+    fn auths(users: &[(&str, &str)]) -> String {
+        let entry = |(name, find_username): &(&str, &str)| {
+            format!(r#""{name}": {{"auth": "{}"}}"#, STANDARD.encode(format!("{find_username}:p")))
+        };
+        let entries: Vec<_> = users.iter().map(entry).collect();
+        format!(r#"{{"auths": {{{}}}}}"#, entries.join(", "))
+    }
+
+    #[tokio::test]
+    async fn the_most_specific_credential_wins_then_the_earlier_source() {
+        let block =
+            "oci_credentials \"x.example\" {\n  username = \"block\"\n  password = \"p\"\n}\n";
+        let podman = auths(&[("x.example", "podman"), ("x.example/a", "podman-a")]);
+        let docker = auths(&[
+            ("x.example/a", "docker-a"),
+            ("x.example/a/b", "docker-b"),
+            ("y.example", "docker"),
+            ("https://z.example/v1/", "docker"),
+        ]);
+        let home = home(&[(".terraformrc", block), (PODMAN, &podman), (DOCKER, &docker)]);
+        let credential_store = credential_store(home.path());
+        for (registry, repository, expected) in [
+            ("x.example", "c", "block"),
+            ("x.example", "a/c", "podman-a"),
+            ("x.example", "a/b/c", "docker-b"),
+            ("y.example", "a", "docker"),
+            ("z.example", "v1", "None"),
+        ] {
+            assert_eq!(
+                find_username(&credential_store, registry, repository).await,
+                expected,
+                "{repository}"
+            );
+        }
+        assert_eq!(format!("{credential_store:?}"), "OciLogins { .. }");
+    }
+
+    #[tokio::test]
+    async fn a_broken_file_matters_only_if_it_is_listed() {
+        let list = "oci_default_credentials {\n  docker_style_config_files = [\"a\", \"b\"]\n}\n";
+        let good = auths(&[("x.example", "good")]);
+        for (settings, files, expected) in [
+            ("", [PODMAN, ".dockercfg"], "None"),
+            ("", [PODMAN, "other"], "good"),
+            (list, ["a", "b"], "cannot read"),
+            (list, ["a", "other"], "cannot read"),
+        ] {
+            let home = home(&[(".terraformrc", settings), (files[0], &good), (files[1], "{")]);
+            let actual = find_username(&credential_store(home.path()), "x.example", "a").await;
+            assert!(actual.starts_with(expected), "{files:?}: {actual}");
+        }
+    }
+
+    #[tokio::test]
+    async fn helpers_run_once_for_each_registry() {
+        let script = r#"#!/bin/sh
+            read -r url
+            echo "$1 $url" >> "${0%/*}/asked"
+            case $url in
+            https://a.example:5000) echo '{"ServerURL": "x", "Username": "u", "Secret": "p"}' ;;
+            https://b.example) echo '{"Username": "<token>", "Secret": "t"}' ;;
+            https://c.example) echo 'credentials not found in native keychain'; exit 1 ;;
+            https://d.example) echo 'the keyring is locked'; exit 1 ;;
+            https://e.example) echo '{"Secret": "hunter2"}'; echo oops >&2; exit 1 ;;
+            https://f.example) echo hunter2 ;;
+            *) echo '{}' ;;
+            esac
+        "#;
+        let config = r#"{"credsStore": "fake", "credHelpers": {"g.example": "gone", "h.example": "../bin/fake", "i.example/a": "gone"}}"#;
+        let home = home(&[(DOCKER, config), ("bin/docker-credential-fake", script)]);
+        let credential_store = credential_store(home.path());
+        let token = OciCredential::Token { access: None, refresh: Some(Secret::new("t")) };
+        let actual = credential_store.find("b.example", "a").await.unwrap();
+        assert_eq!(actual, Some(token));
+        let cases = [
+            ("a.example:5000", "u"),
+            ("c.example", "None"),
+            (
+                "d.example",
+                "`docker-credential-fake` failed to get the login for `d.example`: the keyring is locked",
+            ),
+            ("e.example", "`docker-credential-fake` failed to get the login for `e.example`: oops"),
+            ("f.example", "`docker-credential-fake` did not answer with a login"),
+            ("g.example", "`docker-credential-gone` is not installed"),
+            ("h.example", "`docker-credential-../bin/fake` is not installed"),
+            ("i.example", "None"),
+        ];
+        for (registry, expected) in cases.iter().chain(&cases) {
+            let actual = find_username(&credential_store, registry, "a").await;
+            assert!(actual.starts_with(expected), "{registry}: {actual}");
+        }
+        let calls = std::fs::read_to_string(home.path().join("bin/asked")).unwrap();
+        let calls: Vec<_> = calls.lines().collect();
+        assert_eq!(calls.len(), 7, "{calls:?}");
+        assert_eq!(calls[1], "get https://a.example:5000");
+    }
+}

@@ -1,0 +1,112 @@
+//! Errors from OCI registries.
+
+use serde::Deserialize;
+use url::Url;
+
+use crate::address::{OciNameError, OciRepository};
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
+use crate::http::{HttpError, Response};
+use crate::json;
+use crate::secret::RedactedUrl;
+
+/// Why a registry gave no usable answer.
+#[derive(Debug, thiserror::Error)]
+pub enum OciError {
+    #[error(transparent)]
+    Http(#[from] HttpError),
+    /// The registry requires a login, or does not accept the one that was sent.
+    #[error(transparent)]
+    Unauthorized(Diagnostic),
+    /// The registry gives a reason, or at least a status.
+    #[error("the registry refuses {action}: {reason}")]
+    Rejected {
+        /// Completes "the registry refuses …".
+        action: &'static str,
+        reason: String,
+        /// The code of the registry's first error, such as `DENIED`.
+        code: String,
+        status: u16,
+    },
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
+}
+
+#[derive(Deserialize)]
+struct ErrorResponse {
+    #[serde(default)]
+    errors: Vec<ErrorDetail>,
+}
+
+#[derive(Default, Deserialize)]
+struct ErrorDetail {
+    #[serde(default)]
+    code: String,
+    #[serde(default)]
+    message: String,
+}
+
+impl OciError {
+    /// The error that an answer describes.
+    pub(super) fn from_response(action: &'static str, response: &Response) -> Self {
+        let body = json::from_slice::<ErrorResponse>(&response.body).ok();
+        let first = body.and_then(|it| it.errors.into_iter().next()).unwrap_or_default();
+        let (status, code, message) = (response.status, sanitize(&first.code), first.message);
+        let reason = match (code.as_str(), message.as_str()) {
+            ("", _) => format!("status {status}"),
+            (code, "") => code.to_owned(),
+            (code, message) => format!("{message} ({code})"),
+        };
+        Self::Rejected { action, reason: sanitize(&reason), code, status }
+    }
+
+    /// The error for content from `url` that does not have the requested digest.
+    pub(super) fn mismatch(url: &Url) -> Self {
+        let url = RedactedUrl::new(url);
+        let hint = hint!(
+            "the registry's copy is damaged or exchanged: delete its tag, let the registry collect its garbage, and run ",
+            again["mirror"]
+        );
+        let message = format!("`{url}` sends other content than the requested one");
+        ExitCode::Verification.error(message).hint(hint).into()
+    }
+
+    /// The error for a repository whose listing exceeds a limit.
+    pub fn too_large(repository: &OciRepository) -> Self {
+        ExitCode::Remote
+            .error(format!("the manifests of `{repository}` need too much memory"))
+            .into()
+    }
+
+    /// Whether the registry does not have what it was asked for.
+    pub fn is_not_found(&self) -> bool {
+        matches!(self, Self::Http(HttpError::UnexpectedStatus { status: 404, .. }))
+    }
+}
+
+impl From<OciNameError> for OciError {
+    fn from(error: OciNameError) -> Self {
+        Self::Other(error.into())
+    }
+}
+
+fn sanitize(text: &str) -> String {
+    crate::secret::excerpt(text, 200).replace(char::is_control, "")
+}
+
+impl Classify for OciError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Http(error) => error.classify(),
+            Self::Unauthorized(error) | Self::Other(error) => error.classify(),
+            Self::Rejected { status: 401 | 403, .. } => ExitCode::Authentication
+                .hint("the login needs permission to read the repository, and to write and delete for a mirror"),
+            Self::Rejected { code, .. } if code == "NAME_UNKNOWN" => {
+                ExitCode::NotFound.hint("create the repository first, if the registry does not do that itself")
+            }
+            Self::Rejected { action: "to delete a manifest", .. } => ExitCode::Remote
+                .hint("allow deletions in the settings of the registry; Docker's needs `REGISTRY_STORAGE_DELETE_ENABLED=true`"),
+            Self::Rejected { status: 404, .. } => ExitCode::NotFound.into(),
+            Self::Rejected { .. } => ExitCode::Remote.into(),
+        }
+    }
+}

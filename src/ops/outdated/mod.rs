@@ -1,4 +1,0 @@
-//! `outdated`: finds available upgrades, using only metadata.
-
-pub(super) mod modules;
-pub(super) mod providers;

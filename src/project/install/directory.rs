@@ -1,0 +1,124 @@
+//! `install` with addresses: puts providers unpacked into a filesystem mirror directory.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use crate::address::{PackageId, Platform, ProviderRequest};
+use crate::fs::{RootedPath, run_blocking};
+use crate::http::SpecifiedBy;
+use crate::mirror::MirrorRequirement;
+use crate::project::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
+use crate::provider::{
+    CachedFetcher, LockedHashes, PackageError, PackageSource, PlatformChoice, Prepared,
+    ProviderFetcher, ProvidersDir, UnpackMode, VersionChoice, WorkerSlot, resolve,
+    run_largest_first,
+};
+use crate::report::{Action, PackageOutcome, Summary, package_span};
+use crate::version::{LatestVersions, Prereleases};
+
+#[derive(Debug, Clone)]
+pub(crate) struct InstallDirRequest {
+    pub dir: PathBuf,
+    pub requests: Vec<ProviderRequest>,
+    pub platforms: BTreeSet<Platform>,
+    /// How many packages are processed at once.
+    pub jobs: usize,
+}
+
+/// Installs the newest matching version of each provider for each platform. An installed package is
+/// kept if the package cache knows its files. Anything else in its place is replaced, whatever a
+/// note beside it says, because the directory may be hostile.
+pub(crate) async fn install_into_directory(
+    source: &dyn PackageSource,
+    fetcher: &ProviderFetcher<'_>,
+    request: &InstallDirRequest,
+) -> Summary {
+    let requirement = |request: &ProviderRequest| MirrorRequirement {
+        addr: request.addr.clone(),
+        constraints: request.constraints.clone(),
+        choice: VersionChoice::Newest(LatestVersions::ONE),
+        previous: None,
+        locked: Vec::new(),
+        by: None,
+        host_by: SpecifiedBy::User,
+    };
+    let requirements: Vec<MirrorRequirement> = request.requests.iter().map(requirement).collect();
+    let platforms = PlatformChoice::Listed(request.platforms.clone());
+    let prereleases = Prereleases::ExactOnly;
+    let resolution = resolve(source, &requirements, &platforms, prereleases, request.jobs).await;
+    let store = ProvidersDir::for_mirror(RootedPath::new(&request.dir));
+    let installer = ProviderInstaller {
+        cached_fetcher: CachedFetcher { source, fetcher, unpack_mode: UnpackMode::Files },
+        store: &store,
+        // A mirror must not depend on a directory that its user can empty at any time.
+        plugin_cache: None,
+    };
+    fetcher.reporter.on_plan(resolution.packages.len());
+    let finished = |outcome: PackageOutcome| {
+        fetcher.reporter.on_finish(&outcome);
+        outcome
+    };
+    let failed = |id, failure| finished(PackageOutcome::failed("install", id, failure));
+    let installer = &installer;
+    let prepare = |id: PackageId| async move {
+        match prepare(installer, &id).await {
+            Ok(Prepared::Done(outcome)) => Prepared::Done(finished(outcome)),
+            Ok(work) => work,
+            Err(failure) => Prepared::Done(failed(id, failure)),
+        }
+    };
+    let work = |job: InstallJob, slot: WorkerSlot| async move {
+        let id = job.id.clone();
+        match installer.install(job, LockedHashes::Unlocked, &slot).await {
+            Ok(package) => finished(installed_outcome(id, package)),
+            Err(failure) => failed(id, failure),
+        }
+    };
+    let packages =
+        run_largest_first(resolution.packages, request.jobs, package_span, prepare, work).await;
+    let mut summary = Summary { packages, failures: resolution.failures, ..Summary::default() };
+    summary.sort();
+    summary
+}
+
+async fn prepare(
+    installer: &ProviderInstaller<'_>,
+    id: &PackageId,
+) -> Result<Prepared<InstallJob, PackageOutcome>, PackageError> {
+    if is_verified(installer, id).await? {
+        let kept = PackageOutcome::new(id.clone(), Action::Kept, None, None);
+        return Ok(Prepared::Done(kept));
+    }
+    let job = installer.prepare(id.clone(), LockedHashes::Unlocked).await?;
+    let weight = job.meta.as_ref();
+    Ok(Prepared::Work {
+        size: weight.map_or(0, |meta| installer.cached_fetcher.fetcher.estimated_size(meta)),
+        work: job,
+    })
+}
+
+/// Whether the installed files are those of an archive that was verified as the package.
+async fn is_verified(
+    installer: &ProviderInstaller<'_>,
+    id: &PackageId,
+) -> Result<bool, PackageError> {
+    let Some(cache) = installer.cached_fetcher.fetcher.cache.cloned() else {
+        return Ok(false);
+    };
+    let dir = installer.store.dir(id);
+    let h1 = run_blocking(move || {
+        // A mirror must not depend on the target of a link.
+        let is_real_dir = dir.checked_exists().unwrap_or(false);
+        is_real_dir.then(|| cache.hash_installed_dir(dir.unchecked())).flatten()
+    });
+    let Some(h1) = h1.await else {
+        return Ok(false);
+    };
+    let locked_hashes = LockedHashes::Locked(std::slice::from_ref(&h1));
+    let cached = installer.cached_fetcher.lookup(id, locked_hashes).await?;
+    Ok(cached.is_some())
+}
+
+fn installed_outcome(id: PackageId, package: InstalledProvider) -> PackageOutcome {
+    PackageOutcome::new(id, Action::Installed, Some(package.verdict), package.size)
+}

@@ -1,0 +1,200 @@
+//! Installs one package into a directory: obtains, unpacks and places it, and compares it with the
+//! lock file.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use crate::address::{PackageId, Verdict};
+use crate::cache::{CacheEntry, CacheError};
+use crate::fs::{TempFile, run_blocking, run_cpu_bound};
+use crate::hash::PackageHash;
+use crate::package::{PublishedHashes, UnpackedPackage, VerifiedPackage};
+use crate::project::install::plugin_cache;
+use crate::provider::{
+    AcquiredPackage, CachedFetcher, LockedHashes, PackageError, PackageLocation, PackageMeta,
+    PluginCache, ProvidersDir, SourceTrust, StagedPackage, WorkerSlot, tolerate_cache_error,
+};
+use crate::report::Stage;
+
+/// Installs packages into one directory.
+pub(crate) struct ProviderInstaller<'a> {
+    pub(crate) cached_fetcher: CachedFetcher<'a>,
+    pub(crate) store: &'a ProvidersDir,
+    /// Where the packages themselves are stored, if the user shares them between root modules.
+    pub(crate) plugin_cache: Option<&'a PluginCache>,
+}
+
+/// An installed package.
+pub(crate) struct InstalledProvider {
+    pub(crate) verdict: Verdict,
+    /// The size of its archive, if there was one.
+    pub(crate) size: Option<u64>,
+    /// The known hashes of its archive.
+    pub(crate) archive_hashes: Vec<PackageHash>,
+    /// The hashes that were published with it.
+    pub(crate) published: PublishedHashes,
+    pub(crate) h1: PackageHash,
+}
+
+/// What is known about a package before it is installed.
+pub(crate) struct InstallJob {
+    pub(crate) id: PackageId,
+    /// `None` if the source was not asked, because the cache may know enough.
+    pub(crate) meta: Option<PackageMeta>,
+}
+
+impl ProviderInstaller<'_> {
+    /// Collects what is needed to install package `id`. The source is not asked if the cache may
+    /// have the package and a locked hash can prove it.
+    pub(crate) async fn prepare(
+        &self,
+        id: PackageId,
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<InstallJob, PackageError> {
+        if !self.cached_fetcher.cached_digests(&id, locked_hashes).await?.is_empty() {
+            return Ok(InstallJob { id, meta: None });
+        }
+        let meta = Some(self.cached_fetcher.source.package_meta(&id).await?);
+        Ok(InstallJob { id, meta })
+    }
+
+    /// Installs a package, replacing what is in its place. Makes no request if the cache has the
+    /// package and a locked hash proves it.
+    pub(crate) async fn install(
+        &self,
+        job: InstallJob,
+        locked_hashes: LockedHashes<'_>,
+        slot: &WorkerSlot,
+    ) -> Result<InstalledProvider, PackageError> {
+        let cached = match job.meta {
+            Some(_) => None,
+            None => self.cached_fetcher.lookup(&job.id, locked_hashes).await?,
+        };
+        if let Some(acquired) = cached {
+            return self.install_archive(acquired, locked_hashes).await;
+        }
+        let meta = match job.meta {
+            Some(meta) => meta,
+            None => self.cached_fetcher.source.package_meta(&job.id).await?,
+        };
+        if let PackageLocation::Directory(dir) = meta.location.clone() {
+            return self.install_unpacked(meta, dir, locked_hashes).await;
+        }
+        let target = self.store.dir(&meta.id);
+        let acquired = self.cached_fetcher.fetch(&meta, &target, slot).await?;
+        self.install_archive(acquired, locked_hashes).await
+    }
+
+    /// Installs package `id` without any request, if the cache has it and a locked hash proves it.
+    pub(crate) async fn install_from_cache(
+        &self,
+        id: &PackageId,
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<Option<InstalledProvider>, PackageError> {
+        match self.cached_fetcher.lookup(id, locked_hashes).await? {
+            Some(acquired) => self.install_archive(acquired, locked_hashes).await.map(Some),
+            None => Ok(None),
+        }
+    }
+
+    async fn install_archive(
+        &self,
+        acquired: AcquiredPackage,
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<InstalledProvider, PackageError> {
+        let reporter = self.cached_fetcher.fetcher.reporter;
+        reporter.stage(acquired.package.id(), Stage::Unpacking);
+        let store = self.store.clone();
+        let plugin_cache = self.plugin_cache.filter(|_| acquired.owner == SourceTrust::Trusted);
+        let published = acquired.published.clone();
+        let (package, staged, cache_error) = run_cpu_bound(move || stage(&store, acquired)).await?;
+        if let Some(cache_error) = cache_error {
+            tolerate_cache_error::<()>(Err(cache_error))?;
+        }
+        locked_hashes.check(
+            package.matches_any(locked_hashes.hashes().unwrap_or_default())?,
+            &package.hashes(),
+            &staged,
+        )?;
+        let h1 = staged.h1().clone();
+        let id = package.id();
+        plugin_cache::install(plugin_cache, self.store, id, staged, self.cached_fetcher.fetcher)
+            .await?;
+        let published = self.cached_fetcher.fetcher.lockable_hashes(id, published);
+        Ok(InstalledProvider {
+            verdict: package.verdict().clone(),
+            size: Some(package.size()),
+            archive_hashes: package.hashes(),
+            published,
+            h1,
+        })
+    }
+
+    /// Installs a package that a filesystem mirror has unpacked.
+    async fn install_unpacked(
+        &self,
+        meta: PackageMeta,
+        dir: PathBuf,
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<InstalledProvider, PackageError> {
+        let published = meta.published_hashes();
+        let (id, store) = (meta.id, self.store.clone());
+        let package = run_blocking(move || UnpackedPackage::open(id, dir)).await;
+        let package = package.map_err(PackageError::Unpacked)?;
+        let (package, staged) = run_blocking(move || {
+            let staged = store.stage_unpacked(&package);
+            staged.map(|staged| (package, staged))
+        })
+        .await?;
+        let h1 = package.h1().clone();
+        let lock_match = package.matches_any(locked_hashes.hashes().unwrap_or_default());
+        locked_hashes.check(lock_match, std::slice::from_ref(&h1), &staged)?;
+        run_blocking(move || staged.install()).await?;
+        Ok(InstalledProvider {
+            verdict: Verdict::Unauthenticated,
+            size: None,
+            archive_hashes: Vec::new(),
+            published,
+            h1,
+        })
+    }
+}
+
+/// Adds the package to the cache, if there is one, and stages it from there. If the cache's disk
+/// fails, this stages the package from the archive and also returns the error.
+fn stage(
+    store: &ProvidersDir,
+    acquired: AcquiredPackage,
+) -> Result<(VerifiedPackage, StagedPackage, Option<CacheError>), CacheError> {
+    let mut file = acquired.file;
+    let staged = match &acquired.entry {
+        None => store.stage(&acquired.package).map(|staged| (staged, None)),
+        Some(entry) => {
+            let (package, published) = (&acquired.package, &acquired.published);
+            stage_via_cache(store, entry, package, published, &mut file)
+        }
+    };
+    // In any case: what the cache did not take is no longer needed.
+    if let Some(file) = file {
+        file.discard();
+    }
+    let (staged, cache_error) = staged?;
+    Ok((acquired.package, staged, cache_error))
+}
+
+fn stage_via_cache(
+    store: &ProvidersDir,
+    entry: &Arc<CacheEntry>,
+    package: &VerifiedPackage,
+    published: &PublishedHashes,
+    file: &mut Option<TempFile>,
+) -> Result<(StagedPackage, Option<CacheError>), CacheError> {
+    let had_file = file.is_some();
+    match entry.insert(package, published, file) {
+        Ok(cached) => Ok((store.stage_cached(package, cached, Arc::clone(entry))?, None)),
+        Err(error) if error.is_about_disk() && had_file == file.is_some() => {
+            Ok((store.stage(package)?, Some(error)))
+        }
+        Err(error) => Err(error),
+    }
+}

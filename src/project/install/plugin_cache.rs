@@ -1,0 +1,157 @@
+//! How `install` uses the tools' plugin cache: it links to entries that the tools would use, and
+//! adds packages that it had to download. If the cache cannot be written, packages are installed as
+//! if there were none.
+
+use crate::address::{PackageId, Verdict};
+use crate::cache::{CacheError, PackageCache};
+use crate::fs::{poll_until_ready, run_blocking};
+use crate::hash::{HashScheme, PackageHash};
+use crate::provider::{
+    LockedHashes, PackageError, PluginCache, PluginCacheLock, ProviderFetcher, ProvidersDir,
+    StagedPackage, UnlockedEntryPolicy, warn_cache_unusable,
+};
+
+/// The name of the cache in warnings.
+const CACHE_NAME: &str = "plugin cache";
+
+/// A package that is installed as a link into the plugin cache.
+pub(crate) struct LinkedPackage {
+    /// Hash of its files.
+    pub(crate) h1: PackageHash,
+    /// `None` if the lock file proves the package.
+    pub(crate) verdict: Option<Verdict>,
+}
+
+/// Links package `id` in `store` to its entry in `cache`, if the tools would use that entry: either
+/// the lock file has the hash of its files, or it has no hashes and the user accepts any entry
+/// (facts/providers 9.8). Makes no requests.
+pub(crate) async fn link_if_usable(
+    cache: Option<&PluginCache>,
+    store: &ProvidersDir,
+    id: &PackageId,
+    locked_hashes: LockedHashes<'_>,
+    fetcher: &ProviderFetcher<'_>,
+) -> Result<Option<LinkedPackage>, PackageError> {
+    let Some(cache) = cache else {
+        return Ok(None);
+    };
+    let Some(filter) = EntryFilter::for_locked_hashes(locked_hashes, cache) else {
+        return Ok(None);
+    };
+    // A matching hash proves that the entry is complete. Otherwise the lock does.
+    let lock = match filter {
+        EntryFilter::OneOf(_) => None,
+        EntryFilter::Any => match lock_entry(cache, id).await {
+            Ok(lock) => Some(lock),
+            Err(error) => {
+                warn_cache_unusable(CACHE_NAME, &error);
+                return Ok(None);
+            }
+        },
+    };
+    let (cache, store, package) = (cache.clone(), store.clone(), id.clone());
+    let package_cache = fetcher.cache.cloned();
+    let linked = run_blocking(move || {
+        let _lock = lock;
+        filter.link_if_match(&cache, &store, &package, package_cache.as_ref())
+    })
+    .await?;
+    if let Some(LinkedPackage { verdict: Some(_), .. }) = linked {
+        tracing::warn!(
+            "{id} is used from the plugin cache without verification, as \
+             `plugin_cache_may_break_dependency_lock_file` allows; the lock file gets no hashes for other \
+             platforms"
+        );
+    }
+    Ok(linked)
+}
+
+/// Installs a package: into `cache`, with a link to it in `store`, or directly into `store` if
+/// there is no plugin cache.
+pub(crate) async fn install(
+    cache: Option<&PluginCache>,
+    store: &ProvidersDir,
+    id: &PackageId,
+    package: StagedPackage,
+    fetcher: &ProviderFetcher<'_>,
+) -> Result<(), PackageError> {
+    let Some(cache) = cache else {
+        run_blocking(move || package.install()).await?;
+        return Ok(());
+    };
+    let lock = lock_entry(cache, id).await;
+    let (cache, store, id) = (cache.clone(), store.clone(), id.clone());
+    let package_cache = fetcher.cache.cloned();
+    let cache_error = run_blocking(move || {
+        let inserted = lock
+            .and_then(|lock| cache.insert(&id, &package, package_cache.as_ref()).map(|()| lock));
+        match inserted {
+            Ok(_lock) => cache.link(&id, package.h1(), &store).map(|()| None),
+            Err(cache_error) => package.install().map(|()| Some(cache_error)),
+        }
+    })
+    .await?;
+    if let Some(cache_error) = cache_error {
+        warn_cache_unusable(CACHE_NAME, &cache_error);
+    }
+    Ok(())
+}
+
+/// Which entries can be used.
+enum EntryFilter {
+    /// Those whose files have one of these hashes.
+    OneOf(Vec<PackageHash>),
+    /// All that contain a plugin.
+    Any,
+}
+
+impl EntryFilter {
+    fn for_locked_hashes(locked_hashes: LockedHashes<'_>, cache: &PluginCache) -> Option<Self> {
+        let is_known = |hash: &PackageHash| hash.scheme() != HashScheme::Other;
+        let accepts_any = cache.unlocked_policy() == UnlockedEntryPolicy::Accept;
+        match locked_hashes {
+            LockedHashes::Locked(locked) | LockedHashes::Required(locked)
+                if locked.iter().any(is_known) =>
+            {
+                Some(Self::OneOf(locked.to_vec()))
+            }
+            LockedHashes::Unlocked | LockedHashes::Locked(_) => accepts_any.then_some(Self::Any),
+            // With `--locked`, a locked hash has to match.
+            LockedHashes::Required(_) => None,
+        }
+    }
+
+    /// Links to the entry of package `id` if it can be used.
+    fn link_if_match(
+        &self,
+        cache: &PluginCache,
+        store: &ProvidersDir,
+        id: &PackageId,
+        package_cache: Option<&PackageCache>,
+    ) -> Result<Option<LinkedPackage>, CacheError> {
+        let Some(h1) = cache.hash(id, package_cache) else {
+            return Ok(None);
+        };
+        let (is_usable, verdict) = match self {
+            Self::OneOf(locked) => (locked.contains(&h1), None),
+            Self::Any => (cache.has_plugin(id), Some(Verdict::Unauthenticated)),
+        };
+        if !is_usable {
+            return Ok(None);
+        }
+        cache.link(id, &h1, store)?;
+        tracing::info!("linked {id} to the plugin cache");
+        Ok(Some(LinkedPackage { h1, verdict }))
+    }
+}
+
+/// Locks the entry of package `id`, and waits while another process fills it.
+async fn lock_entry(cache: &PluginCache, id: &PackageId) -> Result<PluginCacheLock, CacheError> {
+    let try_lock = || {
+        let (cache, id) = (cache.clone(), id.clone());
+        move || cache.try_lock(&id)
+    };
+    let on_wait =
+        || tracing::warn!("waiting for another process that is adding {id} to the plugin cache");
+    poll_until_ready(try_lock, on_wait).await
+}

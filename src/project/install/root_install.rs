@@ -1,0 +1,319 @@
+//! One root module during an installation: its account, and the place for its packages.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::address::{PackageId, ProviderAddr, Tool};
+use crate::cache::PackageCache;
+use crate::configuration::{RootModule, UnresolvedCall};
+use crate::diagnostic::{CommandLine, Diagnostic, ExitCode, Hint, hint};
+use crate::fs::run_blocking;
+use crate::lockfile::{LOCK_FILE_NAME, ProviderLock};
+use crate::module::InstalledModules;
+use crate::project::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
+use crate::project::install::plugin_cache::link_if_usable;
+use crate::project::install::roots::InstallRequest;
+use crate::project::roots::{
+    Completeness, DependencyScope, RootContext, RootOptions, RootRequirements, RootState,
+    UpgradePolicy, hashes_after_install, hashes_after_link, required_changes,
+    requirements_with_state, root_requirements, write_if_changed,
+};
+use crate::provider::{
+    CachedFetcher, HardlinkPool, LockMode, LockedHashes, PackageError, ProviderFetcher,
+    ProvidersDir, UnpackMode, WorkerSlot,
+};
+use crate::report::{Action, PackageOutcome, Reporter, Summary, Warnings, WriteMode};
+
+/// The verb for error messages.
+pub(crate) const VERB: &str = "install";
+
+/// A root module whose packages are being installed.
+pub(crate) struct RootInstall<'a> {
+    pub(crate) state: RootState<'a>,
+    lock_mode: LockMode,
+    store: ProvidersDir,
+}
+
+/// The result for a package, and its new lock.
+pub(crate) type PackageResult = (PackageOutcome, Arc<ProviderLock>);
+
+impl<'a> RootInstall<'a> {
+    /// Reads the requirements and locks of `root`. `modules` are those that were installed for it.
+    pub(crate) fn prepare(
+        root: &'a RootContext<'a>,
+        request: &InstallRequest<'_>,
+        modules: Option<InstalledModules>,
+        hardlink_pool: HardlinkPool,
+        reporter: &'a dyn Reporter,
+    ) -> Result<Self, Diagnostic> {
+        let module = &root.module;
+        let mut results = Summary::default();
+        let required = match modules {
+            None => read_installed_requirements(module)?,
+            Some(InstalledModules { walk, outcomes }) => {
+                let has_failed = outcomes.iter().any(|outcome| outcome.error.is_some());
+                let completeness =
+                    if has_failed { Completeness::ModulesMissing } else { Completeness::Complete };
+                results.modules = outcomes;
+                requirements_with_state(walk, completeness, module, Warnings::Show)?
+            }
+        };
+        let versions = match request.lock_mode {
+            LockMode::Upgrade => UpgradePolicy::Upgrade,
+            LockMode::Keep | LockMode::Locked => UpgradePolicy::KeepLocked,
+        };
+        let options = RootOptions { verb: VERB, scope: request.scope, versions, reporter };
+        let mut state = RootState::open(root, options, required, results)?;
+        let store =
+            ProvidersDir::new(module.data_dir.join("providers")).with_hardlink_pool(hardlink_pool);
+        require_installed_providers(&mut state, &store);
+        let overridden = exclude_dev_overrides(&mut state.required, root);
+        if request.lock_mode == LockMode::Locked {
+            ensure_lock_file_current(&state, &overridden)?;
+        }
+        remove_unused_locks(&state, &overridden);
+        Ok(Self { state, lock_mode: request.lock_mode, store })
+    }
+
+    pub(crate) fn tool(&self) -> Tool {
+        self.state.tool()
+    }
+
+    /// The package, if the files that the lock file requires are installed, or if the tools' plugin
+    /// cache has them.
+    pub(crate) async fn find_installed(
+        &self,
+        id: &PackageId,
+        fetcher: &ProviderFetcher<'_>,
+    ) -> Result<Option<PackageResult>, PackageError> {
+        if let Some(lock) = self.matching_lock(id, fetcher.cache).await
+            && self.make_executable(id).await.is_ok()
+        {
+            let outcome = PackageOutcome::new(id.clone(), Action::Kept, None, None);
+            return Ok(Some((outcome, lock)));
+        }
+        let (cache, locked_hashes) = (self.state.root.plugin_cache, self.locked_hashes(id));
+        let Some(linked) = link_if_usable(cache, &self.store, id, locked_hashes, fetcher).await?
+        else {
+            return Ok(None);
+        };
+        self.make_executable(id).await?;
+        let hashes = hashes_after_link(self.state.existing_hashes(id), linked.h1);
+        let outcome = PackageOutcome::new(id.clone(), Action::Installed, linked.verdict, None);
+        Ok(Some((outcome, self.state.new_lock(id, hashes))))
+    }
+
+    /// The lock of a package, if it has the hash of the installed files.
+    async fn matching_lock(
+        &self,
+        id: &PackageId,
+        cache: Option<&PackageCache>,
+    ) -> Option<Arc<ProviderLock>> {
+        let existing = self.state.existing_lock(id)?;
+        let (store, id, cache) = (self.store.clone(), id.clone(), cache.cloned());
+        // An unreadable or broken directory is installed again, as if it were missing.
+        let hash = run_blocking(move || store.hash(&id, cache.as_ref()).unwrap_or(None)).await?;
+        existing.hashes.contains(&hash).then(|| existing.clone())
+    }
+
+    /// Files that did not come from an archive may lack the executable bit.
+    async fn make_executable(&self, id: &PackageId) -> Result<(), PackageError> {
+        let (store, id) = (self.store.clone(), id.clone());
+        Ok(run_blocking(move || store.make_executable(&id)).await?)
+    }
+
+    /// Collects what is needed to install a package.
+    pub(crate) async fn prepare_job(
+        &self,
+        fetcher: &ProviderFetcher<'_>,
+        id: &PackageId,
+    ) -> Result<InstallJob, PackageError> {
+        let installer = self.installer(fetcher);
+        installer.prepare(id.clone(), self.locked_hashes(id)).await
+    }
+
+    /// Installs a package, replacing what is in its place.
+    pub(crate) async fn install(
+        &self,
+        fetcher: &ProviderFetcher<'_>,
+        job: InstallJob,
+        slot: &WorkerSlot,
+    ) -> Result<PackageResult, PackageError> {
+        let id = job.id.clone();
+        let installer = self.installer(fetcher);
+        let installed = installer.install(job, self.locked_hashes(&id), slot).await?;
+        self.make_executable(&id).await?;
+        Ok(self.package_result(id, installed))
+    }
+
+    /// Installs a package without any request, if the lock file and the cache prove it.
+    pub(crate) async fn install_from_cache(
+        &self,
+        fetcher: &ProviderFetcher<'_>,
+        id: &PackageId,
+    ) -> Result<Option<PackageResult>, PackageError> {
+        let installer = self.installer(fetcher);
+        let installed = installer.install_from_cache(id, self.locked_hashes(id)).await?;
+        Ok(installed.map(|installed| self.package_result(id.clone(), installed)))
+    }
+
+    fn installer<'i>(&'i self, fetcher: &'i ProviderFetcher<'i>) -> ProviderInstaller<'i> {
+        ProviderInstaller {
+            cached_fetcher: CachedFetcher {
+                source: self.state.root.source,
+                fetcher,
+                unpack_mode: UnpackMode::Files,
+            },
+            store: &self.store,
+            plugin_cache: self.state.root.plugin_cache,
+        }
+    }
+
+    fn locked_hashes(&self, id: &PackageId) -> LockedHashes<'_> {
+        let hashes = self.state.existing_hashes(id);
+        match (self.lock_mode, self.state.existing_lock(id)) {
+            (LockMode::Locked, _) => LockedHashes::Required(hashes),
+            (LockMode::Keep | LockMode::Upgrade, Some(_)) => LockedHashes::Locked(hashes),
+            (LockMode::Keep | LockMode::Upgrade, None) => LockedHashes::Unlocked,
+        }
+    }
+
+    fn package_result(&self, id: PackageId, installed: InstalledProvider) -> PackageResult {
+        let hashes = hashes_after_install(
+            self.tool(),
+            self.state.existing_hashes(&id),
+            installed.h1,
+            &installed.published,
+            &installed.archive_hashes,
+        );
+        let lock = self.state.new_lock(&id, hashes);
+        let (verdict, size) = (Some(installed.verdict), installed.size);
+        let outcome = PackageOutcome::new(id, Action::Installed, verdict, size);
+        (outcome, lock)
+    }
+
+    /// Records the result for an expected package, and writes the lock file after the last one.
+    pub(crate) async fn record(&self, id: &PackageId, result: Result<PackageResult, Diagnostic>) {
+        match result {
+            Ok((outcome, lock)) => self.state.record(outcome, Some(lock)),
+            Err(error) => self.state.record_failure(id, error),
+        }
+        self.finish_if_complete().await;
+    }
+
+    /// Writes the lock file if all packages are installed and a selection changed.
+    pub(crate) async fn finish_if_complete(&self) {
+        let Some(new) = self.state.take_locks() else {
+            return;
+        };
+        let is_read_only = self.lock_mode == LockMode::Locked
+            || self.state.options.scope == DependencyScope::Modules;
+        let is_outdated = !is_read_only && self.state.locks_on_disk.is_outdated_by(&new);
+        let text = is_outdated.then(|| new.render(self.tool()));
+        let (store, path) = (self.store.clone(), self.state.required.lock_path.clone());
+        let write = move || {
+            store.remove_ambiguous_dirs()?;
+            text.map(|text| write_if_changed(&path, &text, WriteMode::Write)).transpose()
+        };
+        match run_blocking(write).await {
+            Ok(None) => {}
+            Ok(Some(_)) => self.state.detect_lost_platforms(&new),
+            Err(error) => self.state.fail(error.into()),
+        }
+    }
+}
+
+/// A state or module that was not read can require any locked provider. So those that may be
+/// installed are checked like required ones.
+fn require_installed_providers(state: &mut RootState<'_>, store: &ProvidersDir) {
+    if state.required.is_complete || state.options.scope == DependencyScope::Modules {
+        return;
+    }
+    for (addr, lock) in &state.old_locks.providers {
+        if store.may_contain(addr) {
+            let required = state.required.requirements.entry(addr.clone());
+            required.or_insert_with(|| lock.constraints.clone());
+        }
+    }
+}
+
+/// Removes providers under development from the requirements (facts/providers 9.6), with a warning
+/// for each.
+fn exclude_dev_overrides(
+    required: &mut RootRequirements,
+    root: &RootContext<'_>,
+) -> BTreeSet<ProviderAddr> {
+    let mut overridden = BTreeSet::new();
+    for (addr, dir) in root.dev_overrides {
+        if required.requirements.remove(addr).is_some() {
+            tracing::warn!(
+                "`{addr}` is not installed: `dev_overrides` in the CLI configuration points to `{}`",
+                dir.display()
+            );
+            overridden.insert(addr.clone());
+        }
+    }
+    overridden
+}
+
+/// Under `--locked`, only the lock file selects versions, so a mismatch is found without any
+/// request.
+fn ensure_lock_file_current(
+    state: &RootState<'_>,
+    overridden: &BTreeSet<ProviderAddr>,
+) -> Result<(), Diagnostic> {
+    let mut on_disk = state.locks_on_disk.clone();
+    on_disk.providers.retain(|addr, _| !overridden.contains(addr));
+    let (changes, outdated) = required_changes(&on_disk, &state.required);
+    if changes.is_empty() {
+        return Ok(());
+    }
+    let outdated: Vec<String> =
+        outdated.into_iter().map(|addr| addr.for_display(state.tool())).collect();
+    let mut state_only = state.required.state_only.iter();
+    let is_for_state =
+        state_only.any(|addr| !on_disk.providers.contains_key(addr) && !overridden.contains(addr));
+    let changes = changes.join("; ");
+    let message =
+        format!("the lock file `{LOCK_FILE_NAME}` does not match the configuration: {changes}");
+    Err(ExitCode::Difference.error(message).hint(lock_hint(outdated, is_for_state)))
+}
+
+/// `outdated` are the providers whose locked version the configuration no longer allows.
+fn lock_hint(outdated: Vec<String>, is_for_state: bool) -> Hint {
+    if is_for_state {
+        return hint!("the local state needs a provider that the configuration does not require")
+            .and(hint!("add it to `required_providers` and run ", retry["lock"]));
+    }
+    if outdated.is_empty() {
+        return hint!(
+            "run ",
+            ["lock"],
+            ", with `--platform` if several are locked, then commit the lock files"
+        );
+    }
+    let mut upgrade = CommandLine::new("lock").arg("--upgrade");
+    upgrade.args.extend(outdated);
+    hint!("run ").command(upgrade).text(", then commit the lock file")
+}
+
+/// The requirements of `root` and its installed modules, with a warning for each other module.
+fn read_installed_requirements(root: &RootModule) -> Result<RootRequirements, Diagnostic> {
+    let required = root_requirements(root, Warnings::Show)?;
+    for UnresolvedCall { key, source, location: place, .. } in &required.not_installed {
+        tracing::warn!(
+            "module `{key}` from `{}` is not installed, so providers that only it requires are left out ({place})",
+            source.redacted()
+        );
+    }
+    Ok(required)
+}
+
+/// Removes the locks that this run replaces, and those of providers that are not required. Keeps
+/// those of providers under development, and those that an unread module may require.
+fn remove_unused_locks(state: &RootState<'_>, overridden: &BTreeSet<ProviderAddr>) {
+    let RootRequirements { requirements, is_complete, .. } = &state.required;
+    state.retain_locks(|addr| {
+        overridden.contains(addr) || !(*is_complete || requirements.contains_key(addr))
+    });
+}

@@ -1,0 +1,137 @@
+//! `install` without addresses: installs root modules in one run, as `init` does for one of them.
+//!
+//! The packages of all root modules share one limit on parallel work. Each lock file follows the
+//! rules of its own root module, and is written as soon as the packages of that root module are
+//! installed, whatever happens to the others.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use tokio::task::yield_now;
+
+use crate::address::{PackageId, Platform};
+use crate::configuration::RootModule;
+use crate::diagnostic::Diagnostic;
+use crate::fs;
+use crate::fs::{RootedPath, run_blocking};
+use crate::module::ModuleInstaller;
+use crate::project::install::packages::{InstallResolution, install_packages};
+use crate::project::install::root_install::RootInstall;
+use crate::project::roots::{
+    DependencyScope, RootContext, select_all_versions, warn_about_lost_platforms,
+};
+use crate::provider::{HardlinkPool, LockMode, ProviderFetcher};
+use crate::report::Summary;
+
+#[derive(Debug)]
+pub struct InstallRequest<'s> {
+    /// The root modules, in the order of reports.
+    pub roots: Vec<RootContext<'s>>,
+    pub platform: Platform,
+    /// How strictly each lock file applies.
+    pub lock_mode: LockMode,
+    /// How many packages are processed at once.
+    pub jobs: usize,
+    pub scope: DependencyScope,
+}
+
+/// Removes leftovers of killed runs without a cache from data directories.
+fn remove_stale_temps(data_dirs: &[RootedPath]) {
+    for dir in data_dirs.iter().filter(|dir| dir.unchecked().is_dir()) {
+        if let Err(error) = fs::remove_stale_temps(dir) {
+            tracing::info!("{error}: {}", error.source);
+        }
+    }
+}
+
+/// Installs the modules and providers that the root modules require, and writes their lock files.
+/// If a provider of a root module fails, its lock file does not change (facts/providers 5.9), but
+/// the others are not affected.
+///
+/// There is one result for each root module. It is an error only if the whole root module fails.
+pub async fn install_roots(
+    fetcher: &ProviderFetcher<'_>,
+    request: &InstallRequest<'_>,
+) -> Vec<Result<Summary, Diagnostic>> {
+    let dirs: Vec<_> = request.roots.iter().map(|root| root.module.data_dir.clone()).collect();
+    run_blocking(move || remove_stale_temps(&dirs)).await;
+    let installs = prepare_roots(fetcher, request).await;
+    let readable: Vec<_> = installs.iter().filter_map(|install| install.as_ref().ok()).collect();
+    let resolution = resolve_packages(&readable, request).await;
+    for install in &readable {
+        // A root module without requirements may still have to update its lock file.
+        install.finish_if_complete().await;
+    }
+    install_packages(&readable, resolution, fetcher, request.jobs).await;
+    let states: Vec<_> = readable.iter().map(|install| &install.state).collect();
+    warn_about_lost_platforms(&states);
+    let installs = installs.into_iter();
+    installs.map(|install| install.map(|install| install.state.into_summary())).collect()
+}
+
+/// Reads all root modules, and installs their modules.
+async fn prepare_roots<'a>(
+    fetcher: &'a ProviderFetcher<'_>,
+    request: &'a InstallRequest<'_>,
+) -> Vec<Result<RootInstall<'a>, Diagnostic>> {
+    let mut installs = Vec::new();
+    let mut installers = Vec::new();
+    let mut data_dir_owners: BTreeMap<&RootedPath, &RootModule> = BTreeMap::new();
+    let mut hardlink_pools: BTreeMap<&Path, HardlinkPool> = BTreeMap::new();
+    for root in &request.roots {
+        let root_module = &root.module;
+        let modules = match request.scope {
+            DependencyScope::Providers => Ok(None),
+            DependencyScope::All | DependencyScope::Modules => {
+                let installer = installer_for(root, &mut installers, fetcher, request.jobs);
+                let data_dir_owner = data_dir_owners.get(&root_module.data_dir).copied();
+                installer.install(root_module, data_dir_owner, request.lock_mode).await.map(Some)
+            }
+        };
+        if let Ok(Some(modules)) = &modules
+            && !modules.outcomes.is_empty()
+        {
+            data_dir_owners.insert(&root_module.data_dir, root_module);
+        }
+        let hardlink_pool = hardlink_pools.entry(root_module.repository.dir()).or_default().clone();
+        let prepare =
+            |modules| RootInstall::prepare(root, request, modules, hardlink_pool, fetcher.reporter);
+        installs.push(modules.and_then(prepare));
+        // Reading blocks, so this gives the runtime a chance to notice an interruption.
+        yield_now().await;
+    }
+    installs
+}
+
+/// The installer for the module origins of `root`. Root modules with the same origins share it, so
+/// that each package is fetched only once.
+fn installer_for<'i, 'a: 'i>(
+    root: &'i RootContext<'a>,
+    installers: &'i mut Vec<ModuleInstaller<'a>>,
+    fetcher: &'a ProviderFetcher<'_>,
+    jobs: usize,
+) -> &'i ModuleInstaller<'a> {
+    let position =
+        installers.iter().position(|it| std::ptr::eq(it.resolver(), root.module_resolver));
+    let index = position.unwrap_or_else(|| {
+        installers.push(ModuleInstaller::new(root.module_resolver, jobs, fetcher));
+        installers.len() - 1
+    });
+    &installers[index]
+}
+
+/// Selects the packages, each with the root modules that need it.
+async fn resolve_packages<'a>(
+    installs: &[&'a RootInstall<'a>],
+    request: &InstallRequest<'_>,
+) -> InstallResolution<'a> {
+    let states: Vec<_> = installs.iter().map(|install| &install.state).collect();
+    let mut resolution = InstallResolution::new();
+    for (index, addr, version) in select_all_versions(&states, request.jobs).await {
+        if states[index].add_pending_package() {
+            let id = PackageId { addr, version, platform: request.platform.clone() };
+            resolution.entry(id).or_default().push(installs[index]);
+        }
+    }
+    resolution
+}

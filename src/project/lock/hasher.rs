@@ -1,0 +1,200 @@
+//! The hashes of a package for lock files, with as few downloads as the rules allow.
+
+use std::path::Path;
+
+use crate::address::{PackageId, Tool, Verdict};
+use crate::cache::CacheError;
+use crate::fs::{RootedPath, TempDir, run_blocking, run_cpu_bound};
+use crate::hash::PackageHash;
+use crate::package::{
+    ContentHashes, PackageExpectation, PublishedHashes, UnpackedPackage, VerifiedPackage,
+};
+use crate::provider::{
+    AcquiredPackage, CachedFetcher, LockedHashes, PackageError, PackageLocation, PackageMeta,
+    WorkerSlot, tolerate_cache_error,
+};
+use crate::report::Stage;
+use crate::signature::GpgEnforcement;
+
+/// Determines the hashes of packages.
+#[derive(Clone, Copy)]
+pub(crate) struct PackageHasher<'a> {
+    pub(crate) cached_fetcher: CachedFetcher<'a>,
+    /// Directory for packages that no cache stores.
+    pub(crate) temp_dir: &'a Path,
+}
+
+/// What a lock file may contain for a package.
+pub(crate) struct HashedPackage {
+    pub(crate) verdict: Verdict,
+    /// The size of its archive, if known.
+    pub(crate) size: Option<u64>,
+    /// Hash of its directory.
+    pub(crate) h1: PackageHash,
+    /// The known hashes of its archive.
+    pub(crate) archive: Vec<PackageHash>,
+    /// The hashes that were published with it.
+    pub(crate) published: PublishedHashes,
+}
+
+impl HashedPackage {
+    /// The hashes of its archive and of its directory.
+    pub(crate) fn hashes(&self) -> impl Iterator<Item = &PackageHash> {
+        self.archive.iter().chain([&self.h1])
+    }
+}
+
+/// What is known about a package before it is downloaded.
+pub(crate) enum HashLookup {
+    /// Everything that a lock file needs.
+    Known(HashedPackage),
+    Unknown(PackageMeta),
+}
+
+impl PackageHasher<'_> {
+    /// Takes the hashes from the cache, if a `locked` hash proves the cached package. Otherwise
+    /// asks the source.
+    pub(crate) async fn lookup(
+        &self,
+        tool: Tool,
+        id: &PackageId,
+        locked: &[PackageHash],
+    ) -> Result<HashLookup, PackageError> {
+        if let Some(hashed) = self.lookup_cached(id, locked).await? {
+            return Ok(HashLookup::Known(hashed));
+        }
+        let meta = self.cached_fetcher.source.package_meta(id).await?;
+        match self.trusted_registry_hashes(tool, &meta)? {
+            Some(hashed) => self.check_min_age(&meta, hashed).map(HashLookup::Known),
+            None => Ok(HashLookup::Unknown(meta)),
+        }
+    }
+
+    /// The hashes of the cached package that a `locked` hash matches. Makes no requests.
+    pub(crate) async fn lookup_cached(
+        &self,
+        id: &PackageId,
+        locked: &[PackageHash],
+    ) -> Result<Option<HashedPackage>, PackageError> {
+        match self.cached_fetcher.lookup(id, LockedHashes::Locked(locked)).await? {
+            Some(acquired) => self.hash_archive(acquired).await.map(Some),
+            None => Ok(None),
+        }
+    }
+
+    /// Like [`Self::hash_ignoring_age`], but an archive must have the minimum age.
+    pub(crate) async fn hash(
+        &self,
+        meta: PackageMeta,
+        slot: &WorkerSlot,
+    ) -> Result<HashedPackage, PackageError> {
+        let hashed = self.hash_ignoring_age(&meta, slot).await?;
+        if hashed.archive.is_empty() { Ok(hashed) } else { self.check_min_age(&meta, hashed) }
+    }
+
+    /// Hashes a package from the cache, or downloads it.
+    pub(crate) async fn hash_ignoring_age(
+        &self,
+        meta: &PackageMeta,
+        slot: &WorkerSlot,
+    ) -> Result<HashedPackage, PackageError> {
+        if let PackageLocation::Directory(dir) = &meta.location {
+            let (id, dir) = (meta.id.clone(), dir.clone());
+            let package = run_blocking(move || UnpackedPackage::open(id, dir)).await;
+            let package = package.map_err(PackageError::Unpacked)?;
+            return Ok(HashedPackage {
+                verdict: Verdict::Unauthenticated,
+                size: None,
+                h1: package.h1().clone(),
+                archive: Vec::new(),
+                published: meta.published_hashes(),
+            });
+        }
+        // For packages that no cache stores. They may be private.
+        let scratch_dir = {
+            let temp_dir = RootedPath::new(self.temp_dir);
+            run_blocking(move || TempDir::create_private_in(&temp_dir)).await?
+        };
+        let target = scratch_dir.path().join(meta.id.platform.to_string());
+        self.hash_archive(self.cached_fetcher.fetch(meta, &target, slot).await?).await
+    }
+
+    fn check_min_age(
+        &self,
+        meta: &PackageMeta,
+        hashed: HashedPackage,
+    ) -> Result<HashedPackage, PackageError> {
+        let contents: Vec<_> = hashed.hashes().cloned().collect();
+        self.cached_fetcher.source.policy().check_package(meta, &contents)?;
+        Ok(hashed)
+    }
+
+    /// Hashes that OpenTofu locks without comparing them, so that no download is needed: those that
+    /// its own registry reports (facts/providers 3.11), if they agree with the signed document.
+    fn trusted_registry_hashes(
+        &self,
+        tool: Tool,
+        meta: &PackageMeta,
+    ) -> Result<Option<HashedPackage>, PackageError> {
+        let fetcher = self.cached_fetcher.fetcher;
+        let (Tool::Tofu, GpgEnforcement::Lenient, Some(h1), PackageExpectation::Registry(registry)) =
+            (tool, fetcher.enforcement, meta.reported_h1(), meta.expectation())
+        else {
+            return Ok(None);
+        };
+        let verdict = registry.verdict()?;
+        fetcher.enforce_verdict(&meta.id, &verdict)?;
+        tracing::info!(
+            "{} is not downloaded, because its registry vouches for its hashes",
+            meta.id
+        );
+        Ok(Some(HashedPackage {
+            verdict,
+            size: meta.size,
+            h1: h1.clone(),
+            archive: vec![PackageHash::zh(registry.announced)],
+            published: fetcher.lockable_hashes(&meta.id, meta.published_hashes()),
+        }))
+    }
+
+    async fn hash_archive(&self, acquired: AcquiredPackage) -> Result<HashedPackage, PackageError> {
+        let fetcher = self.cached_fetcher.fetcher;
+        let reporter = fetcher.reporter;
+        reporter.stage(acquired.package.id(), Stage::Verifying);
+        let published = acquired.published.clone();
+        let (package, contents, cache_error) =
+            run_cpu_bound(move || inspect_and_cache(acquired)).await?;
+        if let Some(cache_error) = cache_error {
+            tolerate_cache_error::<()>(Err(cache_error))?;
+        }
+        Ok(HashedPackage {
+            verdict: package.verdict().clone(),
+            size: Some(package.size()),
+            h1: contents.h1_directory,
+            archive: package.hashes(),
+            published: fetcher.lockable_hashes(package.id(), published),
+        })
+    }
+}
+
+/// The hashes of an archive's contents, which the cache stores. If the cache's disk fails, this
+/// also returns that error.
+fn inspect_and_cache(
+    acquired: AcquiredPackage,
+) -> Result<(VerifiedPackage, ContentHashes, Option<CacheError>), PackageError> {
+    let AcquiredPackage { package, published, mut file, entry, owner: _ } = acquired;
+    let had_file = file.is_some();
+    let inserted = entry.map(|entry| entry.insert_archive(&package, &published, &mut file));
+    let (contents, cache_error) = match inserted {
+        Some(Ok(contents)) => (contents, None),
+        Some(Err(error)) if error.is_about_disk() && had_file == file.is_some() => {
+            (package.content_hashes_or_inspect()?, Some(error))
+        }
+        Some(Err(error)) => return Err(error.into()),
+        None => (package.content_hashes_or_inspect()?, None),
+    };
+    if let Some(file) = file {
+        file.discard();
+    }
+    Ok((package, contents, cache_error))
+}

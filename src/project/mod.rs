@@ -1,0 +1,27 @@
+//! Commands on root modules: `install`, `lock`, `verify`, `outdated` and `list`.
+
+mod install;
+mod list;
+mod lock;
+mod outdated;
+mod roots;
+mod verify;
+
+pub(crate) use install::{InstallDirRequest, install_into_directory};
+pub use install::{InstallRequest, install_roots};
+pub(crate) use list::{ListedMirror, ListedPackage, list_mirror, list_root};
+pub(crate) use lock::{LockRequest, ModuleSelector, lock_roots};
+pub(crate) use outdated::{
+    HeldBack, OutdatedModule, OutdatedProvider, OutdatedReport, find_outdated,
+};
+pub(crate) use roots::{
+    Completeness, RootOutcome, RootRequirements, RootsSummary, UpgradePolicy,
+    adopt_terraform_locks, discover_root_modules, read_lock_file, read_locks,
+    requirements_with_state, requires_providers, root_requirements,
+};
+pub use roots::{DependencyScope, RootContext};
+pub(crate) use verify::{
+    LockFileLocation, LockFileSet, MirrorToVerify, PackageLocks, ParsedLockFile,
+    VerifyInstalledRequest, VerifyLocksRequest, VerifyPublishedRequest, comparable_hashes,
+    format_hashes, verify_installed, verify_published,
+};

@@ -1,0 +1,97 @@
+//! Reads the lock file of a root module, and writes or compares it.
+
+use std::path::Path;
+
+use crate::address::Tool;
+use crate::configuration::RootModule;
+use crate::diagnostic::Diagnostic;
+use crate::fs;
+use crate::fs::{DiskError, ReadRoot, RootedPath};
+use crate::lockfile::{
+    LOCK_FILE_NAME, LockFileError, LockFileText, Locks, NonCanonicalConstraints, OtherBlocks,
+};
+use crate::report::{Warnings, WriteMode};
+
+/// Reads the lock file of a root module. A missing file means no locks.
+pub(crate) fn read_locks(root: &RootModule) -> Result<Locks, Diagnostic> {
+    read_locks_with(root, NonCanonicalConstraints::Reject)
+}
+
+/// Like [`read_locks`], with a choice about `constraints`.
+pub(crate) fn read_locks_with(
+    root: &RootModule,
+    constraint_policy: NonCanonicalConstraints,
+) -> Result<Locks, Diagnostic> {
+    Ok(read(&root.dir.join(LOCK_FILE_NAME), Some(&root.repository), root.tool, constraint_policy)?)
+}
+
+pub(crate) fn read_lock_file(
+    path: &Path,
+    read_root: Option<&ReadRoot>,
+    tool: Tool,
+) -> Result<Locks, LockFileError> {
+    read(path, read_root, tool, NonCanonicalConstraints::Reject)
+}
+
+fn read(
+    path: &Path,
+    read_root: Option<&ReadRoot>,
+    tool: Tool,
+    constraint_policy: NonCanonicalConstraints,
+) -> Result<Locks, LockFileError> {
+    let Some(file) = LockFileText::read(path, read_root)? else {
+        return Ok(Locks::default());
+    };
+    let mut locks = match Locks::parse_with(&file.text, tool, constraint_policy) {
+        Ok(locks) => locks,
+        Err(error) => return Err(file.redact_error("lock file", path, error)),
+    };
+    if file.outside_error.is_some() {
+        // They would be copied into the repository (promise 5).
+        locks.other_blocks = OtherBlocks::default();
+    }
+    if locks.other_blocks != OtherBlocks::default() {
+        tracing::info!("{}: skipped unknown blocks", path.display());
+    }
+    Ok(locks)
+}
+
+/// The locks that `tool` uses. OpenTofu adopts locks for `registry.terraform.io/hashicorp` for its
+/// own registry, without hashes (facts/providers 5.12).
+pub(crate) fn adopt_terraform_locks(mut locks: Locks, tool: Tool, warnings: Warnings) -> Locks {
+    if tool == Tool::Tofu {
+        for lock in locks.migrate_terraform_locks() {
+            warnings.log(&format!(
+                "the version locked for `{}` is also used for `{}`",
+                lock.from, lock.to
+            ));
+        }
+    }
+    locks
+}
+
+/// What happened to a lock file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum WriteOutcome {
+    Unchanged,
+    Written,
+    WouldChange,
+}
+
+/// Writes `text`, or compares the file with it. Line ends make no difference. Blocks.
+pub(crate) fn write_if_changed(
+    path: &Path,
+    text: &str,
+    write_mode: WriteMode,
+) -> Result<WriteOutcome, DiskError> {
+    let on_disk = LockFileText::read(path, None);
+    let is_same = on_disk.is_ok_and(|file| file.is_some_and(|file| file.text == text));
+    match (is_same, write_mode) {
+        (true, _) => Ok(WriteOutcome::Unchanged),
+        (false, WriteMode::DryRun) => Ok(WriteOutcome::WouldChange),
+        (false, WriteMode::Write) => {
+            fs::write_atomically(&RootedPath::from_file(path), text.as_bytes())?;
+            Ok(WriteOutcome::Written)
+        }
+    }
+}

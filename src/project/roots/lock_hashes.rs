@@ -1,0 +1,172 @@
+//! How an installation updates the lock file (facts/providers 3.11, 5.9).
+
+use std::collections::BTreeSet;
+
+use crate::address::{ProviderAddr, Tool};
+use crate::hash::{HashScheme, PackageHash};
+use crate::lockfile::Locks;
+use crate::package::PublishedHashes;
+use crate::project::roots::requirements::RootRequirements;
+use crate::version::Prereleases;
+
+/// The hashes to lock for a package that was just installed. `archive` contains the hashes of its
+/// archive, if there was one.
+///
+/// These are always the `h1:` hash of the unpacked directory, the old hashes with known schemes,
+/// and every `zh:` hash in a signed document. Terraform locks no other published hashes. OpenTofu
+/// also locks those that it compared, and those that it accepts without comparing because it trusts
+/// the source.
+pub(crate) fn hashes_after_install(
+    tool: Tool,
+    existing: &[PackageHash],
+    directory_h1: PackageHash,
+    published: &PublishedHashes,
+    archive: &[PackageHash],
+) -> Vec<PackageHash> {
+    let mut hashes = known_hashes(existing);
+    hashes.insert(directory_h1);
+    hashes.extend(published.signed.iter().cloned());
+    if tool == Tool::Tofu {
+        let matches_archive = |hash: &&PackageHash| archive.contains(hash);
+        hashes.extend(published.listed.iter().filter(matches_archive).cloned());
+        hashes.extend(known_hashes(&published.trusted));
+    }
+    hashes.into_iter().collect()
+}
+
+/// The hashes to lock for a package from the tools' plugin cache, which has no information about
+/// other platforms.
+pub(crate) fn hashes_after_link(
+    existing: &[PackageHash],
+    directory_h1: PackageHash,
+) -> Vec<PackageHash> {
+    let mut hashes = known_hashes(existing);
+    hashes.insert(directory_h1);
+    hashes.into_iter().collect()
+}
+
+fn known_hashes<'h>(hashes: impl IntoIterator<Item = &'h PackageHash>) -> BTreeSet<PackageHash> {
+    let has_known_scheme = |hash: &&PackageHash| hash.scheme() != HashScheme::Other;
+    hashes.into_iter().filter(has_known_scheme).cloned().collect()
+}
+
+/// Why the selections in a lock file have to change, for `--locked`, and the providers for which
+/// another version has to be selected.
+pub(crate) fn required_changes<'r>(
+    locks: &Locks,
+    root: &'r RootRequirements,
+) -> (Vec<String>, Vec<&'r ProviderAddr>) {
+    let (mut changes, mut outdated) = (Vec::new(), Vec::new());
+    for (addr, constraints) in &root.requirements {
+        match locks.providers.get(addr).map(|lock| &lock.version) {
+            None => changes.push(format!("`{addr}` is not locked")),
+            Some(version) if !constraints.allows(version, Prereleases::ExactOnly) => {
+                outdated.push(addr);
+                changes.push(format!(
+                    "`{addr}` is locked at {version}, but `{constraints}` is required"
+                ));
+            }
+            Some(_) => {}
+        }
+    }
+    // Unread modules may require what seems unused.
+    let unused = |addr: &&ProviderAddr| root.is_complete && !root.requirements.contains_key(*addr);
+    let obsolete = locks.providers.keys().filter(unused);
+    changes.extend(obsolete.map(|addr| format!("`{addr}` is locked but no longer required")));
+    (changes, outdated)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::lockfile::ProviderLock;
+    use crate::provider::{
+        ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust,
+    };
+    use crate::version::VersionConstraints;
+
+    fn locks(entries: &[(&str, &str, &[&str])]) -> Locks {
+        let mut locks = Locks::default();
+        for (addr, version, hashes) in entries {
+            locks.providers.insert(
+                ProviderAddr::parse_canonical(addr).unwrap(),
+                Arc::new(ProviderLock {
+                    version: version.parse().unwrap(),
+                    constraints: VersionConstraints::default(),
+                    hashes: hashes.iter().map(|hash| hash.parse().unwrap()).collect(),
+                }),
+            );
+        }
+        locks
+    }
+
+    #[test]
+    fn only_tofu_locks_matching_hashes_from_a_mirror() {
+        let hash = |text: &str| text.parse::<PackageHash>().unwrap();
+        let meta = |host: &str, trust| PackageMeta {
+            id: crate::address::PackageId {
+                addr: format!("{host}/a/b").parse().unwrap(),
+                version: "1.0.0".parse().unwrap(),
+                platform: "linux_amd64".parse().unwrap(),
+            },
+            location: PackageLocation::Archive(std::path::PathBuf::from("x").into()),
+            protocols: Vec::new(),
+            size: None,
+            checksums: ExpectedChecksums::Mirror {
+                hashes: ["zh:own", "zh:other", "h9:x"].map(hash).to_vec(),
+                digest: None,
+                trust,
+            },
+            trust: SourceTrust::Trusted,
+        };
+        let existing = ["h1:old", "h7:x"].map(hash);
+        let archive = ["zh:own", "h1:zip"].map(hash);
+        let locked = |tool, host, trust| {
+            let published = meta(host, trust).published_hashes();
+            let hashes =
+                hashes_after_install(tool, &existing, hash("h1:dir"), &published, &archive);
+            hashes.iter().map(ToString::to_string).collect::<Vec<_>>()
+        };
+        let (own, other) = ("registry.opentofu.org", "example.com");
+        let plain = ["h1:dir", "h1:old"];
+        assert_eq!(locked(Tool::Terraform, own, HashTrust::All), plain);
+        let matched = ["h1:dir", "h1:old", "zh:own"];
+        assert_eq!(locked(Tool::Tofu, own, HashTrust::Matching), matched);
+        assert_eq!(locked(Tool::Tofu, other, HashTrust::All), matched);
+        let all = ["h1:dir", "h1:old", "zh:other", "zh:own"];
+        assert_eq!(locked(Tool::Tofu, own, HashTrust::All), all);
+    }
+
+    #[test]
+    fn required_changes_list_each_mismatch() {
+        let addr = |text| ProviderAddr::parse_canonical(text).unwrap();
+        let locks = locks(&[("example.com/a/b", "1.0.0", &[]), ("example.com/a/d", "1.0.0", &[])]);
+        let mut root = RootRequirements {
+            requirements: [
+                (addr("example.com/a/b"), "> 1.0.0".parse().unwrap()),
+                (addr("example.com/a/c"), VersionConstraints::default()),
+            ]
+            .into(),
+            lock_path: "x".into(),
+            is_complete: true,
+            failures: Vec::new(),
+            not_installed: Vec::new(),
+            state_only: BTreeSet::new(),
+            third_party_hosts: BTreeSet::new(),
+            locations: BTreeMap::new(),
+        };
+        let expected = [
+            "`example.com/a/b` is locked at 1.0.0, but `> 1.0.0` is required",
+            "`example.com/a/c` is not locked",
+            "`example.com/a/d` is locked but no longer required",
+        ];
+        let (changes, outdated) = required_changes(&locks, &root);
+        assert_eq!(changes, expected);
+        assert_eq!(outdated, [&addr("example.com/a/b")]);
+        root.is_complete = false;
+        assert_eq!(required_changes(&locks, &root).0, expected[..2]);
+    }
+}

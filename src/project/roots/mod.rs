@@ -1,0 +1,29 @@
+//! Root modules: what they require and what is locked, and the account that `install` and `lock`
+//! keep of each.
+
+mod lock_file;
+mod lock_hashes;
+mod outcome;
+mod requirements;
+mod root_context;
+mod root_state;
+mod search;
+mod version_queries;
+
+pub(crate) use lock_file::{
+    WriteOutcome, adopt_terraform_locks, read_lock_file, read_locks, write_if_changed,
+};
+pub(crate) use lock_hashes::{hashes_after_install, hashes_after_link, required_changes};
+pub(crate) use outcome::{RootOutcome, RootsSummary};
+pub(crate) use requirements::{
+    CalledModule, Completeness, RootRequirements, configuration_requirements,
+    requirements_and_calls, requirements_from_walk, requirements_with_state, requires_providers,
+    root_requirements, trusted_hosts,
+};
+pub use root_context::RootContext;
+pub use root_state::DependencyScope;
+pub(crate) use root_state::{
+    RootOptions, RootState, VERB_OF_LOCK, select_all_versions, warn_about_lost_platforms,
+};
+pub(crate) use search::discover_root_modules;
+pub(crate) use version_queries::UpgradePolicy;

@@ -1,0 +1,387 @@
+//! The account of one root module during a run: what it requires, what is locked, the results so
+//! far, and the new locks.
+//!
+//! `install` and `lock` both select a version of each provider, collect the hashes of its packages
+//! and write the lock file last. They differ in what they do with a package.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crate::address::{PackageId, ProviderAddr, Tool};
+use crate::diagnostic::{Diagnostic, RootOption, Scope, hint};
+use crate::hash::{HashScheme, PackageHash};
+use crate::lockfile::{LOCK_FILE_NAME, Locks, NonCanonicalConstraints, ProviderLock};
+use crate::project::roots::lock_file::{adopt_terraform_locks, read_locks_with};
+use crate::project::roots::requirements::RootRequirements;
+use crate::project::roots::root_context::RootContext;
+use crate::project::roots::version_queries::{
+    UpgradePolicy, VersionQuery, locked_version, select_versions,
+};
+use crate::report::{Action, ModuleOutcome, PackageOutcome, Reporter, Summary, Warnings};
+use crate::version::{Version, VersionConstraints};
+
+/// The verb in errors of `lock`, which have other hints than those of `install`.
+pub(crate) const VERB_OF_LOCK: &str = "lock";
+
+/// What is installed or locked for a root module.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum DependencyScope {
+    #[default]
+    All,
+    /// `--providers-only`.
+    Providers,
+    /// `--modules-only`.
+    Modules,
+}
+
+impl DependencyScope {
+    /// From two flags that exclude each other.
+    pub fn from_flags(is_providers_only: bool, is_modules_only: bool) -> Self {
+        match (is_providers_only, is_modules_only) {
+            (true, _) => Self::Providers,
+            (false, true) => Self::Modules,
+            (false, false) => Self::All,
+        }
+    }
+}
+
+/// How a command works on its root modules.
+#[derive(Clone, Copy)]
+pub(crate) struct RootOptions<'r> {
+    /// For error messages.
+    pub(crate) verb: &'static str,
+    pub(crate) scope: DependencyScope,
+    pub(crate) versions: UpgradePolicy,
+    pub(crate) reporter: &'r dyn Reporter,
+}
+
+pub(crate) struct RootState<'r> {
+    pub(crate) root: &'r RootContext<'r>,
+    pub(crate) options: RootOptions<'r>,
+    /// The providers to install or lock. The failures are in the results.
+    pub(crate) required: RootRequirements,
+    /// The locks as they are in the file.
+    pub(crate) locks_on_disk: Locks,
+    /// The locks to use: those in the file, and those adopted from Terraform.
+    pub(crate) old_locks: Locks,
+    /// Whether a module failed. Since it may have constraints of its own, locked versions stay
+    /// then.
+    has_failed_modules: bool,
+    results: RefCell<RootResults>,
+}
+
+/// The results so far.
+struct RootResults {
+    summary: Summary,
+    locks: Locks,
+    /// The number of unfinished packages.
+    pending: usize,
+    /// Whether a failure keeps the lock file from being written.
+    has_failed: bool,
+
+    /// Whether a written lock has fewer platforms than that of the earlier version.
+    has_lost_platforms: bool,
+}
+
+impl<'r> RootState<'r> {
+    /// Reads the lock file of `root`. `modules` are the results for its modules. Providers are
+    /// installed and locked even if modules fail.
+    pub(crate) fn open(
+        root: &'r RootContext<'r>,
+        options: RootOptions<'r>,
+        mut required: RootRequirements,
+        mut modules: Summary,
+    ) -> Result<Self, Diagnostic> {
+        root.module_resolver.register_third_party_hosts(&required.third_party_hosts);
+        modules.failures.append(&mut required.failures);
+        if options.scope == DependencyScope::Modules {
+            required.requirements.clear();
+            required.is_complete = false;
+        }
+        if options.versions == UpgradePolicy::Upgrade {
+            // Their only constraint is a locked prerelease.
+            let state_only =
+                required.requirements.iter_mut().filter(|it| required.state_only.contains(it.0));
+            state_only.for_each(|(_, constraints)| *constraints = VersionConstraints::default());
+        }
+        let tool = root.module.tool;
+        // `lock` writes the constraints anew, which repairs them.
+        let constraint_policy = if options.verb == VERB_OF_LOCK {
+            NonCanonicalConstraints::Accept
+        } else {
+            NonCanonicalConstraints::Reject
+        };
+        let locks_on_disk = read_locks_with(&root.module, constraint_policy)?;
+        let old_locks = adopt_terraform_locks(locks_on_disk.clone(), tool, Warnings::Show);
+        for (addr, lock) in old_locks.providers.iter().filter(|_| root.module.is_first_party) {
+            root.source.policy().record_locked(addr, &lock.version, &lock.hashes);
+        }
+        let has_failed_modules = modules.exit_code().is_some();
+        let results = RootResults {
+            summary: label_with_root(modules, options.verb, root.name.as_deref()),
+            locks: old_locks.clone(),
+            pending: 0,
+            has_failed: false,
+
+            has_lost_platforms: false,
+        };
+        let results = RefCell::new(results);
+        Ok(Self { root, options, required, locks_on_disk, old_locks, has_failed_modules, results })
+    }
+
+    pub(crate) fn tool(&self) -> Tool {
+        self.root.module.tool
+    }
+
+    /// The versions to select. `root_index` identifies this root module.
+    pub(crate) fn version_queries(
+        &self,
+        root_index: usize,
+    ) -> impl Iterator<Item = VersionQuery<'_>> {
+        let may_change =
+            self.options.versions == UpgradePolicy::Upgrade && !self.has_failed_modules;
+        self.required.requirements.iter().map(move |(addr, constraints)| {
+            let previous = self.old_locks.providers.get(addr).map(|lock| &lock.version);
+            let locked = previous.filter(|_| !may_change);
+            VersionQuery {
+                root_index,
+                root: self.root,
+                addr,
+                constraints,
+                places: &self.required.locations,
+                locked: locked_version(addr, constraints, locked, &self.root.source.policy().rules),
+                previous,
+            }
+        })
+    }
+
+    /// The existing lock, if it has the same version.
+    pub(crate) fn existing_lock(&self, id: &PackageId) -> Option<&Arc<ProviderLock>> {
+        let lock = self.old_locks.providers.get(&id.addr);
+        lock.filter(|lock| lock.version == id.version)
+    }
+
+    pub(crate) fn existing_hashes(&self, id: &PackageId) -> &[PackageHash] {
+        self.existing_lock(id).map_or(&[], |lock| &lock.hashes)
+    }
+
+    /// The new lock of a package with these hashes.
+    pub(crate) fn new_lock(&self, id: &PackageId, hashes: Vec<PackageHash>) -> Arc<ProviderLock> {
+        let existing = self.existing_lock(id).filter(|_| self.has_failed_modules);
+        let constraints = match existing {
+            Some(existing) => Some(&existing.constraints),
+            None => self.required.requirements.get(&id.addr),
+        };
+        let constraints = constraints.cloned().unwrap_or_default();
+        Arc::new(ProviderLock { version: id.version.clone(), constraints, hashes })
+    }
+
+    /// Drops the old locks that `is_kept` does not match.
+    pub(crate) fn retain_locks(&self, is_kept: impl Fn(&ProviderAddr) -> bool) {
+        self.results.borrow_mut().locks.providers.retain(|addr, _| is_kept(addr));
+    }
+
+    /// Expects one more package, unless something has failed: a root module gets all of its
+    /// packages or none.
+    pub(crate) fn add_pending_package(&self) -> bool {
+        let mut results = self.results.borrow_mut();
+        results.pending += usize::from(!results.has_failed);
+        !results.has_failed
+    }
+
+    /// Whether there are unfinished packages.
+    pub(crate) fn has_pending_packages(&self) -> bool {
+        self.results.borrow().pending > 0
+    }
+
+    /// Records the result for an expected package, with its new lock.
+    pub(crate) fn record(&self, outcome: PackageOutcome, lock: Option<Arc<ProviderLock>>) {
+        let previous = self.old_locks.providers.get(&outcome.id.addr).map(|lock| &lock.version);
+        let previous = previous.filter(|version| **version != outcome.id.version).cloned();
+        let outcome = PackageOutcome { previous, root: self.root.name.clone(), ..outcome };
+        self.options.reporter.on_finish(&outcome);
+        let mut results = self.results.borrow_mut();
+        if let Some(lock) = lock {
+            results.add_lock(&outcome.id.addr, lock);
+        }
+        results.summary.packages.push(outcome);
+        results.pending -= 1;
+    }
+
+    /// Records that an expected package failed. The lock file does not change then.
+    pub(crate) fn record_failure(&self, id: &PackageId, error: Diagnostic) {
+        self.results.borrow_mut().has_failed = true;
+        self.record_missing(id, error);
+    }
+
+    /// Records that an expected package is not published. The others are still locked.
+    pub(crate) fn record_missing(&self, id: &PackageId, error: Diagnostic) {
+        self.record(PackageOutcome::from_error(id.clone(), self.with_context(error)), None);
+    }
+
+    /// Records a failure that does not belong to a single package. The lock file does not change
+    /// then.
+    pub(crate) fn fail(&self, error: Diagnostic) {
+        let error = self.with_context(error);
+        let mut results = self.results.borrow_mut();
+        results.has_failed = true;
+        // The same failure may concern several platforms.
+        if !results.summary.failures.contains(&error) {
+            results.summary.failures.push(error);
+        }
+    }
+
+    fn with_context(&self, mut error: Diagnostic) -> Diagnostic {
+        let lacks_registry = error.chain().any(|cause| cause.scope() == Some(&Scope::Host));
+        // `lock` asks the registries unless a mirror is named.
+        if self.options.verb == VERB_OF_LOCK && lacks_registry {
+            error = error.hint("without access to the registry, use a mirror with `--from DIR`");
+        }
+        error.in_root(self.options.verb, self.root.name.as_deref())
+    }
+
+    /// Whether `predicate` holds for any called module that is not local.
+    pub(crate) fn has_call(&self, predicate: impl Fn(&ModuleOutcome) -> bool) -> bool {
+        self.results.borrow().summary.modules.iter().any(predicate)
+    }
+
+    /// Removes and returns the new locks, unless something failed or is unfinished.
+    pub(crate) fn take_locks(&self) -> Option<Locks> {
+        let mut results = self.results.borrow_mut();
+        if results.pending > 0 || results.has_failed {
+            return None;
+        }
+        for (addr, lock) in self.concurrently_added_locks() {
+            results.merge_if_same_version(&addr, lock);
+        }
+        Some(std::mem::take(&mut results.locks))
+    }
+
+    /// The hashes that another process has added to the lock file, e.g. for other platforms.
+    fn concurrently_added_locks(&self) -> BTreeMap<ProviderAddr, Arc<ProviderLock>> {
+        let current = read_locks_with(&self.root.module, NonCanonicalConstraints::Accept)
+            .unwrap_or_else(|error| {
+                tracing::info!("cannot read the lock file again: {error}");
+                Locks::default()
+            });
+        let mut current = current.providers;
+        for (addr, lock) in &mut current {
+            let old_locks = self
+                .locks_on_disk
+                .providers
+                .get(addr)
+                .map_or(&[][..], |old_locks| &old_locks.hashes);
+            Arc::make_mut(lock).hashes.retain(|hash| !old_locks.contains(hash));
+        }
+        current.retain(|_, lock| !lock.hashes.is_empty());
+        current
+    }
+
+    /// The packages that `--check` would lock.
+    pub(crate) fn would_lock(&self) -> Vec<PackageId> {
+        let packages = &self.results.borrow().summary.packages;
+        let locked = packages.iter().filter(|outcome| outcome.action == Action::WouldLock);
+        locked.map(|outcome| outcome.id.clone()).collect()
+    }
+
+    /// Records that the lock file was written.
+    pub(crate) fn mark_written(&self) {
+        self.results.borrow_mut().summary.written_lock_files.push(LOCK_FILE_NAME);
+    }
+
+    /// Compares the platforms in written locks with those that the file had before.
+    pub(crate) fn detect_lost_platforms(&self, new: &Locks) {
+        let platforms = |lock: &ProviderLock| {
+            lock.hashes.iter().filter(|hash| hash.scheme() == HashScheme::H1).count()
+        };
+        let has_lost_any = new.providers.iter().any(|(addr, new)| {
+            self.old_locks
+                .providers
+                .get(addr)
+                .is_some_and(|old_locks| platforms(old_locks) > platforms(new))
+        });
+        self.results.borrow_mut().has_lost_platforms |= has_lost_any;
+    }
+
+    /// Takes back what was reported as locked, because the lock file does not change.
+    pub(crate) fn revert_locked_outcomes(&self) {
+        let packages = &mut self.results.borrow_mut().summary.packages;
+        let locked = packages.iter_mut().filter(|outcome| outcome.action == Action::Locked);
+        let reverted = locked.map(|outcome| outcome.action = Action::Skipped).count();
+        if reverted > 0 {
+            let text = "note: lock files are unchanged where a package could not be locked";
+            self.options.reporter.note(text);
+        }
+    }
+
+    pub(crate) fn into_summary(self) -> Summary {
+        let mut summary = self.results.into_inner().summary;
+        summary.sort();
+        summary
+    }
+}
+
+impl RootResults {
+    /// Adds the hashes of `other` if the same version is locked.
+    fn merge_if_same_version(&mut self, addr: &ProviderAddr, other: Arc<ProviderLock>) {
+        if let Some(lock) = self.locks.providers.remove(addr) {
+            if lock.version == other.version {
+                self.add_lock(addr, other);
+            }
+            self.add_lock(addr, lock);
+        }
+    }
+
+    /// Adds a lock. Its hashes join those that are locked for the same version.
+    fn add_lock(&mut self, addr: &ProviderAddr, mut lock: Arc<ProviderLock>) {
+        let existing = self.locks.providers.remove(addr);
+        if let Some(existing) = existing.filter(|existing| existing.version == lock.version) {
+            let hashes: BTreeSet<_> = existing.hashes.iter().chain(&lock.hashes).cloned().collect();
+            Arc::make_mut(&mut lock).hashes = hashes.into_iter().collect();
+        }
+        self.locks.providers.insert(addr.clone(), lock);
+    }
+}
+
+/// Adds the root module's name to the results for its modules, if the run has several.
+fn label_with_root(modules: Summary, verb: &'static str, root: Option<&str>) -> Summary {
+    let label = |error: Diagnostic| error.in_root(verb, root);
+    let outcome = |module: ModuleOutcome| ModuleOutcome {
+        error: module.error.map(label),
+        root: root.map(str::to_owned),
+        ..module
+    };
+    Summary {
+        modules: modules.modules.into_iter().map(outcome).collect(),
+        failures: modules.failures.into_iter().map(label).collect(),
+        ..modules
+    }
+}
+
+/// Warns once if any lock file lacks platforms that it had.
+pub(crate) fn warn_about_lost_platforms(states: &[&RootState<'_>]) {
+    if states.iter().any(|state| state.results.borrow().has_lost_platforms) {
+        let is_recursive = states.iter().any(|state| state.root.name.is_some());
+        let hint = hint!("run ", ["lock", "--platform", "OS_ARCH"], " to add them");
+        let hint = if is_recursive { hint.for_roots(&RootOption::Recursive) } else { hint };
+        tracing::warn!("hashes for other platforms were removed with the old versions; {hint}");
+    }
+}
+
+/// Selects the versions of all providers, each with the number of its root module.
+pub(crate) async fn select_all_versions(
+    states: &[&RootState<'_>],
+    jobs: usize,
+) -> Vec<(usize, ProviderAddr, Version)> {
+    let queries = states.iter().enumerate();
+    let queries = queries.flat_map(|(root_index, state)| state.version_queries(root_index));
+    let mut selected = Vec::new();
+    for ((root_index, addr), version) in select_versions(queries, jobs).await {
+        match version {
+            Ok(version) => selected.push((root_index, addr.clone(), version)),
+            Err(error) => states[root_index].fail(error),
+        }
+    }
+    selected
+}

@@ -1,0 +1,28 @@
+//! Finds the root modules that a command with `--recursive` works on.
+
+use std::path::Path;
+
+use crate::address::DirPattern;
+use crate::configuration::{
+    DiscoveredRootModules, RootModuleSearch, RootModulesError, ToolChoice, data_dir,
+    find_root_modules,
+};
+use crate::fs::run_blocking;
+use crate::settings::Environment;
+
+/// Finds the root modules in `top` and below, except in excluded directories, for `tool` or for the
+/// tool that is detected.
+pub(crate) async fn discover_root_modules(
+    search_dir: &Path,
+    tool: ToolChoice,
+    environment: &Environment,
+    excluded: &[DirPattern],
+) -> Result<DiscoveredRootModules, RootModulesError> {
+    let search = RootModuleSearch {
+        top: search_dir.to_owned(),
+        tool,
+        data_dir: data_dir(environment),
+        excluded: excluded.to_vec(),
+    };
+    run_blocking(move || find_root_modules(&search)).await
+}

@@ -1,0 +1,177 @@
+//! Selects a version of each provider for the root modules of a tree. Each provider's versions are
+//! requested only once.
+
+use std::collections::BTreeMap;
+
+use futures_util::{StreamExt, stream};
+use tracing::Instrument;
+
+use crate::address::{ProviderAddr, Tool};
+use crate::diagnostic::{Citation, Diagnostic, ExitCode, Location, hint};
+use crate::project::roots::root_context::RootContext;
+use crate::provider::{SourceError, VersionCandidates, report_registry_warnings, versions_error};
+use crate::report::provider_span;
+use crate::settings::ReleaseRules;
+use crate::version::{Prereleases, Version, VersionConstraints};
+
+/// A provider that a root module requires, and what decides its version.
+pub(crate) struct VersionQuery<'r> {
+    /// The number of the root module.
+    pub(crate) root_index: usize,
+    pub(crate) root: &'r RootContext<'r>,
+    pub(crate) addr: &'r ProviderAddr,
+    pub(crate) constraints: &'r VersionConstraints,
+    /// Where the root module requires each of its providers.
+    pub(crate) places: &'r BTreeMap<ProviderAddr, Location>,
+    /// The version that the lock file selects; `None` if the source has to be asked.
+    pub(crate) locked: Result<Option<Version>, Diagnostic>,
+    /// The version that is locked now, whether it stays or not.
+    pub(crate) previous: Option<&'r Version>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum UpgradePolicy {
+    /// Locked versions stay.
+    KeepLocked,
+    /// `--upgrade`: the newest versions that the constraints allow.
+    Upgrade,
+}
+
+/// The version of each required provider, or why there is none, by root module number and address.
+pub(crate) type SelectedVersions<'r> =
+    BTreeMap<(usize, &'r ProviderAddr), Result<Version, Diagnostic>>;
+
+/// The version that the lock file selects, if it has one.
+pub(crate) fn locked_version(
+    addr: &ProviderAddr,
+    constraints: &VersionConstraints,
+    locked: Option<&Version>,
+    rules: &ReleaseRules,
+) -> Result<Option<Version>, Diagnostic> {
+    match locked {
+        None => Ok(None),
+        Some(locked) if constraints.allows(locked, Prereleases::ExactOnly) => {
+            rules.check_provider(addr, locked)?;
+            Ok(Some(locked.clone()))
+        }
+        Some(locked) => {
+            let required = if constraints.is_empty() {
+                "a version that is not a prerelease".to_owned()
+            } else {
+                format!("`{constraints}`")
+            };
+            let error = ExitCode::Difference.error(format!(
+                "the lock file selects `{addr}` {locked}, but the configuration requires {required}"
+            ));
+            let upgrade = hint!("run ", ["lock", "--upgrade", addr], " to select another version");
+            Err(error.hint(upgrade.or("change the constraint")))
+        }
+    }
+}
+
+/// Answers the questions of all root modules, with up to `jobs` requests at once.
+pub(crate) async fn select_versions<'r>(
+    queries: impl Iterator<Item = VersionQuery<'r>>,
+    jobs: usize,
+) -> SelectedVersions<'r> {
+    let mut selected = SelectedVersions::new();
+    let mut unresolved: BTreeMap<(Tool, &ProviderAddr), Vec<VersionQuery<'r>>> = BTreeMap::new();
+    for mut query in queries {
+        let locked = std::mem::replace(&mut query.locked, Ok(None));
+        if let Some(locked) = locked.transpose() {
+            selected.insert((query.root_index, query.addr), locked);
+        } else {
+            let key = (query.root.module.tool, query.addr);
+            unresolved.entry(key).or_default().push(query);
+        }
+    }
+    let results = stream::iter(unresolved)
+        .map(|((_, addr), queries)| {
+            select_for_provider(addr, queries).instrument(provider_span(addr))
+        })
+        .buffered(jobs)
+        .collect::<Vec<_>>()
+        .await;
+    selected.extend(results.into_iter().flatten());
+    selected
+}
+
+/// Makes one request for all `queries`, which have the same source.
+async fn select_for_provider<'r>(
+    addr: &'r ProviderAddr,
+    queries: Vec<VersionQuery<'r>>,
+) -> SelectedVersions<'r> {
+    let Some(first) = queries.first() else {
+        return SelectedVersions::new();
+    };
+    match first.root.source.available_versions(addr).await {
+        Ok(available) => {
+            report_registry_warnings(addr, &available);
+            let mut selected = SelectedVersions::new();
+            for query in queries {
+                let source = query.root.source;
+                let candidates = VersionCandidates::new(source, addr, &available, query.previous);
+                let version = candidates.select_newest(query.constraints).await;
+                if let Ok(version) = &version {
+                    warn_about_downgrade(&query, version);
+                }
+                selected.insert((query.root_index, addr), version);
+            }
+            selected
+        }
+        Err(source) => {
+            let is_missing = (source.is_not_found()
+                || matches!(source, SourceError::ProviderNotFound(_)))
+                && !matches!(source, SourceError::Offline);
+            let error = versions_error(addr, source);
+            let failure = |query: &VersionQuery<'_>| {
+                if is_missing { query.locate(error.clone()) } else { error.clone() }
+            };
+            queries.iter().map(|query| ((query.root_index, addr), Err(failure(query)))).collect()
+        }
+    }
+}
+
+/// Warns if a root module goes back to an older release, because the registry withdrew or hid the
+/// newer one.
+fn warn_about_downgrade(query: &VersionQuery<'_>, selected: &Version) {
+    let rules = &query.root.source.policy().rules;
+    let is_allowed = |it: &&Version| {
+        query.constraints.allows(it, Prereleases::ExactOnly)
+            && rules.check_provider(query.addr, it).is_ok()
+    };
+    if let Some(previous) = query.previous.filter(is_allowed)
+        && selected < previous
+    {
+        tracing::warn!(
+            "`{}` is downgraded from {previous} to {selected}, because the locked version is no longer available",
+            query.addr
+        );
+    }
+}
+
+impl VersionQuery<'_> {
+    /// Adds where a provider that does not exist is required, which may be a typo.
+    fn locate(&self, mut error: Diagnostic) -> Diagnostic {
+        let Some(place) = self.places.get(self.addr) else {
+            return error;
+        };
+        if self.addr.is_implied() {
+            error = error.hint_first(self.source_hint());
+        }
+        error.context("cannot use the provider that is required").citing(place, Citation::In)
+    }
+
+    /// The hint for an address that the tools assume if a module gives no `source`.
+    fn source_hint(&self) -> String {
+        let ty = self.addr.ty();
+        match self.places.keys().find(|other| other.ty() == ty && *other != self.addr) {
+            Some(other) => format!(
+                "if you mean `{other}`, add it to `required_providers` in this module too; modules do not inherit it"
+            ),
+            None => format!(
+                "`hashicorp/{ty}` is assumed unless `required_providers` in the same module has a `source` for `{ty}`"
+            ),
+        }
+    }
+}

@@ -1,0 +1,358 @@
+//! `verify` for root modules: compares the lock file with the packages that are unpacked in
+//! `.terraform/providers`. For modules, see `modules`.
+//!
+//! It passes after a successful `install`, so it asks for no more than `install` does. It believes
+//! the lock file, and ignores what the tools never run: other versions and platforms, providers that
+//! are not locked and not required, and providers under development.
+//!
+//! A directory only has an `h1` hash (facts/providers 3.12, 4.2), so all files are read. If several
+//! root modules have the very same files, through links or hard links, they are read once.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use futures_util::{StreamExt, stream};
+
+use crate::address::{PackageId, Platform, ProviderAddr};
+use crate::archive::{DirectoryHashError, hash_directory};
+use crate::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
+use crate::fs;
+use crate::fs::{FileFingerprint, RootedPath, run_blocking};
+use crate::hash::{HashScheme, PackageHash};
+use crate::lockfile::{MODULE_LOCK_NAME, ProviderLock};
+use crate::project::lock::{HashedPackage, PackageHasher};
+use crate::project::roots::{RootContext, root_requirements};
+use crate::project::verify::lock_file::{
+    LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
+};
+use crate::project::verify::modules::verify_modules;
+use crate::project::verify::registry_hashes::hash_package;
+use crate::provider::{
+    CachedFetcher, PackageError, Prepared, ProviderFetcher, ProvidersDir, UnpackMode, WorkerSlot,
+    run_largest_first,
+};
+use crate::report::{
+    CheckedDetails, CheckedPackage, Finding, FindingKind, FindingSubject, VerifyReport, Warnings,
+    package_span,
+};
+
+#[derive(Debug)]
+pub(crate) struct VerifyInstalledRequest<'s> {
+    pub roots: Vec<RootContext<'s>>,
+    /// The platforms that have to be installed.
+    pub platforms: BTreeSet<Platform>,
+    /// How many directories are read at once.
+    pub jobs: usize,
+    /// Directory for packages that no cache stores.
+    pub temp_dir: PathBuf,
+}
+
+/// Compares the lock files of each root module, for providers and for modules, with what is
+/// installed.
+pub(crate) async fn verify_installed(
+    fetcher: &ProviderFetcher<'_>,
+    request: &VerifyInstalledRequest<'_>,
+) -> VerifyReport {
+    let mut has_unchecked = false;
+    let (mut findings, mut failures) = (Vec::new(), Vec::new());
+    let (mut checks, mut modules) = (Vec::new(), Vec::new());
+    for (root_index, root) in request.roots.iter().enumerate() {
+        let name = root.name.as_deref();
+        let verified = verify_modules(&root.module, name, request.jobs).await;
+        findings.extend(verified.findings);
+        failures.extend(verified.failures);
+        modules.extend(verified.outcomes);
+        has_unchecked |= verified.has_unchecked;
+        match plan_checks(root_index, root, &request.platforms) {
+            Ok(plan) => {
+                findings.extend(plan.findings);
+                checks.extend(plan.checks);
+            }
+            Err(error) => failures.push(error.in_root("verify", name)),
+        }
+    }
+    if has_unchecked {
+        fetcher.reporter.note("skipped modules that are not locked; `provender lock` locks them");
+    }
+    let checked: Vec<_> = checks.iter().map(DirCheck::to_checked_package).collect();
+    let groups = stream::iter(group_by_dir(checks).into_values());
+    let checking = groups.map(|group| run_blocking(move || check_group(group)));
+    let mut unmatched = Vec::new();
+    for result in checking.buffer_unordered(request.jobs).collect::<Vec<_>>().await {
+        findings.extend(result.findings);
+        failures.extend(result.failure);
+        unmatched.extend(result.unmatched);
+    }
+    let prepare = async |work| Prepared::Work { work, size: 0 };
+    let compare = async |(check, h1): (DirCheck, PackageHash), slot| {
+        compare_by_archive(fetcher, request, &check, &h1, &slot).await
+    };
+    let compared = run_largest_first(
+        unmatched,
+        request.jobs,
+        |(check, _)| package_span(&check.id),
+        prepare,
+        compare,
+    )
+    .await;
+    findings.extend(compared.into_iter().flatten());
+    let mut verification = VerifyReport::for_roots(checked, findings, failures);
+    verification.summary.modules = modules;
+    verification
+}
+
+/// The packages of a root module, before their files are read.
+#[derive(Default)]
+struct CheckPlan {
+    checks: Vec<DirCheck>,
+    findings: Vec<Finding>,
+}
+
+/// A directory to read, and the lock of its package.
+struct DirCheck {
+    id: PackageId,
+    store: ProvidersDir,
+    dir: PathBuf,
+    lock: ProviderLock,
+    /// The position of its root module in the request, and the name.
+    root_index: usize,
+    root: Option<String>,
+}
+
+/// The providers that `install` installs for a root module.
+struct RequiredProviders {
+    providers: BTreeSet<ProviderAddr>,
+    /// Whether configuration that could not be read may require any other provider.
+    is_incomplete: bool,
+}
+
+impl RequiredProviders {
+    fn for_root(root: &RootContext<'_>) -> Self {
+        match root_requirements(&root.module, Warnings::Hide) {
+            Ok(required) => Self {
+                is_incomplete: !(required.not_installed.is_empty() && required.failures.is_empty()),
+                providers: (required.requirements.into_keys())
+                    .filter(|addr| !root.dev_overrides.contains_key(addr))
+                    .collect(),
+            },
+            Err(error) => {
+                tracing::info!("cannot find the required providers: {}", with_causes(&error));
+                Self { providers: BTreeSet::new(), is_incomplete: true }
+            }
+        }
+    }
+}
+
+/// Compares the locks with the requirements, and with the directories that exist. Blocks.
+fn plan_checks(
+    root_index: usize,
+    root: &RootContext<'_>,
+    platforms: &BTreeSet<Platform>,
+) -> Result<CheckPlan, Diagnostic> {
+    let location = LockFileLocation::for_root(root.name.clone(), &root.module);
+    let required = RequiredProviders::for_root(root);
+    let has_module_lock = || root.module.dir.join(MODULE_LOCK_NAME).exists();
+    if !location.path.exists()
+        && required.providers.is_empty()
+        && (!required.is_incomplete || has_module_lock())
+    {
+        return Ok(CheckPlan::default());
+    }
+    let lock = ParsedLockFile::read(&location)?;
+    let store = ProvidersDir::new(root.module.data_dir.join("providers"));
+    let (mut checks, mut findings) = (Vec::new(), find_unexpected_dirs(&store)?);
+    let packages = lock.packages(platforms).into_iter();
+    for (id, locked) in packages.filter(|(id, _)| !root.dev_overrides.contains_key(&id.addr)) {
+        let dir = store.dir(&id).unchecked().to_owned();
+        if dir.is_dir() {
+            let (store, lock, root) = (store.clone(), locked.clone(), root.name.clone());
+            checks.push(DirCheck { id, store, dir, lock, root_index, root });
+        } else if required.is_incomplete || required.providers.contains(&id.addr) {
+            findings.push(missing_finding(&id, &dir));
+        }
+    }
+    if let Some(locks) = &lock.locks {
+        let addrs = required.providers.iter().filter(|addr| !locks.providers.contains_key(*addr));
+        findings.extend(addrs.map(unlocked_finding));
+    }
+    let findings = findings.into_iter().map(|finding| lock.label(finding));
+    Ok(CheckPlan { checks, findings: findings.chain(lock.findings.clone()).collect() })
+}
+
+/// Reports the directories that `install` removes. Blocks.
+fn find_unexpected_dirs(store: &ProvidersDir) -> Result<Vec<Finding>, Diagnostic> {
+    let to_finding = |(id, dir): (Option<PackageId>, RootedPath)| {
+        let reason = match id {
+            Some(_) => {
+                "its name is equivalent to that of the installed package, and the tools may run either"
+            }
+            None => "its name is invalid, and the tools may take it for that of a provider",
+        };
+        let subject = id.as_ref().map(FindingSubject::from).unwrap_or_default();
+        Finding::new(FindingKind::UnexpectedFile, subject).at(dir.unchecked()).because(reason)
+    };
+    Ok(store.find_ambiguous_dirs()?.into_iter().map(to_finding).collect())
+}
+
+fn missing_finding(id: &PackageId, dir: &Path) -> Finding {
+    let finding = Finding::new(FindingKind::Missing, id).at(dir);
+    if dir.is_symlink() {
+        finding.because("it is a link that does not lead to a directory")
+    } else {
+        finding.because("the lock file selects it, but it is not installed")
+    }
+}
+
+fn unlocked_finding(addr: &ProviderAddr) -> Finding {
+    let finding = Finding::new(FindingKind::Unlocked, FindingSubject::provider(addr));
+    finding.because("the provider is required, but not in the lock file")
+}
+
+/// Groups checks of the same directory, which may belong to several root modules.
+fn group_by_dir(checks: Vec<DirCheck>) -> BTreeMap<PathBuf, Vec<DirCheck>> {
+    let mut groups: BTreeMap<PathBuf, Vec<DirCheck>> = BTreeMap::new();
+    let mut seen: Vec<(BTreeMap<String, FileFingerprint>, PathBuf)> = Vec::new();
+    for check in checks {
+        let key = match fs::real_path(&check.dir) {
+            Ok(real) if groups.contains_key(&real) => real,
+            Ok(real) => find_identical_dir(&mut seen, real),
+            Err(_) => check.dir.clone(),
+        };
+        groups.entry(key).or_default().push(check);
+    }
+    groups
+}
+
+/// If an earlier directory has the very same files as `dir` under other names, returns that one;
+/// otherwise `dir`.
+fn find_identical_dir(
+    seen: &mut Vec<(BTreeMap<String, FileFingerprint>, PathBuf)>,
+    dir: PathBuf,
+) -> PathBuf {
+    let stamps = fs::fingerprint_files(&dir).unwrap_or_default();
+    // Without an inode number, a stamp does not prove that it is the same file.
+    if stamps.is_empty() || stamps.values().any(|stamp| stamp.inode == 0) {
+        return dir;
+    }
+    if let Some((_, known)) = seen.iter().find(|(known, _)| *known == stamps) {
+        return known.clone();
+    }
+    seen.push((stamps, dir.clone()));
+    dir
+}
+
+/// The result for the checks of one directory.
+#[derive(Default)]
+struct GroupResult {
+    findings: Vec<Finding>,
+    failure: Option<Diagnostic>,
+    /// The checks whose lock does not have the hash of the directory, with that hash.
+    unmatched: Vec<(DirCheck, PackageHash)>,
+}
+
+/// Hashes the directory of a group, and compares it with the locks of each root module.
+fn check_group(group: Vec<DirCheck>) -> GroupResult {
+    let mut result = GroupResult::default();
+    match group.first().map(|first| hash_directory(&first.dir)) {
+        None => {}
+        Some(Ok(h1)) => {
+            for check in group {
+                if check.lock.hashes.contains(&h1) {
+                    result.findings.extend(check_executable(&check));
+                } else {
+                    result.unmatched.push((check, h1.clone()));
+                }
+            }
+        }
+        Some(Err(error)) if is_corruption(&error) => {
+            let text = with_causes(&error);
+            let damaged = |check: &DirCheck| check.finding(FindingKind::Damaged).actual(&text);
+            result.findings.extend(group.iter().map(damaged));
+        }
+        Some(Err(error)) => result.failure = Some(error.into()),
+    }
+    result
+}
+
+/// Whether the directory is at fault, e.g. because of a broken link, and not the permissions of
+/// this process.
+fn is_corruption(error: &DirectoryHashError) -> bool {
+    match error {
+        DirectoryHashError::Read { path, .. } => path.is_symlink(),
+        DirectoryHashError::NotRegularFile { .. }
+        | DirectoryHashError::TooLarge { .. }
+        | DirectoryHashError::InvalidName { .. }
+        | DirectoryHashError::Module(_) => error.exit_code() == ExitCode::Verification,
+    }
+}
+
+impl DirCheck {
+    fn to_checked_package(&self) -> CheckedPackage {
+        CheckedPackage {
+            id: self.id.clone(),
+            root: self.root.clone(),
+            details: CheckedDetails::default(),
+        }
+    }
+
+    fn finding(&self, kind: FindingKind) -> Finding {
+        Finding { lock_name: self.root.clone(), ..Finding::new(kind, &self.id).at(&self.dir) }
+    }
+}
+
+/// Reports a package whose files are correct but whose plugin is not executable.
+fn check_executable(check: &DirCheck) -> Option<Finding> {
+    let plugin = check.store.non_executable_plugin(&check.id)?;
+    let finding = check.finding(FindingKind::NotExecutable).at(plugin.unchecked());
+    Some(finding.because("the files are correct, but the tools cannot start the plugin"))
+}
+
+/// Checks a directory whose hash `h1` is not locked. `install --locked` leaves such a directory if the
+/// lock file only has a hash of the archive, so the archive decides.
+async fn compare_by_archive(
+    fetcher: &ProviderFetcher<'_>,
+    request: &VerifyInstalledRequest<'_>,
+    check: &DirCheck,
+    h1: &PackageHash,
+    slot: &WorkerSlot,
+) -> Option<Finding> {
+    let source = request.roots[check.root_index].source;
+    let cached_fetcher = CachedFetcher { source, fetcher, unpack_mode: UnpackMode::HashesOnly };
+    let hasher = PackageHasher { cached_fetcher, temp_dir: &request.temp_dir };
+    let locked = comparable_hashes(&check.lock, |hash| hash.scheme() == HashScheme::H1);
+    let mismatch =
+        check.finding(FindingKind::Mismatch).actual(h1).expected(&format_hashes(&locked));
+    match lookup_or_hash(hasher, check, slot).await {
+        Ok(package)
+            if package.h1 == *h1 && package.hashes().any(|it| check.lock.hashes.contains(it)) =>
+        {
+            tracing::warn!(
+                "the lock file only has a hash of the archive of {}, and the tools do not start it without that of its files; run `provender lock --platform {}`",
+                check.id,
+                check.id.platform
+            );
+            check_executable(check)
+        }
+        Ok(_) => Some(mismatch),
+        Err(failure) => {
+            let kind = if locked.is_empty() { FindingKind::Incomparable } else { mismatch.kind };
+            let cause = with_causes(&failure);
+            let explanation =
+                format!("the files cannot be compared with the locked archive: {cause}");
+            Some(Finding { kind, ..mismatch }.because(explanation))
+        }
+    }
+}
+
+/// The hashes of the package, from the cache or its source.
+async fn lookup_or_hash(
+    hasher: PackageHasher<'_>,
+    check: &DirCheck,
+    slot: &WorkerSlot,
+) -> Result<HashedPackage, PackageError> {
+    if let Some(cached) = hasher.lookup_cached(&check.id, &check.lock.hashes).await? {
+        return Ok(cached);
+    }
+    let meta = hasher.cached_fetcher.source.package_meta(&check.id).await?;
+    hash_package(hasher, &meta, slot).await
+}

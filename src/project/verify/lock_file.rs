@@ -1,0 +1,148 @@
+//! A lock file that is being verified: its locks, and the problems in its text.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use crate::address::{PackageId, Platform, Tool};
+use crate::configuration::RootModule;
+use crate::diagnostic::Diagnostic;
+use crate::fs::ReadRoot;
+use crate::hash::PackageHash;
+use crate::hcl::HclProblem;
+use crate::lockfile::{LOCK_FILE_NAME, LockFileError, Locks, ProviderLock, no_lock_file};
+use crate::project::roots::read_lock_file;
+use crate::report::{Finding, FindingKind, FindingSubject};
+
+/// The location of a lock file, and the tool whose rules apply.
+#[derive(Debug, Clone)]
+pub(crate) struct LockFileLocation {
+    /// Name in reports; `None` if there is only one lock file.
+    pub name: Option<String>,
+    pub path: PathBuf,
+    pub tool: Tool,
+    /// `None` if the user named the file.
+    pub root: Option<RootModule>,
+    /// Its repository, unless the user named the file and no link in a checkout leads to it.
+    pub read_root: Option<ReadRoot>,
+}
+
+impl LockFileLocation {
+    /// The lock file of a root module.
+    pub(crate) fn for_root(name: Option<String>, root: &RootModule) -> Self {
+        let path = root.dir.join(LOCK_FILE_NAME);
+        Self {
+            name,
+            path,
+            tool: root.tool,
+            root: Some(root.clone()),
+            read_root: Some(root.repository.clone()),
+        }
+    }
+}
+
+/// A lock file, and the problems in its text.
+pub(crate) struct ParsedLockFile {
+    pub(crate) location: LockFileLocation,
+    /// `None` if the file cannot be parsed.
+    pub(crate) locks: Option<Locks>,
+    /// Why it cannot be parsed.
+    pub(crate) findings: Vec<Finding>,
+}
+
+impl ParsedLockFile {
+    /// Reads a lock file. Blocks.
+    pub(crate) fn read(location: &LockFileLocation) -> Result<Self, Diagnostic> {
+        if !location.path.exists() {
+            return Err(no_lock_file(&location.path));
+        }
+        let (locks, findings) =
+            match read_lock_file(&location.path, location.read_root.as_ref(), location.tool) {
+                Ok(locks) => (Some(locks), Vec::new()),
+                Err(LockFileError::Invalid { source, .. }) => {
+                    let problems = source.problems.iter();
+                    (None, problems.map(|it| parse_finding(it, &location.path)).collect())
+                }
+                Err(LockFileError::Other(error)) => return Err(error),
+            };
+        let mut parsed = Self { location: location.clone(), locks, findings: Vec::new() };
+        parsed.findings = findings.into_iter().map(|it| parsed.label(it)).collect();
+        Ok(parsed)
+    }
+
+    /// The problems in text that the tools and `install` accept.
+    pub(crate) fn lint(&self) -> impl Iterator<Item = Finding> {
+        let findings = self.locks.iter().flat_map(|locks| lint_locks(locks, &self.location.path));
+        findings.map(|finding| self.label(finding))
+    }
+
+    /// The locked packages for these platforms.
+    pub(crate) fn packages(
+        &self,
+        platforms: &BTreeSet<Platform>,
+    ) -> Vec<(PackageId, &ProviderLock)> {
+        let locks = self.locks.iter().flat_map(|locks| &locks.providers);
+        let packages = locks.flat_map(|(addr, lock)| {
+            platforms.iter().map(move |platform| {
+                let id = PackageId {
+                    addr: addr.clone(),
+                    version: lock.version.clone(),
+                    platform: platform.clone(),
+                };
+                (id, lock.as_ref())
+            })
+        });
+        packages.collect()
+    }
+
+    /// Adds the name of this lock file to a problem.
+    pub(crate) fn label(&self, finding: Finding) -> Finding {
+        Finding { lock_name: self.location.name.clone(), ..finding }
+    }
+}
+
+/// A problem that makes the file invalid.
+pub(crate) fn parse_finding(problem: &HclProblem, path: &Path) -> Finding {
+    Finding::new(FindingKind::InvalidLockFile, FindingSubject::default()).at(path).actual(problem)
+}
+
+/// Text that the tools accept, but would never write.
+fn lint_locks(locks: &Locks, path: &Path) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for (addr, lock) in &locks.providers {
+        let subject = || FindingSubject::version(addr, &lock.version);
+        let impossible = lock.hashes.iter().filter(|hash| !hash.is_well_formed());
+        findings.extend(impossible.map(|hash| {
+            Finding::new(FindingKind::UnpublishedHash, subject())
+                .at(path)
+                .actual(hash)
+                .because("no package can have this hash")
+        }));
+        let sorted = lock.sorted_hashes();
+        if !lock.hashes.iter().eq(sorted.iter().copied()) {
+            let explanation = "the tools write hashes sorted and without duplicates, so something else wrote this list";
+            findings.push(
+                Finding::new(FindingKind::ManuallyEdited, subject()).at(path).because(explanation),
+            );
+        }
+    }
+    findings
+}
+
+/// Lists hashes in a report.
+pub(crate) fn format_hashes(hashes: &[&PackageHash]) -> String {
+    if hashes.is_empty() {
+        return "none".to_owned();
+    }
+    let texts: Vec<&str> = hashes.iter().map(|hash| hash.as_str()).collect();
+    texts.join(" ")
+}
+
+/// The locked hashes that can be compared with the verified package, sorted.
+pub(crate) fn comparable_hashes(
+    lock: &ProviderLock,
+    is_comparable: impl Fn(&PackageHash) -> bool,
+) -> Vec<&PackageHash> {
+    let mut hashes = lock.sorted_hashes();
+    hashes.retain(|hash| is_comparable(hash));
+    hashes
+}

@@ -1,0 +1,374 @@
+//! `verify` for the modules of root modules: compares the module lock with the module manifest and
+//! with the files of the packages.
+//!
+//! The manifest decides from which directory the tools load a module, even a local one, so each
+//! entry is compared with the directory where the module has to be. All files except hidden ones
+//! are read. As in `install`, a lock entry only counts for a call that it matches, and entries that
+//! are no longer called (facts/modules 3.2) are ignored.
+//!
+//! Local calls are checked even without a lock. Another source in the manifest can mean that the
+//! tools have computed one which no check has seen.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use futures_util::{StreamExt, stream};
+
+use crate::address::{CallKey, ModuleSource};
+use crate::archive::hash_module;
+use crate::configuration::{RootModule, TreeModule, UnresolvedCall};
+use crate::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
+use crate::fs::run_blocking;
+use crate::lockfile::{LockFileError, LockedModule, ModuleLock};
+use crate::module::{
+    ModuleLockGap, ModuleRecord, ModulesDir, ModulesManifest, find_lock_gap, read_module_lock,
+    start_walk,
+};
+use crate::project::verify::lock_file::parse_finding;
+use crate::report::{Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject};
+use crate::secret::redact_url;
+use crate::version::ModuleVersion;
+
+const WRONG_DIRECTORY: &str = "`modules.json` leads the tools to another directory";
+
+/// The results for the modules of one root module.
+#[derive(Default)]
+pub(crate) struct ModuleVerification {
+    /// One entry for each locked call.
+    pub(crate) outcomes: Vec<ModuleOutcome>,
+    pub(crate) findings: Vec<Finding>,
+    pub(crate) failures: Vec<Diagnostic>,
+    /// Whether downloaded modules are installed that are not locked.
+    pub(crate) has_unchecked: bool,
+}
+
+/// Compares the module lock of `root` with what is installed. `name` is the root module's name in
+/// reports.
+pub(crate) async fn verify_modules(
+    root: &RootModule,
+    name: Option<&str>,
+    jobs: usize,
+) -> ModuleVerification {
+    let mut verified = ModuleVerification::default();
+    match read_module_lock(root) {
+        Ok(None) => match verify_local_calls(root) {
+            Ok(local) => verified = local,
+            Err(error) => verified.failures.push(error),
+        },
+        Ok(Some(lock)) => {
+            if let Err(error) = verified.compare(root, &lock, jobs).await {
+                verified.failures.push(error);
+            }
+        }
+        Err(LockFileError::Invalid { path, source, .. }) => {
+            let problems = source.problems.iter();
+            verified.findings.extend(problems.map(|problem| parse_finding(problem, &path)));
+        }
+        Err(LockFileError::Other(error)) => verified.failures.push(error),
+    }
+    verified.label(name)
+}
+
+/// Checks the local calls of a root module without a module lock.
+fn verify_local_calls(root: &RootModule) -> Result<ModuleVerification, Diagnostic> {
+    let modules_dir = ModulesDir::for_root(root);
+    let manifest = modules_dir.read_manifest(root.tool)?;
+    if manifest.records.is_empty() {
+        return Ok(ModuleVerification::default());
+    }
+    let installed = ModuleTreeCheck {
+        root,
+        lock: &ModuleLock::default(),
+        manifest: &manifest,
+        modules_dir: &modules_dir,
+    };
+    let mut walk = start_walk(root)?;
+    let has_unchecked = walk.advance().iter().any(|call| manifest.records.contains_key(&call.key));
+    let findings =
+        walk.modules.iter().filter_map(|(key, it)| installed.check_local_call(key, it)).collect();
+    Ok(ModuleVerification { findings, has_unchecked, ..ModuleVerification::default() })
+}
+
+impl ModuleVerification {
+    async fn compare(
+        &mut self,
+        root: &RootModule,
+        lock: &ModuleLock,
+        jobs: usize,
+    ) -> Result<(), Diagnostic> {
+        let modules_dir = ModulesDir::for_root(root);
+        let manifest = modules_dir.read_manifest(root.tool)?;
+        let mut calls =
+            ModuleTreeCheck { root, lock, manifest: &manifest, modules_dir: &modules_dir }
+                .walk()?;
+        self.has_unchecked = calls.has_unlocked;
+        self.findings.append(&mut calls.findings);
+        self.failures.append(&mut calls.failures);
+        let checks =
+            lock.calls.iter().filter(|(key, _)| calls.uses_entry(key)).map(|(key, locked)| {
+                CallCheck {
+                    key,
+                    lock,
+                    locked,
+                    record: manifest.records.get(key),
+                    modules_dir: &modules_dir,
+                }
+            });
+        let checks =
+            stream::iter(checks).map(|check| async move { (check.verify_call().await, check) });
+        let checked: Vec<_> = checks.buffered(jobs).collect().await;
+        for (finding, check) in checked {
+            let is_ok = matches!(finding, Ok(None));
+            match finding {
+                Ok(finding) => self.findings.extend(finding),
+                Err(error) => self.failures.push(error),
+            }
+            self.outcomes.push(check.outcome(is_ok));
+        }
+        Ok(())
+    }
+
+    /// Adds the name of the root module to all results.
+    pub(crate) fn label(self, name: Option<&str>) -> Self {
+        let root = name.map(str::to_owned);
+        let finding = |finding: Finding| Finding { lock_name: root.clone(), ..finding };
+        let outcome = |outcome: ModuleOutcome| ModuleOutcome { root: root.clone(), ..outcome };
+        let failure = |error: Diagnostic| error.in_root("verify", name);
+        Self {
+            findings: self.findings.into_iter().map(finding).collect(),
+            outcomes: self.outcomes.into_iter().map(outcome).collect(),
+            failures: self.failures.into_iter().map(failure).collect(),
+            ..self
+        }
+    }
+}
+
+/// A locked call, and its record in the manifest.
+struct CallCheck<'c> {
+    key: &'c CallKey,
+    lock: &'c ModuleLock,
+    locked: &'c LockedModule,
+    record: Option<&'c ModuleRecord>,
+    modules_dir: &'c ModulesDir,
+}
+
+impl CallCheck<'_> {
+    /// Returns the problem, if there is one.
+    async fn verify_call(&self) -> Result<Option<Finding>, Diagnostic> {
+        let package_dir = self.modules_dir.package_dir(self.key);
+        let Some(record) = self.record else {
+            let finding = self.finding(FindingKind::Missing).at(package_dir.unchecked());
+            let explanation = "the module lock has it, but it is not installed";
+            return Ok(Some(finding.because(explanation)));
+        };
+        if !self.modules_dir.exists(&record.dir) {
+            let finding = self.finding(FindingKind::Missing).at(package_dir.unchecked());
+            let explanation = "it is recorded as installed, but its directory does not exist";
+            return Ok(Some(finding.because(explanation)));
+        }
+        let (source, locked) = (redact_url(&record.source), self.locked);
+        if source != locked.source {
+            let finding = self.finding(FindingKind::Mismatch).at(package_dir.unchecked());
+            let finding = finding.actual(&source).expected(&locked.source);
+            return Ok(Some(finding.because("another source is installed")));
+        }
+        if record.version != locked.version {
+            let finding = self.finding(FindingKind::Mismatch).at(package_dir.unchecked());
+            let finding = finding.actual(&format_version(record.version.as_ref()));
+            let finding = finding.expected(&format_version(locked.version.as_ref()));
+            return Ok(Some(finding.because("another version is installed")));
+        }
+        self.compare_files(record).await
+    }
+
+    async fn compare_files(&self, record: &ModuleRecord) -> Result<Option<Finding>, Diagnostic> {
+        let directory = &self.locked.directory;
+        let package = self.modules_dir.find_package(self.key, &record.dir, directory);
+        let Some(package) = package
+            .filter(|_| self.modules_dir.is_trusted_dir(self.key, &record.dir, &record.source))
+        else {
+            let finding = self.finding(FindingKind::Mismatch);
+            let finding =
+                finding.at(self.modules_dir.package_dir(self.key).unchecked()).actual(&record.dir);
+            let finding = finding.expected(&self.modules_dir.manifest_dir(self.key, directory));
+            return Ok(Some(finding.because(WRONG_DIRECTORY)));
+        };
+        let files = package.clone();
+        let hash = run_blocking(move || hash_module(&files)).await;
+        let hash = hash.map(|hashes| hashes.for_package(&self.locked.identity).clone());
+        let finding = |kind| self.finding(kind).at(&package);
+        match hash {
+            Ok(hash) if self.lock.accepts(self.locked, &hash) => Ok(None),
+            Ok(hash) => {
+                let (actual, expected) = hash.differing_hashes(&self.locked.hash);
+                let finding = finding(FindingKind::Mismatch);
+                Ok(Some(finding.actual(actual).expected(expected)))
+            }
+            Err(error) if error.exit_code() == ExitCode::Verification => {
+                Ok(Some(finding(FindingKind::Damaged).actual(&with_causes(&error))))
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    fn finding(&self, kind: FindingKind) -> Finding {
+        let version = self.locked.version.as_ref();
+        Finding::new(kind, module_subject(self.key, &self.locked.source, version))
+    }
+
+    fn outcome(&self, is_ok: bool) -> ModuleOutcome {
+        let action = if is_ok { Action::Verified } else { Action::Failed };
+        let LockedModule { source, version, .. } = self.locked;
+        ModuleOutcome::new(&**self.key, source, version.as_ref(), action)
+    }
+}
+
+/// The installed and the locked modules of a root module.
+struct ModuleTreeCheck<'i> {
+    root: &'i RootModule,
+    lock: &'i ModuleLock,
+    manifest: &'i ModulesManifest,
+    modules_dir: &'i ModulesDir,
+}
+
+/// What the walk over the calls of a root module has found.
+#[derive(Default)]
+struct WalkResult {
+    /// The calls that match their lock entries.
+    locked: BTreeSet<CallKey>,
+    /// The calls whose modules could not be read, each with a final `.`.
+    unread: Vec<String>,
+    /// Whether an installed module is not locked.
+    has_unlocked: bool,
+    findings: Vec<Finding>,
+    /// The calls that no tool can follow.
+    failures: Vec<Diagnostic>,
+}
+
+impl WalkResult {
+    /// Whether `install` would use the lock entry with this key.
+    fn uses_entry(&self, key: &CallKey) -> bool {
+        self.locked.contains(key) || self.unread.iter().any(|prefix| key.starts_with(prefix))
+    }
+}
+
+impl ModuleTreeCheck<'_> {
+    /// Follows the calls, and checks the records of local ones.
+    fn walk(&self) -> Result<WalkResult, Diagnostic> {
+        let mut calls = WalkResult::default();
+        let mut walk = start_walk(self.root)?;
+        walk.run(|call| {
+            let record = self.modules_dir.installed_record(self.manifest, call);
+            let package = match (find_lock_gap(self.lock, call), record) {
+                (None, _) => {
+                    calls.locked.insert(call.key.clone());
+                    record.and_then(|record| self.package_dir(&call.key, record).ok())
+                }
+                (Some(_), Some(record))
+                    if self.modules_dir.is_plausible_dir(&call.key, &record.dir, &call.source) =>
+                {
+                    calls.has_unlocked = true;
+                    Some(self.modules_dir.own_package(&call.key, &record.dir))
+                }
+                (Some(gap), _) => {
+                    calls.findings.extend(self.check_not_installed(call, &gap));
+                    None
+                }
+            };
+            if package.is_none() {
+                calls.unread.push(format!("{}.", call.key));
+            }
+            Some((package?, record?.dir.clone(), record?.version.clone()))
+        });
+        calls
+            .findings
+            .extend(walk.modules.iter().filter_map(|(key, it)| self.check_local_call(key, it)));
+        let failures = walk.failures.into_iter();
+        calls.failures.extend(failures.map(Diagnostic::from));
+        Ok(calls)
+    }
+
+    /// Reports a call that is neither installed nor locked, if the module lock knows it or a call
+    /// below it.
+    fn check_not_installed(&self, call: &UnresolvedCall, gap: &ModuleLockGap) -> Option<Finding> {
+        let explanation = match gap {
+            ModuleLockGap::Absent => return self.check_unrecorded(&call.key, &call.source),
+            ModuleLockGap::Other(_) => {
+                "the source, version or directory in the module lock does not match the call"
+            }
+            ModuleLockGap::Incomplete => {
+                "the module lock locks it without the `commit` or `archive` of its package"
+            }
+        };
+        let subject = module_subject(&call.key, &call.source.redacted(), None);
+        let finding = Finding::new(FindingKind::Unlocked, subject);
+        Some(finding.at(self.modules_dir.package_dir(&call.key).unchecked()).because(explanation))
+    }
+
+    /// The package of an installed module, if the module was fetched.
+    fn package_dir(
+        &self,
+        key: &CallKey,
+        record: &ModuleRecord,
+    ) -> Result<Option<PathBuf>, WrongDirectory> {
+        let locked = self.lock.calls.get(key);
+        let Some(locked) = locked.filter(|it| it.source == redact_url(&record.source)) else {
+            return Ok(self.modules_dir.own_package(key, &record.dir));
+        };
+        let package = self.modules_dir.find_package(key, &record.dir, &locked.directory);
+        package.map(Some).ok_or(WrongDirectory)
+    }
+
+    /// Reports a call without a matching record, if locked modules are installed below it.
+    fn check_unrecorded(&self, key: &str, source: &ModuleSource) -> Option<Finding> {
+        let descendant =
+            self.manifest.descendants(key).find(|it| self.lock.calls.contains_key(*it))?;
+        let finding =
+            Finding::new(FindingKind::Missing, module_subject(key, &source.redacted(), None));
+        let explanation =
+            "it is not in `modules.json`, so `init` would download the modules that it calls again";
+        Some(finding.at(self.modules_dir.package_dir(descendant).unchecked()).because(explanation))
+    }
+
+    /// Checks the record of a local call. The tools use the directory in the record and ignore the
+    /// source.
+    fn check_local_call(&self, key: &CallKey, module: &TreeModule) -> Option<Finding> {
+        let source = module.source.as_ref().filter(|it| matches!(it, ModuleSource::Local(_)))?;
+        let Some(record) = self.manifest.records.get(key) else {
+            return self.check_unrecorded(key, source);
+        };
+        let finding =
+            Finding::new(FindingKind::Mismatch, module_subject(key, &source.redacted(), None));
+        if !record.satisfies(source, None) {
+            let finding = finding
+                .at(self.modules_dir.package_dir(key).unchecked())
+                .actual(&redact_url(&record.source));
+            return Some(finding.expected(source).because("another source is installed"));
+        }
+        // A link to the directory is not enough: the tools resolve `${path.module}/..` by its text.
+        if record.dir == module.dir {
+            return None;
+        }
+        let finding = finding.at(&self.root.dir.join(&module.dir));
+        let finding = finding.actual(&record.dir).expected(&module.dir);
+        Some(finding.because(WRONG_DIRECTORY))
+    }
+}
+
+/// A record names another directory than the locked one. This is reported elsewhere.
+struct WrongDirectory;
+
+fn module_subject(key: &str, source: &str, version: Option<&ModuleVersion>) -> FindingSubject {
+    FindingSubject {
+        module: Some(ModuleSubject {
+            key: key.to_owned(),
+            source: source.to_owned(),
+            version: version.map(ToString::to_string),
+        }),
+        ..FindingSubject::default()
+    }
+}
+
+fn format_version(version: Option<&ModuleVersion>) -> String {
+    version.map_or_else(|| "none".to_owned(), ToString::to_string)
+}

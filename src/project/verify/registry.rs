@@ -1,0 +1,244 @@
+//! `verify --registry`: compares lock files with what is published today. Finds hashes that belong
+//! to no published package, versions that were withdrawn, and platforms that are missing.
+//!
+//! This is the check for pull requests, so it believes nothing in the checkout (promise 3). It reads
+//! no installed package, and a package cache there only supplies bytes that match a signed digest.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use futures_util::{StreamExt, stream};
+use tracing::Instrument;
+
+use crate::address::{PackageId, ProviderAddr};
+use crate::diagnostic::{Classify, ExitCode, with_causes};
+use crate::http::AccessRules;
+use crate::mirror::{Results, finding_kind};
+use crate::project::lock::PackageHasher;
+use crate::project::roots::{RootContext, trusted_hosts};
+use crate::project::verify::lock_file::ParsedLockFile;
+use crate::project::verify::lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
+use crate::project::verify::registry_hashes::{LockedRelease, check_metadata};
+use crate::project::verify::registry_modules::verify_published_modules;
+use crate::provider::{
+    CachedFetcher, PackageError, PackageMeta, PackageSource, Prepared, ProviderFetcher,
+    SourceError, UnpackMode, run_largest_first,
+};
+use crate::report::{
+    CheckedDetails, Finding, FindingKind, FindingSubject, PackageOutcome, VerifyReport,
+    package_span, release_span,
+};
+use crate::version::Version;
+
+#[derive(Debug)]
+pub(crate) struct VerifyPublishedRequest<'s> {
+    pub providers: VerifyLocksRequest,
+    /// The root modules that have a module lock.
+    pub modules: Vec<RootContext<'s>>,
+    /// Directory for packages that no cache stores.
+    pub temp_dir: PathBuf,
+}
+
+/// Compares the hashes in lock files with those of the packages that `source` publishes, and module
+/// locks with the sources of their modules.
+pub(crate) async fn verify_published(
+    source: &dyn PackageSource,
+    fetcher: &ProviderFetcher<'_>,
+    request: VerifyPublishedRequest<'_>,
+) -> VerifyReport {
+    let VerifyPublishedRequest { providers, modules, temp_dir } = request;
+    let cached_fetcher = CachedFetcher { source, fetcher, unpack_mode: UnpackMode::HashesOnly };
+    let mut results =
+        verify_providers(PackageHasher { cached_fetcher, temp_dir: &temp_dir }, &providers).await;
+    let mut outcomes = Vec::new();
+    for verified in verify_published_modules(fetcher, modules, providers.jobs, temp_dir).await {
+        results.findings.extend(verified.findings);
+        results.failures.extend(verified.failures);
+        outcomes.extend(verified.outcomes);
+    }
+    let mut verification = VerifyReport::new(results.looked_at, results.findings, results.failures);
+    verification.summary.modules = outcomes;
+    verification
+}
+
+async fn verify_providers(hasher: PackageHasher<'_>, request: &VerifyLocksRequest) -> Results {
+    let mut lock_files = LockFileSet::read(request);
+    let mut account = Results {
+        findings: std::mem::take(&mut lock_files.findings),
+        failures: std::mem::take(&mut lock_files.failures),
+        ..Results::default()
+    };
+    let releases =
+        fetch_locked_releases(hasher.cached_fetcher, &lock_files, request, &mut account).await;
+    let prepare = async |work| Prepared::Work { work, size: 0 };
+    let verify =
+        async |(_, release): (_, LockedRelease<'_>), slot| release.verify(hasher, &slot).await;
+    let results = run_largest_first(
+        releases,
+        request.jobs,
+        |((addr, version), _)| release_span(addr, version),
+        prepare,
+        verify,
+    );
+    for result in results.await {
+        match result {
+            Ok(findings) => account.findings.extend(findings),
+            Err(failures) => account.failures.extend(failures),
+        }
+    }
+    account
+}
+
+/// The locked versions with valid metadata. Adds the problems of the others to `account`.
+async fn fetch_locked_releases<'l>(
+    CachedFetcher { source, fetcher, .. }: CachedFetcher<'_>,
+    lock_files: &'l LockFileSet,
+    request: &VerifyLocksRequest,
+    results: &mut Results,
+) -> BTreeMap<(ProviderAddr, Version), LockedRelease<'l>> {
+    for lock in &lock_files.locks {
+        register_hosts(lock, fetcher.http.access_rules());
+    }
+    let packages = lock_files.locked_packages(&request.platforms);
+    fetcher.reporter.on_plan(packages.len());
+    let responses = stream::iter(packages)
+        .map(|(id, locks)| async move {
+            (fetch_metadata(source, &id).instrument(package_span(&id)).await, id, locks)
+        })
+        .buffered(request.jobs)
+        .collect::<Vec<_>>()
+        .await;
+    let mut releases = BTreeMap::new();
+    for (response, id, locks) in responses {
+        match response {
+            Ok(Some(meta)) => {
+                if record_published(results, &meta, &locks, fetcher) {
+                    let new = LockedRelease { requested: Vec::new(), locks };
+                    releases.entry((id.addr, id.version)).or_insert(new).requested.push(meta);
+                }
+            }
+            Ok(None) => record_unlisted(results, &id, &locks),
+            Err(error) => record_source_error(results, id, &locks, error),
+        }
+    }
+    releases
+}
+
+/// The lock file of a root module also has the registries that only modules of others need.
+fn register_hosts(lock: &ParsedLockFile, rules: &AccessRules) {
+    let (Some(root), Some(locks)) = (&lock.location.root, &lock.locks) else {
+        return;
+    };
+    for addr in locks.providers.keys() {
+        rules.add_third_party_registry(&addr.hostname().url("/"));
+    }
+    match trusted_hosts(root) {
+        Ok(hosts) => hosts.iter().for_each(|host| rules.add_user_origin(&host.url("/"))),
+        Err(error) => tracing::info!("cannot find your own registries: {}", with_causes(&error)),
+    }
+}
+
+/// The metadata of a published package; `None` if its version is not listed. Some registries keep
+/// the documents of versions that they no longer list, but the tools reject such versions.
+async fn fetch_metadata(
+    source: &dyn PackageSource,
+    id: &PackageId,
+) -> Result<Option<PackageMeta>, SourceError> {
+    let available = source.available_versions(&id.addr).await?;
+    if available.versions.iter().any(|it| it.version == id.version) {
+        source.package_meta(id).await.map(Some)
+    } else {
+        Ok(None)
+    }
+}
+
+/// Records a published package, and returns whether its metadata is valid.
+fn record_published(
+    results: &mut Results,
+    meta: &PackageMeta,
+    locks: &PackageLocks<'_>,
+    fetcher: &ProviderFetcher<'_>,
+) -> bool {
+    results.looked_at.insert(meta.id.clone(), CheckedDetails { verdict: None, size: meta.size });
+    let Err(failure) = check_metadata(meta, fetcher) else {
+        return true;
+    };
+    let finding = Finding::new(finding_kind(&failure), &meta.id).because(with_causes(&failure));
+    results.findings.extend(locks.iter().map(|(lock, _)| lock.label(finding.clone())));
+    false
+}
+
+fn record_unlisted(results: &mut Results, id: &PackageId, locks: &PackageLocks<'_>) {
+    let to_finding = |lock: &ParsedLockFile| {
+        let subject = FindingSubject::version(&id.addr, &id.version);
+        let finding = Finding::new(FindingKind::NotPublished, subject);
+        lock.label(finding.because("the registry no longer lists it"))
+    };
+    results.findings.extend(locks.iter().map(|(lock, _)| to_finding(lock)));
+    results.looked_at.insert(id.clone(), CheckedDetails::default());
+}
+
+fn record_source_error(
+    results: &mut Results,
+    id: PackageId,
+    locks: &PackageLocks<'_>,
+    error: SourceError,
+) {
+    let lacks_platform = error.is_missing_platform();
+    let lacks_version = error.is_not_found() && !matches!(error, SourceError::Offline);
+    let kind = if lacks_platform || lacks_version {
+        FindingKind::NotPublished
+    } else if matches!(error, SourceError::Signature(_))
+        && error.exit_code() == ExitCode::Verification
+    {
+        FindingKind::BadSignature
+    } else {
+        let outcome = PackageOutcome::failed("verify", id, PackageError::Source(error));
+        results.failures.extend(outcome.error);
+        return;
+    };
+    // A withdrawn version is missing for all platforms.
+    let subject = if lacks_version && !lacks_platform {
+        FindingSubject::version(&id.addr, &id.version)
+    } else {
+        FindingSubject::from(&id)
+    };
+    let text = with_causes(&error);
+    let to_finding =
+        |lock: &ParsedLockFile| lock.label(Finding::new(kind, subject.clone()).because(&text));
+    results.findings.extend(locks.iter().map(|(lock, _)| to_finding(lock)));
+    results.looked_at.insert(id, CheckedDetails::default());
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::address::Tool;
+    use crate::configuration::{RootModule, ToolChoice};
+    use crate::http::SpecifiedBy;
+    use crate::project::verify::lock_file::LockFileLocation;
+    use crate::settings::Environment;
+
+    #[test]
+    fn registry_named_only_in_the_lock_file_is_untrusted() {
+        let (dir, tool) = (tempfile::tempdir().unwrap(), Tool::Terraform);
+        let own = "terraform {\nrequired_providers {\nb = { source = \"own.corp/a/b\" }\n}\n}\n";
+        std::fs::write(dir.path().join("main.tf"), own).unwrap();
+        let hosts = [("other.corp", SpecifiedBy::ThirdParty), ("own.corp", SpecifiedBy::User)];
+        let locks =
+            hosts.map(|(it, _)| format!("provider \"{it}/a/b\" {{\nversion = \"1.0.0\"\n}}\n"));
+        let path = dir.path().join("lock");
+        std::fs::write(&path, locks.concat()).unwrap();
+        let root = RootModule::new(dir.path(), &Environment::default(), ToolChoice::explicit(tool));
+        let location =
+            LockFileLocation { name: None, path, tool, root: Some(root), read_root: None };
+        let rules = AccessRules::default();
+        register_hosts(&ParsedLockFile::read(&location).unwrap(), &rules);
+        for (host, specified_by) in hosts {
+            assert_eq!(
+                rules.registry_specified_by(&format!("https://{host}").parse().unwrap()),
+                specified_by
+            );
+        }
+    }
+}

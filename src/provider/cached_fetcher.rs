@@ -1,0 +1,242 @@
+//! Obtains a package and verifies it: from the package cache, or downloaded into the cache or to a
+//! path that the caller chooses.
+
+use std::sync::Arc;
+
+use crate::address::PackageId;
+use crate::cache::{CacheEntry, CacheError, PackageCache};
+use crate::fs;
+use crate::fs::{RootedPath, TempFile, run_blocking};
+use crate::hash::Sha256Digest;
+use crate::package::{PublishedHashes, TrustSource, VerifiedPackage};
+use crate::provider::cache_access::{lock_entry, tolerate_cache_error, warn_cache_unusable};
+use crate::provider::error::PackageError;
+use crate::provider::fetcher::{ProviderFetcher, VerifiedDownload, open_download_file};
+use crate::provider::locked_hashes::LockedHashes;
+use crate::provider::scheduler::WorkerSlot;
+use crate::provider::source::{PackageLocation, PackageMeta, PackageSource, SourceTrust};
+use crate::provider::streaming_unpack::UnpackMode;
+
+#[derive(Clone, Copy)]
+pub(crate) struct CachedFetcher<'a> {
+    pub(crate) source: &'a dyn PackageSource,
+    pub(crate) fetcher: &'a ProviderFetcher<'a>,
+    pub(crate) unpack_mode: UnpackMode,
+}
+
+/// A verified package and the location of its bytes.
+pub(crate) struct AcquiredPackage {
+    pub(crate) package: VerifiedPackage,
+    pub(crate) published: PublishedHashes,
+    /// Unless the archive was in the cache already. Removed if the cache does not take it.
+    pub(crate) file: Option<TempFile>,
+    /// `None` if the cache is not used.
+    pub(crate) entry: Option<Arc<CacheEntry>>,
+    pub(crate) owner: SourceTrust,
+}
+
+impl AcquiredPackage {
+    fn from_download(
+        meta: &PackageMeta,
+        from_download: VerifiedDownload,
+        entry: Option<Arc<CacheEntry>>,
+    ) -> Self {
+        Self {
+            package: from_download.package,
+            published: meta.published_hashes(),
+            file: Some(from_download.file),
+            entry,
+            owner: meta.trust,
+        }
+    }
+}
+
+impl CachedFetcher<'_> {
+    /// Archives in the cache that may be the package. There are none without locked hashes that
+    /// could prove one.
+    pub(crate) async fn cached_digests(
+        &self,
+        id: &PackageId,
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<Vec<Sha256Digest>, PackageError> {
+        let (Some(cache), Some(_)) = (self.fetcher.cache, locked_hashes.hashes()) else {
+            return Ok(Vec::new());
+        };
+        if cache.is_shared() {
+            return Ok(Vec::new());
+        }
+        let (handle, id) = (cache.clone(), id.clone());
+        let candidates = run_blocking(move || handle.archive_digests(&id)).await;
+        Ok(tolerate_cache_error(candidates)?.unwrap_or_default())
+    }
+
+    /// The package from the cache, if the hashes in the lock file prove it.
+    pub(crate) async fn lookup(
+        &self,
+        id: &PackageId,
+        locked_hashes: LockedHashes<'_>,
+    ) -> Result<Option<AcquiredPackage>, PackageError> {
+        let (Some(cache), Some(locked)) = (self.fetcher.cache, locked_hashes.hashes()) else {
+            return Ok(None);
+        };
+        let candidates = self.cached_digests(id, locked_hashes).await?;
+        // The source then says why it does not offer the version.
+        let is_denied = !candidates.is_empty()
+            && matches!(self.source.denial_reason(&id.addr, &id.version).await, Ok(Some(_)));
+        for digest in candidates.into_iter().filter(|_| !is_denied) {
+            let entry = lock_entry(cache, digest, id, self.fetcher.reporter).await?;
+            let Some(entry) = entry else { continue };
+            let (id, locked, handle) = (id.clone(), locked.to_vec(), Arc::clone(&entry));
+            let cached = run_blocking(move || handle.lookup(&id, &locked)).await;
+            let cached = tolerate_cache_error(cached)?.flatten();
+            let is_acceptable = |(package, published): &(VerifiedPackage, PublishedHashes)| {
+                self.accepts_cached(package, &published.trust_source)
+            };
+            if let Some((package, published)) = cached.filter(is_acceptable) {
+                return Ok(Some(AcquiredPackage {
+                    package,
+                    published,
+                    file: None,
+                    entry: Some(entry),
+                    owner: SourceTrust::Trusted,
+                }));
+            }
+        }
+        Ok(None)
+    }
+
+    fn accepts_cached(&self, package: &VerifiedPackage, trust_source: &TrustSource) -> bool {
+        let (id, verdict) = (package.id(), package.verdict());
+        self.fetcher.accepts(verdict)
+            && self.source.accepts_cached_verdict(id, verdict, trust_source)
+    }
+
+    /// Obtains the announced package from the cache or by download, and verifies it against what
+    /// the source says. Without a usable cache, and for packages from the repository, the file is a
+    /// temporary one beside `target`.
+    pub(crate) async fn fetch(
+        &self,
+        meta: &PackageMeta,
+        target: &RootedPath,
+        slot: &WorkerSlot,
+    ) -> Result<AcquiredPackage, PackageError> {
+        let reporter = self.fetcher.reporter;
+        let cache = self.fetcher.cache;
+        let Some(cache) = cache.filter(|_| meta.trust == SourceTrust::Trusted) else {
+            return self.fetch_uncached(meta, target, slot).await;
+        };
+        if cache.is_shared() {
+            return self.fetch_via_shared_cache(meta, target, cache, slot).await;
+        }
+        let Some(digest) = expected_digest(meta).await? else {
+            return self.fetch_into_cache(meta, target, cache, None, slot).await;
+        };
+        let Some(entry) = lock_entry(cache, digest, &meta.id, reporter).await? else {
+            return self.fetch_uncached(meta, target, slot).await;
+        };
+        let handle = Arc::clone(&entry);
+        let archive = run_blocking(move || handle.archive()).await;
+        match tolerate_cache_error(archive)? {
+            Some(Some(archive)) => {
+                let package = archive.authenticate(&meta.id, meta.expectation())?;
+                self.fetcher.enforce_signature_policy(&package)?;
+                Ok(AcquiredPackage {
+                    package,
+                    published: meta.published_hashes(),
+                    file: None,
+                    entry: Some(entry),
+                    owner: meta.trust,
+                })
+            }
+            Some(None) => self.fetch_into_cache(meta, target, cache, Some(entry), slot).await,
+            None => self.fetch_uncached(meta, target, slot).await,
+        }
+    }
+
+    /// Obtains a package if the cache is shared: cached files are copied out and hashed
+    /// before use, and the cache gets a copy of what it lacks.
+    async fn fetch_via_shared_cache(
+        &self,
+        meta: &PackageMeta,
+        target: &RootedPath,
+        cache: &PackageCache,
+        slot: &WorkerSlot,
+    ) -> Result<AcquiredPackage, PackageError> {
+        let partial_file = open_download_file(meta, target)?;
+        let fetched =
+            self.fetcher.fetch(meta, target, partial_file, slot, self.unpack_mode).await?;
+        let (cache, digest) = (cache.clone(), fetched.package.digest());
+        let archive = fetched.package.path().to_owned();
+        let inserted = run_blocking(move || cache.insert_shared(digest, &archive)).await;
+        tolerate_cache_error(inserted)?;
+        Ok(AcquiredPackage::from_download(meta, fetched, None))
+    }
+
+    /// Downloads the package into the cache, or beside `target` if the cache's disk fails.
+    async fn fetch_into_cache(
+        &self,
+        meta: &PackageMeta,
+        target: &RootedPath,
+        cache: &PackageCache,
+        entry: Option<Arc<CacheEntry>>,
+        slot: &WorkerSlot,
+    ) -> Result<AcquiredPackage, PackageError> {
+        let reporter = self.fetcher.reporter;
+        let file = open_download_file(meta, &cache.new_archive_path()).map_err(CacheError::from);
+        let Some(file) = tolerate_cache_error(file)? else {
+            return self.fetch_uncached(meta, target, slot).await;
+        };
+        match self.fetcher.fetch_into(meta, file, slot, self.unpack_mode).await {
+            Ok(fetched) => {
+                let entry = self.lock_entry_for(cache, entry, &fetched.package).await?;
+                Ok(AcquiredPackage::from_download(meta, fetched, entry))
+            }
+            Err(failure) if failure.is_disk_error() => {
+                warn_cache_unusable("package cache", &failure);
+                reporter.on_download_restart(&meta.id);
+                self.fetch_uncached(meta, target, slot).await
+            }
+            Err(failure) => Err(failure),
+        }
+    }
+
+    /// The cache entry for a downloaded package. Its digest may have been unknown, or differ from
+    /// the likely one: a mirror may list a wrong `zh:` beside a correct `h1:`.
+    async fn lock_entry_for(
+        &self,
+        cache: &PackageCache,
+        expected_entry: Option<Arc<CacheEntry>>,
+        package: &VerifiedPackage,
+    ) -> Result<Option<Arc<CacheEntry>>, PackageError> {
+        let (digest, id) = (package.digest(), package.id());
+        let expected_entry = expected_entry.filter(|entry| entry.digest() == digest);
+        match expected_entry {
+            Some(entry) => Ok(Some(entry)),
+            None => Ok(lock_entry(cache, digest, id, self.fetcher.reporter).await?),
+        }
+    }
+
+    async fn fetch_uncached(
+        &self,
+        meta: &PackageMeta,
+        target: &RootedPath,
+        slot: &WorkerSlot,
+    ) -> Result<AcquiredPackage, PackageError> {
+        let file = open_download_file(meta, target)?;
+        let fetched = self.fetcher.fetch_into(meta, file, slot, self.unpack_mode).await?;
+        Ok(AcquiredPackage::from_download(meta, fetched, None))
+    }
+}
+
+/// The digest that the archive probably has, to find it in the cache: the announced one, or that of
+/// a local file. It proves nothing.
+async fn expected_digest(meta: &PackageMeta) -> Result<Option<Sha256Digest>, PackageError> {
+    let local = match &meta.location {
+        PackageLocation::Archive(file) => file.local_path(),
+        PackageLocation::Url(_) | PackageLocation::Directory(_) => None,
+    };
+    match local {
+        Some(path) => Ok(Some(run_blocking(move || fs::sha256_file(&path)).await?)),
+        None => Ok(meta.announced_digest()),
+    }
+}

@@ -1,0 +1,111 @@
+//! The failures of a provider package that decide what happens next.
+
+use crate::archive::{ArchiveError, DirectoryHashError};
+use crate::cache::CacheError;
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use crate::fs::DiskError;
+use crate::http::HttpError;
+use crate::package::AuthenticationError;
+use crate::provider::signature_requirement::SignatureRequirement;
+use crate::provider::source::SourceError;
+
+/// Why a provider package could not be obtained, verified or stored.
+#[derive(Debug, thiserror::Error)]
+pub enum PackageError {
+    #[error(transparent)]
+    Source(#[from] SourceError),
+    #[error("cannot download the package")]
+    Download(#[from] HttpError),
+    #[error(transparent)]
+    Archive(#[from] ArchiveError),
+    #[error(transparent)]
+    DirectoryHash(#[from] DirectoryHashError),
+    #[error("the package is not signed, and {0}")]
+    Unsigned(SignatureRequirement),
+    /// The directory of an unpacked package is invalid.
+    #[error(transparent)]
+    Unpacked(Diagnostic),
+    /// The signing key is not one of the provider's known keys.
+    #[error(transparent)]
+    ChangedKey(Diagnostic),
+    #[error(transparent)]
+    RevokedKey(Diagnostic),
+    #[error(transparent)]
+    ExpiredKey(Diagnostic),
+    /// The lock file of one root module has other hashes.
+    #[error(transparent)]
+    LockMismatch(Diagnostic),
+    /// The destination has another archive under the package's name.
+    #[error(transparent)]
+    OtherArchive(Diagnostic),
+    /// A local file or directory cannot be read or written.
+    #[error(transparent)]
+    Disk(Diagnostic),
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
+}
+
+impl PackageError {
+    /// Whether the failure may be temporary, so that another run can resume the download.
+    pub(crate) fn is_transient(&self) -> bool {
+        let is_too_large = matches!(self, Self::Download(HttpError::TooLarge { .. }));
+        let is_remote =
+            matches!(self, Self::Download(error) if error.exit_code() == ExitCode::Remote);
+        is_remote && !is_too_large
+    }
+
+    /// Whether a local file or directory could not be read or written.
+    pub(crate) fn is_disk_error(&self) -> bool {
+        matches!(self, Self::Disk(_) | Self::Download(HttpError::Disk(_)))
+    }
+
+    /// Whether the package or its source is at fault, so that everyone who needs it on this machine
+    /// would fail too.
+    pub(crate) fn is_package_error(&self) -> bool {
+        let is_local = matches!(
+            self,
+            Self::Archive(ArchiveError::Write { .. })
+                | Self::DirectoryHash(_)
+                | Self::LockMismatch(_)
+        );
+        !is_local && !self.is_disk_error()
+    }
+}
+
+impl From<DiskError> for PackageError {
+    fn from(error: DiskError) -> Self {
+        Self::Disk(error.into())
+    }
+}
+
+impl From<AuthenticationError> for PackageError {
+    fn from(error: AuthenticationError) -> Self {
+        Self::Other(error.into())
+    }
+}
+
+impl From<CacheError> for PackageError {
+    fn from(error: CacheError) -> Self {
+        if error.is_about_disk() { Self::Disk(error.into()) } else { Self::Other(error.into()) }
+    }
+}
+
+impl Classify for PackageError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Source(error) => error.classify(),
+            Self::Download(error) => error.classify(),
+            Self::Archive(error) => error.classify(),
+            Self::DirectoryHash(error) => error.classify(),
+            Self::Unsigned(demand) => ExitCode::Verification.hint(demand.hint()),
+            Self::Unpacked(error)
+            | Self::ChangedKey(error)
+            | Self::RevokedKey(error)
+            | Self::ExpiredKey(error)
+            | Self::LockMismatch(error)
+            | Self::OtherArchive(error)
+            | Self::Disk(error)
+            | Self::Other(error) => error.classify(),
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! `explain`: where a provider would be downloaded from and why, and how its host is discovered.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use crate::address::{Hostname, PackageId, Platform, ProviderAddr, ProviderRequest};
+use crate::diagnostic::{Diagnostic, with_causes};
+use crate::provider::release_policy::ReleasePolicy;
+use crate::provider::source::{ChainedSource, PackageSource, SourceChain};
+use crate::provider::version_selection::{VersionCandidates, versions_error};
+use crate::registry::{DiscoveryClient, ServiceId};
+use crate::report::package_error;
+use crate::secret::RedactedUrl;
+use crate::version::Version;
+
+#[derive(Debug)]
+pub(crate) struct ExplainRequest {
+    /// The provider and its version constraints.
+    pub request: ProviderRequest,
+    pub platform: Platform,
+    pub policy: Arc<ReleasePolicy>,
+    /// The plugin's directory, if `dev_overrides` sets one.
+    pub dev_override: Option<PathBuf>,
+}
+
+#[derive(Debug)]
+pub struct Explanation {
+    pub addr: ProviderAddr,
+    /// The plugin's directory, if `dev_overrides` sets one. Nothing is installed then.
+    pub dev_override: Option<PathBuf>,
+    /// All installation methods, in the order in which they are tried.
+    pub methods: Vec<ExplainedMethod>,
+    /// The version that would be selected without a lock file.
+    pub version: Option<Version>,
+    /// Why no package was found.
+    pub error: Option<Diagnostic>,
+}
+
+/// An installation method and its answer.
+#[derive(Debug)]
+pub struct ExplainedMethod {
+    /// Description of the method, with file and line if it is configured.
+    pub name: String,
+    /// Whether the method applies to this provider.
+    pub is_applicable: bool,
+    /// Why the method applies or not.
+    pub reason: String,
+    /// `None` if the method does not apply or failed.
+    pub version_count: Option<usize>,
+    /// Why the method has no answer.
+    pub failure: Option<String>,
+    /// Location of the selected version's package, if it would come from here.
+    pub package_location: Option<String>,
+    /// Whether `terraform` and `tofu` would fail here, because the method lacks the selected
+    /// version.
+    pub fails_in_tools: bool,
+}
+
+/// The result of service discovery for a host.
+#[derive(Debug)]
+pub struct ExplainedHost {
+    pub host: Hostname,
+    /// Every URL on the way to the discovery document, including redirects; empty if no request was
+    /// made.
+    pub redirect_chain: Vec<RedactedUrl>,
+    /// The URL of the provider registry.
+    pub registry: Option<RedactedUrl>,
+    /// Why there is no registry.
+    pub failure: Option<String>,
+}
+
+/// Asks every method that applies to the provider. Unlike in an installation, a method that fails
+/// is reported, and the rest are still asked.
+pub(crate) async fn explain(chain: &SourceChain, request: &ExplainRequest) -> Explanation {
+    let addr = &request.request.addr;
+    let mut methods = Vec::new();
+    for link in chain.sources() {
+        methods.push(explain_method(link, addr).await);
+    }
+    let mut explanation = Explanation {
+        addr: addr.clone(),
+        dev_override: request.dev_override.clone(),
+        methods,
+        version: None,
+        error: None,
+    };
+    match select_version(chain, request).await {
+        Ok(version) => {
+            explanation.version = Some(version.clone());
+            explanation.error =
+                find_serving_method(chain, request, version, &mut explanation.methods).await.err();
+        }
+        Err(error) => explanation.error = Some(error),
+    }
+    explanation
+}
+
+async fn explain_method(link: &ChainedSource, addr: &ProviderAddr) -> ExplainedMethod {
+    let service = link.filter.evaluate(addr).await;
+    let mut method = ExplainedMethod {
+        name: link.name.clone(),
+        is_applicable: service.is_served,
+        reason: service.reason,
+        version_count: None,
+        failure: None,
+        package_location: None,
+        fails_in_tools: false,
+    };
+    if method.is_applicable {
+        match link.source.available_versions(addr).await {
+            Ok(available) => method.version_count = Some(available.versions.len()),
+            Err(error) if error.is_not_found() => method.failure = Some(error.to_string()),
+            Err(error) => method.failure = Some(with_causes(&error)),
+        }
+    }
+    method
+}
+
+async fn select_version(
+    chain: &SourceChain,
+    request: &ExplainRequest,
+) -> Result<Version, Diagnostic> {
+    let (addr, constraints) = (&request.request.addr, &request.request.constraints);
+    let available = chain.available_versions(addr).await;
+    let available = available.map_err(|source| versions_error(addr, source))?;
+    let candidates = VersionCandidates {
+        source: chain,
+        policy: &request.policy,
+        addr,
+        available: &available,
+        locked: None,
+    };
+    candidates.select_newest(constraints).await
+}
+
+/// Finds the first method that has the package, as an installation does.
+async fn find_serving_method(
+    chain: &SourceChain,
+    request: &ExplainRequest,
+    version: Version,
+    methods: &mut [ExplainedMethod],
+) -> Result<(), Diagnostic> {
+    let id = PackageId {
+        addr: request.request.addr.clone(),
+        version,
+        platform: request.platform.clone(),
+    };
+    let to_error = |source| package_error("find", &id, source);
+    for (link, method) in chain.sources().iter().zip(methods) {
+        if !method.is_applicable {
+            continue;
+        }
+        match link.source.package_meta(&id).await {
+            Ok(meta) => {
+                method.package_location = Some(meta.location.to_string());
+                return Ok(());
+            }
+            Err(error) if error.is_not_found() => {
+                method.fails_in_tools = error.is_fatal_for_terraform()
+            }
+            Err(error) => return Err(to_error(error)),
+        }
+    }
+    chain.package_meta(&id).await.map(drop).map_err(to_error)
+}
+
+pub(crate) async fn explain_host(discovery: &DiscoveryClient, host: &Hostname) -> ExplainedHost {
+    let mut explained = ExplainedHost {
+        host: host.clone(),
+        redirect_chain: Vec::new(),
+        registry: None,
+        failure: None,
+    };
+    match discovery.services(host).await {
+        Err(error) => explained.failure = Some(with_causes(&error)),
+        Ok(services) => {
+            explained.redirect_chain = services.redirect_chain().to_vec();
+            match services.url(ServiceId::PROVIDERS_V1) {
+                Ok(url) => explained.registry = Some(RedactedUrl::new(&url)),
+                Err(error) => explained.failure = Some(with_causes(&error)),
+            }
+        }
+    }
+    explained
+}

@@ -1,0 +1,409 @@
+//! Downloads and verifies the package that a source describes. The packages of every command go
+//! through here.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+
+use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::cache::{CacheError, PackageCache};
+use crate::diagnostic::{ExitCode, with_causes};
+use crate::fs::{DiskError, RootedPath, TempFile, TreeFile, poll_until_ready, run_blocking};
+use crate::http::{
+    Client, DownloadProgress, DownloadPurpose, DownloadRequest, RangeSource, RetryPolicy,
+    SpecifiedBy,
+};
+use crate::package::{
+    CheckLevel, FetchedPackage, IntactArchive, PublishedHashes, VerifiedPackage, authenticate,
+};
+use crate::provider::cache_access::{lock_entry, tolerate_cache_error};
+use crate::provider::error::PackageError;
+use crate::provider::scheduler::WorkerSlot;
+use crate::provider::seen_signers::SeenSigners;
+use crate::provider::signature_requirement::SignatureRequirement;
+use crate::provider::source::{PackageLocation, PackageMeta, SourceError};
+use crate::provider::streaming_unpack::{StreamingUnpack, UnpackMode};
+use crate::report::Reporter;
+use crate::signature::{ExpiredKeyPolicy, GpgEnforcement};
+
+/// No provider package comes near this size. A server that sends more is hostile.
+const MAX_PACKAGE_BYTES: u64 = 8 << 30;
+
+/// The limit of Go's default client, which the tools use for packages.
+const MAX_REDIRECTS: usize = 10;
+
+/// How much of a cached package its server has to send before others can get it. The end of an
+/// archive contains the checksums of its files, so only a server that has the whole archive can
+/// send it.
+const POSSESSION_CHECK_BYTES: u64 = 64 << 10;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SignaturePolicy {
+    /// Accepts what the source's rules accept.
+    SourceDefault,
+    /// `--require-signature`.
+    Required,
+}
+
+pub struct ProviderFetcher<'r> {
+    pub http: &'r Client,
+    pub retry: RetryPolicy,
+    pub signatures: SignaturePolicy,
+    /// `None` under `--no-cache`.
+    pub cache: Option<&'r PackageCache>,
+    pub expired_keys: ExpiredKeyPolicy,
+    pub reporter: &'r dyn Reporter,
+    pub sizes: PackageSizes,
+    /// Whether only signed and computed hashes may be locked.
+    pub enforcement: GpgEnforcement,
+    /// The signers of verified packages.
+    pub signers: SeenSigners,
+}
+
+/// The sizes of packages seen in this run, because packages of one provider have similar sizes.
+/// Clones share them.
+#[derive(Debug, Clone, Default)]
+pub struct PackageSizes(Arc<Mutex<BTreeMap<ProviderAddr, u64>>>);
+
+impl PackageSizes {
+    fn record(&self, addr: &ProviderAddr, bytes: u64) {
+        let mut sizes = self.0.lock();
+        sizes.insert(addr.clone(), bytes);
+    }
+
+    fn last(&self, addr: &ProviderAddr) -> Option<u64> {
+        let sizes = self.0.lock();
+        sizes.get(addr).copied()
+    }
+}
+
+/// A verified package whose file is removed unless a store takes it.
+pub(crate) struct VerifiedDownload {
+    pub(crate) package: VerifiedPackage,
+    pub(crate) file: TempFile,
+}
+
+impl ProviderFetcher<'_> {
+    /// Writes the package of `meta` to a temporary file beside `target` and verifies it. The file
+    /// is a copy from the cache, or a download into `partial_file`, which the cache does not keep.
+    ///
+    /// The cache may contain packages that only this machine can download, and a registry can name
+    /// them by digest. So if others will get the package, its server has to send the end of it.
+    pub(crate) async fn fetch(
+        &self,
+        meta: &PackageMeta,
+        target: &RootedPath,
+        partial_file: TempFile,
+        slot: &WorkerSlot,
+        unpack_mode: UnpackMode,
+    ) -> Result<VerifiedDownload, PackageError> {
+        let Some((archive, file)) = self.copy_from_cache(meta, target).await? else {
+            return self.fetch_into(meta, partial_file, slot, unpack_mode).await;
+        };
+        // A killed run may have left it complete, and later runs would not continue it.
+        partial_file.discard();
+        if self.is_redistributing() {
+            let start = archive.stamp().size.saturating_sub(POSSESSION_CHECK_BYTES);
+            let truncated = file.file().set_len(start);
+            truncated.map_err(DiskError::wrap("write", file.path()))?;
+            let VerifiedDownload { package, file } =
+                self.fetch_into(meta, file, slot, unpack_mode).await?;
+            let package = archive.attach_content_hashes(package);
+            return Ok(VerifiedDownload { package, file });
+        }
+        let package = archive.authenticate(&meta.id, meta.expectation())?;
+        self.enforce_signature_policy(&package)?;
+        Ok(VerifiedDownload { package, file })
+    }
+
+    /// Whether others will get the package.
+    fn is_redistributing(&self) -> bool {
+        self.http.access_rules().purpose() != DownloadPurpose::LocalUse
+    }
+
+    /// Downloads the package of `meta` into `file` and verifies it. After a temporary failure, the
+    /// partial file stays so that a later run can resume the download.
+    pub(crate) async fn fetch_into(
+        &self,
+        meta: &PackageMeta,
+        file: TempFile,
+        slot: &WorkerSlot,
+        unpack_mode: UnpackMode,
+    ) -> Result<VerifiedDownload, PackageError> {
+        self.reporter.on_download_start(&meta.id);
+        let streaming_unpack =
+            StreamingUnpack::new(file.path().to_owned(), meta.id.addr.ty(), unpack_mode);
+        match self.download_and_verify(meta, &file, slot, &streaming_unpack).await {
+            Ok(package) => Ok(VerifiedDownload { package, file }),
+            Err(failure) => {
+                if !failure.is_transient() {
+                    file.discard();
+                }
+                Err(failure)
+            }
+        }
+    }
+
+    async fn download_and_verify(
+        &self,
+        meta: &PackageMeta,
+        file: &TempFile,
+        slot: &WorkerSlot,
+        streaming_unpack: &StreamingUnpack,
+    ) -> Result<VerifiedPackage, PackageError> {
+        let fetched = self.download(meta, file, slot, streaming_unpack).await?;
+        // The disk writes while the processor proves the contents.
+        file.start_sync();
+        let package = authenticate(fetched, meta.expectation())?;
+        self.enforce_signature_policy(&package)?;
+        Ok(package.with_streamed(streaming_unpack.finish().await))
+    }
+
+    /// The size of the package, or that of the last package of the same provider.
+    pub(crate) fn estimated_size(&self, meta: &PackageMeta) -> u64 {
+        let last_size = || self.sizes.last(&meta.id.addr);
+        meta.size.or_else(last_size).unwrap_or_default()
+    }
+
+    /// The size of the package, if its source or its server announces it.
+    pub(crate) async fn announced_size(&self, meta: &PackageMeta) -> Option<u64> {
+        let (None, PackageLocation::Url(url)) = (meta.size, &meta.location) else {
+            return meta.size;
+        };
+        let http = self.http.with_specified_by(SpecifiedBy::ThirdParty);
+        http.content_length(url, MAX_REDIRECTS).await.unwrap_or_else(|error| {
+            tracing::info!("cannot find the size of {}: {}", meta.id, with_causes(&error));
+            None
+        })
+    }
+
+    pub(crate) fn enforce_signature_policy(
+        &self,
+        package: &VerifiedPackage,
+    ) -> Result<(), PackageError> {
+        self.enforce_verdict(package.id(), package.verdict())
+    }
+
+    /// Rejects a verdict that is not good enough, and warns about expired keys.
+    pub(crate) fn enforce_verdict(
+        &self,
+        id: &PackageId,
+        verdict: &Verdict,
+    ) -> Result<(), PackageError> {
+        self.validate_verdict(verdict)?;
+        if let Verdict::Signed { key_id, expired: true } = verdict
+            && self.expired_keys == ExpiredKeyPolicy::Warn
+        {
+            let text = format!("{id} is signed by key `{key_id}`, which has expired");
+            tracing::warn!("{text}");
+        }
+        Ok(())
+    }
+
+    fn validate_verdict(&self, verdict: &Verdict) -> Result<(), PackageError> {
+        match verdict {
+            Verdict::Signed { key_id, expired: true }
+                if self.expired_keys == ExpiredKeyPolicy::Reject =>
+            {
+                let message = format!("the package is signed by key `{key_id}`, which has expired");
+                let hint = "ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`";
+                Err(PackageError::ExpiredKey(ExitCode::Verification.error(message).hint(hint)))
+            }
+            Verdict::Signed { .. } => Ok(()),
+            Verdict::Checksum | Verdict::Unauthenticated => match self.signatures {
+                SignaturePolicy::SourceDefault => Ok(()),
+                SignaturePolicy::Required => {
+                    Err(PackageError::Unsigned(SignatureRequirement::Flag))
+                }
+            },
+        }
+    }
+
+    /// Copies the archive from the cache to a file beside `target`, if the cache has it.
+    async fn copy_from_cache(
+        &self,
+        meta: &PackageMeta,
+        target: &RootedPath,
+    ) -> Result<Option<(IntactArchive, TempFile)>, PackageError> {
+        let (Some(cache), Some(digest), PackageLocation::Url(_)) =
+            (self.cache, meta.announced_digest(), &meta.location)
+        else {
+            return Ok(None);
+        };
+        if !cache.has_archive(digest) {
+            return Ok(None);
+        }
+        let Some(entry) = lock_entry(cache, digest, &meta.id, self.reporter).await? else {
+            return Ok(None);
+        };
+        let cached = run_blocking({
+            let entry = Arc::clone(&entry);
+            move || entry.archive()
+        });
+        let Some(archive) = tolerate_cache_error(cached.await)?.flatten() else {
+            return Ok(None);
+        };
+        let file = if self.is_redistributing() {
+            TempFile::create_hidden_beside(target)?
+        } else {
+            TempFile::create_beside(target)?
+        };
+        let check_level =
+            if cache.is_shared() { CheckLevel::Content } else { CheckLevel::Metadata };
+        // The entry stays locked while it is copied.
+        let (copied, file, _entry) =
+            run_blocking(move || (archive.copy_into(&file, check_level), file, entry)).await;
+        let copied = match copied {
+            Err(error) if error.path == file.path() => return Err(error.into()),
+            copied => tolerate_cache_error(copied.map_err(CacheError::from))?,
+        };
+        Ok(copied.flatten().map(|archive| {
+            tracing::info!("copied {} from the package cache", meta.id);
+            (archive, file)
+        }))
+    }
+
+    /// The published hashes that may be locked with a verified package. Also records the signer.
+    pub(crate) fn lockable_hashes(
+        &self,
+        id: &PackageId,
+        published: PublishedHashes,
+    ) -> PublishedHashes {
+        self.signers.record(&id.addr, &published.trust_source);
+        match self.enforcement {
+            GpgEnforcement::Lenient => published,
+            GpgEnforcement::Strict => PublishedHashes { trusted: Vec::new(), ..published },
+        }
+    }
+
+    pub(crate) fn accepts(&self, verdict: &Verdict) -> bool {
+        self.validate_verdict(verdict).is_ok()
+    }
+
+    async fn download(
+        &self,
+        meta: &PackageMeta,
+        file: &TempFile,
+        slot: &WorkerSlot,
+        streaming_unpack: &StreamingUnpack,
+    ) -> Result<FetchedPackage, PackageError> {
+        let url = match &meta.location {
+            PackageLocation::Url(url) => url,
+            PackageLocation::Archive(archive) => return copy_archive(meta, archive, file).await,
+            PackageLocation::Directory(dir) => {
+                return Err(PackageError::Source(SourceError::only_unpacked(&meta.id, dir)));
+            }
+        };
+        let progress = PackageProgress {
+            reporter: self.reporter,
+            sizes: &self.sizes,
+            slot,
+            id: &meta.id,
+            file,
+            streaming_unpack,
+        };
+        let request = DownloadRequest {
+            url: url.clone(),
+            digest: meta.announced_digest(),
+            expected_size: meta.size,
+            bearer: None,
+            max_size: MAX_PACKAGE_BYTES,
+            max_redirects: MAX_REDIRECTS,
+            retry: self.retry,
+        };
+        let path = file.path().to_owned();
+        let http = self.http.with_specified_by(SpecifiedBy::ThirdParty);
+        let downloaded = http.download(&request, file, &progress).await?;
+        Ok(FetchedPackage {
+            id: meta.id.clone(),
+            path,
+            digest: downloaded.digest,
+            size: downloaded.size,
+        })
+    }
+}
+
+/// Creates a file beside `target` for the package, or continues the partial file of an earlier run,
+/// if the digest is known.
+pub(crate) fn open_download_file(
+    meta: &PackageMeta,
+    target: &RootedPath,
+) -> Result<TempFile, DiskError> {
+    match (&meta.location, meta.announced_digest()) {
+        (PackageLocation::Url(_), Some(digest)) => TempFile::resume_beside(target, digest),
+        _ => TempFile::create_beside(target),
+    }
+}
+
+/// Like [`open_download_file`], but waits while another process downloads the same package to the same place.
+pub(crate) async fn claim_download_file(
+    meta: &PackageMeta,
+    target: &RootedPath,
+    reporter: &dyn Reporter,
+) -> Result<TempFile, DiskError> {
+    let (PackageLocation::Url(_), Some(digest)) = (&meta.location, meta.announced_digest()) else {
+        return open_download_file(meta, target);
+    };
+    let try_claim = || {
+        let target = target.clone();
+        move || TempFile::try_resume_beside(&target, digest)
+    };
+    let text = format!("waiting for another process that is downloading {}", meta.id);
+    let on_wait = || reporter.note(&text);
+    poll_until_ready(try_claim, on_wait).await
+}
+
+/// Copies an archive from a mirror, and hashes the copy.
+async fn copy_archive(
+    meta: &PackageMeta,
+    archive: &TreeFile,
+    file: &TempFile,
+) -> Result<FetchedPackage, PackageError> {
+    let path = file.path().to_owned();
+    let target = file.file().try_clone();
+    let target = target.map_err(DiskError::wrap("write", &path))?;
+    let archive = archive.clone();
+    let copied = run_blocking(move || archive.copy_to(&target)).await;
+    let (digest, size) = copied?;
+    Ok(FetchedPackage { id: meta.id.clone(), path, digest, size })
+}
+
+struct PackageProgress<'r> {
+    reporter: &'r dyn Reporter,
+    sizes: &'r PackageSizes,
+    slot: &'r WorkerSlot,
+    id: &'r PackageId,
+    file: &'r TempFile,
+    streaming_unpack: &'r StreamingUnpack,
+}
+
+impl DownloadProgress for PackageProgress<'_> {
+    fn set_total(&self, bytes: u64) {
+        self.file.set_total_size(bytes);
+        self.sizes.record(&self.id.addr, bytes);
+        self.reporter.on_download_size(self.id, bytes);
+    }
+
+    fn advance(&self, bytes: u64) {
+        self.reporter.on_download_progress(self.id, bytes);
+    }
+
+    fn resume(&self, bytes: u64) {
+        self.reporter.on_download_resume(self.id, bytes);
+    }
+
+    fn restart(&self) {
+        self.streaming_unpack.cancel();
+        self.reporter.on_download_restart(self.id);
+    }
+
+    fn on_ranges_available(&self, range_source: RangeSource, offset: u64) {
+        self.streaming_unpack.start(range_source, offset);
+    }
+
+    fn while_waiting<'a>(&'a self, wait: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
+        self.slot.release_during(wait)
+    }
+}

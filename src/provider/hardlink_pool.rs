@@ -1,0 +1,29 @@
+//! Packages that one run installs for several root modules of a repository. The first copy comes from
+//! the package cache, and the others are hard links to it: they belong together, as with the plugin
+//! cache of `terraform` and `tofu`.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+use crate::address::PackageId;
+use crate::hash::PackageHash;
+
+/// The packages that were installed for the root modules of a repository, each with its hash and
+/// directory. Clones share them.
+#[derive(Debug, Clone, Default)]
+pub struct HardlinkPool(Arc<Mutex<BTreeMap<PackageId, (PackageHash, PathBuf)>>>);
+
+impl HardlinkPool {
+    /// The directory with these files, if another root module has them.
+    pub(crate) fn find(&self, id: &PackageId, h1: &PackageHash) -> Option<PathBuf> {
+        let packages = self.0.lock();
+        packages.get(id).filter(|(hash, _)| hash == h1).map(|(_, dir)| dir.clone())
+    }
+
+    pub(crate) fn insert(&self, id: PackageId, h1: PackageHash, dir: PathBuf) {
+        self.0.lock().insert(id, (h1, dir));
+    }
+}

@@ -1,0 +1,77 @@
+//! What a lock file has for a package, and the check that the package matches it (facts/providers
+//! 3.12).
+
+use crate::diagnostic::{ExitCode, hint};
+use crate::hash::{HashScheme, PackageHash};
+use crate::package::LockMatch;
+use crate::provider::error::PackageError;
+use crate::provider::providers_dir::StagedPackage;
+
+/// How strictly the lock file applies to an installation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LockMode {
+    /// Keeps locked versions; everything else is selected and locked.
+    Keep,
+    /// `--upgrade`: selects the newest versions that the constraints allow.
+    Upgrade,
+    /// `--locked`: selects nothing and writes nothing.
+    Locked,
+}
+
+/// What the lock file requires of a package.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum LockedHashes<'l> {
+    /// Nothing is locked; any verified package is accepted.
+    Unlocked,
+    /// One of these has to match, if any has a known scheme (facts/providers 3.12).
+    Locked(&'l [PackageHash]),
+    /// One of these has to match (`--locked`).
+    Required(&'l [PackageHash]),
+}
+
+impl<'l> LockedHashes<'l> {
+    /// The locked hashes, if the package is locked.
+    pub(crate) fn hashes(self) -> Option<&'l [PackageHash]> {
+        match self {
+            Self::Unlocked => None,
+            Self::Locked(locked) | Self::Required(locked) => Some(locked),
+        }
+    }
+
+    /// Fails if the `staged` package does not match the lock file. `lock_match` is the result of
+    /// comparing it, and `hashes` are those of its archive.
+    pub(crate) fn check(
+        self,
+        lock_match: LockMatch,
+        hashes: &[PackageHash],
+        staged: &StagedPackage,
+    ) -> Result<(), PackageError> {
+        let (locked, exit_code) = match self {
+            Self::Unlocked => return Ok(()),
+            Self::Locked(locked) => (locked, ExitCode::Verification),
+            Self::Required(locked) => (locked, ExitCode::Difference),
+        };
+        let actual = match lock_match {
+            LockMatch::Matches => return Ok(()),
+            LockMatch::NothingToCompare if matches!(self, Self::Locked(_)) => return Ok(()),
+            LockMatch::NothingToCompare => hashes.to_vec(),
+            LockMatch::Mismatch { got: actual } => actual,
+        };
+        if locked.contains(staged.h1()) {
+            return Ok(());
+        }
+        let has_known_scheme = |hash: &&PackageHash| hash.scheme() != HashScheme::Other;
+        let (actual, locked) =
+            (listed(actual.iter()), listed(locked.iter().filter(has_known_scheme)));
+        let message =
+            format!("the package's hashes are {actual}, but the lock file allows {locked}");
+        let hint = hint!("if the publisher replaced the package, find out why before you delete its entry from the lock file")
+.and(hint!("if only other platforms are locked, add this one with ", ["lock"]));
+        Err(PackageError::LockMismatch(exit_code.error(message).hint(hint)))
+    }
+}
+
+fn listed<'h>(hashes: impl Iterator<Item = &'h PackageHash>) -> String {
+    let texts: Vec<String> = hashes.map(|hash| format!("`{hash}`")).collect();
+    if texts.is_empty() { "none".to_owned() } else { texts.join(", ") }
+}

@@ -1,0 +1,51 @@
+//! Providers: their sources, version selection, download and installation.
+
+mod cache_access;
+mod cached_fetcher;
+mod error;
+mod explain;
+mod fetcher;
+mod hardlink_pool;
+mod locked_hashes;
+mod plugin_cache;
+mod providers_dir;
+mod release_policy;
+mod resolution;
+mod scheduler;
+mod seen_signers;
+mod signature_requirement;
+mod source;
+mod streaming_unpack;
+mod version_selection;
+mod versions;
+
+pub(crate) use cache_access::{tolerate_cache_error, warn_cache_unusable};
+pub(crate) use cached_fetcher::{AcquiredPackage, CachedFetcher};
+pub use error::PackageError;
+pub(crate) use explain::{
+    ExplainRequest, ExplainedHost, ExplainedMethod, Explanation, explain, explain_host,
+};
+pub use fetcher::{PackageSizes, ProviderFetcher, SignaturePolicy};
+pub(crate) use fetcher::{VerifiedDownload, claim_download_file, open_download_file};
+pub(crate) use hardlink_pool::HardlinkPool;
+pub use locked_hashes::LockMode;
+pub(crate) use locked_hashes::LockedHashes;
+pub(crate) use plugin_cache::{PluginCache, PluginCacheLock, UnlockedEntryPolicy};
+pub(crate) use providers_dir::{ProvidersDir, StagedPackage};
+pub(crate) use release_policy::ReleasePolicy;
+pub(crate) use resolution::{MissingPlatformPolicy, PlatformChoice, Resolution, resolve};
+pub(crate) use scheduler::{Prepared, WorkerSlot, run_largest_first};
+pub use seen_signers::SeenSigners;
+pub(crate) use seen_signers::{add_for_new_providers, add_signers, today};
+pub use signature_requirement::SignatureRequirement;
+pub use source::{
+    AcceptedLayouts, ChainedSource, FilesystemMirrorSource, HashTrust, NetworkMirrorSource,
+    OfflineSource, OriginPolicy, OriginSource, PackageLocation, PackageSource, SourceChain,
+    SourceError, SourceFilter, SourceTrust,
+};
+pub(crate) use source::{ExpectedChecksums, PackageMeta, PolicySource, ReleaseChecksums};
+pub(crate) use streaming_unpack::UnpackMode;
+pub(crate) use version_selection::{
+    VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error, without_date,
+};
+pub(crate) use versions::{ListedVersions, list_versions, report_registry_warnings};

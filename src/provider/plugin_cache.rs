@@ -1,0 +1,162 @@
+//! The plugin cache of `terraform` and `tofu` (`plugin_cache_dir`): packages in the unpacked
+//! layout, to which install directories are linked (facts/providers 6.9, 9.7, 9.8).
+//!
+//! `terraform` and `tofu` also write to it, in place. Accidents and answers:
+//! - an entry that is damaged, incomplete, planted, or of another package: the caller uses it only
+//!   if a lock file has the hash of its files, or if the user accepts any entry;
+//! - a tool writes to the files of an entry: they are copies, so neither the package cache nor
+//!   another install directory changes;
+//! - a provider runs from an entry that is being replaced: the new files are prepared next to it
+//!   and moved into place as a whole, and an entry with the right files stays;
+//! - several processes fill the same entry: each moves a complete package into place, and holds the
+//!   lock that `tofu` uses, if the cache belongs to `tofu`;
+//! - an install directory that is the plugin cache itself under another name: never linked to
+//!   itself.
+
+use std::fs;
+use std::path::Path;
+
+use crate::address::{PackageId, Tool};
+use crate::cache::{CacheError, PackageCache, fingerprint_new_dir};
+use crate::fs::{FcntlLock, RootedPath};
+use crate::hash::PackageHash;
+use crate::package::find_plugin;
+use crate::provider::providers_dir::{ProvidersDir, StagedPackage, copy_verified};
+
+/// How to treat an entry if the lock file has no hash to check it with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum UnlockedEntryPolicy {
+    /// Do not use it.
+    Reject,
+    /// Use it as it is (`plugin_cache_may_break_dependency_lock_file`).
+    Accept,
+}
+
+/// The directory in which `terraform` and `tofu` share packages. All operations block.
+#[derive(Debug, Clone)]
+pub struct PluginCache {
+    entries: ProvidersDir,
+    tool: Tool,
+    unlocked_policy: UnlockedEntryPolicy,
+}
+
+/// The lock of an entry.
+#[derive(Debug)]
+pub struct PluginCacheLock {
+    /// `None` for `terraform`, which does not lock entries, and if this user cannot write the lock file.
+    _lock: Option<FcntlLock>,
+}
+
+impl PluginCache {
+    /// The plugin cache of `tool` in `dir`, an absolute path that need not exist.
+    pub fn new(dir: RootedPath, tool: Tool, unlocked_policy: UnlockedEntryPolicy) -> Self {
+        Self { entries: ProvidersDir::new(dir), tool, unlocked_policy }
+    }
+
+    pub fn dir(&self) -> &Path {
+        self.entries.root().unchecked()
+    }
+
+    /// How to treat an entry that no locked hash can vouch for.
+    pub fn unlocked_policy(&self) -> UnlockedEntryPolicy {
+        self.unlocked_policy
+    }
+
+    /// The `h1:` hash of the entry of package `id`; `None` if it is missing or cannot be read. Its
+    /// files are not read if `cache` remembers them.
+    pub fn hash(&self, id: &PackageId, cache: Option<&PackageCache>) -> Option<PackageHash> {
+        self.entries.hash(id, cache).unwrap_or_else(|error| {
+            tracing::info!("skipping an entry of the plugin cache: {error}");
+            None
+        })
+    }
+
+    /// Whether the entry of package `id` contains a plugin. `terraform` and `tofu` ignore entries
+    /// without one.
+    pub fn has_plugin(&self, id: &PackageId) -> bool {
+        find_plugin(self.entries.dir(id).unchecked(), id.addr.ty())
+            .is_ok_and(|plugin| plugin.is_some())
+    }
+
+    /// Locks the entry of package `id`, which need not exist, in the same way as the tool that owns
+    /// the plugin cache; `None` if another process holds the lock.
+    pub fn try_lock(&self, id: &PackageId) -> Result<Option<PluginCacheLock>, CacheError> {
+        if self.tool == Tool::Terraform {
+            return Ok(Some(PluginCacheLock { _lock: None }));
+        }
+        let path = self.lock_path(id);
+        let created = path.parent_dir().map_or(Ok(()), |dir| crate::fs::create_dir_all(&dir));
+        match created.and_then(|()| FcntlLock::try_exclusive(&path)) {
+            Err(error) if error.is_access_denied() => Ok(Some(PluginCacheLock { _lock: None })),
+            lock => Ok(lock?.map(|lock| PluginCacheLock { _lock: Some(lock) })),
+        }
+    }
+
+    /// Fills the entry of package `id` with the files of `package`, unless it already has them. The
+    /// caller must hold the lock of the entry. `cache` will remember the files.
+    ///
+    /// After a failure, the entry is unchanged.
+    pub fn insert(
+        &self,
+        id: &PackageId,
+        package: &StagedPackage,
+        cache: Option<&PackageCache>,
+    ) -> Result<(), CacheError> {
+        if self.hash(id, cache).as_ref() == Some(package.h1()) {
+            return Ok(());
+        }
+        let (staged, entry) = (self.entries.create_staging_dir(id)?, self.entries.dir(id));
+        package.copy_to(staged.path())?;
+        let dir_hashes = cache.and_then(PackageCache::dir_hashes);
+        // Other processes can change the entry as soon as it is in place.
+        let key = dir_hashes.and_then(|_| fingerprint_new_dir(staged.path().unchecked()));
+        staged.persist(&entry)?;
+        if let (Some(dir_hashes), Some(key)) = (dir_hashes, key) {
+            dir_hashes.insert(entry.unchecked(), key, package.h1());
+        }
+        tracing::info!("added {id} to the plugin cache");
+        Ok(())
+    }
+
+    /// Creates a link to the entry of package `id` in `store`, or a copy if links are not possible.
+    /// Replaces what is there, unless it already is such a link. `h1` is the hash of the entry.
+    pub fn link(
+        &self,
+        id: &PackageId,
+        h1: &PackageHash,
+        store: &ProvidersDir,
+    ) -> Result<(), CacheError> {
+        let (entry, target) = (self.entries.dir(id), store.dir(id));
+        // After a failure, `ProvidersDir::make_executable` replaces the link with a copy.
+        if let Some(plugin) = self.entries.non_executable_plugin(id)
+            && let Err(error) = crate::fs::make_executable(&plugin)
+        {
+            tracing::info!("{error}: {}", error.source);
+        }
+        if is_same_dir(entry.unchecked(), target.unchecked()) {
+            return Ok(());
+        }
+        if let Err(error) = crate::fs::link_dir(entry.unchecked(), &target) {
+            let cause = &error.source;
+            tracing::info!("{error} ({cause}): copying {id} instead");
+            let staged = store.create_staging_dir(id)?;
+            copy_verified(entry.unchecked(), h1, &staged)?;
+            staged.persist(&target)?;
+        }
+        Ok(())
+    }
+
+    /// The name that `tofu` gives the lock file of an entry (facts/providers 6.9).
+    fn lock_path(&self, id: &PackageId) -> RootedPath {
+        let name = format!("{}.lock", id.platform);
+        self.entries.dir(id).with_file_name(name)
+    }
+}
+
+/// Whether both paths lead to the same directory.
+fn is_same_dir(one: &Path, other: &Path) -> bool {
+    match (fs::canonicalize(one), fs::canonicalize(other)) {
+        (Ok(one), Ok(other)) => one == other,
+        _ => false,
+    }
+}

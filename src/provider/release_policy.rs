@@ -1,0 +1,156 @@
+//! Decides which releases a run may choose.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::str::FromStr;
+
+use jiff::Timestamp;
+use parking_lot::{Mutex, MutexGuard};
+
+use crate::address::{Hostname, ProviderAddr};
+use crate::hash::{HashScheme, PackageHash};
+use crate::provider::source::{PackageMeta, SourceError};
+use crate::settings::{AgeLimit, BlockedRelease, ReleaseRules};
+use crate::version::Version;
+
+/// The rules for releases, and for which hosts their age could not be checked.
+#[derive(Debug, Default)]
+pub struct ReleasePolicy {
+    pub rules: ReleaseRules,
+    undated_hosts: Mutex<BTreeSet<Hostname>>,
+    rejected: Mutex<BTreeSet<BlockedRelease>>,
+    /// The versions that were old enough, and how old they had to be.
+    accepted: Mutex<BTreeMap<(ProviderAddr, Version), AgeLimit>>,
+    /// The hashes in lock files, by version. Only these packages may have any age.
+    locked: Mutex<BTreeMap<(ProviderAddr, Version), BTreeSet<PackageHash>>>,
+}
+
+impl ReleasePolicy {
+    /// Allows all releases.
+    pub const fn allow_all() -> Self {
+        Self::new(ReleaseRules::none())
+    }
+
+    pub const fn new(rules: ReleaseRules) -> Self {
+        Self {
+            rules,
+            undated_hosts: Mutex::new(BTreeSet::new()),
+            rejected: Mutex::new(BTreeSet::new()),
+            accepted: Mutex::new(BTreeMap::new()),
+            locked: Mutex::new(BTreeMap::new()),
+        }
+    }
+
+    /// Why a release is too new; `None` if it is not, or if it has no date.
+    pub fn check_age(
+        &self,
+        (addr, host, version): (&dyn fmt::Display, &Hostname, &dyn fmt::Display),
+        limit: AgeLimit,
+        released: Option<Timestamp>,
+    ) -> Option<Box<BlockedRelease>> {
+        let Some(released) = released else {
+            let mut undated_hosts = self.undated_hosts.lock();
+            undated_hosts.insert(host.clone());
+            return None;
+        };
+        let reason = limit.block_reason(released, Timestamp::now())?;
+        let rejected = BlockedRelease::new(addr, version, reason);
+        self.record_rejected(&rejected);
+        Some(rejected)
+    }
+
+    /// Like [`Self::refusal`], for a version of a provider. If it passes, each of its packages has to pass
+    /// as well.
+    pub fn check_provider_age(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+        limit: AgeLimit,
+        released: Option<Timestamp>,
+    ) -> Option<Box<BlockedRelease>> {
+        let rejected = self.check_age((addr, addr.hostname(), version), limit, released);
+        if rejected.is_none() {
+            self.lock_accepted().insert((addr.clone(), version.clone()), limit);
+        }
+        rejected
+    }
+
+    /// Notes the hashes that a lock file has for a version.
+    pub fn record_locked(&self, addr: &ProviderAddr, version: &Version, hashes: &[PackageHash]) {
+        let mut locked = self.locked.lock();
+        for hash in hashes {
+            locked.entry((addr.clone(), version.clone())).or_default().insert(hash.clone());
+        }
+    }
+
+    /// Fails if a package is too new, although its version is old enough or locked. `h1_hashes` are its
+    /// `h1:` hashes, or empty before it is fetched. They decide if lock files name no archives.
+    pub fn check_package(
+        &self,
+        meta: &PackageMeta,
+        h1_hashes: &[PackageHash],
+    ) -> Result<(), SourceError> {
+        self.check_package_age(meta, h1_hashes)
+            .map_or(Ok(()), |it| Err(SourceError::Other(it.into())))
+    }
+
+    fn check_package_age(
+        &self,
+        meta: &PackageMeta,
+        h1_hashes: &[PackageHash],
+    ) -> Option<Box<BlockedRelease>> {
+        let id = &meta.id;
+        let release = (id.addr.clone(), id.version.clone());
+        let unless_locked = || {
+            let locked = self.locked.lock();
+            let locked = locked.get(&release)?;
+            let is_locked = if locked.iter().any(|hash| hash.scheme() == HashScheme::Zh) {
+                locked.contains(&PackageHash::zh(meta.announced_digest()?))
+            } else {
+                h1_hashes.is_empty() || h1_hashes.iter().any(|hash| locked.contains(hash))
+            };
+            self.rules.provider_age_limit(&id.addr, &id.version).filter(|_| !is_locked)
+        };
+        let limit = self.lock_accepted().get(&release).copied().or_else(unless_locked)?;
+        let reason = limit.block_reason(meta.signed_at()?, Timestamp::now())?;
+        Some(BlockedRelease::new(&id.addr, &id.version, reason))
+    }
+
+    fn lock_accepted(&self) -> MutexGuard<'_, BTreeMap<(ProviderAddr, Version), AgeLimit>> {
+        self.accepted.lock()
+    }
+
+    /// Notes which of the versions that a registry has are denied, so that a mirror remembers it.
+    pub fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
+        denied.for_each(|denied| self.record_rejected(&denied));
+    }
+
+    fn record_rejected(&self, rejected: &BlockedRelease) {
+        let mut all = self.rejected.lock();
+        all.insert(rejected.clone());
+    }
+
+    /// The versions of a provider or module that were denied so far.
+    pub fn denied_versions<V: FromStr + Ord>(&self, addr: &dyn fmt::Display) -> BTreeSet<V> {
+        let (rejected, addr) = (self.rejected_releases(), addr.to_string());
+        let denied = rejected.iter().filter(|it| it.is_denied() && it.addr == addr);
+        denied.filter_map(|it| it.version.parse().ok()).collect()
+    }
+
+    /// The releases that were denied or too new so far.
+    pub fn rejected_releases(&self) -> BTreeSet<BlockedRelease> {
+        self.rejected.lock().clone()
+    }
+
+    /// Says for which hosts the age of releases was not checked.
+    pub fn undated_warning(&self) -> Option<String> {
+        let undated_hosts = self.undated_hosts.lock();
+        let hosts: Vec<String> = undated_hosts.iter().map(|host| format!("`{host}`")).collect();
+        (!hosts.is_empty()).then(|| {
+            format!(
+                "some releases from {} have no date, so their age was not checked",
+                hosts.join(", ")
+            )
+        })
+    }
+}

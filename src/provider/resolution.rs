@@ -1,0 +1,207 @@
+//! Plans a mirror run: which packages to fetch and which to keep, before anything changes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use std::sync::Arc;
+
+use futures_util::{StreamExt, stream};
+use tracing::Instrument;
+
+use crate::address::{PackageId, Platform, ProviderAddr};
+use crate::diagnostic::{Classify, Diagnostic, ExitCode, hint};
+use crate::mirror::{MirrorRequirement, RetainedVersions};
+use crate::provider::source::PackageSource;
+use crate::provider::version_selection::{
+    ChoiceError, VersionCandidates, VersionChoice, versions_error,
+};
+use crate::provider::versions::report_registry_warnings;
+use crate::registry::{AvailableVersion, AvailableVersions};
+use crate::report::{NAME_PLATFORMS_HINT, provider_span};
+use crate::settings::BlockedRelease;
+use crate::version::{Prereleases, Version};
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum PlatformChoice {
+    Listed(BTreeSet<Platform>),
+    /// All platforms that the registry lists for a version.
+    All,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum MissingPlatformPolicy {
+    /// Reports a failure.
+    Error,
+    /// Skips the package and reports that.
+    Skip,
+}
+
+/// The requested packages, and what could not be planned.
+#[derive(Debug, Default)]
+pub(crate) struct Resolution {
+    pub(crate) packages: BTreeSet<PackageId>,
+    /// What registries have of the providers.
+    pub(crate) offered: BTreeMap<ProviderAddr, BTreeSet<Version>>,
+    /// The versions by what needs them.
+    pub(crate) by: BTreeMap<String, RetainedVersions>,
+    /// Packages that do not exist according to the registry's own list.
+    pub(crate) unlisted: BTreeSet<PackageId>,
+    /// Addresses without a matching version, and registries that do not respond.
+    pub(crate) failures: Vec<Diagnostic>,
+}
+
+/// Asks the source about everything that the wishes leave open, for up to `jobs` providers at once.
+pub(crate) async fn resolve(
+    source: &dyn PackageSource,
+    requirements: &[MirrorRequirement],
+    platforms: &PlatformChoice,
+    prereleases: Prereleases,
+    jobs: usize,
+) -> Resolution {
+    let mut by_addr: BTreeMap<&ProviderAddr, Vec<&MirrorRequirement>> = BTreeMap::new();
+    for requirement in requirements {
+        by_addr.entry(&requirement.addr).or_default().push(requirement);
+    }
+    let parts = stream::iter(by_addr)
+        .map(|(addr, requirements)| async move {
+            resolve_provider(source, addr, &requirements, platforms, prereleases)
+                .instrument(provider_span(addr))
+                .await
+        })
+        .buffered(jobs)
+        .collect::<Vec<_>>()
+        .await;
+    let mut resolution = Resolution::default();
+    for part in parts {
+        resolution.packages.extend(part.packages);
+        resolution.offered.extend(part.offered);
+        for (name, versions) in part.by {
+            resolution.by.entry(name).or_default().extend(versions);
+        }
+        resolution.unlisted.extend(part.unlisted);
+        resolution.failures.extend(part.failures);
+    }
+    resolution
+}
+
+async fn resolve_provider(
+    source: &dyn PackageSource,
+    addr: &ProviderAddr,
+    requirements: &[&MirrorRequirement],
+    platforms: &PlatformChoice,
+    prereleases: Prereleases,
+) -> Resolution {
+    let mut resolution = Resolution::default();
+    for requirement in requirements {
+        if let Some(version) = &requirement.previous {
+            source.policy().record_locked(addr, version, &requirement.locked);
+        }
+    }
+    let exact =
+        |requirement: &&MirrorRequirement| matches!(requirement.choice, VersionChoice::Exactly(_));
+    // Exact versions for given platforms need no list, so a second run makes no requests.
+    let needs_list = *platforms == PlatformChoice::All || !requirements.iter().all(exact);
+    let response = if needs_list {
+        match source.available_versions(addr).await {
+            Ok(response) => {
+                report_registry_warnings(addr, &response);
+                let (policy, offered) = (source.policy(), response.versions.iter());
+                let check = |it: &AvailableVersion| policy.rules.check_provider(addr, &it.version);
+                policy.record_denied(offered.filter_map(|it| check(it).err()));
+                // Mirrors have only some versions, and name no protocols.
+                if response.versions.iter().any(|it| !it.protocols.is_empty()) {
+                    let versions = response.versions.iter().map(|it| it.version.clone());
+                    resolution.offered.insert(addr.clone(), versions.collect());
+                }
+                response
+            }
+            Err(source) => {
+                resolution.failures.push(versions_error(addr, source));
+                return resolution;
+            }
+        }
+    } else {
+        Arc::default()
+    };
+    let mut refusals = Vec::new();
+    for requirement in requirements {
+        let candidates =
+            VersionCandidates::new(source, addr, &response, requirement.previous.as_ref());
+        match candidates.select(&requirement.constraints, &requirement.choice, prereleases).await {
+            Ok(versions) => {
+                if let Some(name) = &requirement.by {
+                    let of_name = resolution.by.entry(name.clone()).or_default();
+                    of_name.entry(addr.clone()).or_default().extend(versions.iter().cloned());
+                }
+                resolution.add(addr, versions, platforms, &response);
+            }
+            Err(ChoiceError::Refused(mut refused)) => {
+                refused.needed_by.extend(requirement.by.clone());
+                resolution.refuse(&mut refusals, *refused);
+            }
+            Err(ChoiceError::Other(error)) => resolution.failures.push(error),
+        }
+    }
+    resolution
+}
+
+impl Resolution {
+    /// Reports a refused version once, with all that need it. `earlier` has the refusals so far, each
+    /// with the index of its failure.
+    fn refuse(&mut self, earlier: &mut Vec<(usize, BlockedRelease)>, mut refused: BlockedRelease) {
+        if let Some((index, known)) = earlier.iter_mut().find(|(_, it)| it.is_same(&refused)) {
+            known.needed_by.append(&mut refused.needed_by);
+            self.failures[*index] = known.to_diagnostic();
+        } else {
+            self.failures.push(refused.to_diagnostic());
+            earlier.push((self.failures.len() - 1, refused));
+        }
+    }
+
+    /// What needs a version.
+    pub(crate) fn required_by(&self, addr: &ProviderAddr, version: &Version) -> BTreeSet<String> {
+        let needs = |versions: &RetainedVersions| {
+            versions.get(addr).is_some_and(|versions| versions.contains(version))
+        };
+        self.by.iter().filter(|(_, it)| needs(it)).map(|(name, _)| name.clone()).collect()
+    }
+
+    fn add(
+        &mut self,
+        addr: &ProviderAddr,
+        versions: Vec<Version>,
+        platforms: &PlatformChoice,
+        response: &AvailableVersions,
+    ) {
+        for version in versions {
+            let offer = response.get(&version);
+            let listed = offer.map(|offer| offer.platforms.as_slice()).unwrap_or_default();
+            let resolution: Vec<Platform> = match platforms {
+                PlatformChoice::Listed(platforms) => platforms.iter().cloned().collect(),
+                PlatformChoice::All => listed.to_vec(),
+            };
+            if resolution.is_empty() {
+                self.failures.push(no_platforms(addr, &version, offer));
+            }
+            for platform in resolution {
+                let unlisted = !listed.is_empty() && !listed.contains(&platform);
+                let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
+                if unlisted {
+                    self.unlisted.insert(id.clone());
+                }
+                self.packages.insert(id);
+            }
+        }
+    }
+}
+
+fn no_platforms(
+    addr: &ProviderAddr,
+    version: &Version,
+    offer: Option<&AvailableVersion>,
+) -> Diagnostic {
+    let hint = match offer {
+        Some(_) => NAME_PLATFORMS_HINT.into(),
+        None => hint!("run ", ["versions", addr], " to list the available versions"),
+    };
+    ExitCode::NotFound.error(format!("no platforms are listed for `{addr}` {version}")).hint(hint)
+}

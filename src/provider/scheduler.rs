@@ -1,0 +1,199 @@
+//! Scheduling for all commands that download packages: metadata is requested ahead, then several
+//! packages are processed at once, the largest first.
+//!
+//! If a large package started last, all other workers would be idle meanwhile. Sizes become known
+//! late and only in part, so a free worker takes the largest package known at that time. A task
+//! that has to wait for a host gives its slot to another task.
+
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
+use parking_lot::Mutex;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tracing::{Instrument, Span};
+
+/// How many items are prepared before a worker is free for them.
+const MAX_PREFETCH: usize = 64;
+
+pub(crate) enum Prepared<W, O> {
+    /// No work is needed.
+    Done(O),
+    Work {
+        work: W,
+        /// Size in bytes, or 0 if unknown.
+        size: u64,
+    },
+}
+
+/// A worker slot, released while a task waits.
+#[derive(Debug)]
+pub(crate) struct WorkerSlot {
+    semaphore: Arc<Semaphore>,
+    permit: Mutex<Option<OwnedSemaphorePermit>>,
+}
+
+impl WorkerSlot {
+    /// Releases the slot until `wait` is over, then waits for a free one.
+    pub(crate) fn release_during<'a>(&'a self, wait: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            drop(self.replace_permit(None));
+            wait.await;
+            let permit = Arc::clone(&self.semaphore).acquire_owned().await;
+            self.replace_permit(permit.ok());
+        })
+    }
+
+    fn replace_permit(&self, permit: Option<OwnedSemaphorePermit>) -> Option<OwnedSemaphorePermit> {
+        let mut held = self.permit.lock();
+        std::mem::replace(&mut held, permit)
+    }
+}
+
+/// Prepares all `items` and works on the results, with up to `jobs` tasks of each kind at once. The
+/// outcomes are in no particular order. Both steps of an item run in its `span`.
+pub(crate) async fn run_largest_first<I, W, O, P, F>(
+    items: impl IntoIterator<Item = I>,
+    jobs: usize,
+    span: impl Fn(&I) -> Span,
+    prepare: impl Fn(I) -> P,
+    work: impl Fn(W, WorkerSlot) -> F,
+) -> Vec<O>
+where
+    P: Future<Output = Prepared<W, O>>,
+    F: Future<Output = O>,
+{
+    let mut items = items.into_iter();
+    let slots = Arc::new(Semaphore::new(jobs));
+    let mut preparing = FuturesUnordered::new();
+    let mut ready = ReadyQueue::default();
+    let mut working = FuturesUnordered::new();
+    let mut outcomes = Vec::with_capacity(items.size_hint().0);
+    loop {
+        while preparing.len() < jobs && preparing.len() + ready.len() < MAX_PREFETCH {
+            let Some(item) = items.next() else { break };
+            let span = span(&item);
+            preparing
+                .push(prepare(item).instrument(span.clone()).map(move |prepared| (prepared, span)));
+        }
+        if preparing.is_empty() && ready.is_empty() && working.is_empty() {
+            return outcomes;
+        }
+        tokio::select! {
+            Some((prepared, span)) = preparing.next() => match prepared {
+                Prepared::Done(outcome) => outcomes.push(outcome),
+                Prepared::Work { work, size } => ready.push((work, span), size),
+            },
+            Some(outcome) = working.next() => outcomes.push(outcome),
+            permit = Arc::clone(&slots).acquire_owned(), if !ready.is_empty() => {
+                let slot = WorkerSlot {
+                    semaphore: Arc::clone(&slots),
+                    permit: Mutex::new(permit.ok()),
+                };
+                if let Some((largest, span)) = ready.pop_largest() {
+                    working.push(work(largest, slot).instrument(span));
+                }
+            }
+        }
+    }
+}
+
+/// Work that waits for a slot.
+struct ReadyQueue<W>(Vec<(u64, W)>);
+
+impl<W> Default for ReadyQueue<W> {
+    fn default() -> Self {
+        Self(Vec::new())
+    }
+}
+
+impl<W> ReadyQueue<W> {
+    fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    fn push(&mut self, work: W, size: u64) {
+        self.0.push((size, work));
+    }
+
+    /// Takes the heaviest work; of several, the one that has waited longest.
+    fn pop_largest(&mut self) -> Option<W> {
+        let sizes = self.0.iter().enumerate().rev();
+        let (index, _) = sizes.max_by_key(|(_, (size, _))| *size)?;
+        Some(self.0.remove(index).1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::{Cell, RefCell};
+
+    use futures_util::FutureExt;
+    use futures_util::future::ready;
+    use tokio::sync::oneshot;
+    use tokio::task::yield_now;
+
+    use super::*;
+
+    #[test]
+    fn largest_is_popped_first_and_ties_are_fifo() {
+        let mut waiting = ReadyQueue::default();
+        for (work, size) in [("a", 1), ("b", 7), ("c", 0), ("d", 7)] {
+            waiting.push(work, size);
+        }
+        let order: Vec<_> = std::iter::from_fn(|| waiting.pop_largest()).collect();
+        assert_eq!(order, ["b", "d", "a", "c"]);
+    }
+
+    #[tokio::test]
+    async fn all_items_finish_within_the_concurrency_limit() {
+        let (working, peak) = (Cell::new(0), Cell::new(0));
+        let prepare = |item: u64| {
+            ready(match item % 3 {
+                0 => Prepared::Done(item),
+                _ => Prepared::Work { work: item, size: item },
+            })
+        };
+        let (working, peak) = (&working, &peak);
+        let work = |item, slot: WorkerSlot| async move {
+            working.set(working.get() + 1);
+            peak.set(peak.get().max(working.get()));
+            yield_now().await;
+            working.set(working.get() - 1);
+            drop(slot);
+            item
+        };
+        let mut outcomes = run_largest_first(0..200, 4, |_| Span::none(), prepare, work).await;
+        outcomes.sort_unstable();
+        assert_eq!(outcomes, (0..200).collect::<Vec<_>>());
+        assert_eq!(peak.get(), 4);
+    }
+
+    #[tokio::test]
+    async fn waiting_task_releases_its_slot() {
+        let (wake, woken) = oneshot::channel::<()>();
+        let woken = RefCell::new(Some(woken));
+        let wake = RefCell::new(Some(wake));
+        let (woken, wake) = (&woken, &wake);
+        let prepare = |item: u64| ready(Prepared::Work { work: item, size: item });
+        // The heavier task rests until the other one is done. With one slot, the other one needs
+        // that slot.
+        let work = |item, slot: WorkerSlot| async move {
+            if item == 2 {
+                let woken = woken.borrow_mut().take().unwrap();
+                slot.release_during(woken.map(|_| ()).boxed()).await;
+            } else {
+                wake.borrow_mut().take().unwrap().send(()).unwrap();
+            }
+            item
+        };
+        let outcomes: Vec<u64> =
+            run_largest_first([2, 1], 1, |_| Span::none(), prepare, work).await;
+        assert_eq!(outcomes, [1, 2]);
+    }
+}

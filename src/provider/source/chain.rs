@@ -1,0 +1,354 @@
+//! Several sources in the order of the CLI configuration's installation methods (facts/providers
+//! 6.7, 6.8, 9.5).
+//!
+//! The versions are the union of what all methods for a provider offer. A package comes from the
+//! first method that has it. Methods without the package are skipped. Any other failure ends the
+//! search, so that an attacker who makes one source fail cannot make another one answer instead.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use futures_util::future::{BoxFuture, FutureExt};
+use jiff::Timestamp;
+
+use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::package::TrustSource;
+use crate::provider::source::error::SourceError;
+use crate::provider::source::filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
+use crate::provider::source::package_source::{PackageMeta, PackageSource, SourceTrust};
+use crate::registry::{AvailableVersion, AvailableVersions};
+use crate::settings::InstallationMethod;
+use crate::version::Version;
+
+/// A source and the providers that it serves.
+#[derive(Debug)]
+pub struct ChainedSource {
+    /// The installation method, as shown in messages.
+    pub name: String,
+    pub filter: SourceFilter,
+    pub source: Box<dyn PackageSource>,
+    /// Who put the packages there.
+    pub trust: SourceTrust,
+}
+
+/// Which providers a method serves.
+#[derive(Debug)]
+pub enum SourceFilter {
+    /// Those selected by the patterns of a configured method.
+    Patterns(InstallationMethod),
+    All,
+    /// All of them, in a directory of `-plugin-dir`.
+    PluginDir,
+    /// Those without any package in these implied local mirrors.
+    NotInLocalMirrors(Vec<PathBuf>),
+}
+
+/// Whether a link serves a provider, and why.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FilterDecision {
+    pub is_served: bool,
+    /// As shown in messages.
+    pub reason: String,
+}
+
+/// Queries several sources as if they were one.
+#[derive(Debug)]
+pub struct SourceChain {
+    sources: Vec<ChainedSource>,
+    /// Where the methods are configured, as shown in messages.
+    config_location: String,
+}
+
+impl SourceChain {
+    /// Creates a chain of `sources`. `config_location` is the file and line that configures them.
+    pub fn new(sources: Vec<ChainedSource>, config_location: String) -> Self {
+        Self { sources, config_location }
+    }
+
+    /// The links in the order in which they are queried.
+    pub fn sources(&self) -> &[ChainedSource] {
+        &self.sources
+    }
+
+    async fn matching_sources(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Vec<&ChainedSource>, SourceError> {
+        let mut matching = Vec::new();
+        for source in &self.sources {
+            if source.filter.evaluate(addr).await.is_served {
+                matching.push(source);
+            }
+        }
+        if matching.is_empty() {
+            let config_location = &self.config_location;
+            let error = ExitCode::NotFound.error(format!("no installation method serves `{addr}`"));
+            let hint = format!(
+                "add `{addr}` to an `include` of the `provider_installation` block in {config_location}"
+            );
+            return Err(error.hint(hint).into());
+        }
+        Ok(matching)
+    }
+
+    /// Whether the registry is not asked because an implied local mirror has the provider.
+    fn hides_registry(&self, matching: &[&ChainedSource]) -> bool {
+        let is_registry =
+            |source: &ChainedSource| matches!(source.filter, SourceFilter::NotInLocalMirrors(_));
+        self.sources.iter().any(is_registry) && !matching.iter().any(|source| is_registry(source))
+    }
+
+    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
+        let matching = self.matching_sources(addr).await?;
+        let hides_registry = self.hides_registry(&matching);
+        let mut merged = MergedVersions::default();
+        let mut not_found = Vec::new();
+        for source in &matching {
+            match source.source.available_versions(addr).await {
+                // The usual case is a single registry, whose answer need not be copied.
+                Ok(available) if matching.len() == 1 && !hides_registry => {
+                    return Ok(available);
+                }
+                Ok(available) => {
+                    merged.add(&available);
+                    merged
+                        .diagnostics
+                        .shadowed_by
+                        .extend(hides_registry.then(|| source.name.clone()));
+                }
+                Err(error) if error.is_not_found() => not_found.push(error),
+                Err(error) => return Err(error),
+            }
+        }
+        if merged.versions.is_empty() {
+            return Err(provider_not_found(addr, &matching, not_found));
+        }
+        Ok(Arc::new(merged.into_available()))
+    }
+
+    /// The latest date that a source knows, because any of them may have the package.
+    async fn latest_release_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        let mut latest = None;
+        for source in self.matching_sources(addr).await? {
+            let has_version = match source.source.available_versions(addr).await {
+                Ok(available) => available.get(version).is_some(),
+                Err(error) if error.is_not_found() => false,
+                Err(error) => return Err(error),
+            };
+            if has_version {
+                latest = latest.max(source.source.release_date(addr, version).await?);
+            }
+        }
+        Ok(latest)
+    }
+
+    async fn find_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        let matching = self.matching_sources(&id.addr).await?;
+        let mut not_found: Vec<SourceError> = Vec::new();
+        for source in &matching {
+            match source.source.package_meta(id).await {
+                Ok(meta) => {
+                    let stop = not_found.iter().position(SourceError::is_fatal_for_terraform);
+                    if let Some(stop) = stop {
+                        warn_unreachable_method(id, matching[stop]);
+                    }
+                    tracing::info!("{id} comes from {}", source.name);
+                    let trust = source.trust;
+                    return Ok(PackageMeta { trust, ..meta });
+                }
+                Err(error) if error.is_not_found() => {
+                    tracing::info!("{} does not have {id}: {error}", source.name);
+                    not_found.push(error);
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Err(package_not_found(id, &matching, not_found))
+    }
+}
+
+impl SourceFilter {
+    pub async fn evaluate(&self, addr: &ProviderAddr) -> FilterDecision {
+        match self {
+            Self::Patterns(method) => {
+                let reason = method.match_reason(addr);
+                FilterDecision { is_served: reason.is_served(), reason: reason.to_string() }
+            }
+            Self::All => {
+                FilterDecision { is_served: true, reason: "it serves every provider".to_owned() }
+            }
+            Self::PluginDir => FilterDecision {
+                is_served: true,
+                reason: "it replaces all other methods".to_owned(),
+            },
+            Self::NotInLocalMirrors(dirs) => check_local_mirrors(dirs, addr).await,
+        }
+    }
+}
+
+/// Warns that `terraform` and `tofu` never reach the method that has the package.
+fn warn_unreachable_method(id: &PackageId, source: &ChainedSource) {
+    tracing::warn!(
+        "`terraform` and `tofu` cannot download `{}` {}: they stop at {}, which does not have it; move that method to the end, or exclude the provider from it",
+        id.addr,
+        id.version,
+        source.name
+    );
+}
+
+async fn check_local_mirrors(dirs: &[PathBuf], addr: &ProviderAddr) -> FilterDecision {
+    for dir in dirs {
+        let mirror = FilesystemMirrorSource::new(dir, AcceptedLayouts::Any);
+        if mirror.has_provider(addr).await {
+            return FilterDecision {
+                is_served: false,
+                reason: format!("the implied local mirror `{}` has it", dir.display()),
+            };
+        }
+    }
+    FilterDecision { is_served: true, reason: "no implied local mirror has it".to_owned() }
+}
+
+/// The combined answers of several sources.
+#[derive(Debug, Default)]
+struct MergedVersions {
+    versions: BTreeMap<Version, AvailableVersion>,
+    diagnostics: AvailableVersions,
+}
+
+impl MergedVersions {
+    fn add(&mut self, available: &AvailableVersions) {
+        for entry in &available.versions {
+            let existing = self.versions.get_mut(&entry.version);
+            let Some(existing) = existing else {
+                self.versions.insert(entry.version.clone(), entry.clone());
+                continue;
+            };
+            // An empty list means that the source may have any platform, so the union is unknown,
+            // too.
+            if existing.platforms.is_empty() || entry.platforms.is_empty() {
+                existing.platforms.clear();
+            } else {
+                let existing_platforms = existing.platforms.clone();
+                let new = entry.platforms.iter();
+                let new = new.filter(|platform| !existing_platforms.contains(platform));
+                existing.platforms.extend(new.cloned());
+            }
+            if existing.protocols.is_empty() {
+                existing.protocols.clone_from(&entry.protocols);
+            }
+        }
+        self.diagnostics.warnings.extend(available.warnings.iter().cloned());
+        self.diagnostics.warning_count += available.warning_count;
+        let unparsable = available.unparsable.iter().cloned();
+        self.diagnostics.unparsable.extend(unparsable);
+        self.diagnostics.unparsable_count += available.unparsable_count;
+    }
+
+    fn into_available(self) -> AvailableVersions {
+        AvailableVersions { versions: self.versions.into_values().collect(), ..self.diagnostics }
+    }
+}
+
+/// The error for a provider that no source has: a single error that explains it, or else the list
+/// of sources.
+fn provider_not_found(
+    addr: &ProviderAddr,
+    matching: &[&ChainedSource],
+    not_found: Vec<SourceError>,
+) -> SourceError {
+    single_cause(matching, not_found).unwrap_or_else(|_| {
+        SourceError::ProviderNotFound(nowhere(&format!("`{addr}`"), addr, matching))
+    })
+}
+
+fn package_not_found(
+    id: &PackageId,
+    matching: &[&ChainedSource],
+    not_found: Vec<SourceError>,
+) -> SourceError {
+    single_cause(matching, not_found).unwrap_or_else(|not_found| {
+        let error = nowhere(&id.to_string(), &id.addr, matching);
+        if not_found.iter().any(SourceError::is_missing_platform) {
+            return SourceError::PlatformNowhere(error);
+        }
+        error.into()
+    })
+}
+
+/// The one error that explains the failure, or else all errors.
+fn single_cause(
+    matching: &[&ChainedSource],
+    mut not_found: Vec<SourceError>,
+) -> Result<SourceError, Vec<SourceError>> {
+    let is_offline = |error: &SourceError| matches!(error, SourceError::Offline);
+    if not_found.iter().any(is_offline) {
+        return Ok(SourceError::Offline);
+    }
+    // Only the name of the method shows that a variable keeps the registry from being asked.
+    let is_single_source =
+        matches!(matching, [source] if !matches!(source.filter, SourceFilter::PluginDir));
+    match not_found.pop() {
+        Some(only) if is_single_source => Ok(only),
+        last => {
+            not_found.extend(last);
+            Err(not_found)
+        }
+    }
+}
+
+/// The error for something of the provider `addr` that none of the sources has.
+fn nowhere(what: &str, addr: &ProviderAddr, matching: &[&ChainedSource]) -> Diagnostic {
+    let source_names: Vec<&str> = matching.iter().map(|source| &*source.name).collect();
+    ExitCode::NotFound
+        .error(format!("{what} was not found; searched: {}", source_names.join(", ")))
+        .hint(hint!("run ", ["explain", addr], " to see which installation methods apply"))
+}
+
+impl PackageSource for SourceChain {
+    fn available_versions<'a>(
+        &'a self,
+        addr: &'a ProviderAddr,
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
+        self.versions(addr).boxed()
+    }
+
+    fn package_meta<'a>(
+        &'a self,
+        id: &'a PackageId,
+    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
+        self.find_meta(id).boxed()
+    }
+
+    fn release_date<'a>(
+        &'a self,
+        addr: &'a ProviderAddr,
+        version: &'a Version,
+    ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
+        self.latest_release_date(addr, version).boxed()
+    }
+
+    /// Ignores the rules that search local mirrors. Any source that may serve the provider may have
+    /// proved the package.
+    fn accepts_cached_verdict(
+        &self,
+        id: &PackageId,
+        verdict: &Verdict,
+        trust_source: &TrustSource,
+    ) -> bool {
+        let may_serve = |source: &&ChainedSource| match &source.filter {
+            SourceFilter::Patterns(method) => method.serves(&id.addr),
+            SourceFilter::All | SourceFilter::PluginDir | SourceFilter::NotInLocalMirrors(_) => {
+                true
+            }
+        };
+        let mut sources = self.sources.iter().filter(may_serve);
+        sources.any(|source| source.source.accepts_cached_verdict(id, verdict, trust_source))
+    }
+}

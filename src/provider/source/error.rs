@@ -1,0 +1,115 @@
+//! Errors from sources.
+
+use std::fmt::Display;
+use std::path::Path;
+
+use crate::address::PackageId;
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
+use crate::fs::DiskError;
+use crate::registry::ProviderRegistryError;
+
+/// Why a source has no answer.
+#[derive(Debug, thiserror::Error)]
+pub enum SourceError {
+    /// The source does not have the provider or the version, or hides it.
+    #[error(transparent)]
+    NotFound(Diagnostic),
+    /// The source has the version only for other platforms.
+    #[error(transparent)]
+    NoPlatform(Diagnostic),
+    /// A network mirror has the provider, but not the version.
+    #[error(transparent)]
+    NoVersionDocument(Diagnostic),
+    /// None of several sources has the provider.
+    #[error(transparent)]
+    ProviderNotFound(Diagnostic),
+    /// None of several sources has the package, but one has the version for another platform.
+    #[error(transparent)]
+    PlatformNowhere(Diagnostic),
+    /// The SHA256SUMS document is not authentic.
+    #[error(transparent)]
+    Signature(Diagnostic),
+    /// A mirror has no valid record of the package.
+    #[error(transparent)]
+    NoValidRecord(Diagnostic),
+    #[error("it is not in the package cache, and `--offline` forbids downloading it")]
+    Offline,
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
+}
+
+impl SourceError {
+    /// The error for a package that the mirror in `dir` has only as a directory.
+    pub fn only_unpacked(id: &PackageId, dir: &Path) -> Self {
+        let dir = dir.display();
+        ExitCode::NotFound
+            .error(format!(
+                "the directory `{dir}` has {id} only unpacked, but the archive is needed"
+            ))
+            .hint(format!("add the archive to `{dir}`, or download the package from its registry"))
+            .into()
+    }
+
+    /// The error for a package of which a mirror has no valid record.
+    pub fn unproved(id: &PackageId, reason: impl Display) -> Self {
+        let hint = hint!("list all problems of the mirror with ", ["verify", "--mirror", "DIR"])
+            .and(hint!(["mirror", "--check"], " downloads such packages again"));
+        let message = format!("the mirror has no valid record of {id}: {reason}");
+        Self::NoValidRecord(ExitCode::Verification.error(message).hint(hint))
+    }
+
+    /// Whether the version exists, but not for the requested platform.
+    pub fn is_missing_platform(&self) -> bool {
+        matches!(self, Self::NoPlatform(_) | Self::PlatformNowhere(_))
+    }
+
+    /// Whether the source lacks the package or must not be queried, so that the next source may
+    /// have it (facts/providers 6.8).
+    pub fn is_not_found(&self) -> bool {
+        matches!(
+            self,
+            Self::NotFound(_) | Self::NoPlatform(_) | Self::NoVersionDocument(_) | Self::Offline
+        )
+    }
+
+    /// Whether `terraform` and `tofu` fail in this case instead of trying the next method
+    /// (facts/serving 2.8).
+    pub fn is_fatal_for_terraform(&self) -> bool {
+        matches!(self, Self::NoVersionDocument(_))
+    }
+}
+
+impl From<ProviderRegistryError> for SourceError {
+    fn from(error: ProviderRegistryError) -> Self {
+        match error {
+            ProviderRegistryError::NotFound(error) => Self::NotFound(error),
+            ProviderRegistryError::NoPlatform(error) => Self::NoPlatform(error),
+            ProviderRegistryError::NoVersionDocument(error) => Self::NoVersionDocument(error),
+            ProviderRegistryError::Other(error) => Self::Other(error),
+        }
+    }
+}
+
+impl From<DiskError> for SourceError {
+    fn from(error: DiskError) -> Self {
+        Self::Other(error.into())
+    }
+}
+
+impl Classify for SourceError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::NotFound(error)
+            | Self::NoPlatform(error)
+            | Self::NoVersionDocument(error)
+            | Self::ProviderNotFound(error)
+            | Self::PlatformNowhere(error)
+            | Self::Signature(error)
+            | Self::NoValidRecord(error)
+            | Self::Other(error) => error.classify(),
+            Self::Offline => ExitCode::NotFound.hint(
+                "run the command once without `--offline`; locked packages in the cache then need no network",
+            ),
+        }
+    }
+}

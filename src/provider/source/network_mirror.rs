@@ -1,0 +1,91 @@
+//! A network mirror as a source (facts/providers 8).
+
+use std::sync::Arc;
+
+use futures_util::future::{BoxFuture, FutureExt};
+
+use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::package::TrustSource;
+use crate::provider::source::error::SourceError;
+use crate::provider::source::package_source::{
+    ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, PackageSource, SourceTrust,
+    single_zh_digest,
+};
+use crate::registry::{AvailableVersion, AvailableVersions, NetworkMirrorClient};
+
+/// The number of invalid versions whose text is reported.
+const MAX_REPORTED_VERSIONS: usize = 5;
+
+/// A source that queries one network mirror.
+#[derive(Debug)]
+pub struct NetworkMirrorSource {
+    client: NetworkMirrorClient,
+    trust: HashTrust,
+}
+
+impl NetworkMirrorSource {
+    pub fn new(client: NetworkMirrorClient, trust: HashTrust) -> Self {
+        Self { client, trust }
+    }
+
+    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
+        let index = self.client.index(addr).await?;
+        let unreadable = || index.unparsable.iter();
+        let entry = |version| AvailableVersion {
+            version,
+            protocols: Vec::new(),
+            platforms: Vec::new(),
+            discovered: None,
+        };
+        Ok(Arc::new(AvailableVersions {
+            versions: index.versions.iter().cloned().map(entry).collect(),
+            unparsable: unreadable().take(MAX_REPORTED_VERSIONS).cloned().collect(),
+            unparsable_count: unreadable().count(),
+            ..AvailableVersions::default()
+        }))
+    }
+
+    async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        let package = self.client.package(id).await?;
+        let digest = single_zh_digest(&package.hashes);
+        // With `trust_all_hashes`, the hashes of all platforms are combined (facts 8.8).
+        let hashes = match self.trust {
+            HashTrust::Matching => package.hashes,
+            HashTrust::All => package.all_platform_hashes,
+        };
+        Ok(PackageMeta {
+            id: package.id,
+            size: None,
+            location: PackageLocation::Url(package.url),
+            protocols: Vec::new(),
+            checksums: ExpectedChecksums::Mirror { hashes, digest, trust: self.trust },
+            trust: SourceTrust::Trusted,
+        })
+    }
+}
+
+impl PackageSource for NetworkMirrorSource {
+    fn available_versions<'a>(
+        &'a self,
+        addr: &'a ProviderAddr,
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
+        self.versions(addr).boxed()
+    }
+
+    fn package_meta<'a>(
+        &'a self,
+        id: &'a PackageId,
+    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
+        self.meta(id).boxed()
+    }
+
+    /// A mirror need not list any hashes, so any earlier proof is at least as good.
+    fn accepts_cached_verdict(
+        &self,
+        _id: &PackageId,
+        _verdict: &Verdict,
+        _trust_source: &TrustSource,
+    ) -> bool {
+        true
+    }
+}

@@ -1,0 +1,69 @@
+//! The source for `--offline`. It makes no requests and has no packages.
+
+use std::sync::Arc;
+
+use futures_util::future::{BoxFuture, FutureExt, ready};
+
+use crate::address::{PackageId, ProviderAddr, Tool, Verdict};
+use crate::package::TrustSource;
+use crate::provider::source::error::SourceError;
+use crate::provider::source::origin::origin_accepts_cached_verdict;
+use crate::provider::source::package_source::{PackageMeta, PackageSource};
+use crate::registry::AvailableVersions;
+use crate::signature::GpgEnforcement;
+
+/// Answers every query with [`SourceError::Offline`].
+#[derive(Debug)]
+pub struct OfflineSource {
+    replaces: ReplacedSource,
+}
+
+#[derive(Debug)]
+enum ReplacedSource {
+    Origin { tool: Tool, enforcement: GpgEnforcement },
+    NetworkMirror,
+}
+
+impl OfflineSource {
+    /// Replaces the origin registries, with the signing rules of `tool`.
+    pub fn for_origin(tool: Tool, enforcement: GpgEnforcement) -> Self {
+        let replaces = ReplacedSource::Origin { tool, enforcement };
+        Self { replaces }
+    }
+
+    /// Replaces a network mirror.
+    pub fn for_network_mirror() -> Self {
+        let replaces = ReplacedSource::NetworkMirror;
+        Self { replaces }
+    }
+}
+
+impl PackageSource for OfflineSource {
+    fn available_versions<'a>(
+        &'a self,
+        _addr: &'a ProviderAddr,
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
+        ready(Err(SourceError::Offline)).boxed()
+    }
+
+    fn package_meta<'a>(
+        &'a self,
+        _id: &'a PackageId,
+    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
+        ready(Err(SourceError::Offline)).boxed()
+    }
+
+    fn accepts_cached_verdict(
+        &self,
+        id: &PackageId,
+        verdict: &Verdict,
+        trust_source: &TrustSource,
+    ) -> bool {
+        match self.replaces {
+            ReplacedSource::Origin { tool, enforcement } => {
+                origin_accepts_cached_verdict(tool, enforcement, id, (verdict, trust_source))
+            }
+            ReplacedSource::NetworkMirror => true,
+        }
+    }
+}

@@ -1,0 +1,223 @@
+//! The origin registry of each provider as a source. Fetches metadata once per package, and
+//! SHA256SUMS and its signature once per version.
+
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use futures_util::future::{BoxFuture, FutureExt, TryFutureExt};
+use jiff::Timestamp;
+
+use crate::address::{PackageId, Platform, ProviderAddr, SigningKey, Tool, Verdict};
+use crate::diagnostic::ResultExt;
+use crate::http::SingleFlightCache;
+use crate::mirror::ChecksumsDocument;
+use crate::package::TrustSource;
+use crate::provider::source::error::SourceError;
+use crate::provider::source::package_source::{
+    ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceTrust,
+};
+use crate::provider::source::release_checksums::ReleaseChecksums;
+use crate::registry::{AvailableVersions, ProviderRegistryClient, RegistryPackageMeta};
+use crate::signature::{
+    FilenamePolicy, GpgEnforcement, RevokedKeys, Shasums, SigningPolicy, VerifiedChecksums,
+    revoked_keys,
+};
+use crate::version::Version;
+
+/// Platforms share a proof if their answers have the same documents and keys.
+type ChecksumsKey = (String, String, Vec<SigningKey>);
+
+/// The rules for checking a registry's answers.
+#[derive(Debug, Clone)]
+pub struct OriginPolicy {
+    /// The tool whose signing rules apply.
+    pub tool: Tool,
+    pub enforcement: GpgEnforcement,
+    /// The accepted names for archives in SHA256SUMS.
+    pub file_names: FilenamePolicy,
+    pub revoked_keys: RevokedKeys,
+}
+
+/// A source that queries the registry announced by each provider's host.
+#[derive(Debug)]
+pub struct OriginSource {
+    registry: ProviderRegistryClient,
+    policy: OriginPolicy,
+    metas: SingleFlightCache<PackageId, PackageMeta>,
+    checksums: SingleFlightCache<ChecksumsKey, ReleaseChecksums>,
+    dates: SingleFlightCache<(ProviderAddr, Version), Option<Timestamp>>,
+}
+
+impl OriginSource {
+    pub fn new(registry: ProviderRegistryClient, policy: OriginPolicy) -> Self {
+        let (metas, checksums, dates) = Default::default();
+        Self { registry, policy, metas, checksums, dates }
+    }
+
+    /// The latest of the known dates of a version, since a publisher can back-date a signature. Its
+    /// packages can have different documents, so [`PolicySource`](crate::provider::source::policy_source::PolicySource) looks at
+    /// the date of each.
+    async fn fetch_release_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        let id = self.any_package(addr, version).await?;
+        let published = self.registry.published_at(addr, version).map_err(SourceError::from);
+        let (meta, published) = tokio::try_join!(self.package_meta(&id), published)?;
+        Ok(meta.signed_at().max(published))
+    }
+
+    /// A package of a version: the one for this machine if there is one, because it may be needed
+    /// next.
+    async fn any_package(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<PackageId, SourceError> {
+        let versions = self.registry.available_versions(addr).await?;
+        let listed = versions.get(version).map(|entry| &entry.platforms[..]).unwrap_or_default();
+        let current = Platform::current();
+        let platform = listed.first().filter(|_| !listed.contains(&current)).cloned();
+        let (addr, version) = (addr.clone(), version.clone());
+        Ok(PackageId { addr, version, platform: platform.unwrap_or(current) })
+    }
+
+    async fn fetch_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        let package = self.registry.package(id).await?;
+        let shasums = self.release_checksums(&package).await?;
+        let file_names = self.policy.file_names;
+        let listed = shasums.parsed.digest_for(id, &package.filename, file_names);
+        Ok(PackageMeta {
+            id: id.clone(),
+            size: reported_size(&package),
+            location: PackageLocation::Url(package.download_url),
+            protocols: package.protocols,
+            checksums: ExpectedChecksums::Registry {
+                listed: Box::new(listed),
+                filename: package.filename,
+                announced: package.digest,
+                shasums,
+                packages: package.packages,
+            },
+            trust: SourceTrust::Trusted,
+        })
+    }
+
+    async fn release_checksums(
+        &self,
+        package: &RegistryPackageMeta,
+    ) -> Result<Arc<ReleaseChecksums>, SourceError> {
+        let key = (
+            package.shasums_url.to_string(),
+            package.signature_url.to_string(),
+            package.signing_keys.clone(),
+        );
+        self.checksums.get_or_try_init(key, || self.fetch_checksums(package)).await
+    }
+
+    async fn fetch_checksums(
+        &self,
+        package: &RegistryPackageMeta,
+    ) -> Result<ReleaseChecksums, SourceError> {
+        let id = &package.id;
+        let describe = |what: &str| format!("{what} of `{}` {}", id.addr, id.version);
+        let document_name = describe("the SHA256SUMS document");
+        let signature_name = describe("the signature of the SHA256SUMS document");
+        let (document, signature) = tokio::try_join!(
+            self.registry.fetch_document(&package.shasums_url, &document_name),
+            self.registry.fetch_document(&package.signature_url, &signature_name),
+        )?;
+        let signing_policy =
+            SigningPolicy::for_host(self.policy.tool, id.addr.hostname(), self.policy.enforcement);
+        let keys = &package.signing_keys;
+        // A key may be listed twice, once with its revocation and once without.
+        self.policy.revoked_keys.extend(revoked_keys(keys));
+        let verified = VerifiedChecksums::verify(
+            document,
+            &signature,
+            keys,
+            signing_policy,
+            SystemTime::now(),
+        );
+        let verified = verified.and_then(|verified| self.policy.revoked_keys.check(verified));
+        let verified = verified
+            .with_context(|| format!("{document_name} is not authentic"))
+            .map_err(SourceError::Signature)?;
+        Ok(ReleaseChecksums {
+            url: ChecksumsDocument::redact_url(&package.shasums_url),
+            signature_url: ChecksumsDocument::redact_url(&package.signature_url),
+            parsed: Shasums::parse(verified.document()),
+            verified,
+            signature,
+            signing_keys: package.signing_keys.clone(),
+        })
+    }
+}
+
+/// The size in OpenTofu's `packages`, if it is valid.
+fn reported_size(package: &RegistryPackageMeta) -> Option<u64> {
+    let reported = package.packages.get(&package.id.platform)?;
+    u64::try_from(reported.size).ok().filter(|&size| size > 0)
+}
+
+impl PackageSource for OriginSource {
+    fn available_versions<'a>(
+        &'a self,
+        addr: &'a ProviderAddr,
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
+        async { Ok(self.registry.available_versions(addr).await?) }.boxed()
+    }
+
+    fn package_meta<'a>(
+        &'a self,
+        id: &'a PackageId,
+    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
+        async {
+            let meta = self.metas.get_or_try_init(id.clone(), || self.fetch_meta(id)).await?;
+            Ok(PackageMeta::clone(&meta))
+        }
+        .boxed()
+    }
+
+    fn release_date<'a>(
+        &'a self,
+        addr: &'a ProviderAddr,
+        version: &'a Version,
+    ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
+        async {
+            let key = (addr.clone(), version.clone());
+            Ok(*self.dates.get_or_try_init(key, || self.fetch_release_date(addr, version)).await?)
+        }
+        .boxed()
+    }
+
+    fn accepts_cached_verdict(
+        &self,
+        id: &PackageId,
+        verdict: &Verdict,
+        trust_source: &TrustSource,
+    ) -> bool {
+        let policy = &self.policy;
+        origin_accepts_cached_verdict(policy.tool, policy.enforcement, id, (verdict, trust_source))
+    }
+}
+
+/// Whether the origin registry of package `id` could have given it this verdict under the rules of
+/// `tool`. If not, because another tool or setting accepted it or only a mirror vouched for it, the
+/// registry is asked again.
+pub(crate) fn origin_accepts_cached_verdict(
+    tool: Tool,
+    enforcement: GpgEnforcement,
+    id: &PackageId,
+    cached: (&Verdict, &TrustSource),
+) -> bool {
+    match cached {
+        (Verdict::Signed { .. }, TrustSource::Key(_)) => true,
+        (Verdict::Checksum, TrustSource::Registry) => {
+            SigningPolicy::for_host(tool, id.addr.hostname(), enforcement)
+                == SigningPolicy::OptionalWithoutKeys
+        }
+        (Verdict::Signed { .. } | Verdict::Checksum | Verdict::Unauthenticated, _) => false,
+    }
+}

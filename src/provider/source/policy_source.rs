@@ -1,0 +1,87 @@
+//! A source with rules for the releases that may be chosen from it.
+//!
+//! Attacks on the minimum age, and the answer to each:
+//! - a package for one more platform, signed later than the others of its version;
+//! - an old document for the package that the date of a version is taken from, and the right one for
+//!   the others: the signed document of each package has to be old enough.
+
+use std::sync::Arc;
+
+use futures_util::future::{BoxFuture, FutureExt};
+use jiff::Timestamp;
+
+use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::package::TrustSource;
+use crate::provider::release_policy::ReleasePolicy;
+use crate::provider::source::error::SourceError;
+use crate::provider::source::package_source::{PackageMeta, PackageSource};
+use crate::registry::AvailableVersions;
+use crate::settings::BlockedRelease;
+use crate::version::Version;
+
+/// A source with rules. The code that selects a version applies them, since it knows what is locked.
+/// Each package of a version that is old enough has to be old enough, too, which is checked here.
+#[derive(Debug)]
+pub(crate) struct PolicySource {
+    source: Box<dyn PackageSource>,
+    policy: Arc<ReleasePolicy>,
+}
+
+impl PolicySource {
+    pub(crate) fn new(source: Box<dyn PackageSource>, policy: Arc<ReleasePolicy>) -> Self {
+        Self { source, policy }
+    }
+}
+
+impl PackageSource for PolicySource {
+    fn available_versions<'a>(
+        &'a self,
+        addr: &'a ProviderAddr,
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
+        self.source.available_versions(addr)
+    }
+
+    fn package_meta<'a>(
+        &'a self,
+        id: &'a PackageId,
+    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
+        async {
+            let meta = self.source.package_meta(id).await?;
+            self.policy.check_package(&meta, &[]).map(|()| meta)
+        }
+        .boxed()
+    }
+
+    fn local_package_meta<'a>(&'a self, id: &'a PackageId) -> BoxFuture<'a, Option<PackageMeta>> {
+        self.source.local_package_meta(id)
+    }
+
+    fn release_date<'a>(
+        &'a self,
+        addr: &'a ProviderAddr,
+        version: &'a Version,
+    ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
+        self.source.release_date(addr, version)
+    }
+
+    fn denial_reason<'a>(
+        &'a self,
+        addr: &'a ProviderAddr,
+        version: &'a Version,
+    ) -> BoxFuture<'a, Result<Option<Box<BlockedRelease>>, SourceError>> {
+        self.source.denial_reason(addr, version)
+    }
+
+    fn accepts_cached_verdict(
+        &self,
+        id: &PackageId,
+        verdict: &Verdict,
+        trust_source: &TrustSource,
+    ) -> bool {
+        self.source.accepts_cached_verdict(id, verdict, trust_source)
+    }
+
+    fn policy(&self) -> &ReleasePolicy {
+        &self.policy
+    }
+}

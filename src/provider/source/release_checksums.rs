@@ -1,0 +1,21 @@
+//! A version's SHA256SUMS document with its signature, keys and URLs.
+
+use crate::address::SigningKey;
+use crate::signature::{Shasums, VerifiedChecksums};
+
+/// A SHA256SUMS document that was checked once for all platforms of a version.
+#[derive(Debug, Clone)]
+pub struct ReleaseChecksums {
+    /// The URL of the document, as a record keeps it. Nothing reads it, so nothing may depend on it.
+    pub url: String,
+    /// The URL of its signature, likewise.
+    pub signature_url: String,
+    /// The document with its verified signature.
+    pub verified: VerifiedChecksums,
+    /// The parsed lines of the document.
+    pub parsed: Shasums,
+    /// The signature as received.
+    pub signature: Vec<u8>,
+    /// The keys that the registry lists.
+    pub signing_keys: Vec<SigningKey>,
+}

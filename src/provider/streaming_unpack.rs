@@ -1,0 +1,118 @@
+//! Reads a package while it arrives, so that a run does not first wait for the network and then for
+//! the processor.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use parking_lot::Mutex;
+use tokio::sync::Semaphore;
+use tokio::task::JoinHandle;
+use tracing::Instrument;
+
+use crate::archive::{DownloadState, StreamedContents, StreamingArchive};
+use crate::fs::{RootedPath, TempDir, run_blocking};
+use crate::http::RangeSource;
+
+/// Smaller packages are not worth another request.
+const MIN_STREAMING_BYTES: u64 = 4 << 20;
+
+/// Enough for the list of files in any provider.
+const TAIL_BYTES: u64 = 64 << 10;
+
+/// How many packages are read while they arrive. Each needs about 600 KiB of memory.
+static READER_PERMITS: Semaphore = Semaphore::const_new(24);
+
+/// What a caller needs of the contents of a package.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum UnpackMode {
+    Files,
+    HashesOnly,
+}
+
+/// Reads one package ahead of its proof.
+pub(crate) struct StreamingUnpack {
+    path: PathBuf,
+    /// The type of the provider.
+    ty: String,
+    unpack_mode: UnpackMode,
+    unpack_task: Mutex<Option<UnpackTask>>,
+}
+
+struct UnpackTask {
+    progress: DownloadState,
+    /// Whether the end of the archive has arrived.
+    has_started: Arc<AtomicBool>,
+    task: JoinHandle<Option<StreamedContents>>,
+}
+
+impl Drop for UnpackTask {
+    fn drop(&mut self) {
+        self.progress.cancel();
+        self.task.abort();
+    }
+}
+
+impl StreamingUnpack {
+    pub(crate) fn new(path: PathBuf, ty: &str, unpack_mode: UnpackMode) -> Self {
+        Self { path, ty: ty.to_owned(), unpack_mode, unpack_task: Mutex::default() }
+    }
+
+    /// Begins if the file has `offset` bytes and enough is to come from `range_source`.
+    pub(crate) fn start(&self, range_source: RangeSource, offset: u64) {
+        let mut unpack_task = self.unpack_task.lock();
+        if unpack_task.is_some()
+            || range_source.total().saturating_sub(offset) < MIN_STREAMING_BYTES
+        {
+            return;
+        }
+        let (progress, has_started) = (DownloadState::default(), Arc::new(AtomicBool::new(false)));
+        let (started, path, ty) = (Arc::clone(&has_started), self.path.clone(), self.ty.clone());
+        let (unpack_mode, task_progress) = (self.unpack_mode, progress.clone());
+        let task = async move {
+            let _permit = READER_PERMITS.try_acquire().ok()?;
+            let tail = range_source.fetch_tail(TAIL_BYTES).await?;
+            started.store(true, Ordering::Relaxed);
+            let archive = StreamingArchive {
+                path,
+                total_size: range_source.total(),
+                tail,
+                download: task_progress,
+            };
+            run_blocking(move || unpack(archive, &ty, unpack_mode)).await
+        };
+        let task = tokio::spawn(task.in_current_span());
+        *unpack_task = Some(UnpackTask { progress, has_started, task });
+    }
+
+    /// The download starts over.
+    pub(crate) fn cancel(&self) {
+        drop(self.take_task());
+    }
+
+    /// The contents, if the whole file has arrived and they could be read.
+    pub(crate) async fn finish(&self) -> Option<StreamedContents> {
+        let mut unpack_task =
+            self.take_task().filter(|it| it.has_started.load(Ordering::Relaxed))?;
+        unpack_task.progress.mark_complete();
+        (&mut unpack_task.task).await.ok().flatten()
+    }
+
+    fn take_task(&self) -> Option<UnpackTask> {
+        self.unpack_task.lock().take()
+    }
+}
+
+fn unpack(
+    archive: StreamingArchive,
+    ty: &str,
+    unpack_mode: UnpackMode,
+) -> Option<StreamedContents> {
+    let path = archive.path.clone();
+    let dir = match unpack_mode {
+        UnpackMode::Files => Some(TempDir::create_beside(&RootedPath::new(&path)).ok()?),
+        UnpackMode::HashesOnly => None,
+    };
+    let result = archive.read(ty, dir);
+    result.inspect_err(|error| tracing::info!("`{}` is read again: {error}", path.display())).ok()
+}

@@ -1,0 +1,344 @@
+//! Selects versions among those that a source has (facts/providers 11.9).
+
+use crate::address::ProviderAddr;
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::provider::release_policy::ReleasePolicy;
+use crate::provider::source::{PackageSource, SourceError};
+use crate::registry::AvailableVersions;
+use crate::settings::BlockedRelease;
+use crate::version::{LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints};
+
+/// Which of the matching versions to take.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum VersionChoice {
+    Newest(LatestVersions),
+    /// This version, whatever else is available.
+    Exactly(Version),
+}
+
+/// The versions of a provider that a source has.
+pub(crate) struct VersionCandidates<'a> {
+    pub(crate) source: &'a dyn PackageSource,
+    pub(crate) policy: &'a ReleasePolicy,
+    pub(crate) addr: &'a ProviderAddr,
+    pub(crate) available: &'a AvailableVersions,
+    /// The version that a lock file has. It may have any age.
+    pub(crate) locked: Option<&'a Version>,
+}
+
+/// The chosen versions, newest first.
+#[derive(Debug)]
+pub(crate) struct VersionSelection<V> {
+    versions: Vec<V>,
+    /// Newer releases that the rules do not allow, newest first.
+    rejected: Vec<BlockedRelease>,
+}
+
+/// Why no version can be chosen.
+#[derive(Debug)]
+pub(crate) enum ChoiceError {
+    /// The rules do not allow the versions that match.
+    Refused(Box<BlockedRelease>),
+    Other(Diagnostic),
+}
+
+impl From<Box<BlockedRelease>> for ChoiceError {
+    fn from(rejected: Box<BlockedRelease>) -> Self {
+        Self::Refused(rejected)
+    }
+}
+
+impl From<Diagnostic> for ChoiceError {
+    fn from(error: Diagnostic) -> Self {
+        Self::Other(error)
+    }
+}
+
+impl From<ChoiceError> for Diagnostic {
+    fn from(error: ChoiceError) -> Self {
+        match error {
+            ChoiceError::Refused(rejected) => rejected.into(),
+            ChoiceError::Other(error) => error,
+        }
+    }
+}
+
+/// How many releases may be refused before one is chosen.
+const MAX_REJECTED: usize = 1000;
+
+/// How many of them may be too new. A registry has to be asked for the date of each.
+const MAX_HELD_BACK: usize = 100;
+
+/// Chooses among `candidates`, which are sorted from newest to oldest. `refusal` says why the rules
+/// do not allow a release. It is only called as long as more versions are needed, because it may
+/// have to ask for a date.
+pub(crate) async fn select_latest<'v, V, E>(
+    candidates: impl IntoIterator<Item = &'v V>,
+    latest: LatestVersions,
+    check_release: impl AsyncFn(&'v V) -> Result<Option<Box<BlockedRelease>>, E>,
+) -> Result<VersionSelection<V>, E>
+where
+    V: Clone + 'v,
+    MajorMinor: From<&'v V>,
+{
+    let mut quota = latest.quota();
+    let mut selection = VersionSelection { versions: Vec::new(), rejected: Vec::new() };
+    let mut held_back = 0;
+    for version in candidates {
+        if !quota.has_room_for(version) {
+            continue;
+        }
+        match check_release(version).await? {
+            None => {
+                quota.try_take(version);
+                selection.versions.push(version.clone());
+            }
+            Some(rejected) => {
+                held_back += usize::from(!rejected.is_denied());
+                if selection.versions.is_empty() {
+                    selection.rejected.push(*rejected);
+                }
+            }
+        }
+        let has_enough = quota.is_full() || selection.rejected.len() >= MAX_REJECTED;
+        if has_enough || held_back >= MAX_HELD_BACK {
+            break;
+        }
+    }
+    Ok(selection)
+}
+
+impl<V> VersionSelection<V> {
+    pub(crate) fn newest(&self) -> Option<&V> {
+        self.versions.first()
+    }
+
+    /// The newest release that is held back because of its date.
+    pub(crate) fn held_back(&self) -> Option<&BlockedRelease> {
+        self.rejected.iter().find(|it| !it.is_denied())
+    }
+
+    /// The versions, which may be none. Warns of newer releases that are refused, and fails if that
+    /// leaves nothing.
+    pub(crate) fn into_versions(self) -> Result<Vec<V>, Box<BlockedRelease>> {
+        let (denied, mut held_back): (Vec<_>, Vec<_>) =
+            self.rejected.into_iter().partition(BlockedRelease::is_denied);
+        if self.versions.is_empty() {
+            // The oldest is usually the first that may be used.
+            let rejected = held_back.pop().or(denied.into_iter().next());
+            return rejected.map_or(Ok(self.versions), |rejected| Err(Box::new(rejected)));
+        }
+        for newest in [denied.first(), held_back.first()].into_iter().flatten() {
+            tracing::warn!("{newest}");
+        }
+        Ok(self.versions)
+    }
+}
+
+impl<'a> VersionCandidates<'a> {
+    /// What `source` has, with its rules.
+    pub(crate) fn new(
+        source: &'a dyn PackageSource,
+        addr: &'a ProviderAddr,
+        available: &'a AvailableVersions,
+        locked: Option<&'a Version>,
+    ) -> Self {
+        Self { source, policy: source.policy(), addr, available, locked }
+    }
+
+    /// The newest of the matching versions that the rules allow.
+    pub(crate) async fn select_latest(
+        &self,
+        constraints: &VersionConstraints,
+        latest: LatestVersions,
+        prereleases: Prereleases,
+    ) -> Result<VersionSelection<Version>, Diagnostic> {
+        let newest_first = self.available.versions.iter().rev().map(|entry| &entry.version);
+        let matching = constraints.matching(newest_first, prereleases);
+        select_latest(matching, latest, async |version| self.check_release(version).await).await
+    }
+
+    /// The versions that match `choice`, newest first. Fails if no version matches.
+    pub(crate) async fn select(
+        &self,
+        constraints: &VersionConstraints,
+        choice: &VersionChoice,
+        prereleases: Prereleases,
+    ) -> Result<Vec<Version>, ChoiceError> {
+        let latest = match choice {
+            VersionChoice::Newest(latest) => *latest,
+            VersionChoice::Exactly(version) => {
+                self.policy.rules.check_provider(self.addr, version)?;
+                let denial = self.source.denial_reason(self.addr, version).await;
+
+                return match denial.map_err(|error| versions_error(self.addr, error))? {
+                    Some(denied) => Err(denied.into()),
+                    None => Ok(vec![version.clone()]),
+                };
+            }
+        };
+        let versions =
+            self.select_latest(constraints, latest, prereleases).await?.into_versions()?;
+        if versions.is_empty() {
+            return Err(no_matching_version(self.addr, constraints, self.available).into());
+        }
+        Ok(versions)
+    }
+
+    /// The newest version that constraints and rules allow, by the tools' rule for prereleases.
+    pub(crate) async fn select_newest(
+        &self,
+        constraints: &VersionConstraints,
+    ) -> Result<Version, Diagnostic> {
+        let choice = VersionChoice::Newest(LatestVersions::ONE);
+        let mut selection = self.select(constraints, &choice, Prereleases::ExactOnly).await?;
+        Ok(selection.remove(0))
+    }
+
+    /// Why the rules do not allow a version.
+    async fn check_release(
+        &self,
+        version: &Version,
+    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
+        let (addr, rules) = (self.addr, &self.policy.rules);
+        if let Err(denied) = rules.check_provider(addr, version) {
+            return Ok(Some(denied));
+        }
+        let limit = rules.provider_age_limit(addr, version);
+        let Some(limit) = limit.filter(|_| self.locked != Some(version)) else {
+            return Ok(None);
+        };
+        let released = self.source.release_date(addr, version).await;
+        let released = released.map_err(|error| {
+            without_date(error)
+                .context(format!("cannot find out when `{addr}` {version} was released"))
+        })?;
+        Ok(self.policy.check_provider_age(addr, version, limit, released))
+    }
+}
+
+/// The error for a source that cannot list the versions of a provider.
+pub(crate) fn versions_error(addr: &ProviderAddr, cause: SourceError) -> Diagnostic {
+    Diagnostic::from(cause).context(format!("cannot find the versions of `{addr}`"))
+}
+
+/// Adds the hint for a release whose date is needed for the minimum age, but cannot be found.
+pub(crate) fn without_date(error: impl Into<Diagnostic>) -> Diagnostic {
+    let error = error.into();
+    if error.exit_code() == ExitCode::Verification {
+        return error;
+    }
+    error.hint("to choose releases whatever their age, pass `--min-age 0d`")
+}
+
+pub(crate) fn no_matching_version(
+    addr: &ProviderAddr,
+    constraints: &VersionConstraints,
+    available: &AvailableVersions,
+) -> Diagnostic {
+    let error = |message: String| ExitCode::NotFound.error(message);
+    if available.versions.iter().any(|entry| constraints.rejects_only_as_zero(&entry.version)) {
+        let message = format!(
+            "only version 0.0.0 of `{addr}` matches, which `terraform` and `tofu` never select"
+        );
+        return error(message).hint("give the package another version, e.g. 0.0.1");
+    }
+    let stable = available.versions.iter().rfind(|entry| !entry.version.is_prerelease());
+    let Some(newest) = stable.or(available.versions.last()).map(|entry| &entry.version) else {
+        return error(format!("`{addr}` has no versions"));
+    };
+    if !available.shadowed_by.is_empty() {
+        let dirs = available.shadowed_by.join(" or ");
+        let hint = "the registry is not asked for providers in an implied local mirror; delete this one there to use the registry";
+        return error(format!("no version of `{addr}` in {dirs} matches `{constraints}`"))
+            .hint(hint);
+    }
+    let message = if constraints.is_empty() {
+        format!("all versions of `{addr}` are prereleases")
+    } else {
+        format!("no version of `{addr}` matches `{constraints}`")
+    };
+    let list = hint!("run ", ["versions", addr], " to list all versions");
+    let all_versions = available.versions.iter().map(|entry| &entry.version);
+    let prerelease = constraints.matching(all_versions, Prereleases::Included).next();
+    let exact = "a prerelease is only selected by its exact version, e.g. `@1.0.0-beta1`";
+    error(message)
+        .hint(hint!("the newest version is {newest}").and(list))
+        .with_hints(prerelease.map(|_| exact))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+    use std::num::NonZeroUsize;
+
+    use futures_util::FutureExt;
+    use jiff::Timestamp;
+
+    use super::*;
+    use crate::provider::source::OfflineSource;
+    use crate::settings::BlockReason;
+
+    fn available_versions(versions: &[&str]) -> AvailableVersions {
+        let entries: Vec<String> =
+            versions.iter().map(|v| format!(r#"{{"version":"{v}"}}"#)).collect();
+        AvailableVersions::parse(format!(r#"{{"versions":[{}]}}"#, entries.join(",")).as_bytes())
+            .unwrap()
+    }
+
+    fn select(constraints: &str, choice: &VersionChoice, prereleases: Prereleases) -> Vec<String> {
+        let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
+        let available = available_versions(&["1.0.0", "1.2.0", "2.0.0-rc1", "1.1.0"]);
+        let source = OfflineSource::for_network_mirror();
+        let candidates = VersionCandidates::new(&source, &addr, &available, None);
+        let constraints = constraints.parse().unwrap();
+        let selection =
+            candidates.select(&constraints, choice, prereleases).now_or_never().unwrap();
+        let selection = selection.map_err(Diagnostic::from);
+        selection
+            .map(|versions| versions.iter().map(ToString::to_string).collect())
+            .unwrap_or_default()
+    }
+
+    #[test]
+    fn newest_all_and_exact_choices() {
+        let newest =
+            |count| VersionChoice::Newest(LatestVersions::new(NonZeroUsize::new(count).unwrap()));
+        let all = VersionChoice::Newest(LatestVersions::ALL);
+        assert_eq!(select("", &newest(1), Prereleases::ExactOnly), ["1.2.0"]);
+        assert_eq!(select("< 1.2", &newest(2), Prereleases::ExactOnly), ["1.1.0", "1.0.0"]);
+        assert_eq!(select("", &newest(1), Prereleases::Included), ["2.0.0-rc1"]);
+        assert_eq!(select("", &all, Prereleases::ExactOnly), ["1.2.0", "1.1.0", "1.0.0"]);
+        assert_eq!(select("> 2", &all, Prereleases::ExactOnly), [""; 0]);
+        let exact = VersionChoice::Exactly("9.0.0".parse().unwrap());
+        assert_eq!(select("", &exact, Prereleases::ExactOnly), ["9.0.0"]);
+    }
+
+    #[test]
+    fn selection_stops_at_quota_or_rejection_limit() {
+        let all_versions: Vec<Version> = (0..5000).map(|minor| Version::new(1, minor, 0)).collect();
+        let denied = BlockReason::Denied { reason: None, file: String::new() };
+        let day = Timestamp::UNIX_EPOCH;
+        let after = BlockReason::AfterCutoff { released: day, not_after: day };
+        for (refusal, rejected, expected_checks) in [
+            (&denied, 0, 1),
+            (&denied, 10, 11),
+            (&denied, 5000, MAX_REJECTED),
+            (&after, 10, 11),
+            (&after, 5000, MAX_HELD_BACK),
+        ] {
+            let (seen, checked) = (Cell::new(0), Cell::new(0));
+            let newest_first = all_versions.iter().rev().inspect(|_| seen.set(seen.get() + 1));
+            let refusal = async |version: &Version| {
+                checked.set(checked.get() + 1);
+                let refusal = || BlockedRelease::new(&"net", version, refusal.clone());
+                Ok::<_, Diagnostic>((checked.get() <= rejected).then(refusal))
+            };
+            let selection =
+                select_latest(newest_first, LatestVersions::ONE, refusal).now_or_never();
+            let selection = selection.unwrap().unwrap();
+            assert_eq!(selection.newest().is_some(), rejected < 5000);
+            assert_eq!((seen.get(), checked.get()), (expected_checks, expected_checks));
+        }
+    }
+}

@@ -1,0 +1,211 @@
+//! One API call to a provider or module registry. Finds the registry by service discovery and sends
+//! the token of its host.
+
+use std::sync::Arc;
+
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use url::Url;
+
+use crate::address::Hostname;
+use crate::diagnostic::{Diagnostic, ExitCode, ResultExt, Scope, hint};
+use crate::http::{
+    Client, GetRequest, Response, RetryPolicy, SpecifiedBy, allow_host_hint, host_and_port,
+    is_same_origin,
+};
+use crate::json::JsonError;
+use crate::registry::discovery::{DiscoveryClient, RegistryKind};
+use crate::registry::providers::{protocol_violation, token_hint};
+use crate::secret::RedactedUrl;
+
+/// Calls registries of one kind.
+#[derive(Debug)]
+pub(crate) struct ApiClient {
+    pub(crate) http: Client,
+    pub(crate) discovery: Arc<DiscoveryClient>,
+    pub(crate) retry: RetryPolicy,
+    pub(crate) kind: RegistryKind,
+}
+
+#[derive(Debug)]
+pub(crate) struct ApiRequest<'a> {
+    /// The host whose registry is called.
+    pub(crate) host: &'a Hostname,
+    /// Relative to the URL of the service.
+    pub(crate) path: String,
+    /// A description of the requested document, for messages.
+    pub(crate) description: String,
+    /// The maximum size of the answer in bytes.
+    pub(crate) cap: u64,
+}
+
+/// An answer, with the context that error messages about it need.
+#[derive(Debug)]
+pub(crate) struct ApiResponse {
+    /// The URL of the request, before redirects.
+    pub(crate) request_url: Url,
+    pub(crate) response: Response,
+    host: Hostname,
+    description: String,
+    /// Whether the host's token may be sent to it.
+    allows_token: bool,
+}
+
+/// The URL of `path` below the URL of a service. Resolved as a relative reference: it replaces the
+/// last segment of a URL without a final slash, and drops a query string (facts/providers 1.14).
+fn join_service_url(service: &Url, path: &str) -> Url {
+    let mut url = service.clone();
+    let (dir, _) = service.path().rsplit_once('/').unwrap_or_default();
+    url.set_path(&format!("{dir}/{path}"));
+    url.set_query(None);
+    url
+}
+
+impl ApiClient {
+    /// Makes a call. Any HTTP status counts as an answer.
+    pub(crate) fn send<'a>(
+        &'a self,
+        send: ApiRequest<'a>,
+    ) -> BoxFuture<'a, Result<ApiResponse, Diagnostic>> {
+        // Boxed, because the nested futures would otherwise exceed the compiler's limit for type
+        // depth.
+        self.send_unboxed(send).boxed()
+    }
+
+    async fn send_unboxed(&self, api_request: ApiRequest<'_>) -> Result<ApiResponse, Diagnostic> {
+        let (base, specified_by) = self.service_url(api_request.host).await.map_err(|error| {
+            let (kind, host) = (self.kind.noun(), api_request.host);
+            error
+                .with_scope(Scope::Host)
+                .context(format!("cannot find the {kind} registry of `{host}`"))
+        })?;
+        let request_url = join_service_url(&base, &api_request.path);
+        if specified_by == SpecifiedBy::User {
+            self.http.access_rules().add_user_origin(&base);
+        }
+        let token = self.discovery.token(api_request.host).await;
+        let request = GetRequest {
+            accept: Some("application/json"),
+            bearer: token.as_ref(),
+            ..GetRequest::new(request_url.clone(), api_request.cap)
+        };
+        let response = self.get(request, specified_by, &api_request.description).await?;
+        Ok(ApiResponse {
+            request_url,
+            response,
+            host: api_request.host.clone(),
+            description: api_request.description,
+            allows_token: self.http.access_rules().allows_token(&api_request.host.url("/")),
+        })
+    }
+
+    /// The document at `url`, which comes from an answer. It is not part of the API, so no token is
+    /// sent.
+    pub(crate) async fn fetch_document(
+        &self,
+        url: &Url,
+        description: &str,
+        cap: u64,
+    ) -> Result<Vec<u8>, Diagnostic> {
+        let request = GetRequest::new(url.clone(), cap);
+        let response = self.get(request, SpecifiedBy::ThirdParty, description).await?;
+        match response.status {
+            200 => Ok(response.body),
+            _ => Err(unexpected_status(&response, description, &[200])),
+        }
+    }
+
+    async fn get(
+        &self,
+        request: GetRequest<'_>,
+        specified_by: SpecifiedBy,
+        description: &str,
+    ) -> Result<Response, Diagnostic> {
+        let request = GetRequest { retry: self.retry, ..request };
+        let http = self.http.with_specified_by(specified_by);
+        http.get(&request).await.with_context(|| format!("cannot get {description}"))
+    }
+
+    /// The URL of the service, and who named it.
+    async fn service_url(&self, host: &Hostname) -> Result<(Url, SpecifiedBy), Diagnostic> {
+        let services = self.discovery.services(host).await?;
+        let mut base = services.url(self.kind.service())?;
+        let host_url = host.url("/");
+        let specified_by = if self.discovery.has_override(host) {
+            SpecifiedBy::User
+        } else if is_same_origin(&host_url, &base) {
+            self.http.access_rules().registry_specified_by(&host_url)
+        } else {
+            SpecifiedBy::ThirdParty
+        };
+        // Unlike for providers, a missing final slash is added (facts/modules 2.1).
+        if self.kind == RegistryKind::Modules && !base.path().ends_with('/') {
+            base.set_path(&format!("{}/", base.path()));
+        }
+        Ok((base, specified_by))
+    }
+}
+
+impl ApiResponse {
+    /// Whether the answer is 404.
+    pub(crate) fn is_not_found(&self) -> bool {
+        self.response.status == 404
+    }
+
+    /// The URL that answered, after redirects.
+    pub(crate) fn url(&self) -> RedactedUrl {
+        RedactedUrl::new(&self.response.final_url)
+    }
+
+    /// Refuses all other statuses.
+    pub(crate) fn expect_status(&self, expected: &'static [u16]) -> Result<(), Diagnostic> {
+        match self.response.status {
+            status if expected.contains(&status) => Ok(()),
+            401 | 403 => Err(self.unauthorized()),
+            _ => Err(unexpected_status(&self.response, &self.description, expected)),
+        }
+    }
+
+    fn unauthorized(&self) -> Diagnostic {
+        let host = &self.host;
+        let response = format!("{} from `{}`", self.response.status, self.url());
+        let error = |problem| ExitCode::Authentication.error(format!("host `{host}` {problem}"));
+        if !self.allows_token {
+            let problem = format!(
+                "requires credentials ({response}), but none are sent to addresses that come from a mirror"
+            );
+            return error(problem)
+                .with_hints(host_and_port(&host.url("/")).map(|it| allow_host_hint(&it)));
+        }
+        if self.response.token_sent {
+            let reason =
+                hint!("the token for `{host}` may have expired or lack access to this address");
+            return error(format!("rejected its credentials ({response})"))
+                .hint(reason.and(token_hint(host)));
+        }
+        error(format!("requires credentials ({response}), but none are configured"))
+            .hint(token_hint(host))
+    }
+
+    /// The error for a body that cannot be parsed.
+    pub(crate) fn malformed_error(&self, cause: &JsonError) -> Diagnostic {
+        let (description, url) = (&self.description, self.url());
+        protocol_violation(format!(
+            "the registry's answer for {description} (`{url}`) is malformed"
+        ))
+        .caused_by(cause)
+    }
+}
+
+/// The error for a status that has no meaning in the protocol.
+fn unexpected_status(response: &Response, description: &str, expected: &[u16]) -> Diagnostic {
+    let (status, url) = (response.status, RedactedUrl::new(&response.final_url));
+    let expected = expected.iter().map(ToString::to_string).collect::<Vec<_>>().join(" or ");
+    let message =
+        format!("the registry answered {status} for {description} (`{url}`), expected {expected}");
+    ExitCode::Remote.error(message).hint(match status {
+        429 => "the registry limits requests; try again later or with a lower `--jobs`",
+        300..=499 => "check the registry's URL, and that the address exists there",
+        _ => "the registry has a problem; try again later",
+    })
+}

@@ -1,0 +1,229 @@
+//! Service discovery: finds out once per process which services a host offers (facts/providers 1).
+//!
+//! Hostile input: the document and the redirects of any host that an address names. The answer is
+//! capped at 1 MiB, must have a JSON content type, and must be a single JSON object. Redirects are
+//! counted and never lead to http on another host (`http`). The token is sent only to the host itself.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use url::Url;
+
+use crate::address::{Hostname, Tool};
+use crate::credentials::Credentials;
+use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use crate::http::{Client, GetRequest, Response, RetryPolicy, SingleFlightCache};
+use crate::registry::discovery::host_block_json::service_to_json;
+use crate::registry::discovery::media_type::parse_media_type;
+use crate::registry::discovery::services::{LOGIN_SERVICE, Services, bad_discovery};
+use crate::registry::providers::token_hint;
+use crate::secret::{RedactedUrl, Secret, register_path_tokens};
+use crate::settings::{HostServices, ServiceValue};
+
+/// `terraform` and `tofu` refuse longer documents (facts/providers 1.9).
+const DOCUMENT_CAP: u64 = 1 << 20;
+
+/// Asks hosts for their services and caches the answers.
+#[derive(Debug)]
+pub struct DiscoveryClient {
+    http: Client,
+    credentials: Arc<Credentials>,
+    overrides: BTreeMap<Hostname, HostServices>,
+    max_redirects: usize,
+    retry: RetryPolicy,
+    cache: SingleFlightCache<Hostname, Result<Arc<Services>, Diagnostic>>,
+}
+
+impl DiscoveryClient {
+    /// Creates a client. It does not ask the hosts in `overrides` (from `host` blocks), but uses
+    /// the services given there.
+    pub fn new(
+        http: Client,
+        credentials: Arc<Credentials>,
+        overrides: BTreeMap<Hostname, HostServices>,
+        tool: Tool,
+        retry: RetryPolicy,
+    ) -> Self {
+        // `terraform` follows 3 redirects, `tofu` uses Go's default (facts/providers 1.6).
+        let max_redirects = match tool {
+            Tool::Terraform => 3,
+            Tool::Tofu => 10,
+        };
+        for (host, block) in &overrides {
+            let urls = block
+                .services
+                .values()
+                .filter_map(|it| host.url("/").join(&string_value(it)?).ok());
+            urls.for_each(|url| register_path_tokens(&url));
+        }
+        Self {
+            http,
+            credentials,
+            overrides,
+            max_redirects,
+            retry,
+            cache: SingleFlightCache::default(),
+        }
+    }
+
+    /// Whether a `host` block of the user configures the services of `host`.
+    pub(crate) fn has_override(&self, host: &Hostname) -> bool {
+        self.overrides.contains_key(host)
+    }
+
+    /// The services of `host`. It is asked only once, even if it does not respond, since each
+    /// attempt may take as long as the timeout.
+    ///
+    /// Status 404 is not an error: such a host offers no services.
+    pub async fn services(&self, host: &Hostname) -> Result<Arc<Services>, Diagnostic> {
+        let fetch = || async { self.discover(host).await.map(Arc::new) };
+        let cached = self.cache.get_or_init(host.clone(), fetch).await;
+        cached.as_ref().clone()
+    }
+
+    /// The token for the registry of `host`, if it may be sent.
+    pub(crate) async fn token(&self, host: &Hostname) -> Option<Secret> {
+        if !self.http.access_rules().allows_token(&host.url("/")) {
+            return None;
+        }
+        let credentials = self.credentials.for_host(host).await;
+        credentials.map(|credentials| credentials.token)
+    }
+
+    async fn discover(&self, host: &Hostname) -> Result<Services, Diagnostic> {
+        let url = host.url("/.well-known/terraform.json");
+        if let Some(services) = self.overrides.get(host) {
+            tracing::info!(
+                "services of `{host}` come from its `host` block in the CLI configuration"
+            );
+            let values =
+                services.services.iter().map(|(id, value)| (id.clone(), string_value(value)));
+            let login = services.services.get(LOGIN_SERVICE).map(service_to_json);
+            return Ok(Services::new(host.clone(), url, values.collect()).with_login(login));
+        }
+        let response = self.fetch_document(host, url).await?;
+        let services = parse_response(host, &response)?;
+        Ok(services.with_redirect_chain(response.redirect_chain))
+    }
+
+    async fn fetch_document(&self, host: &Hostname, url: Url) -> Result<Response, Diagnostic> {
+        let token = self.token(host).await;
+        let request = GetRequest {
+            accept: Some("application/json"),
+            bearer: token.as_ref(),
+            max_redirects: self.max_redirects,
+            retry: self.retry,
+            ..GetRequest::new(url, DOCUMENT_CAP)
+        };
+        let specified_by = self.http.access_rules().registry_specified_by(&host.url("/"));
+        let http = self.http.with_specified_by(specified_by);
+        http.get(&request)
+            .await
+            .with_context(|| format!("cannot discover the services of `{host}`"))
+    }
+}
+
+fn string_value(value: &ServiceValue) -> Option<String> {
+    match value {
+        ServiceValue::Url(text) => Some(text.clone()),
+        ServiceValue::Other(_) => None,
+    }
+}
+
+fn parse_response(host: &Hostname, response: &Response) -> Result<Services, Diagnostic> {
+    let (base, url) = (response.final_url.clone(), RedactedUrl::new(&response.final_url));
+    match response.status {
+        200 => {}
+        404 => return Ok(Services::new(host.clone(), base, BTreeMap::new())),
+        status => {
+            let message =
+                format!("`{host}` answered {status} to the service discovery request `{url}`");
+            if matches!(status, 401 | 403) {
+                return Err(ExitCode::Authentication.error(message).hint(token_hint(host)));
+            }
+            return Err(bad_discovery(host, format!("{message}, expected 200 or 404")));
+        }
+    }
+    require_json(response, &url)?;
+    Services::parse(host.clone(), base, &response.body)
+        .map_err(|cause| bad_document(&url, "is malformed").caused_by(&cause))
+}
+
+fn bad_document(url: &RedactedUrl, problem: &str) -> Diagnostic {
+    ExitCode::Remote
+        .error(format!("the service discovery document `{url}` {problem}"))
+        .hint(format!("if you run this registry, fix its response at `{url}`"))
+}
+
+/// The header must parse, and the media type must be exactly `application/json` (facts/providers
+/// 1.8).
+fn require_json(response: &Response, url: &RedactedUrl) -> Result<(), Diagnostic> {
+    let declared = response.content_type.as_deref();
+    let media_type = declared.and_then(parse_media_type).unwrap_or_default();
+    if media_type.eq_ignore_ascii_case("application/json") {
+        return Ok(());
+    }
+    let got = declared.map_or_else(|| "none".to_owned(), |value| format!("`{value}`"));
+    Err(bad_document(url, &format!("must have content type `application/json`, got {got}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn response(status: u16, content_type: Option<&str>, body: &str) -> Response {
+        Response {
+            status,
+            final_url: "https://example.com/.well-known/terraform.json".parse().unwrap(),
+            redirect_chain: Vec::new(),
+            content_type: content_type.map(str::to_owned),
+            content_length: None,
+            headers: Vec::new(),
+            body: body.as_bytes().to_vec(),
+            token_sent: false,
+            attempts: 1,
+        }
+    }
+
+    fn parse(status: u16, content_type: Option<&str>, body: &str) -> Result<Services, String> {
+        let host = "example.com".parse().unwrap();
+        parse_response(&host, &response(status, content_type, body))
+            .map_err(|error| error.to_string())
+    }
+
+    fn services(values: &[(&str, Option<&str>)]) -> Services {
+        let owned =
+            |(id, value): &(&str, Option<&str>)| ((*id).to_owned(), value.map(str::to_owned));
+        let base = response(200, None, "").final_url;
+        let values = values.iter().map(owned).collect();
+        Services::new("example.com".parse().unwrap(), base, values)
+    }
+
+    #[test]
+    fn accepts_an_object_null_and_404() {
+        assert_eq!(
+            parse(200, Some("Application/JSON; charset=x"), r#"{"a.v1":"x","b":1}"#),
+            Ok(services(&[("a.v1", Some("x")), ("b", None)]))
+        );
+        let empty = services(&[]);
+        assert_eq!(parse(200, Some("application/json"), "null").as_ref(), Ok(&empty));
+        assert_eq!(parse(404, None, ""), Ok(empty));
+    }
+
+    #[test]
+    fn rejects_other_statuses_content_types_and_bodies() {
+        for (status, content_type, body) in [
+            (204, Some("application/json"), "{}"),
+            (410, Some("application/json"), "{}"),
+            (200, None, "{}"),
+            (200, Some("text/html"), "{}"),
+            (200, Some("application/json; ;;x"), "{}"),
+            (200, Some("application/vnd.api+json"), "{}"),
+            (200, Some("application/json"), "[]"),
+            (200, Some("application/json"), "{} x"),
+            (200, Some("application/json"), "\u{feff}{}"),
+        ] {
+            assert!(parse(status, content_type, body).is_err(), "{status} {content_type:?} {body}");
+        }
+    }
+}

@@ -1,0 +1,280 @@
+//! The value of `login.v1`: where and how users log in to a host (facts/login 1).
+//!
+//! The value comes from the host or an attacker in its place. Known attacks, and the answer to
+//! each:
+//! - *Endpoints that would reveal codes and tokens over plain http*: refused, unless they are on
+//!   this machine.
+//! - *System ports for the callback*: refused.
+//! - *Values of the wrong type*: an error or treated as missing, as in the tools.
+
+use std::ops::RangeInclusive;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use url::Url;
+
+use crate::address::Hostname;
+use crate::json;
+use crate::registry::discovery::service_url::{
+    ServiceUrlError, is_https_or_loopback, resolve_service_url,
+};
+use crate::secret::RedactedUrl;
+
+/// Lower ports are reserved for system services.
+const MIN_PORT: u16 = 1024;
+
+/// The only host for which the user may be asked for a password (the protocol page, "grant types").
+const PASSWORD_HOST: &str = "app.terraform.io";
+
+/// The value of `login.v1` in a discovery document. A field of the wrong type is `None`, and the
+/// elements of lists have any type, because the tools check them one by one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct LoginServiceResponse {
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub client: Option<String>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub grant_types: Option<Vec<Value>>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub authz: Option<String>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub token: Option<String>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub ports: Option<Vec<Value>>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub scopes: Option<Vec<Value>>,
+}
+
+impl Default for LoginServiceResponse {
+    fn default() -> Self {
+        let grant_types = Some(vec!["authz_code".into()]);
+        Self { client: None, grant_types, authz: None, token: None, ports: None, scopes: None }
+    }
+}
+
+/// The contents of `login.v1`, with defaults filled in.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LoginService {
+    /// May be empty.
+    pub client: String,
+    /// The keywords of the grant types, without duplicates. Unknown ones are kept.
+    pub grant_types: Vec<String>,
+    /// The authorization endpoint.
+    pub authz: Option<Url>,
+    /// The token endpoint.
+    pub token: Option<Url>,
+    /// The ports that the callback may use.
+    pub ports: RangeInclusive<u16>,
+    /// The scopes to request. If empty, the request has no `scope`.
+    pub scopes: Vec<String>,
+}
+
+/// The login method that both the host and this program support.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Grant {
+    /// Authorization code with PKCE.
+    AuthorizationCode {
+        /// The URL that the browser opens.
+        authz: Url,
+        /// The URL that exchanges the code for a token.
+        token: Url,
+    },
+    /// The user's own password.
+    Password {
+        /// The URL that exchanges the password for a token.
+        token: Url,
+    },
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum LoginServiceError {
+    #[error("`login.v1` must be an object")]
+    NotAnObject,
+    #[error("`login.v1` has no `client`, which must be a string")]
+    MissingClient,
+    #[error("`grant_types` of `login.v1` must be a list of strings")]
+    GrantTypesNotList,
+    /// The grant types require this endpoint.
+    #[error("`login.v1` has no `{member}`, which must be a URL")]
+    MissingEndpoint {
+        /// `authz` or `token`.
+        member: &'static str,
+    },
+    #[error("`{member}` of `login.v1` is not a usable URL")]
+    Endpoint {
+        /// `authz` or `token`.
+        member: &'static str,
+        source: ServiceUrlError,
+    },
+    /// The endpoint would send codes or tokens unencrypted.
+    #[error("`{member}` of `login.v1` is `{url}`, which is not https")]
+    Insecure {
+        /// `authz` or `token`.
+        member: &'static str,
+        url: RedactedUrl,
+    },
+    #[error("`ports` of `login.v1` must be a list of two numbers, the lowest and the highest port")]
+    PortsNotPair,
+    #[error(
+        "`ports` of `login.v1` must be two integers from {MIN_PORT} to 65535, the lower one first"
+    )]
+    PortsOutOfRange,
+    #[error("`scopes` of `login.v1` must be a list of strings")]
+    ScopesNotStrings,
+    #[error("`login.v1` offers no supported way to log in, only {}", describe(offered))]
+    NoSupportedGrantType {
+        /// The keywords of the offered grant types.
+        offered: Vec<String>,
+    },
+}
+
+fn describe(offered: &[String]) -> String {
+    if offered.is_empty() {
+        return "an empty list of `grant_types`".to_owned();
+    }
+    format!("`{}`", offered.join("`, `"))
+}
+
+impl LoginService {
+    /// Reads the value. Relative endpoints are resolved against `base`, the final URL of the
+    /// discovery document.
+    pub fn parse(value: &Value, base: &Url) -> Result<Self, LoginServiceError> {
+        let response = LoginServiceResponse::deserialize(value).ok().filter(|_| value.is_object());
+        let response = response.ok_or(LoginServiceError::NotAnObject)?;
+        let client = response.client.ok_or(LoginServiceError::MissingClient)?;
+        let grant_types =
+            parse_grant_types(&response.grant_types.ok_or(LoginServiceError::GrantTypesNotList)?);
+        let offers = |keyword: &str| grant_types.iter().any(|known| known == keyword);
+        let authz = parse_endpoint(response.authz.as_deref(), "authz", base, offers("authz_code"))?;
+        let needs_token = offers("authz_code") || offers("password");
+        let token = parse_endpoint(response.token.as_deref(), "token", base, needs_token)?;
+        Ok(Self {
+            client,
+            authz,
+            token,
+            ports: parse_ports(response.ports.as_deref())?,
+            scopes: parse_scopes(&response.scopes.unwrap_or_default())?,
+            grant_types,
+        })
+    }
+
+    /// The login method for `host`: an authorization code if the host supports it, or a password
+    /// for a single known host.
+    pub fn grant(&self, host: &Hostname) -> Result<Grant, LoginServiceError> {
+        let offers = |keyword: &str| self.grant_types.iter().any(|known| known == keyword);
+        match (&self.authz, &self.token) {
+            (Some(authz), Some(token)) if offers("authz_code") => {
+                Ok(Grant::AuthorizationCode { authz: authz.clone(), token: token.clone() })
+            }
+            (_, Some(token)) if offers("password") && host.for_comparison() == PASSWORD_HOST => {
+                Ok(Grant::Password { token: token.clone() })
+            }
+            (_, _) => {
+                Err(LoginServiceError::NoSupportedGrantType { offered: self.grant_types.clone() })
+            }
+        }
+    }
+}
+
+/// Elements that are not strings are skipped.
+fn parse_grant_types(elements: &[Value]) -> Vec<String> {
+    let mut keywords: Vec<String> = Vec::new();
+    for keyword in elements.iter().filter_map(Value::as_str) {
+        if !keywords.iter().any(|known| known == keyword) {
+            keywords.push(keyword.to_owned());
+        }
+    }
+    keywords
+}
+
+fn parse_endpoint(
+    text: Option<&str>,
+    member: &'static str,
+    base: &Url,
+    is_required: bool,
+) -> Result<Option<Url>, LoginServiceError> {
+    let Some(text) = text else {
+        return if is_required {
+            Err(LoginServiceError::MissingEndpoint { member })
+        } else {
+            Ok(None)
+        };
+    };
+    let url = resolve_service_url(base, text)
+        .map_err(|source| LoginServiceError::Endpoint { member, source })?;
+    if !is_https_or_loopback(&url) {
+        let url = RedactedUrl::new(&url);
+        return Err(LoginServiceError::Insecure { member, url });
+    }
+    Ok(Some(url))
+}
+
+/// As in the tools, the default applies if the value is not a list. Two equal ports mean a single
+/// port.
+fn parse_ports(elements: Option<&[Value]>) -> Result<RangeInclusive<u16>, LoginServiceError> {
+    let Some(elements) = elements else {
+        return Ok(MIN_PORT..=u16::MAX);
+    };
+    let [lowest, highest] = elements else {
+        return Err(LoginServiceError::PortsNotPair);
+    };
+    let (Some(lowest), Some(highest)) = (parse_port(lowest), parse_port(highest)) else {
+        return Err(LoginServiceError::PortsOutOfRange);
+    };
+    if lowest > highest {
+        return Err(LoginServiceError::PortsOutOfRange);
+    }
+    Ok(lowest..=highest)
+}
+
+fn parse_port(value: &Value) -> Option<u16> {
+    u16::try_from(value.as_u64()?).ok().filter(|port| *port >= MIN_PORT)
+}
+
+fn parse_scopes(elements: &[Value]) -> Result<Vec<String>, LoginServiceError> {
+    let texts = elements.iter().map(|element| {
+        let text = element.as_str().ok_or(LoginServiceError::ScopesNotStrings)?;
+        Ok(text.to_owned())
+    });
+    texts.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn parse(value: &Value) -> Result<LoginService, LoginServiceError> {
+        let base = "https://example.com/.well-known/terraform.json";
+        LoginService::parse(value, &base.parse().unwrap())
+    }
+
+    #[test]
+    fn rejects_plain_http_endpoints_except_on_loopback() {
+        for (authz, token, is_accepted) in [
+            ("/a", "http://example.com/t", false),
+            ("http://idp.example/a", "/t", false),
+            ("http://localhost:1/a", "http://[::1]:1/t", true),
+            ("http://localhost.example/a", "/t", false),
+        ] {
+            let parsed = parse(&json!({ "client": "c", "authz": authz, "token": token }));
+            assert_eq!(parsed.is_ok(), is_accepted, "{authz} {token}");
+        }
+    }
+
+    #[test]
+    fn password_grant_is_a_fallback_for_one_host_only() {
+        let only = json!({ "client": "c", "token": "/t", "grant_types": ["password"] });
+        let both = json!({
+            "client": "c", "authz": "/a", "token": "/t", "grant_types": ["password", "authz_code"],
+        });
+        let grant = |value: &Value, host: &str| parse(value).unwrap().grant(&host.parse().unwrap());
+        assert!(matches!(grant(&only, "APP.terraform.io:443"), Ok(Grant::Password { .. })));
+        for host in ["example.com", "app.terraform.io:8443", "x.app.terraform.io"] {
+            let error = grant(&only, host).unwrap_err();
+            assert!(matches!(error, LoginServiceError::NoSupportedGrantType { .. }), "{host}");
+        }
+        assert!(matches!(grant(&both, "app.terraform.io"), Ok(Grant::AuthorizationCode { .. })));
+    }
+}

@@ -1,0 +1,17 @@
+//! Service discovery: which services a host offers, and at which URLs.
+
+mod client;
+mod host_block_json;
+mod login_service;
+mod media_type;
+mod service_url;
+mod services;
+
+pub use client::DiscoveryClient;
+pub(crate) use login_service::Grant;
+pub use login_service::{LoginService, LoginServiceError};
+pub(crate) use media_type::parse_media_type;
+pub use service_url::ServiceUrlError;
+pub(crate) use service_url::{is_https_or_loopback, is_loopback};
+pub(crate) use services::RegistryKind;
+pub use services::{ServiceId, Services};

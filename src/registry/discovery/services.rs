@@ -1,0 +1,272 @@
+//! The services that a host announces, and their URLs (facts/providers 1.10, 1.12 to 1.14).
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+use url::Url;
+
+use crate::address::Hostname;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::http::is_safe_reference;
+use crate::json;
+use crate::json::JsonError;
+use crate::registry::discovery::login_service::{LoginService, LoginServiceError};
+use crate::registry::discovery::service_url::{is_https_or_loopback, resolve_service_url};
+use crate::secret::{RedactedUrl, excerpt};
+
+/// The only service whose value is not just a URL.
+pub(crate) const LOGIN_SERVICE: &str = "login.v1";
+
+/// The id of a service: its name, `.v`, and the version of its protocol.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct ServiceId(&'static str);
+
+impl ServiceId {
+    pub const PROVIDERS_V1: Self = Self("providers.v1");
+
+    pub const MODULES_V1: Self = Self("modules.v1");
+
+    /// A service with the given key in discovery documents, which is matched literally.
+    pub const fn new(key: &'static str) -> Self {
+        Self(key)
+    }
+
+    /// The key in the discovery document.
+    pub fn as_str(self) -> &'static str {
+        self.0
+    }
+
+    /// The name with its dot, to find other versions of the same service.
+    fn name_with_dot(self) -> &'static str {
+        self.0.split_inclusive('.').next().unwrap_or(self.0)
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RegistryKind {
+    Providers,
+    Modules,
+}
+
+impl RegistryKind {
+    /// The service that announces this kind of registry.
+    pub(crate) fn service(self) -> ServiceId {
+        match self {
+            Self::Providers => ServiceId::PROVIDERS_V1,
+            Self::Modules => ServiceId::MODULES_V1,
+        }
+    }
+
+    /// The word for this kind in messages.
+    pub(crate) fn noun(self) -> &'static str {
+        match self {
+            Self::Providers => "provider",
+            Self::Modules => "module",
+        }
+    }
+}
+
+/// The services of a host: service ids with their values, and the base URL for relative values.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Services {
+    host: Hostname,
+    base: Url,
+    values: BTreeMap<String, Option<String>>,
+    redirect_chain: Vec<RedactedUrl>,
+    login: Option<Value>,
+}
+
+impl Services {
+    /// Collects what was found for `host`. `None` stands for a value that is not a string.
+    pub fn new(host: Hostname, base: Url, values: BTreeMap<String, Option<String>>) -> Self {
+        Self { host, base, values, redirect_chain: Vec::new(), login: None }
+    }
+
+    /// Adds the URLs visited during discovery.
+    #[must_use]
+    pub fn with_redirect_chain(self, redirect_chain: Vec<RedactedUrl>) -> Self {
+        Self { redirect_chain, ..self }
+    }
+
+    /// All URLs visited to get the discovery document, including redirects; empty if no request was
+    /// made.
+    pub fn redirect_chain(&self) -> &[RedactedUrl] {
+        &self.redirect_chain
+    }
+
+    /// Adds the value of `login.v1`, the only service that is not just a URL.
+    #[must_use]
+    pub fn with_login(self, login: Option<Value>) -> Self {
+        Self { login, ..self }
+    }
+
+    /// How to log in to the host, if it announces `login.v1`.
+    pub fn login(&self) -> Result<Option<LoginService>, LoginServiceError> {
+        let value = self.login.as_ref();
+        value.map(|value| LoginService::parse(value, &self.base)).transpose()
+    }
+
+    /// The announced versions of a service, usable or not. For example, `tfe` finds `tfe.v2` and
+    /// `tfe.v2.1`.
+    pub fn service_versions(&self, name: &str) -> Vec<String> {
+        let is_version =
+            |key: &&String| key.strip_prefix(name).is_some_and(|rest| rest.starts_with('.'));
+        self.values.keys().filter(is_version).cloned().collect()
+    }
+
+    /// Parses a discovery document from the URL `base`: a single object, or `null` (facts/providers
+    /// 1.10).
+    pub fn parse(host: Hostname, base: Url, document: &[u8]) -> Result<Self, JsonError> {
+        let members: Option<BTreeMap<String, Value>> = json::from_slice(document)?;
+        let members = members.unwrap_or_default();
+        let login = members.get(LOGIN_SERVICE).cloned();
+        let values = members.into_iter().map(|(id, it)| (id, it.as_str().map(str::to_owned)));
+        Ok(Self::new(host, base, values.collect()).with_login(login))
+    }
+
+    /// Whether the host announces a URL for `service`, valid or not.
+    pub fn offers(&self, service: ServiceId) -> bool {
+        matches!(self.values.get(service.as_str()), Some(Some(_)))
+    }
+
+    /// The URL of `service`, with relative values resolved and the fragment dropped.
+    pub fn url(&self, service: ServiceId) -> Result<Url, Diagnostic> {
+        match self.values.get(service.as_str()) {
+            Some(Some(value)) => self.resolve(service, value),
+            Some(None) | None => Err(self.not_offered_error(service)),
+        }
+    }
+
+    fn resolve(&self, service: ServiceId, value: &str) -> Result<Url, Diagnostic> {
+        let url_error = |reason| {
+            let (host, value, id) = (&self.host, redact(value), service.as_str());
+            bad_discovery(
+                host,
+                format!("`{host}` has the invalid URL `{value}` for `{id}`: {reason}"),
+            )
+        };
+        let url = resolve_service_url(&self.base, value).map_err(|bad| url_error(bad.reason()))?;
+        // A user may configure a service without TLS in a `host` block. A document received over
+        // https may only announce one on its own host, because the service gets the token (promise 5).
+        if !self.redirect_chain.is_empty()
+            && !is_https_or_loopback(&url)
+            && !is_safe_reference(&self.host.url("/"), &url)
+        {
+            return Err(url_error("it leads from https to an unencrypted connection"));
+        }
+        Ok(url)
+    }
+
+    fn not_offered_error(&self, service: ServiceId) -> Diagnostic {
+        let other_versions: Vec<String> = self
+            .values
+            .keys()
+            .filter(|key| key.starts_with(service.name_with_dot()))
+            .cloned()
+            .collect();
+        let (host, id) = (&self.host, service.as_str());
+        let message = if self.values.contains_key(id) {
+            format!("host `{host}` offers `{id}`, but not as a URL")
+        } else if other_versions.is_empty() {
+            format!("host `{host}` does not offer a registry of this kind (`{id}`)")
+        } else {
+            let other_versions = other_versions.join("`, `");
+            format!("host `{host}` does not offer `{id}` in a usable form, only `{other_versions}`")
+        };
+        ExitCode::NotFound.error(message).hint(format!(
+            "check the hostname in the address, or set the registry's URL in a `host \"{host}\"` block of the CLI configuration"
+        ))
+    }
+}
+
+/// The error for a host whose service discovery is set up wrongly.
+pub(crate) fn bad_discovery(host: &Hostname, message: String) -> Diagnostic {
+    ExitCode::Remote.error(message).hint(format!(
+        "fix `https://{}/.well-known/terraform.json`, or the `host \"{host}\"` block of the CLI configuration if you have one",
+        host.for_comparison()
+    ))
+}
+
+/// Prepares a value for messages: masks passwords in URLs and truncates long text.
+fn redact(value: &str) -> String {
+    match Url::parse(value) {
+        Ok(url) => RedactedUrl::new(&url).to_string(),
+        Err(_) => excerpt(value, 200),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn services(value: &str) -> Services {
+        Services::new(
+            "example.com".parse().unwrap(),
+            "https://example.com/disco/foo.json".parse().unwrap(),
+            BTreeMap::from([("providers.v1".to_owned(), Some(value.to_owned()))]),
+        )
+    }
+
+    #[test]
+    fn values_resolve_against_the_final_discovery_url() {
+        for (value, expected) in [
+            ("http://example.net/foo/bar", "http://example.net/foo/bar"),
+            ("./stu/", "https://example.com/disco/stu/"),
+            ("", "https://example.com/disco/foo.json"),
+            ("/baz", "https://example.com/baz"),
+            ("//example.net/", "https://example.net/"),
+            ("/v1/?x=1#frag", "https://example.com/v1/?x=1"),
+        ] {
+            let url = services(value).url(ServiceId::PROVIDERS_V1).unwrap();
+            assert_eq!(url.as_str(), expected, "{value}");
+        }
+    }
+
+    #[test]
+    fn refuses_other_schemes_and_user_information() {
+        for value in
+            ["ftp://127.0.0.1/pub/", "https://u:p@example.com/", "https://", "***not a URL***:/x"]
+        {
+            let error = services(value).url(ServiceId::PROVIDERS_V1).unwrap_err();
+            assert!(error.to_string().contains("has the invalid URL"), "{value}: {error}");
+        }
+    }
+
+    #[test]
+    fn https_document_cannot_announce_http_on_another_host() {
+        let redirect_chain = vec![RedactedUrl::new(&"https://example.com/".parse().unwrap())];
+        for (value, is_refused) in [
+            ("http://example.net/v1/", true),
+            ("http://example.com/v1/", false),
+            ("http://127.0.0.1/v1/", false),
+            ("/v1/", false),
+        ] {
+            let services = services(value).with_redirect_chain(redirect_chain.clone());
+            let url = services.url(ServiceId::PROVIDERS_V1);
+            assert_eq!(url.is_err(), is_refused, "{value}");
+        }
+    }
+
+    #[test]
+    fn errors_do_not_contain_passwords() {
+        let error = services("https://u:hunter2@example.com/").url(ServiceId::PROVIDERS_V1);
+        let text = error.unwrap_err().to_string();
+        assert!(text.contains("https://***@example.com/"), "{text}");
+    }
+
+    #[test]
+    fn reports_other_versions_of_the_service() {
+        let services = Services::new(
+            "example.com".parse().unwrap(),
+            "https://example.com/".parse().unwrap(),
+            BTreeMap::from([
+                ("providers.v2".to_owned(), Some("/".to_owned())),
+                ("providers.v3".to_owned(), None),
+                ("modules.v1".to_owned(), Some("/".to_owned())),
+            ]),
+        );
+        let error = services.url(ServiceId::PROVIDERS_V1).unwrap_err();
+        assert!(error.to_string().ends_with("only `providers.v2`, `providers.v3`"), "{error}");
+        assert_eq!(error.exit_code(), ExitCode::NotFound);
+    }
+}

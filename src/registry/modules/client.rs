@@ -1,0 +1,394 @@
+//! The module registry protocol, version 1 (facts/modules 2).
+//!
+//! Hostile input: answers from any registry that an address names. `document` caps the size of
+//! documents and checks the types in them. Attacks and answers:
+//! - *A location on the local disk* (`file:`, also after `git::`), which `terraform` and `tofu`
+//!   accept: refused.
+//! - *A location that is a local path or refers to another registry*: refused, as in `terraform`
+//!   and `tofu`.
+//! - *A location with `..` in its subdirectory*: refused.
+//! - *A stolen token*: the token goes only to API calls of the module's own host. It goes to a
+//!   location only if the answer's body asks for that and the location has the scheme, host and
+//!   port of the API itself.
+
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use url::Url;
+
+use crate::address::{Hostname, ModuleAddr, ModuleSource, RemoteModule, ServicePath, Tool};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::http::{
+    Client, Response, RetryPolicy, SingleFlightCache, SpecifiedBy, is_safe_reference,
+    is_same_origin,
+};
+use crate::json::JsonError;
+use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
+use crate::registry::discovery::{DiscoveryClient, RegistryKind, ServiceId};
+use crate::registry::modules::response::{AvailableModuleVersions, ModuleDownloadResponse};
+use crate::registry::providers::protocol_violation;
+use crate::registry::specified_module::SpecifiedModule;
+use crate::secret::{RedactedUrl, Secret, excerpt, redact_known_secrets, redact_url};
+use crate::version::ModuleVersion;
+
+/// Real `versions` answers have a few hundred kilobytes, including the readme texts.
+const VERSIONS_CAP: u64 = 16 << 20;
+/// A `download` answer contains one URL.
+const DOWNLOAD_CAP: u64 = 1 << 20;
+/// The header with the location, in lower case.
+const LOCATION_HEADER: &str = "x-terraform-get";
+
+/// Where a package is, according to the registry.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ModuleLocation {
+    /// A module source as in a configuration.
+    Source(SpecifiedModule),
+    /// An archive that the registry itself serves (OpenTofu, facts 2.4).
+    Direct(DirectArchive),
+}
+
+/// An archive at a plain URL. Its content determines the format.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DirectArchive {
+    pub url: Url,
+    /// The token of the registry's host, if the archive requires it.
+    pub bearer: Option<Secret>,
+    pub specified_by: SpecifiedBy,
+}
+
+/// A client for the origin registries of modules.
+#[derive(Debug)]
+pub struct ModuleRegistryClient {
+    api: ApiClient,
+    versions: SingleFlightCache<ModuleAddr, AvailableModuleVersions>,
+    locations: SingleFlightCache<(ModuleAddr, String, Tool), ModuleLocation>,
+    publication_dates: SingleFlightCache<(ModuleAddr, String), Option<Timestamp>>,
+}
+
+impl ModuleRegistryClient {
+    /// Creates a client that finds registries with `discovery`.
+    pub fn new(
+        http: Client,
+        discovery: impl Into<Arc<DiscoveryClient>>,
+        retry: RetryPolicy,
+    ) -> Self {
+        Self {
+            api: ApiClient {
+                http,
+                discovery: discovery.into(),
+                retry,
+                kind: RegistryKind::Modules,
+            },
+            versions: SingleFlightCache::default(),
+            locations: SingleFlightCache::default(),
+            publication_dates: SingleFlightCache::default(),
+        }
+    }
+
+    /// All versions of `addr` in the listed order. Requested once per process.
+    pub async fn available_versions(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<Arc<AvailableModuleVersions>, Diagnostic> {
+        let fetch = || self.fetch_versions(addr);
+        self.versions.get_or_try_init(addr.clone(), fetch).await
+    }
+
+    /// The location of a version's package. Requested once per process and tool, since `terraform`
+    /// and `tofu` read different parts of the answer (facts 2.3).
+    pub async fn location(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+        tool: Tool,
+    ) -> Result<Arc<ModuleLocation>, Diagnostic> {
+        let key = (addr.clone(), version.to_string(), tool);
+        let fetch = || self.fetch_location(addr, version, tool);
+        self.locations.get_or_try_init(key, fetch).await
+    }
+
+    /// When a version was published, as far as the registry says. Requested once per process.
+    pub async fn published_at(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<Option<Timestamp>, Diagnostic> {
+        let fetch = || self.fetch_published_at(addr, version);
+        let key = (addr.clone(), version.to_string());
+        Ok(*self.publication_dates.get_or_try_init(key, fetch).await?)
+    }
+
+    /// The path of the provider registry of `host`, if it is on the host itself and has no token in it.
+    pub async fn providers_service_path(&self, host: &Hostname) -> Option<ServicePath> {
+        let services = self.api.discovery.services(host).await.ok()?;
+        let url = services.url(ServiceId::PROVIDERS_V1).ok()?;
+        let is_on_host = is_same_origin(&host.url("/"), &url);
+        let has_no_token = redact_known_secrets(url.path()) == url.path();
+        (is_on_host && has_no_token).then(|| url.path().parse().ok())?
+    }
+
+    async fn fetch_versions(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<AvailableModuleVersions, Diagnostic> {
+        let description = format!("the versions of module `{addr}`");
+        let response = self.get(addr, "versions", description, VERSIONS_CAP).await?;
+        if response.is_not_found() {
+            let (host, url) = (addr.hostname(), response.url());
+            let message =
+                format!("the registry of `{host}` has no module `{addr}` (404 from `{url}`)");
+            return Err(ExitCode::NotFound.error(message).hint(format!(
+                "check the address; a private registry may hide `{addr}` from requests without a token"
+            )));
+        }
+        response.expect_status(&[200])?;
+        let parsed = AvailableModuleVersions::parse(&response.response.body);
+        let parsed = parsed.map_err(|source| response.malformed_error(&source))?;
+        if let Some(versions) = &parsed {
+            warn_unparsable_versions(addr, versions);
+        }
+        parsed.ok_or_else(|| {
+            protocol_violation(format!(
+                "the registry's answer for module `{addr}` contains no module"
+            ))
+        })
+    }
+
+    async fn fetch_published_at(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<Option<Timestamp>, Diagnostic> {
+        let (namespace, name) = (addr.namespace(), addr.name());
+        let path = format!("{namespace}/{name}/{}/{version}", addr.target_system());
+        let release = format!("module `{addr}` {version}");
+        let published = self.api.published_at(addr.hostname(), path, &release).await?;
+        let versions = self.available_versions(addr).await?;
+        let matching = versions.discovered.iter().filter(|(discovered, _)| discovered == version);
+        Ok(published.max(matching.map(|(_, time)| *time).max()))
+    }
+
+    async fn fetch_location(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+        tool: Tool,
+    ) -> Result<ModuleLocation, Diagnostic> {
+        let description = format!("the location of module `{addr}` {version}");
+        let path = format!("{version}/download");
+        let response = self.get(addr, &path, description, DOWNLOAD_CAP).await?;
+        if response.is_not_found() {
+            let message = format!("the registry has no package of module `{addr}` {version}");
+            return Err(protocol_violation(message).with_exit_code(ExitCode::NotFound));
+        }
+        response.expect_status(&[200, 204])?;
+        let (request_url, final_url) = (&response.request_url, &response.response.final_url);
+        let download = parse_download_response(&response.response, tool);
+        let download = download.map_err(|source| response.malformed_error(&source))?;
+        if download.location.is_empty() {
+            return Err(no_location(addr, version, &response.url()));
+        }
+        let location_error = |reason| {
+            let got = excerpt(&redact_url(&download.location), 200);
+            protocol_violation(format!(
+                "the registry returned an unusable location `{got}` for module `{addr}` {version}: {reason}"
+            ))
+        };
+        let specified_by = SpecifiedBy::ThirdParty;
+        let Some(needs_token) = download.direct else {
+            let module = resolve_location(request_url, final_url, &download.location, tool)
+                .map_err(location_error)?;
+            return Ok(ModuleLocation::Source(SpecifiedModule { module, specified_by }));
+        };
+        let url = resolve_direct_url(request_url, final_url, &download.location)
+            .map_err(location_error)?;
+        let bearer = if needs_token { self.token_for(addr, request_url, &url).await } else { None };
+        Ok(ModuleLocation::Direct(DirectArchive { url, bearer, specified_by }))
+    }
+
+    /// The token of the module's host for a location, if the location is on the same server as the
+    /// API.
+    async fn token_for(
+        &self,
+        addr: &ModuleAddr,
+        request_url: &Url,
+        location: &Url,
+    ) -> Option<Secret> {
+        if !is_same_origin(request_url, location) {
+            let (host, url) = (addr.hostname().for_display(), RedactedUrl::new(location));
+            tracing::info!(
+                "the token for `{host}` is not sent to `{url}`, which is another server"
+            );
+            return None;
+        }
+        self.api.discovery.token(addr.hostname()).await
+    }
+
+    /// Makes a call for `addr`; `path` is the part after the module's name.
+    async fn get(
+        &self,
+        addr: &ModuleAddr,
+        path: &str,
+        description: String,
+        cap: u64,
+    ) -> Result<ApiResponse, Diagnostic> {
+        let (namespace, name) = (addr.namespace(), addr.name());
+        let request = ApiRequest {
+            host: addr.hostname(),
+            path: format!("{namespace}/{name}/{}/{path}", addr.target_system()),
+            description,
+            cap,
+        };
+        self.api.send(request).await
+    }
+}
+
+/// A web server with plain files sends the header only if it is configured to.
+fn no_location(addr: &ModuleAddr, version: &ModuleVersion, url: &RedactedUrl) -> Diagnostic {
+    let message = format!(
+        "the response from `{url}` has no `X-Terraform-Get` header with the location of module `{addr}` {version}"
+    );
+    ExitCode::Remote.error(message).hint(
+        "if this server has a mirror, configure it to send `X-Terraform-Get: ./module.zip` with every file named `download`, as `client/nginx.conf` in the mirror does",
+    )
+}
+
+/// Warns about versions that cannot be parsed. They are skipped, as in `terraform` and `tofu`
+/// (facts 3.4).
+fn warn_unparsable_versions(addr: &ModuleAddr, versions: &AvailableModuleVersions) {
+    for text in &versions.unparsable {
+        let text = excerpt(text, 60).replace(char::is_control, "");
+        tracing::warn!("skipped an invalid version of module `{addr}`: `{text}`");
+    }
+}
+
+/// Reads the location. `terraform` uses only the header. `tofu` uses the body of a 200 answer, and
+/// the header if the body has no location (facts 2.3).
+fn parse_download_response(
+    response: &Response,
+    tool: Tool,
+) -> Result<ModuleDownloadResponse, JsonError> {
+    let header_location = response.header(LOCATION_HEADER).unwrap_or_default().to_owned();
+    if tool == Tool::Tofu && response.status == 200 {
+        let body = ModuleDownloadResponse::parse(&response.body)?;
+        if !body.location.is_empty() {
+            return Ok(body);
+        }
+    }
+    Ok(ModuleDownloadResponse { location: header_location, direct: None })
+}
+
+/// Resolves a location relative to the URL of the request, before redirects. The URL that has `final_url`
+/// decides whether plain http is allowed.
+fn resolve_location(
+    request_url: &Url,
+    final_url: &Url,
+    location: &str,
+    tool: Tool,
+) -> Result<RemoteModule, &'static str> {
+    let is_relative = ["/", "./", "../"].iter().any(|start| location.starts_with(start));
+    let text = if is_relative {
+        request_url.join(location).map_err(|_| "it is not a URL")?.to_string()
+    } else {
+        location.to_owned()
+    };
+    let source = ModuleSource::parse(&text, tool).map_err(|_| "it is not a module source")?;
+    let ModuleSource::Remote(module) = source else {
+        return Err("it is not the address of a package");
+    };
+    match module.redirect_refusal_reason(|to| is_safe_reference(final_url, to)) {
+        Some(reason) => Err(reason),
+        None => Ok(module),
+    }
+}
+
+fn resolve_direct_url(
+    request_url: &Url,
+    final_url: &Url,
+    location: &str,
+) -> Result<Url, &'static str> {
+    let url = request_url.join(location).map_err(|_| "it is not a URL")?;
+    match (url.scheme(), url.fragment()) {
+        ("http", None) if !is_safe_reference(final_url, &url) => {
+            Err("it leads from https to an unencrypted connection")
+        }
+        ("http" | "https", None) => Ok(url),
+        ("http" | "https", Some(_)) => Err("it has a fragment"),
+        _ => Err("it is neither http nor https"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn resolve(location: &str) -> Result<String, &'static str> {
+        let request_url = Url::parse("https://example.com/m/x/y/z/1.0.0/download").unwrap();
+        resolve_location(&request_url, &request_url, location, Tool::Terraform)
+            .map(|module| module.to_string())
+    }
+
+    #[test]
+    fn locations_are_relative_to_the_request_url() {
+        for (location, expected) in [
+            ("./a.zip", "https://example.com/m/x/y/z/1.0.0/a.zip"),
+            ("../a.zip?archive=zip", "https://example.com/m/x/y/z/a.zip?archive=zip"),
+            ("/etc/x.zip//sub", "https://example.com/etc/x.zip//sub"),
+            ("github.com/a/b?ref=v1", "git::https://github.com/a/b.git?ref=v1"),
+        ] {
+            assert_eq!(resolve(location).as_deref(), Ok(expected), "{location}");
+        }
+    }
+
+    #[test]
+    fn server_cannot_go_back_to_http_after_a_redirect_to_https() {
+        let [request_url, final_url] =
+            ["http://h/a", "https://h/a"].map(|it| Url::parse(it).unwrap());
+        for (from, is_accepted) in [(&request_url, true), (&final_url, false)] {
+            assert_eq!(
+                resolve_location(&request_url, from, "http://o/a.zip", Tool::Tofu).is_ok(),
+                is_accepted
+            );
+            assert_eq!(
+                resolve_direct_url(&request_url, from, "http://o/a.zip").is_ok(),
+                is_accepted
+            );
+        }
+    }
+
+    #[test]
+    fn plain_http_is_accepted_on_the_registrys_own_host() {
+        for (location, is_accepted) in [
+            ("http://example.com/a.zip", true),
+            ("git::http://example.com:8080/a.git", true),
+            ("git::git://example.com/a.git", false),
+            ("http://example.com@other.example/a.zip", false),
+            ("git::http://example.com\\@other.example/a.git", false),
+        ] {
+            assert_eq!(resolve(location).is_ok(), is_accepted, "{location}");
+        }
+    }
+
+    #[test]
+    fn refuses_locations_on_the_local_disk() {
+        for location in [
+            "file:///etc/x.zip",
+            "file::/etc",
+            "git::file:///srv/a.git",
+            "git::/srv/a.git",
+            "FILE:///x",
+            "git::FILE:///x",
+        ] {
+            assert_eq!(resolve(location), Err("it is a path on this machine"), "{location}");
+        }
+    }
+
+    #[test]
+    fn rejects_locations_that_are_not_a_package_or_escape_it() {
+        for location in
+            ["x/y/z", "archive.zip", ".\\x", "https://h/a.zip//..", "https://h/a.zip//../x"]
+        {
+            assert!(resolve(location).is_err(), "{location}");
+        }
+    }
+}

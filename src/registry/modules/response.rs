@@ -1,0 +1,166 @@
+//! The two responses of the module registry protocol: `versions` and `download` (facts/modules 2.2,
+//! 2.3).
+//!
+//! A mirror stores lists of versions as files that only this program writes. A list that other
+//! programs might read differently is refused.
+//!
+//! The responses may be hostile. The caller limits their size, and [`json`] checks their
+//! types. Versions that cannot be parsed are skipped and reported. A location is only text here,
+//! and the client decides whether to use it.
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::json;
+use crate::json::JsonError;
+use crate::version::ModuleVersion;
+
+/// The maximum number of invalid versions that are kept for a warning.
+const MAX_REPORTED: usize = 5;
+
+/// The response to `NAMESPACE/NAME/SYSTEM/versions`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ModuleVersionsResponse {
+    /// Only the first one counts.
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub modules: Vec<Option<ListedModule>>,
+}
+
+/// An entry of [`ModuleVersionsResponse`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ListedModule {
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub versions: Vec<ListedModuleVersion>,
+}
+
+/// A version of a [`ListedModule`], which may be invalid.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ListedModuleVersion {
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub version: String,
+    /// When OpenTofu's registry found the release. The tools do not read it.
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub discovered: Option<Timestamp>,
+}
+
+/// The versions of a module that a registry or mirror offers.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct AvailableModuleVersions {
+    /// In the order of the response, because the first of several versions with equal precedence is
+    /// selected.
+    pub versions: Vec<ModuleVersion>,
+    /// When OpenTofu's registry found the releases (facts/serving 5.2).
+    pub discovered: Vec<(ModuleVersion, Timestamp)>,
+    /// The first few versions that cannot be parsed, as received.
+    pub unparsable: Vec<String>,
+}
+
+impl AvailableModuleVersions {
+    /// Reads a [`ModuleVersionsResponse`]. Returns `None` if it has no modules.
+    pub fn parse(body: &[u8]) -> Result<Option<Self>, JsonError> {
+        let ModuleVersionsResponse { modules } = json::from_first_value(body)?;
+        let Some(module) = modules.into_iter().next().flatten() else {
+            return Ok(None);
+        };
+        let mut available = Self::default();
+        for ListedModuleVersion { version: text, discovered } in module.versions {
+            match text.parse::<ModuleVersion>() {
+                Ok(version) => {
+                    available.discovered.extend(discovered.map(|time| (version.clone(), time)));
+                    available.versions.push(version);
+                }
+                Err(_) if available.unparsable.len() < MAX_REPORTED => {
+                    available.unparsable.push(text);
+                }
+                Err(_) => {}
+            }
+        }
+        Ok(Some(available))
+    }
+
+    /// The list of a mirror.
+    pub fn for_mirror(mut versions: Vec<ModuleVersion>) -> Self {
+        let by_text = |a: &ModuleVersion, b: &ModuleVersion| a.to_string().cmp(&b.to_string());
+        versions.sort_by(|a, b| a.total_cmp(b).then_with(|| by_text(a, b)));
+        Self { versions, ..Self::default() }
+    }
+
+    /// Reads a mirror's list, unless [`Self::render`] would write it differently.
+    pub fn parse_canonical(document: &[u8]) -> Result<Self, JsonError> {
+        let list = Self::parse(document).ok().flatten().unwrap_or_default();
+        if document == list.render().as_bytes() { Ok(list) } else { Err(JsonError::NotCanonical) }
+    }
+
+    /// The text of a mirror's list.
+    pub fn render(&self) -> String {
+        let entry =
+            |it: &ModuleVersion| ListedModuleVersion { version: it.to_string(), discovered: None };
+        let module = ListedModule { versions: self.versions.iter().map(entry).collect() };
+        serde_json::json!(ModuleVersionsResponse { modules: vec![Some(module)] }).to_string()
+    }
+}
+
+/// The body of a response with status 200 to `VERSION/download`, which only OpenTofu reads.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ModuleDownloadResponse {
+    /// The location of the package, or empty if only the header contains it.
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub location: String,
+    /// `use_registry_credentials`: the location is downloaded directly, using the host's token if
+    /// true (facts/modules 2.4).
+    #[serde(rename = "use_registry_credentials", skip_serializing_if = "Option::is_none")]
+    pub direct: Option<bool>,
+}
+
+impl ModuleDownloadResponse {
+    pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
+        json::from_first_value(body)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_first_module_and_the_first_value_count() {
+        let body = b"{\"modules\":[{\"versions\":[{\"version\":\"v1.0\"},{\"version\":\"x\"}]},{\"versions\":[{}]}]} trailing";
+        let available = AvailableModuleVersions::parse(body).unwrap().unwrap();
+        assert_eq!(available.versions[0].to_string(), "1.0.0");
+        assert_eq!(available.unparsable, ["x"]);
+        assert_eq!(AvailableModuleVersions::parse(b"{\"modules\":[]}").unwrap(), None);
+        assert!(AvailableModuleVersions::parse(b"\xef\xbb\xbf{}").is_err());
+    }
+
+    #[test]
+    fn mirror_version_list_must_be_canonical() {
+        let canonical = r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#;
+        let available = AvailableModuleVersions::parse_canonical(canonical.as_bytes()).unwrap();
+        assert_eq!(available.versions.len(), 1);
+        for text in [
+            canonical.replace("modules", "Modules"),
+            canonical.replacen('{', r#"{"Modules":[],"#, 1),
+            canonical.replacen('{', r#"{"modules":[],"#, 1),
+            format!("{canonical} {canonical}"),
+            String::new(),
+        ] {
+            let result = AvailableModuleVersions::parse_canonical(text.as_bytes());
+            assert!(result.is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn download_response_may_request_registry_credentials() {
+        let parse = |body: &str| ModuleDownloadResponse::parse(body.as_bytes());
+        assert_eq!(parse("{}").unwrap(), ModuleDownloadResponse::default());
+        let direct = parse("{\"location\":\"x\",\"use_registry_credentials\":true}").unwrap();
+        assert_eq!((direct.location.as_str(), direct.direct), ("x", Some(true)));
+        for body in ["", "<html>", "{\"location\":1}", "{\"use_registry_credentials\":\"x\"}"] {
+            assert!(parse(body).is_err(), "{body}");
+        }
+    }
+}

@@ -1,0 +1,339 @@
+//! The network mirror protocol (facts/providers 8).
+//!
+//! Hostile input: the answers of a mirror that the user configured, possibly changed by someone on
+//! the network path.
+//! - Documents are capped and must have a JSON content type. `document` checks the types in them; a
+//!   null archive is an error.
+//! - The token of the mirror's host is sent only with the two JSON calls. It is dropped when a
+//!   redirect changes scheme, host or port (`http`).
+//! - An archive's URL may point to any host (facts 8.6), but not to a file. Plain http, where
+//!   others can replace the archive, is accepted only on the mirror's own host, or if the mirror
+//!   lists a hash; the caller verifies the archive with it.
+//! - Names are normalised before they become parts of URLs, so that no name can escape the mirror's
+//!   base URL.
+
+use std::sync::Arc;
+
+use url::Url;
+
+use crate::address::{Hostname, PackageId, ProviderAddr};
+use crate::credentials::Credentials;
+use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use crate::hash::PackageHash;
+use crate::http::{
+    Client, GetRequest, Response, RetryPolicy, SingleFlightCache, is_safe_reference,
+};
+use crate::json::JsonError;
+use crate::registry::discovery::parse_media_type;
+use crate::registry::network_mirror::index::MirrorIndex;
+use crate::registry::network_mirror::version::{ArchiveEntry, VersionDocument};
+use crate::registry::providers::{ProviderRegistryError, token_hint};
+use crate::secret::{RedactedUrl, excerpt, register_path_tokens};
+
+/// 10,000 versions take about 200 KiB.
+const INDEX_CAP: u64 = 8 << 20;
+/// A version has a few dozen archives with a few hashes each.
+const VERSION_CAP: u64 = 4 << 20;
+/// See facts/providers 8.4.
+const MAX_REDIRECTS: usize = 5;
+
+/// What a mirror offers for one package.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MirroredPackage {
+    pub id: PackageId,
+    /// The URL of the archive.
+    pub url: Url,
+    /// The hashes listed for this platform. If empty, the mirror claims nothing about the archive.
+    pub hashes: Vec<PackageHash>,
+    pub all_platform_hashes: Vec<PackageHash>,
+}
+
+/// A client for one network mirror.
+#[derive(Debug)]
+pub struct NetworkMirrorClient {
+    http: Client,
+    base: Url,
+    credentials: Arc<Credentials>,
+    retry: RetryPolicy,
+    indexes: SingleFlightCache<ProviderAddr, MirrorIndex>,
+    versions: SingleFlightCache<(ProviderAddr, String), (VersionDocument, Url)>,
+}
+
+impl NetworkMirrorClient {
+    /// Creates a client for the mirror at `base`, an https URL.
+    pub fn new(http: Client, base: Url, credentials: Arc<Credentials>, retry: RetryPolicy) -> Self {
+        register_path_tokens(&base);
+        Self {
+            http,
+            base,
+            credentials,
+            retry,
+            indexes: SingleFlightCache::default(),
+            versions: SingleFlightCache::default(),
+        }
+    }
+
+    pub fn base(&self) -> &Url {
+        &self.base
+    }
+
+    /// The versions of `addr` on the mirror. Requested once per process.
+    pub async fn index(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<MirrorIndex>, ProviderRegistryError> {
+        let fetch = || self.fetch_index(addr);
+        self.indexes.get_or_try_init(addr.clone(), fetch).await
+    }
+
+    /// What the mirror offers for package `id`.
+    pub async fn package(&self, id: &PackageId) -> Result<MirroredPackage, ProviderRegistryError> {
+        let key = (id.addr.clone(), id.version.to_string());
+        let fetch = || self.fetch_version_document(id);
+        let version = self.versions.get_or_try_init(key, fetch).await?;
+        let (document, final_url) = &*version;
+        let entry = document.archives.get(&id.platform);
+        let entry = entry.ok_or_else(|| self.no_platform(id, document))?;
+        let all = document.archives.values().flat_map(|entry| &entry.hashes);
+        Ok(MirroredPackage {
+            id: id.clone(),
+            url: archive_url(id, final_url, entry)?,
+            hashes: entry.hashes.clone(),
+            all_platform_hashes: all.cloned().collect(),
+        })
+    }
+
+    fn no_platform(&self, id: &PackageId, document: &VersionDocument) -> ProviderRegistryError {
+        let (PackageId { addr, version, platform }, mirror) = (id, RedactedUrl::new(&self.base));
+        let names: Vec<String> = document.archives.keys().map(ToString::to_string).collect();
+        let message = format!(
+            "the network mirror `{mirror}` does not have `{addr}` {version} for `{platform}`"
+        );
+        let hint = format!("available platforms: {}", names.join(", "));
+        ProviderRegistryError::NoPlatform(ExitCode::NotFound.error(message).hint(hint))
+    }
+
+    async fn fetch_index(&self, addr: &ProviderAddr) -> Result<MirrorIndex, ProviderRegistryError> {
+        let description = format!("the versions of `{addr}`");
+        let response = self.get(addr, "index.json", &description, INDEX_CAP).await?;
+        if response.status == 404 {
+            return Err(ProviderRegistryError::NotFound(not_found(
+                &format!("`{addr}`"),
+                &response.final_url,
+            )));
+        }
+        let response = require_json_success(response, &description)?;
+        Ok(MirrorIndex::parse(&response.body)
+            .map_err(|source| malformed_error(&response, &description, &source))?)
+    }
+
+    /// A 404 violates the protocol only if the index lists the version (facts/providers 8.3).
+    /// `terraform` and `tofu` always treat it as a failure, so they cannot continue with the next
+    /// installation method.
+    async fn fetch_version_document(
+        &self,
+        id: &PackageId,
+    ) -> Result<(VersionDocument, Url), ProviderRegistryError> {
+        let description = format!("the archives of `{}` {}", id.addr, id.version);
+        let name = format!("{}.json", id.version);
+        let response = self.get(&id.addr, &name, &description, VERSION_CAP).await?;
+        if response.status == 404 {
+            return Err(self.not_found_error(id, &response.final_url).await);
+        }
+        let response = require_json_success(response, &description)?;
+        let document = VersionDocument::parse(&response.body);
+        let document =
+            document.map_err(|source| malformed_error(&response, &description, &source))?;
+        Ok((document, response.final_url))
+    }
+
+    async fn not_found_error(&self, id: &PackageId, url: &Url) -> ProviderRegistryError {
+        let release = format!("`{}` {}", id.addr, id.version);
+        match self.index(&id.addr).await {
+            Ok(index) if index.versions.contains(&id.version) => {
+                let url = RedactedUrl::new(url);
+                let message =
+                    format!("the network mirror lists {release} but answers 404 for it (`{url}`)");
+                protocol_violation(message).into()
+            }
+            Ok(_) => ProviderRegistryError::NoVersionDocument(not_found(&release, url)),
+            Err(error) => error,
+        }
+    }
+
+    /// Makes one JSON call with the token of the mirror's host.
+    async fn get(
+        &self,
+        addr: &ProviderAddr,
+        name: &str,
+        description: &str,
+        cap: u64,
+    ) -> Result<Response, Diagnostic> {
+        let url = self.document_url(addr, name)?;
+        let credentials = match mirror_host(&self.base) {
+            Some(host) => self.credentials.for_host(&host).await,
+            None => None,
+        };
+        let request = GetRequest {
+            accept: Some("application/json"),
+            bearer: credentials.as_ref().map(|credentials| &credentials.token),
+            max_redirects: MAX_REDIRECTS,
+            retry: self.retry,
+            ..GetRequest::new(url, cap)
+        };
+        // The mirror's CA certificate and credentials apply to its packages, too.
+        self.http.access_rules().add_user_origin(&self.base);
+        let result = self.http.get(&request).await;
+        result.with_context(|| format!("cannot get {description} from the network mirror"))
+    }
+
+    /// Resolved as a relative reference: a base without a final slash loses its last segment, and a
+    /// query string is dropped (facts/providers 8.1). A host with a port would be read as a scheme
+    /// (facts 8.2).
+    fn document_url(&self, addr: &ProviderAddr, name: &str) -> Result<Url, Diagnostic> {
+        let host = addr.hostname();
+        let path = format!("{}/{}/{}/{name}", host.for_comparison(), addr.namespace(), addr.ty());
+        let url = self.base.join(&path).ok();
+        url.filter(|_| host.port().is_none())
+            .ok_or_else(|| {
+            let message = format!("`{addr}` has a port in its hostname, which network mirrors do not support");
+            ExitCode::NotFound.error(message).hint(format!(
+                "use the mirror's `client/registry.rc` or a `filesystem_mirror`; to ask the registry itself, add `exclude = [\"{host}/*/*\"]` to `network_mirror`, and a `direct` block"
+            ))
+        })
+    }
+}
+
+/// The hostname under which the mirror's token is stored.
+pub(crate) fn mirror_host(base: &Url) -> Option<Hostname> {
+    let host = base.host_str()?;
+    let port = base.port().map(|port| format!(":{port}"));
+    let text = format!("{host}{}", port.unwrap_or_default());
+    // Hostnames are written in Unicode, but URLs contain the encoded form.
+    Hostname::lenient_display(&text).parse().ok()
+}
+
+fn require_json_success(response: Response, description: &str) -> Result<Response, Diagnostic> {
+    let url = RedactedUrl::new(&response.final_url);
+    match response.status {
+        200 => {}
+        status @ (401 | 403) => {
+            let problem = if response.token_sent {
+                "rejected the credentials"
+            } else {
+                "requires credentials, but none are configured"
+            };
+            let message = format!("the network mirror {problem} ({status} from `{url}`)");
+            let hint = mirror_host(&response.final_url).as_ref().map(token_hint);
+            return Err(ExitCode::Authentication.error(message).with_hints(hint));
+        }
+        status => {
+            let message = format!(
+                "the network mirror answered {status} for {description} (`{url}`), expected 200"
+            );
+            return Err(ExitCode::Remote.error(message).hint(match status {
+                429 => "the mirror limits requests; try again later or with a lower `--jobs`",
+                300..=499 => "check the mirror's URL",
+                _ => "the mirror has a problem; try again later",
+            }));
+        }
+    }
+    let declared = response.content_type.as_deref();
+    let is_json = declared
+        .and_then(parse_media_type)
+        .is_some_and(|media_type_name| media_type_name.eq_ignore_ascii_case("application/json"));
+    if is_json {
+        return Ok(response);
+    }
+    let got = declared.map_or_else(|| "none".to_owned(), |value| format!("`{value}`"));
+    let message = format!(
+        "the answer of the network mirror from `{url}` must have content type `application/json`, got {got}"
+    );
+    Err(ExitCode::Remote.error(message).hint(
+        "the mirror's web server must send `Content-Type: application/json` for its `.json` files",
+    ))
+}
+
+fn not_found(description: &str, url: &Url) -> Diagnostic {
+    let url = RedactedUrl::new(url);
+    ExitCode::NotFound
+        .error(format!("the network mirror does not have {description} (404 from `{url}`)"))
+        .hint("check that the mirror's URL ends with `/` and that the mirror has this package")
+}
+
+fn protocol_violation(message: String) -> Diagnostic {
+    ExitCode::Remote.error(message).hint("this is a bug in the mirror; report it to its operator")
+}
+
+fn malformed_error(response: &Response, description: &str, cause: &JsonError) -> Diagnostic {
+    let url = RedactedUrl::new(&response.final_url);
+    protocol_violation(format!(
+        "the network mirror's answer for {description} (`{url}`) is malformed"
+    ))
+    .caused_by(cause)
+}
+
+fn archive_url(id: &PackageId, base: &Url, entry: &ArchiveEntry) -> Result<Url, Diagnostic> {
+    let url = base.join(&entry.url).ok();
+    // An empty URL would refer to the document itself.
+    let url = url.filter(|url| matches!(url.scheme(), "http" | "https") && !entry.url.is_empty());
+    let url = url.ok_or_else(|| {
+        let got = excerpt(&entry.url, 200);
+        protocol_violation(format!(
+            "the network mirror returned `{got}` as `url` of {id}, expected an http or https URL"
+        ))
+    })?;
+    if url.scheme() == "http" && entry.hashes.is_empty() && !is_safe_reference(base, &url) {
+        let url = RedactedUrl::new(&url);
+        let message = format!(
+            "the network mirror returned the http URL `{url}` for {id} without a hash to verify the package"
+        );
+        return Err(ExitCode::Verification.error(message).hint(
+            "serve the archive over https, or list its hash in the mirror's version document",
+        ));
+    }
+    Ok(url)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn mirror_host_includes_the_port() {
+        for (base, expected) in [
+            ("https://m.example/x/", "m.example"),
+            ("https://m.example:443/", "m.example"),
+            ("https://m.example:8443/", "m.example:8443"),
+            ("https://bücher.example/", "bücher.example"),
+        ] {
+            let base: Url = base.parse().unwrap();
+            let host = mirror_host(&base).unwrap();
+            assert_eq!(host, expected.parse().unwrap(), "{base}");
+        }
+    }
+
+    #[test]
+    fn archive_urls_may_be_relative_or_absolute() {
+        let id = PackageId {
+            addr: "example.com/acme/net".parse().unwrap(),
+            version: "1.0.0".parse().unwrap(),
+            platform: "linux_amd64".parse().unwrap(),
+        };
+        let base = "https://m.example/a/b.json".parse().unwrap();
+        let url = |value: &str| {
+            let entry = ArchiveEntry::new(value, ["zh:x".parse().unwrap()]);
+            archive_url(&id, &base, &entry).map(|url| url.to_string())
+        };
+        assert_eq!(url("c.zip").unwrap(), "https://m.example/a/c.zip");
+        assert_eq!(url("../c.zip?x=1").unwrap(), "https://m.example/c.zip?x=1");
+        assert_eq!(url("http://o.example/c").unwrap(), "http://o.example/c");
+        for invalid in ["", "ftp://o.example/c", "file:///etc/passwd", "https://"] {
+            assert!(url(invalid).is_err(), "{invalid}");
+        }
+        let unhashed = |value| archive_url(&id, &base, &ArchiveEntry::new(value, []));
+        assert!(unhashed("c.zip").is_ok() && unhashed("http://m.example/c").is_ok());
+        let error = unhashed("http://o.example/c").unwrap_err();
+        assert_eq!(error.exit_code(), ExitCode::Verification, "{error}");
+    }
+}

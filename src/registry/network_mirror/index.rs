@@ -1,0 +1,94 @@
+//! `index.json` of a network mirror, which lists the versions of a provider (facts/providers 7.7,
+//! 8.5). It is read from untrusted mirrors. Keys that are not versions are ignored.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::json;
+use crate::json::JsonError;
+use crate::version::Version;
+
+/// `index.json`: the versions of a provider in a mirror.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct MirrorIndex {
+    pub versions: BTreeSet<Version>,
+    /// The keys that are not versions, for a warning.
+    pub unparsable: Vec<String>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+struct IndexResponse {
+    #[serde(deserialize_with = "json::null_as_default")]
+    versions: BTreeMap<String, Option<IndexEntry>>,
+}
+
+/// The protocol reserves the members of this object.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct IndexEntry {}
+
+impl MirrorIndex {
+    /// Reads the document. Text after its first value is ignored.
+    pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
+        let IndexResponse { versions } = json::from_first_value(document)?;
+        let mut index = Self::default();
+        for key in versions.into_keys() {
+            match key.parse() {
+                Ok(version) => _ = index.versions.insert(version),
+                Err(_) => index.unparsable.push(key),
+            }
+        }
+        Ok(index)
+    }
+
+    /// The text as the tools write it.
+    pub fn render(&self) -> String {
+        let versions = self.versions.iter().map(|it| (it.to_string(), Some(IndexEntry {})));
+        format!("{:#}", serde_json::json!(IndexResponse { versions: versions.collect() }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn index<const N: usize>(versions: [&str; N]) -> MirrorIndex {
+        let versions = versions.map(|it| it.parse().unwrap()).into();
+        MirrorIndex { versions, unparsable: Vec::new() }
+    }
+
+    #[test]
+    fn rejects_duplicate_versions_keys_in_any_case() {
+        for text in [
+            "{\"versions\":{\"1.1.0\":{}},\"VERSIONS\":{\"1.0.0\":{}}}",
+            "{\"versions\":{\"1.1.0\":{}},\"verſions\":{\"1.0.0\":{}}}",
+        ] {
+            assert!(MirrorIndex::parse(text.as_bytes()).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn documents_are_written_as_the_tools_write_them() {
+        let text = "{\n  \"versions\": {\n    \"1.10.0\": {},\n    \"1.2.0\": {}\n  }\n}";
+        assert_eq!(index(["1.2.0", "1.10.0"]).render(), text);
+    }
+
+    #[test]
+    fn versions_are_read_in_every_spelling() {
+        let text = br#"{"versions":{"1.0":{},"2.0.0":null,"v3":{}}} trailing"#;
+        let read = MirrorIndex::parse(text).unwrap();
+        assert_eq!(read.versions, index(["1.0.0", "2.0.0"]).versions);
+        assert_eq!(read.unparsable, ["v3"]);
+        assert_eq!(MirrorIndex::parse(b"{}").unwrap(), MirrorIndex::default());
+    }
+
+    #[test]
+    fn versions_of_the_wrong_type_are_rejected() {
+        let parse_error = |text: &str| MirrorIndex::parse(text.as_bytes()).unwrap_err().to_string();
+        let list = "`versions` is invalid";
+        assert_eq!(parse_error(r#"{"versions":["1.0.0"]}"#), list);
+        let value = "`versions.1.0.0` is invalid";
+        assert_eq!(parse_error(r#"{"versions":{"1.0.0":"x"}}"#), value);
+    }
+}

@@ -1,0 +1,141 @@
+//! `VERSION.json` of a network mirror, which lists the archives of a version (facts/providers 7.7,
+//! 8.5, 8.7).
+//!
+//! It is read from untrusted mirrors. Known attacks, and the answer to each:
+//!
+//! - *A null in place of an archive*, which crashes the tools: an error with the platform.
+//! - *A platform that leaves its directory*: only keys that are valid platforms count as archives.
+//! - *A `url` that leads elsewhere*: kept as text and never used as a path. The downloader decides
+//!   whether to use it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use serde::de::{IgnoredAny, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
+
+use crate::address::Platform;
+use crate::hash::PackageHash;
+use crate::json;
+use crate::json::JsonError;
+
+/// `VERSION.json`: the archives of a version in a mirror.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+pub struct VersionDocument {
+    /// The archive of each available platform.
+    #[serde(default, deserialize_with = "deserialize_archives")]
+    pub archives: BTreeMap<Platform, ArchiveEntry>,
+}
+
+/// A mirror's entry for one archive.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ArchiveEntry {
+    /// The URL of the archive. It may be relative to the document, or absolute and on any host.
+    pub url: String,
+    /// The hashes of the archive. If empty, nothing is claimed. Only `h1:` and `zh:` count, and one
+    /// match is enough (facts 8.7).
+    #[serde(default, deserialize_with = "json::null_as_default")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub hashes: Vec<PackageHash>,
+}
+
+impl ArchiveEntry {
+    /// Creates an entry. The hashes are sorted, and duplicates are removed.
+    pub fn new(url: impl Into<String>, hashes: impl IntoIterator<Item = PackageHash>) -> Self {
+        let hashes: BTreeSet<PackageHash> = hashes.into_iter().collect();
+        Self { url: url.into(), hashes: hashes.into_iter().collect() }
+    }
+}
+
+impl VersionDocument {
+    /// Reads the document. Text after its first value is ignored.
+    ///
+    /// Refuses an archive without `url`. The tools read a missing `url` as that of the document
+    /// itself, which cannot be unpacked.
+    pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
+        json::from_first_value(document)
+    }
+
+    /// The text as the tools write it, with keys in byte order.
+    pub fn render(&self) -> String {
+        format!("{:#}", serde_json::json!(self))
+    }
+}
+
+/// Skips the members whose keys are not platforms, whatever their values are.
+fn deserialize_archives<'de, D: Deserializer<'de>>(
+    value: D,
+) -> Result<BTreeMap<Platform, ArchiveEntry>, D::Error> {
+    value.deserialize_any(ArchivesVisitor)
+}
+
+struct ArchivesVisitor;
+
+impl<'de> Visitor<'de> for ArchivesVisitor {
+    type Value = BTreeMap<Platform, ArchiveEntry>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_unit<E>(self) -> Result<Self::Value, E> {
+        Ok(BTreeMap::new())
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        let mut archives = BTreeMap::new();
+        while let Some(key) = map.next_key::<String>()? {
+            match key.parse() {
+                Ok(platform) => _ = archives.insert(platform, map.next_value()?),
+                Err(_) => _ = map.next_value::<IgnoredAny>()?,
+            }
+        }
+        Ok(archives)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse_error(document: &str) -> String {
+        VersionDocument::parse(document.as_bytes()).unwrap_err().to_string()
+    }
+
+    #[test]
+    fn documents_are_written_as_the_tools_write_them() {
+        let mut document = VersionDocument::default();
+        let hashes = ["zh:b", "h1:a", "zh:b"].map(|hash| hash.parse().unwrap());
+        let platform: Platform = "linux_amd64".parse().unwrap();
+        document.archives.insert(platform, ArchiveEntry::new("x.zip", hashes));
+        let text = "{\n  \"archives\": {\n    \"linux_amd64\": {\n      \"hashes\": [\n        \"h1:a\",\n        \"zh:b\"\n      ],\n      \"url\": \"x.zip\"\n    }\n  }\n}";
+        assert_eq!(document.render(), text);
+    }
+
+    #[test]
+    fn null_archive_is_refused_with_its_platform() {
+        let message = "`archives.linux_amd64` is invalid";
+        assert_eq!(parse_error(r#"{"archives":{"linux_amd64":null}}"#), message);
+    }
+
+    #[test]
+    fn archives_without_url_or_with_bare_hashes_are_refused() {
+        let message = "`archives.linux_amd64` is invalid";
+        assert_eq!(parse_error(r#"{"archives":{"linux_amd64":{"hashes":[]}}}"#), message);
+        let message = "`archives.linux_amd64.hashes[0]` is invalid";
+        assert_eq!(
+            parse_error(r#"{"archives":{"linux_amd64":{"url":"a","hashes":["x"]}}}"#),
+            message
+        );
+        assert_eq!(
+            parse_error(r#"{"archives":{"linux_amd64":{"url":"a","hashes":[1]}}}"#),
+            message
+        );
+    }
+
+    #[test]
+    fn invalid_platform_keys_are_skipped() {
+        let text = br#"{"archives":{"../x_amd64":{"url":"a"},"linux_amd64/..":{"url":"a"}}}"#;
+        assert!(VersionDocument::parse(text).unwrap().archives.is_empty());
+    }
+}

@@ -1,0 +1,327 @@
+//! The provider registry protocol, version 1 (facts/providers 2).
+//!
+//! Hostile input: answers from any registry that an address names. Every document is capped,
+//! `document` checks the types in it, and its URLs must be http(s). Tokens are sent only with the
+//! two API calls of the provider's own host (facts/providers 2.8).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use url::Url;
+
+use crate::address::{PackageId, Platform, ProviderAddr, SigningKey};
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::hash::Sha256Digest;
+use crate::http::{Client, RetryPolicy, SingleFlightCache};
+use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
+use crate::registry::discovery::{DiscoveryClient, RegistryKind};
+use crate::registry::providers::error::{ProviderRegistryError, protocol_violation};
+use crate::registry::providers::plugin_protocol::{
+    SUPPORTED_PROTOCOLS, is_supported, newest_supported,
+};
+use crate::registry::providers::response::{
+    AvailableVersion, AvailableVersions, PackageResponse, ReportedPackage,
+};
+use crate::secret::excerpt;
+use crate::signature::Shasums;
+use crate::version::Version;
+
+/// Real `versions` answers stay below 1 MiB; 10,000 releases for ten platforms take about 4 MiB.
+const VERSIONS_CAP: u64 = 8 << 20;
+/// A `download` answer contains URLs and a few keys.
+const PACKAGE_CAP: u64 = 4 << 20;
+
+/// What a registry offers for one package. Everything is checked that can be without the archive.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RegistryPackageMeta {
+    pub id: PackageId,
+    /// The plugin protocol versions, unparsed.
+    pub protocols: Vec<String>,
+    /// The name to look up in SHA256SUMS.
+    pub filename: String,
+    /// The URL of the archive.
+    pub download_url: Url,
+    /// The URL of SHA256SUMS.
+    pub shasums_url: Url,
+    /// The URL of the detached signature of SHA256SUMS.
+    pub signature_url: Url,
+    /// The digest that the registry announces for the archive.
+    pub digest: Sha256Digest,
+    /// The keys that may have signed SHA256SUMS, in order.
+    pub signing_keys: Vec<SigningKey>,
+    /// OpenTofu's hashes and sizes for all platforms; empty if not reported.
+    pub packages: BTreeMap<Platform, ReportedPackage>,
+}
+
+/// A client for the origin registries of providers.
+#[derive(Debug)]
+pub struct ProviderRegistryClient {
+    api: ApiClient,
+    versions: SingleFlightCache<ProviderAddr, AvailableVersions>,
+}
+
+impl ProviderRegistryClient {
+    /// Creates a client that finds registries with `discovery`.
+    pub fn new(
+        http: Client,
+        discovery: impl Into<Arc<DiscoveryClient>>,
+        retry: RetryPolicy,
+    ) -> Self {
+        Self {
+            api: ApiClient {
+                http,
+                discovery: discovery.into(),
+                retry,
+                kind: RegistryKind::Providers,
+            },
+            versions: SingleFlightCache::default(),
+        }
+    }
+
+    /// All versions of `addr`. Requested once per process (facts/providers 2.13).
+    pub async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, ProviderRegistryError> {
+        let fetch = || self.fetch_versions(addr);
+        self.versions.get_or_try_init(addr.clone(), fetch).await
+    }
+
+    /// What the registry offers for package `id`.
+    pub async fn package(
+        &self,
+        id: &PackageId,
+    ) -> Result<RegistryPackageMeta, ProviderRegistryError> {
+        let description = format!("the metadata of {id}");
+        let path = format!(
+            "{}/{}/{}/download/{}/{}",
+            id.addr.namespace(),
+            id.addr.ty(),
+            id.version,
+            id.platform.os(),
+            id.platform.arch()
+        );
+        let response = self.get(&id.addr, path, description, PACKAGE_CAP).await?;
+        if response.is_not_found() {
+            return Err(self.not_found_error(id).await);
+        }
+        response.expect_status(&[200])?;
+        let parsed = PackageResponse::parse(&response.response.body);
+        let parsed = parsed.map_err(|source| response.malformed_error(&source))?;
+        self.check_protocols(id, &parsed.protocols).await?;
+        Ok(validate_package(id, parsed, &response.response.final_url)?)
+    }
+
+    /// When the registry published a version, as far as it says.
+    pub async fn published_at(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, ProviderRegistryError> {
+        let path = format!("{}/{}/{version}", addr.namespace(), addr.ty());
+        let release = format!("`{addr}` {version}");
+        let published = self.api.published_at(addr.hostname(), path, &release).await?;
+        let versions = self.available_versions(addr).await?;
+        let discovered = versions.get(version).and_then(|entry| entry.discovered);
+        Ok(published.max(discovered))
+    }
+
+    /// Fetches a SHA256SUMS document or its signature; `description` describes it in errors.
+    pub async fn fetch_document(
+        &self,
+        url: &Url,
+        description: &str,
+    ) -> Result<Vec<u8>, ProviderRegistryError> {
+        Ok(self.api.fetch_document(url, description, Shasums::MAX_BYTES).await?)
+    }
+
+    async fn fetch_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<AvailableVersions, ProviderRegistryError> {
+        let description = format!("the versions of `{addr}`");
+        let path = format!("{}/{}/versions", addr.namespace(), addr.ty());
+        let response = self.get(addr, path, description, VERSIONS_CAP).await?;
+        if response.is_not_found() {
+            return Err(no_such_provider(addr, &response));
+        }
+        response.expect_status(&[200])?;
+        let versions = AvailableVersions::parse(&response.response.body);
+        Ok(versions.map_err(|source| response.malformed_error(&source))?)
+    }
+
+    async fn get(
+        &self,
+        addr: &ProviderAddr,
+        path: String,
+        description: String,
+        cap: u64,
+    ) -> Result<ApiResponse, Diagnostic> {
+        let request = ApiRequest { host: addr.hostname(), path, description, cap };
+        self.api.send(request).await
+    }
+
+    async fn check_protocols(
+        &self,
+        id: &PackageId,
+        protocols: &[String],
+    ) -> Result<(), Diagnostic> {
+        let is_supported = is_supported(protocols).map_err(|got| {
+            protocol_violation(format!(
+                "the registry lists `{got}` as plugin protocol of {id}, which is not a version"
+            ))
+        })?;
+        if is_supported {
+            return Ok(());
+        }
+        let listed = self.available_versions(&id.addr).await.ok();
+        let hint = match listed.as_ref().and_then(|response| newest_supported(&response.versions)) {
+            Some(newest) => format!("the newest supported version is {newest}"),
+            None => format!("no version of `{}` lists a supported protocol", id.addr),
+        };
+        let protocols = protocols.join(", ");
+        let message = format!(
+            "{id} uses plugin protocol {protocols}, but `terraform` and `tofu` support {SUPPORTED_PROTOCOLS}"
+        );
+        Err(ExitCode::NotFound.error(message).hint(hint))
+    }
+
+    /// Explains a 404 for a package. The list of versions shows whether the provider, the version
+    /// or only the platform is missing.
+    async fn not_found_error(&self, id: &PackageId) -> ProviderRegistryError {
+        let versions = match self.available_versions(&id.addr).await {
+            Ok(response) => response,
+            Err(error) => return error,
+        };
+        let newest_where = |predicate: &dyn Fn(&AvailableVersion) -> bool| {
+            let is_stable = |entry: &&AvailableVersion| !entry.version.is_prerelease();
+            let entries = || versions.versions.iter().filter(|entry| predicate(entry));
+            entries()
+                .rfind(is_stable)
+                .or_else(|| entries().next_back())
+                .map(|entry| entry.version.clone())
+        };
+        let is_requested = |entry: &AvailableVersion| entry.version == id.version;
+        match versions.versions.iter().find(|entry| is_requested(entry)) {
+            None => no_such_version(id, newest_where(&|_| true)),
+            // Some registries list platforms that they do not have, so the 404 counts.
+            Some(entry) => platform_not_published(
+                id,
+                &other_platforms(&entry.platforms, &id.platform),
+                newest_where(&|entry| {
+                    !is_requested(entry) && entry.platforms.contains(&id.platform)
+                }),
+            ),
+        }
+    }
+}
+
+fn no_such_provider(addr: &ProviderAddr, response: &ApiResponse) -> ProviderRegistryError {
+    let (host, url) = (addr.hostname(), response.url());
+    let message = format!("the registry of `{host}` has no provider `{addr}` (404 from `{url}`)");
+    // The public registries hide nothing.
+    let hint = if addr.is_implied() {
+        "check the address".to_owned()
+    } else {
+        format!(
+            "check the address; a private registry may hide `{addr}` from requests without a token"
+        )
+    };
+    ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
+}
+
+fn no_such_version(id: &PackageId, newest: Option<Version>) -> ProviderRegistryError {
+    let PackageId { addr, version, .. } = id;
+    let hint = match newest {
+        Some(newest) => hint!("the newest version is {newest}").and(hint!(
+            "run ",
+            ["versions", addr],
+            " to list all versions"
+        )),
+        None => hint!("the registry lists no versions of `{addr}`"),
+    };
+    let message = format!("the registry does not offer version {version} of `{addr}`");
+    ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
+}
+
+/// `published` are the platforms of this version, and `newest` is the newest version for this platform.
+fn platform_not_published(
+    id: &PackageId,
+    published: &[Platform],
+    newest: Option<Version>,
+) -> ProviderRegistryError {
+    let PackageId { addr, version, platform } = id;
+    let mut hints = Vec::new();
+    if !published.is_empty() {
+        let names = published.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+        hints.push(hint!("{version} is published for: {names}"));
+    }
+    if let Some(newest) = newest {
+        hints.push(hint!("the newest version listed for `{platform}` is {newest}"));
+    }
+    if hints.is_empty() {
+        hints.push(hint!("list the available versions with ", ["versions", addr]));
+    }
+    let message = format!("`{addr}` {version} is not published for `{platform}`");
+    ProviderRegistryError::NoPlatform(ExitCode::NotFound.error(message).with_hints(hints))
+}
+
+/// The other platforms; empty if there are too many to read, since a registry may list thousands.
+fn other_platforms(platforms: &[Platform], missing: &Platform) -> Vec<Platform> {
+    const MAX_PLATFORMS: usize = 50;
+    if platforms.len() > MAX_PLATFORMS {
+        return Vec::new();
+    }
+    let others = platforms.iter().filter(|&platform| platform != missing);
+    others.cloned().collect()
+}
+
+/// Checks the answer in the order of facts/providers 2.10.
+fn validate_package(
+    id: &PackageId,
+    response: PackageResponse,
+    base: &Url,
+) -> Result<RegistryPackageMeta, Diagnostic> {
+    if response.os != id.platform.os() || response.arch != id.platform.arch() {
+        let got = format!("{}_{}", response.os, response.arch);
+        return Err(protocol_violation(format!(
+            "asked the registry for {id}, but it answered for `{got}`"
+        )));
+    }
+    let download_url = resolve_url(id, base, "download_url", &response.download_url)?;
+    let digest = response.digest(id).map_err(|error| protocol_violation(error.to_string()))?;
+    Ok(RegistryPackageMeta {
+        id: id.clone(),
+        download_url,
+        digest,
+        shasums_url: resolve_url(id, base, "shasums_url", &response.shasums_url)?,
+        signature_url: resolve_url(
+            id,
+            base,
+            "shasums_signature_url",
+            &response.shasums_signature_url,
+        )?,
+        protocols: response.protocols,
+        filename: response.filename,
+        signing_keys: response.signing_keys.into(),
+        packages: response.packages,
+    })
+}
+
+fn resolve_url(
+    id: &PackageId,
+    base: &Url,
+    field: &'static str,
+    value: &str,
+) -> Result<Url, Diagnostic> {
+    let url = base.join(value).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+    // A missing URL would resolve to the answer itself, which `terraform` and `tofu` then treat as
+    // an archive. Refuse it early instead.
+    url.filter(|_| !value.is_empty()).ok_or_else(|| {
+        let got = excerpt(value, 200);
+        protocol_violation(format!(
+            "the registry returned `{got}` as `{field}` of {id}, expected an http or https URL"
+        ))
+    })
+}

@@ -1,0 +1,47 @@
+//! The error of provider registries and network mirrors, and hints for all registries.
+
+use crate::address::Hostname;
+use crate::credentials::token_variable_name;
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, Hint, hint};
+
+/// Why a provider registry or network mirror gave no usable response.
+#[derive(Debug, thiserror::Error)]
+pub enum ProviderRegistryError {
+    /// The server does not have the provider or the version.
+    #[error(transparent)]
+    NotFound(Diagnostic),
+    /// The server has the version only for other platforms.
+    #[error(transparent)]
+    NoPlatform(Diagnostic),
+    /// A network mirror has the provider, but not the version.
+    #[error(transparent)]
+    NoVersionDocument(Diagnostic),
+    /// The request failed, or the response is invalid.
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
+}
+
+impl Classify for ProviderRegistryError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::NotFound(error)
+            | Self::NoPlatform(error)
+            | Self::NoVersionDocument(error)
+            | Self::Other(error) => error.classify(),
+        }
+    }
+}
+
+/// The error for a registry that violates the protocol.
+pub(crate) fn protocol_violation(message: impl Into<String>) -> Diagnostic {
+    ExitCode::Remote.error(message).hint("this is a bug in the registry; report it to its operator")
+}
+
+/// The hint for setting a token for `host`.
+pub(crate) fn token_hint(host: &Hostname) -> Hint {
+    let variable =
+        token_variable_name(host).map(|name| format!("`{name}` or in ")).unwrap_or_default();
+    hint!("log in with ", ["login", host]).or(format!(
+        "set a token for it in {variable}a `credentials \"{host}\"` block of the CLI configuration"
+    ))
+}

@@ -1,0 +1,275 @@
+//! The two responses of the provider registry protocol: `versions` and `download` (facts/providers
+//! 2).
+//!
+//! The responses may be hostile. The caller limits their size, and [`json`] checks their types.
+//!
+//! - *An invalid version that hides valid ones*: skipped and reported.
+//! - *A null key*, which crashes the tools: an error.
+//! - *A `filename` that is a path*: only looked up in SHA256SUMS, never used as a path.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::address::{PackageId, Platform, SigningKey};
+use crate::hash::{PackageHash, Sha256Digest};
+use crate::json;
+use crate::json::JsonError;
+use crate::version::Version;
+
+/// The maximum number of warnings and invalid versions that are kept.
+const MAX_REPORTED: usize = 5;
+
+/// The response to `NAMESPACE/TYPE/versions`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct VersionsResponse {
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub versions: Vec<ListedVersion>,
+    /// Messages from the registry to the user.
+    #[serde(deserialize_with = "json::null_as_default", skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+}
+
+/// An entry of [`VersionsResponse`]. Its texts may be invalid.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ListedVersion {
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub version: String,
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub protocols: Vec<String>,
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub platforms: Vec<ListedPlatform>,
+    /// When OpenTofu's registry found the release. The tools do not read it.
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub discovered: Option<Timestamp>,
+}
+
+/// A platform of a [`ListedVersion`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ListedPlatform {
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub os: String,
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub arch: String,
+}
+
+/// A valid version that a source offers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AvailableVersion {
+    pub version: Version,
+    /// Plugin protocol versions as written, e.g. `5.0`. Empty if not listed.
+    pub protocols: Vec<String>,
+    /// The listed platforms. Empty if not listed. Informative, because the tools do not read them.
+    pub platforms: Vec<Platform>,
+    /// When OpenTofu's registry found the release (facts/serving 5.2).
+    pub discovered: Option<Timestamp>,
+}
+
+/// The versions of a provider that a registry or mirror offers.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct AvailableVersions {
+    /// The versions in ascending order, without duplicates.
+    pub versions: Vec<AvailableVersion>,
+    /// The first few versions that cannot be parsed, as received.
+    pub unparsable: Vec<String>,
+    /// The total number of versions that cannot be parsed.
+    pub unparsable_count: usize,
+    /// The first few warnings from the registry to the user.
+    pub warnings: Vec<String>,
+    /// The total number of warnings.
+    pub warning_count: usize,
+    /// The local directories because of which the registry was not asked, as shown in messages.
+    pub shadowed_by: Vec<String>,
+}
+
+impl AvailableVersions {
+    /// Reads a [`VersionsResponse`]. Invalid versions are counted and skipped.
+    pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
+        let VersionsResponse { versions, mut warnings } = json::from_first_value(body)?;
+        let warning_count = warnings.len();
+        warnings.truncate(MAX_REPORTED);
+        warnings.shrink_to_fit();
+        let mut available = Self { warnings, warning_count, ..Self::default() };
+        for ListedVersion { version, protocols, platforms, discovered } in versions {
+            match version.parse() {
+                Ok(version) => {
+                    let platforms = valid_platforms(&platforms);
+                    available.versions.push(AvailableVersion {
+                        version,
+                        protocols,
+                        platforms,
+                        discovered,
+                    });
+                }
+                Err(_) => available.record_unparsable(version),
+            }
+        }
+        // The sort is stable, so the first of several equal versions is kept.
+        available.versions.sort_by(|a, b| a.version.cmp(&b.version));
+        available.versions.dedup_by(|a, b| a.version == b.version);
+        Ok(available)
+    }
+
+    /// What the registry offers for a version.
+    pub fn get(&self, version: &Version) -> Option<&AvailableVersion> {
+        let index = self.versions.binary_search_by(|entry| entry.version.cmp(version));
+        self.versions.get(index.ok()?)
+    }
+
+    fn record_unparsable(&mut self, text: String) {
+        self.unparsable_count += 1;
+        if self.unparsable.len() < MAX_REPORTED {
+            self.unparsable.push(text);
+        }
+    }
+}
+
+/// The hashes and size that OpenTofu's registry reports for one platform (facts/providers 2.12).
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ReportedPackage {
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub hashes: Vec<PackageHash>,
+    /// The size of the archive in bytes as reported. Values below 1 are refused when it is checked.
+    #[serde(rename = "package_size", deserialize_with = "json::null_as_default")]
+    pub size: i64,
+}
+
+/// The response to `NAMESPACE/TYPE/VERSION/download/OS/ARCH`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PackageResponse {
+    /// Plugin protocol versions as written. If empty, they are not checked.
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub protocols: Vec<String>,
+    /// The operating system according to the registry.
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub os: String,
+    /// The architecture according to the registry.
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub arch: String,
+    /// The name to look up in SHA256SUMS.
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub filename: String,
+    /// The URL of the archive, which may be relative.
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub download_url: String,
+    /// The URL of SHA256SUMS, which may be relative.
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub shasums_url: String,
+    /// The URL of the detached signature, which may be relative.
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub shasums_signature_url: String,
+    /// The archive's SHA-256 digest as written. It is checked later, in the order of
+    /// facts/providers 2.10.
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub shasum: String,
+    /// The keys that may have signed SHA256SUMS, in order.
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub signing_keys: SigningKeys,
+    /// OpenTofu's hashes and sizes for all platforms. Empty if not reported.
+    #[serde(
+        deserialize_with = "json::null_as_default",
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
+    pub packages: BTreeMap<Platform, ReportedPackage>,
+}
+
+/// The `signing_keys` of a [`PackageResponse`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct SigningKeys {
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub gpg_public_keys: Vec<GpgPublicKey>,
+}
+
+/// An entry of [`SigningKeys`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct GpgPublicKey {
+    /// Written, but never read: the id is computed from the key (facts/providers 2.10.7).
+    #[serde(skip_deserializing)]
+    pub key_id: String,
+    #[serde(deserialize_with = "json::null_as_default")]
+    pub ascii_armor: String,
+}
+
+impl From<SigningKeys> for Vec<SigningKey> {
+    fn from(keys: SigningKeys) -> Self {
+        let keys = keys.gpg_public_keys.into_iter();
+        keys.map(|key| SigningKey { ascii_armor: key.ascii_armor }).collect()
+    }
+}
+
+impl PackageResponse {
+    pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
+        json::from_first_value(body)
+    }
+
+    /// The SHA-256 digest of the archive according to the registry.
+    pub fn digest(&self, id: &PackageId) -> Result<Sha256Digest, InvalidShasum> {
+        self.shasum
+            .parse()
+            .map_err(|_| InvalidShasum { id: Box::new(id.clone()), got: self.shasum.clone() })
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("the registry's `shasum` for {id} must be 64 hexadecimal digits, got `{got}`")]
+pub struct InvalidShasum {
+    pub id: Box<PackageId>,
+    pub got: String,
+}
+
+/// Invalid entries are skipped, because nothing depends on them.
+fn valid_platforms(listed: &[ListedPlatform]) -> Vec<Platform> {
+    let parse = |it: &ListedPlatform| format!("{}_{}", it.os, it.arch).parse().ok();
+    let mut platforms: Vec<Platform> = listed.iter().filter_map(parse).collect();
+    platforms.sort();
+    platforms.dedup();
+    platforms
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn versions_are_sorted_and_unparsable_ones_reported() {
+        let available = AvailableVersions::parse(
+            br#"{"warnings": ["moved"], "versions": [
+                {"version": "2.0", "platforms": [{"os": "linux", "arch": "amd64"}, {"os": "", "arch": "x"}]},
+                {"version": "v1.0.0"}, {"version": "1.0.0", "protocols": ["5.0"]}, {"version": "2.0.0"}]}"#,
+        )
+        .unwrap();
+        let versions: Vec<String> =
+            available.versions.iter().map(|v| v.version.to_string()).collect();
+        assert_eq!(versions, ["1.0.0", "2.0.0"]);
+        assert_eq!(available.unparsable, ["v1.0.0"]);
+        assert_eq!(available.warnings, ["moved"]);
+        assert_eq!(available.versions[0].protocols, ["5.0"]);
+    }
+
+    #[test]
+    fn a_null_key_is_an_error_not_a_crash() {
+        let body = br#"{"signing_keys": {"gpg_public_keys": [null]}}"#;
+        let error = PackageResponse::parse(body).unwrap_err();
+        assert_eq!(error.to_string(), "`signing_keys.gpg_public_keys[0]` is invalid");
+    }
+
+    #[test]
+    fn packages_need_platform_keys_and_hash_schemes() {
+        let good = PackageResponse::parse(
+            br#"{"packages": {"linux_amd64": {"hashes": ["zh:aa"], "package_size": 7}}}"#,
+        )
+        .unwrap();
+        let platform: Platform = "linux_amd64".parse().unwrap();
+        assert_eq!(good.packages[&platform].size, 7);
+        assert!(PackageResponse::parse(br#"{"packages": {"linux": {}}}"#).is_err());
+        assert!(PackageResponse::parse(br#"{"packages": {"a_b": {"hashes": ["x"]}}}"#).is_err());
+    }
+}

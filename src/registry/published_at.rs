@@ -1,0 +1,45 @@
+//! When Terraform's public registry published a release (facts/serving 5.3).
+//!
+//! Only the registry that has the release is asked, so no other server learns its name.
+
+use jiff::Timestamp;
+use serde::Deserialize;
+
+use crate::address::{Hostname, Tool};
+use crate::diagnostic::Diagnostic;
+use crate::json;
+use crate::registry::api_client::{ApiClient, ApiRequest};
+
+/// The answer contains texts from the documentation of the release.
+const MAX_RESPONSE_SIZE: u64 = 16 << 20;
+
+#[derive(Deserialize)]
+struct ReleaseResponse {
+    published_at: Option<Timestamp>,
+}
+
+impl ApiClient {
+    /// When the release at `path` was published; `None` if the registry of `host` does not say.
+    pub(crate) async fn published_at(
+        &self,
+        host: &Hostname,
+        path: String,
+        release: &str,
+    ) -> Result<Option<Timestamp>, Diagnostic> {
+        if host.for_comparison() != Tool::Terraform.default_host() {
+            return Ok(None);
+        }
+        let description = format!("the publication date of {release}");
+        let response =
+            self.send(ApiRequest { host, path, description, cap: MAX_RESPONSE_SIZE }).await?;
+        let time = json::from_first_value(&response.response.body)
+            .map(|it: ReleaseResponse| it.published_at);
+        // A `host` block may name a mirror that has nothing but the protocol. A web server then answers
+        // with a page, or refuses to list a directory.
+        if self.discovery.has_override(host) && response.response.status < 500 {
+            return Ok(time.unwrap_or_default());
+        }
+        response.expect_status(&[200])?;
+        time.map_err(|source| response.malformed_error(&source))
+    }
+}

@@ -1,0 +1,304 @@
+//! The problems that `verify` reports. Each has a kind, a subject, and often the actual and the
+//! expected value.
+
+use std::path::{Path, PathBuf};
+
+use crate::address::{PackageId, Platform, ProviderAddr};
+use crate::diagnostic::{ExitCode, Hint, hint};
+use crate::mirror::MirrorLayout;
+use crate::version::Version;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Finding {
+    pub kind: FindingKind,
+    pub subject: FindingSubject,
+    pub path: Option<PathBuf>,
+    pub actual: Option<String>,
+    pub expected: Option<String>,
+    /// What the problem means, if the kind and the values do not say it.
+    pub explanation: Option<String>,
+    /// Only if several lock files are verified: the path of the root module below the searched
+    /// directory.
+    pub lock_name: Option<String>,
+    /// Whether `--fix` repaired the problem, according to a second verification.
+    pub fixed: bool,
+}
+
+/// The provider package or module that a problem concerns, as far as it concerns one.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct FindingSubject {
+    pub module: Option<ModuleSubject>,
+    pub addr: Option<ProviderAddr>,
+    pub version: Option<Version>,
+    pub platform: Option<Platform>,
+}
+
+/// A called module that a problem concerns.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ModuleSubject {
+    /// Names of the module calls from the root, joined with `.`.
+    pub key: String,
+    /// The normalized source, without secrets.
+    pub source: String,
+    /// Only for modules from registries.
+    pub version: Option<String>,
+}
+
+/// The kind of a problem; see [`Self::description`]. Reports list the problems of one subject in this
+/// order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub enum FindingKind {
+    Mismatch,
+    Damaged,
+    BadSignature,
+    Unsigned,
+    ChangedKey,
+    ExpiredKey,
+    UnpublishedHash,
+    WrongIndex,
+    NotPublished,
+    Missing,
+    Unlocked,
+    Incomparable,
+    NotExecutable,
+    StaleIndex,
+    Leftover,
+    UnexpectedFile,
+    Unreadable,
+    ManuallyEdited,
+    InvalidLockFile,
+}
+
+/// What `--fix` can do about a kind of problem.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Fixability {
+    /// Fetching the package again, or writing a new index, may repair it.
+    Automatic,
+    /// People have to decide.
+    Manual,
+}
+
+impl FindingKind {
+    pub const ALL: [Self; 19] = [
+        Self::Mismatch,
+        Self::Damaged,
+        Self::BadSignature,
+        Self::Unsigned,
+        Self::ChangedKey,
+        Self::ExpiredKey,
+        Self::UnpublishedHash,
+        Self::WrongIndex,
+        Self::NotPublished,
+        Self::Missing,
+        Self::Unlocked,
+        Self::Incomparable,
+        Self::NotExecutable,
+        Self::StaleIndex,
+        Self::Leftover,
+        Self::UnexpectedFile,
+        Self::Unreadable,
+        Self::ManuallyEdited,
+        Self::InvalidLockFile,
+    ];
+
+    /// What is known of each kind, in one place.
+    fn spec(self) -> KindSpec {
+        match self {
+            Self::Mismatch => KindSpec::new("mismatch", ExitCode::Verification, "bytes, a size, a listed hash, or the source or version of a module differ from what they should be").invalidating_verdict().fixable(),
+            Self::Damaged => KindSpec::new("damaged", ExitCode::Verification, "an archive or directory is hostile or broken, or cannot be hashed").invalidating_verdict().fixable(),
+            Self::BadSignature => KindSpec::new("bad-signature", ExitCode::Verification, "a signature, or the document that it signs, does not prove the package").invalidating_verdict().fixable(),
+            Self::Unsigned => KindSpec::new("unsigned", ExitCode::Verification, "a signature is missing, although one was announced or `--require-signature` is set").invalidating_verdict().fixable(),
+            Self::ChangedKey => KindSpec::new("changed-key", ExitCode::Verification, "the signing key is not known from earlier versions in the mirror").invalidating_verdict().with_hint(|| hint!("if the publisher changed keys, confirm the new key through a channel other than the registry, then mirror the version with ", ["mirror", "--check", "--accept-new-keys"])),
+            Self::ExpiredKey => KindSpec::new("expired-key", ExitCode::Verification, "the signing key has expired, and `--expired-keys reject` is set").invalidating_verdict().with_hint(|| hint!("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`")),
+            Self::UnpublishedHash => KindSpec::new("unpublished-hash", ExitCode::Verification, "a lock file has a hash that is not published, because the release was replaced, or that no package can have").with_hint(|| hint!("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced")),
+            Self::WrongIndex => KindSpec::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or is not what the verified packages need").fixable(),
+            Self::NotPublished => KindSpec::new("not-published", ExitCode::NotFound, "the registry does not have the version, or not for the platform").with_hint(|| hint!("run ", ["versions", "ADDRESS"], " to list the available versions").and("a mirror may still have this one")),
+            Self::Missing => KindSpec::new("missing", ExitCode::Difference, "a file, package or module is missing").invalidating_verdict().fixable(),
+            Self::Unlocked => KindSpec::new("unlocked", ExitCode::Difference, "a package or module is not in the lock file").with_hint(|| hint!("lock it with ", ["lock"])),
+            Self::Incomparable => KindSpec::new("incomparable", ExitCode::Difference, "the locked hashes cannot be compared with the package, e.g. `zh` hashes or the `h1` hash of an archive with a directory").with_hint(|| hint!("run ", ["lock"], " to add the `h1` and `zh` hashes of the package that the registry publishes")),
+            Self::NotExecutable => KindSpec::new("not-executable", ExitCode::Difference, "the plugin of an installed package is not executable").fixable().with_hint(|| hint!("run with `--fix` to make the plugin executable again")),
+            Self::StaleIndex => KindSpec::new("stale-index", ExitCode::Difference, "an index does not list an existing package, or lists a missing version").fixable(),
+            Self::Leftover => KindSpec::new("leftover", ExitCode::Difference, "a hidden `.terraform-provider-*.zip` of a failed `terraform providers mirror`, which that command may use as the package").fixable(),
+            Self::UnexpectedFile => KindSpec::new("stray", ExitCode::Difference, "an unknown file, a second copy of a package, or an archive that the tools read as another version").with_hint(|| hint!("delete it").or(hint!("mirror the package with ", ["mirror"]))),
+            Self::Unreadable => KindSpec::new("unreadable", ExitCode::Difference, "a document in the mirror cannot be read; `--fix` writes a new index, but never changes records").fixable(),
+            Self::ManuallyEdited => KindSpec::new("hand-edited", ExitCode::Difference, "a lock file has a list of hashes that no tool would write").with_hint(|| hint!("compare the lock file with its last reviewed version").and(hint!(["lock"], " writes it as the tools do"))),
+            Self::InvalidLockFile => KindSpec::new("bad-lock", ExitCode::Local, "a lock file cannot be parsed, or has an unresolved merge conflict").with_hint(|| hint!(["lock"], " repairs `constraints`").and(hint!("after a merge conflict, keep one side, e.g. with `git checkout --ours FILE`, then run ", retry["lock"], " to complete it"))),
+        }
+    }
+
+    /// The name in reports.
+    pub fn name(self) -> &'static str {
+        self.spec().name
+    }
+
+    pub fn exit_code(self) -> ExitCode {
+        self.spec().exit_code
+    }
+
+    /// Describes the kind for the manual.
+    pub fn description(self) -> &'static str {
+        self.spec().description
+    }
+
+    /// Whether such a problem means that the package is not proved, whatever else is known about
+    /// it.
+    pub(crate) fn invalidates_verdict(self) -> bool {
+        self.spec().invalidates_verdict
+    }
+
+    /// What `--fix` can do about problems of this kind.
+    pub fn fixability(self) -> Fixability {
+        self.spec().fixability
+    }
+
+    pub(crate) fn hint(self) -> Option<Hint> {
+        self.spec().hint.map(|hint| hint())
+    }
+}
+
+struct KindSpec {
+    name: &'static str,
+    exit_code: ExitCode,
+    description: &'static str,
+    invalidates_verdict: bool,
+    fixability: Fixability,
+    /// Built on demand, because the other facts are needed for every finding.
+    hint: Option<fn() -> Hint>,
+}
+
+impl KindSpec {
+    fn new(name: &'static str, exit_code: ExitCode, description: &'static str) -> Self {
+        Self {
+            name,
+            exit_code,
+            description,
+            invalidates_verdict: false,
+            fixability: Fixability::Manual,
+            hint: None,
+        }
+    }
+
+    fn invalidating_verdict(self) -> Self {
+        Self { invalidates_verdict: true, ..self }
+    }
+
+    fn fixable(self) -> Self {
+        let hint = || {
+            hint!(
+                "after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes"
+            )
+        };
+        Self { fixability: Fixability::Automatic, hint: Some(hint), ..self }
+    }
+
+    fn with_hint(self, with_hint: fn() -> Hint) -> Self {
+        Self { hint: Some(with_hint), ..self }
+    }
+}
+
+impl FindingSubject {
+    /// The address of the provider, or the source of the module.
+    pub fn address(&self) -> Option<String> {
+        let module = self.module.as_ref();
+        let source = module.map(|module| module.source.clone());
+        self.addr.as_ref().map(ToString::to_string).or(source)
+    }
+
+    /// The version of the provider or module, as text.
+    pub fn version_text(&self) -> Option<String> {
+        let module_version = self.module.as_ref().and_then(|it| it.version.clone());
+        self.version.as_ref().map(ToString::to_string).or(module_version)
+    }
+
+    pub fn provider(addr: &ProviderAddr) -> Self {
+        Self { addr: Some(addr.clone()), ..Self::default() }
+    }
+
+    pub fn version(addr: &ProviderAddr, version: &Version) -> Self {
+        Self { version: Some(version.clone()), ..Self::provider(addr) }
+    }
+}
+
+impl From<&PackageId> for FindingSubject {
+    fn from(id: &PackageId) -> Self {
+        Self { platform: Some(id.platform.clone()), ..Self::version(&id.addr, &id.version) }
+    }
+}
+
+impl Finding {
+    pub fn new(kind: FindingKind, subject: impl Into<FindingSubject>) -> Self {
+        Self {
+            kind,
+            subject: subject.into(),
+            path: None,
+            actual: None,
+            expected: None,
+            explanation: None,
+            lock_name: None,
+            fixed: false,
+        }
+    }
+
+    #[must_use]
+    pub fn at(self, path: &Path) -> Self {
+        Self { path: Some(path.to_owned()), ..self }
+    }
+
+    #[must_use]
+    pub fn actual(self, actual: &(impl ToString + ?Sized)) -> Self {
+        Self { actual: Some(actual.to_string()), ..self }
+    }
+
+    #[must_use]
+    pub fn expected(self, expected: &(impl ToString + ?Sized)) -> Self {
+        Self { expected: Some(expected.to_string()), ..self }
+    }
+
+    #[must_use]
+    pub fn because(self, explanation: impl Into<String>) -> Self {
+        Self { explanation: Some(explanation.into()), ..self }
+    }
+
+    /// What `--fix` can do about the problem. It never deletes records.
+    pub fn fixability(&self) -> Fixability {
+        if self.kind == FindingKind::Unreadable && self.is_in_record() {
+            return Fixability::Manual;
+        }
+        self.kind.fixability()
+    }
+
+    /// Whether the problem is in a record, and not in a document for clients.
+    pub(crate) fn is_in_record(&self) -> bool {
+        self.path.as_deref().is_some_and(MirrorLayout::is_catalog_path)
+    }
+
+    /// Two findings with the same identity are the same problem, even if their values differ.
+    pub(crate) fn dedup_key(&self) -> impl Ord + '_ {
+        (self.kind, &self.subject, &self.path, &self.lock_name)
+    }
+
+    /// The package that the problem concerns, if it concerns a single one.
+    pub fn package(&self) -> Option<PackageId> {
+        Some(PackageId {
+            addr: self.subject.addr.clone()?,
+            version: self.subject.version.clone()?,
+            platform: self.subject.platform.clone()?,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn every_kind_is_listed_once_with_a_unique_name() {
+        let names: BTreeSet<&str> = FindingKind::ALL.iter().map(|kind| kind.name()).collect();
+        assert_eq!(names.len(), FindingKind::ALL.len());
+        assert!(FindingKind::ALL.is_sorted());
+        // The last kind has the highest number. If a kind were missing, the list would be shorter.
+        assert_eq!(FindingKind::ALL.len(), FindingKind::InvalidLockFile as usize + 1);
+    }
+}

@@ -1,0 +1,51 @@
+//! The results for the modules of a root module.
+
+use crate::configuration::UnresolvedCall;
+use crate::diagnostic::Diagnostic;
+use crate::report::outcome::Action;
+use crate::version::ModuleVersion;
+
+/// The result for a call of a module that is not local, or for a module package.
+#[derive(Debug)]
+pub struct ModuleOutcome {
+    /// Names of the module calls from the root, joined with `.`; empty outside of a root module.
+    pub key: String,
+    /// The normalized source, without secrets.
+    pub source: String,
+    /// Only for modules from registries.
+    pub version: Option<String>,
+    pub action: Action,
+    pub error: Option<Diagnostic>,
+    /// Only if the run has several root modules.
+    pub root: Option<String>,
+}
+
+impl ModuleOutcome {
+    pub(crate) fn new(
+        key: impl Into<String>,
+        source: impl Into<String>,
+        version: Option<&ModuleVersion>,
+        action: Action,
+    ) -> Self {
+        Self {
+            key: key.into(),
+            source: source.into(),
+            version: version.map(ToString::to_string),
+            action,
+            error: None,
+            root: None,
+        }
+    }
+
+    pub(crate) fn for_call(
+        call: &UnresolvedCall,
+        version: Option<&ModuleVersion>,
+        action: Action,
+    ) -> Self {
+        Self::new(&*call.key, call.source.redacted(), version, action)
+    }
+
+    pub(crate) fn failed(self, error: Diagnostic) -> Self {
+        Self { action: Action::Failed, error: Some(error), ..self }
+    }
+}

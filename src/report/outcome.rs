@@ -1,0 +1,207 @@
+//! The results of a run: for each package, and for the run as a whole.
+
+use std::collections::BTreeSet;
+
+use crate::address::{PackageId, Verdict};
+use crate::cache::CacheContents;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::report::module_outcome::ModuleOutcome;
+use crate::version::Version;
+
+/// The hint for a version whose platforms cannot be chosen automatically.
+pub(crate) const NAME_PLATFORMS_HINT: &str =
+    "name the platforms instead, e.g. `--platform linux_amd64`";
+
+/// What was done with a package, or would be done.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub enum Action {
+    /// Downloaded, verified and placed in an install directory.
+    Installed,
+    /// Downloaded, verified and placed in a mirror.
+    Mirrored,
+    /// Hashes were added to a lock file.
+    Locked,
+    /// Hashes would be added to a lock file (`--check`).
+    WouldLock,
+    /// Already present and intact.
+    Kept,
+    /// Would be downloaded (`--dry-run`).
+    WouldFetch,
+    /// Not published for the platform (`--missing-platform skip`).
+    Skipped,
+    /// Deleted from the package cache, or removed from a module lock.
+    Removed,
+    /// Would be deleted from the package cache (`--dry-run`), or removed from a module lock
+    /// (`--check`).
+    WouldRemove,
+    /// Verified without findings.
+    Verified,
+    /// The error or the findings say why.
+    Failed,
+}
+
+impl Action {
+    /// The word in JSON output.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Installed => "installed",
+            Self::Mirrored => "mirrored",
+            Self::Locked => "locked",
+            Self::WouldLock => "lock",
+            Self::Kept => "kept",
+            Self::WouldFetch => "fetch",
+            Self::Skipped => "skipped",
+            Self::Removed => "removed",
+            Self::WouldRemove => "remove",
+            Self::Verified => "verified",
+            Self::Failed => "failed",
+        }
+    }
+}
+
+#[derive(Debug)]
+pub struct PackageOutcome {
+    pub id: PackageId,
+    pub action: Action,
+    /// The version that was locked before, if it is another one.
+    pub previous: Option<Version>,
+    /// How the package was authenticated, if known.
+    pub verdict: Option<Verdict>,
+    /// Size of the archive in bytes, if known.
+    pub size: Option<u64>,
+    pub error: Option<Diagnostic>,
+    /// Whether the source has a package, but it failed verification. People have to find out why.
+    pub is_refused: bool,
+    /// Path of the root module below the searched directory, if the run has several.
+    pub root: Option<String>,
+}
+
+impl PackageOutcome {
+    pub fn new(id: PackageId, action: Action, verdict: Option<Verdict>, size: Option<u64>) -> Self {
+        Self {
+            id,
+            action,
+            previous: None,
+            verdict,
+            size,
+            error: None,
+            is_refused: false,
+            root: None,
+        }
+    }
+
+    /// The outcome with the error "cannot `verb` `id`".
+    pub fn failed(verb: &'static str, id: PackageId, failure: impl Into<Diagnostic>) -> Self {
+        let error = package_error(verb, &id, failure);
+        Self::from_error(id, error)
+    }
+
+    pub(crate) fn from_error(id: PackageId, error: Diagnostic) -> Self {
+        let is_refused = error.exit_code() == ExitCode::Verification;
+        Self { error: Some(error), is_refused, ..Self::new(id, Action::Failed, None, None) }
+    }
+}
+
+/// The error "cannot `verb` `id`".
+pub(crate) fn package_error(
+    verb: &str,
+    id: &PackageId,
+    cause: impl Into<Diagnostic>,
+) -> Diagnostic {
+    cause.into().context(format!("cannot {verb} {id}"))
+}
+
+#[derive(Debug, Default)]
+pub struct Summary {
+    /// Sorted by address, version and platform.
+    pub packages: Vec<PackageOutcome>,
+    /// One entry for each call of a module that is not local, sorted by key.
+    pub modules: Vec<ModuleOutcome>,
+    /// Failures that concern no single package, such as an address without a matching version.
+    pub failures: Vec<Diagnostic>,
+    /// The names of the lock files that were written.
+    pub written_lock_files: Vec<&'static str>,
+}
+
+impl Summary {
+    /// Lists the packages of cache entries that were all treated the same.
+    pub fn from_cache_contents(contents: &CacheContents, action: Action) -> Self {
+        let packages = contents.archives.iter().flat_map(|archive| {
+            let packages = archive.packages.iter().cloned();
+            packages.map(move |(id, verdict)| {
+                PackageOutcome::new(id, action, Some(verdict), Some(archive.archive_bytes))
+            })
+        });
+        let modules = contents.modules.iter();
+        let modules = modules.map(|it| ModuleOutcome::new("", &it.source, None, action));
+        let mut summary =
+            Self { packages: packages.collect(), modules: modules.collect(), ..Self::default() };
+        summary.sort();
+        summary
+    }
+
+    /// Adds the results for another tool. Packages and modules that both tools need appear only
+    /// once.
+    pub fn merge(&mut self, other: Self) {
+        let seen: BTreeSet<_> = self.packages.iter().map(|it| it.id.clone()).collect();
+        let packages = other.packages.into_iter();
+        self.packages.extend(packages.filter(|it| !seen.contains(&it.id)));
+        self.sort();
+        let name = |it: &ModuleOutcome| (it.key.clone(), it.source.clone(), it.version.clone());
+        let seen: BTreeSet<_> = self.modules.iter().map(name).collect();
+        let modules = other.modules.into_iter();
+        self.modules.extend(modules.filter(|it| !seen.contains(&name(it))));
+        self.failures.extend(other.failures);
+        self.written_lock_files.extend(other.written_lock_files);
+    }
+
+    /// Errors for the versions that were skipped for every platform.
+    pub fn skipped_version_errors(&self) -> Vec<Diagnostic> {
+        let version = |it: &PackageOutcome| (it.id.addr.clone(), it.id.version.clone());
+        let (skipped, rest): (Vec<_>, Vec<_>) =
+            self.packages.iter().partition(|it| it.action == Action::Skipped);
+        let present: BTreeSet<_> = rest.into_iter().map(version).collect();
+        let skipped: BTreeSet<_> = skipped.into_iter().map(version).collect();
+        let absent = skipped.difference(&present).cloned();
+        // Without `--platform`, a mirror gets only the platforms that it has.
+        let error = |(addr, version)| {
+            let message =
+                format!("`{addr}` {version} is not published for any platform of the mirror");
+            ExitCode::NotFound.error(message).hint(NAME_PLATFORMS_HINT)
+        };
+        absent.map(error).collect()
+    }
+
+    pub fn sort(&mut self) {
+        self.packages.sort_by(|a, b| a.id.cmp(&b.id));
+    }
+
+    pub fn count(&self, action: Action) -> usize {
+        self.packages.iter().filter(|outcome| outcome.action == action).count()
+    }
+
+    pub fn count_modules(&self, action: Action) -> usize {
+        let modules = self.modules.iter();
+        modules.filter(|outcome| outcome.action == action).count()
+    }
+
+    /// The total size of the packages with this `action`, and whether all sizes were known.
+    pub fn bytes(&self, action: Action) -> (u64, bool) {
+        let sizes = || self.packages.iter().filter(|o| o.action == action).map(|o| o.size);
+        (sizes().flatten().sum(), sizes().all(|size| size.is_some()))
+    }
+
+    /// All failures, starting with those of packages.
+    pub fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
+        self.packages
+            .iter()
+            .filter_map(|outcome| outcome.error.as_ref())
+            .chain(self.modules.iter().filter_map(|outcome| outcome.error.as_ref()))
+            .chain(&self.failures)
+    }
+
+    /// The exit code of the most serious failure; `None` if there was no failure.
+    pub fn exit_code(&self) -> Option<ExitCode> {
+        ExitCode::gravest(self.errors().map(Diagnostic::exit_code))
+    }
+}

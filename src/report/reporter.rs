@@ -1,0 +1,72 @@
+//! How a use case reports progress, whatever displays it.
+//!
+//! Events of one package come in this order: `on_download_start`, then any number of `on_download_size`, `on_download_progress`,
+//! `on_download_resume`, `on_download_restart` and `stage`, then `on_finish`. Packages that need no work come as `on_finish` only.
+//!
+//! Warnings are not reported here, but with `tracing::warn!`, as in all other modules.
+
+use crate::address::PackageId;
+use crate::report::outcome::PackageOutcome;
+
+/// The work on a package after its download.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Stage {
+    /// Hashes of the whole archive are computed.
+    Verifying,
+    /// Files are written.
+    Unpacking,
+}
+
+/// Whether code that several commands share logs its warnings.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Warnings {
+    Show,
+    /// For callers that only look something up, so that the warnings do not concern their users.
+    Hide,
+}
+
+impl Warnings {
+    pub(crate) fn log(self, text: &str) {
+        match self {
+            Self::Show => tracing::warn!("{text}"),
+            Self::Hide => {}
+        }
+    }
+}
+
+/// Receives the events of a run, from several threads at once.
+pub trait Reporter: Send + Sync {
+    /// The number of packages is known; some may turn out to be present already.
+    fn on_plan(&self, packages: usize);
+    /// The download begins.
+    fn on_download_start(&self, id: &PackageId);
+    /// The size in bytes is known; can be called again, with the same or another size.
+    fn on_download_size(&self, id: &PackageId, bytes: u64);
+    /// This many more bytes have arrived.
+    fn on_download_progress(&self, id: &PackageId, bytes: u64);
+    /// This many bytes are there from an earlier run.
+    fn on_download_resume(&self, id: &PackageId, bytes: u64);
+    /// The download starts again from the first byte.
+    fn on_download_restart(&self, id: &PackageId);
+    fn stage(&self, id: &PackageId, stage: Stage);
+    /// The package is done: installed, kept or failed.
+    fn on_finish(&self, outcome: &PackageOutcome);
+    /// For messages that are worth a line in a normal run.
+    fn note(&self, text: &str);
+}
+
+/// Prints nothing; for tests, and for callers that only need the result.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct SilentReporter;
+
+impl Reporter for SilentReporter {
+    fn on_plan(&self, _: usize) {}
+    fn on_download_start(&self, _: &PackageId) {}
+    fn on_download_size(&self, _: &PackageId, _: u64) {}
+    fn on_download_progress(&self, _: &PackageId, _: u64) {}
+    fn on_download_resume(&self, _: &PackageId, _: u64) {}
+    fn on_download_restart(&self, _: &PackageId) {}
+    fn stage(&self, _: &PackageId, _: Stage) {}
+    fn on_finish(&self, _: &PackageOutcome) {}
+    fn note(&self, _: &str) {}
+}

@@ -1,0 +1,219 @@
+//! The result of `verify`: what was verified, and all problems.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::diagnostic::{Diagnostic, ExitCode, Hint, Scope, hint};
+use crate::report::finding::{Finding, FindingKind, Fixability};
+use crate::report::outcome::{Action, PackageOutcome, Summary};
+use crate::version::Version;
+
+#[derive(Debug, Default)]
+pub struct VerifyReport {
+    /// The checked packages, each verified or failed, and errors that prevented a check.
+    pub summary: Summary,
+    /// All problems, sorted by address, version, platform and kind.
+    pub findings: Vec<Finding>,
+    /// Whether `--fix` was tried or can be tried.
+    pub fix_state: FixState,
+    pub verified_against: VerifiedAgainst,
+    /// Whether it covers all root modules of `--recursive`, so that hints are about all of them.
+    pub is_recursive: bool,
+}
+
+/// What packages were compared with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum VerifiedAgainst {
+    /// A lock file, whatever the signatures say.
+    #[default]
+    LockFile,
+    /// What the publishers have signed, as far as it is available.
+    Signatures,
+}
+
+/// Whether hints suggest `--fix`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum FixState {
+    /// It can be tried.
+    #[default]
+    Available,
+    /// It was tried, or cannot be used.
+    Unavailable,
+}
+
+impl VerifyReport {
+    /// Combines the checked packages with their problems. A package with a problem counts as
+    /// failed.
+    pub(crate) fn new(
+        checked: BTreeMap<PackageId, CheckedDetails>,
+        findings: Vec<Finding>,
+        failures: Vec<Diagnostic>,
+    ) -> Self {
+        let checked =
+            checked.into_iter().map(|(id, details)| CheckedPackage { id, root: None, details });
+        Self::for_roots(checked, findings, failures)
+    }
+
+    /// Like [`Self::new`], but each root module has its own packages.
+    pub(crate) fn for_roots(
+        checked: impl IntoIterator<Item = CheckedPackage>,
+        mut findings: Vec<Finding>,
+        failures: Vec<Diagnostic>,
+    ) -> Self {
+        findings.sort_by(|a, b| sort_key(a).cmp(&sort_key(b)));
+        findings.dedup();
+        let by_package = FindingsByPackage::new(&findings);
+        let outcome = |CheckedPackage { id, root, details }: CheckedPackage| {
+            let is_in_root = |finding: &&Finding| root.is_none() || finding.lock_name == root;
+            let related = by_package.for_package(&id);
+            let package_findings = || related.iter().copied().filter(is_in_root);
+            let action = match package_findings().next() {
+                Some(_) => Action::Failed,
+                None => Action::Verified,
+            };
+            let is_invalidated =
+                package_findings().any(|finding| finding.kind.invalidates_verdict());
+            let verdict = details.verdict.filter(|_| !is_invalidated);
+            let outcome = PackageOutcome::new(id, action, verdict, details.size);
+            PackageOutcome { root, ..outcome }
+        };
+        let packages = checked.into_iter().map(outcome).collect();
+        Self {
+            summary: Summary { packages, failures, ..Summary::default() },
+            findings,
+            fix_state: FixState::default(),
+            verified_against: VerifiedAgainst::default(),
+            is_recursive: false,
+        }
+    }
+
+    /// The problems that are not fixed.
+    pub fn remaining(&self) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(|finding| !finding.fixed)
+    }
+
+    /// Whether `--fix` may repair any of the problems, or hide a package from clients.
+    pub fn is_fixable(&self) -> bool {
+        let is_hidden = |finding: &Finding| finding.kind == FindingKind::ChangedKey;
+        self.findings.iter().any(|it| it.fixability() == Fixability::Automatic || is_hidden(it))
+    }
+
+    /// The error for the remaining problems; `None` if there are none.
+    pub fn failure(&self) -> Option<Diagnostic> {
+        let exit_code = ExitCode::gravest(self.remaining().map(|it| it.kind.exit_code()))?;
+        let mut hints: Vec<Hint> = Vec::new();
+        for kind in FindingKind::ALL {
+            let findings = self.remaining().filter(|it| it.kind == kind);
+            for hint in findings.filter_map(|it| hint_for(it, self.fix_state)) {
+                if !hints.contains(&hint) {
+                    hints.push(hint);
+                }
+            }
+        }
+        let problems = match self.remaining().count() {
+            1 => "1 problem".to_owned(),
+            count => format!("{count} problems"),
+        };
+        let error = exit_code.error(format!("verification found {problems}")).with_hints(hints);
+        Some(if self.is_recursive { error.with_scope(Scope::AllRoots) } else { error })
+    }
+
+    /// The exit code of the most serious problem or failure; `None` if there is none.
+    pub fn exit_code(&self) -> Option<ExitCode> {
+        let exit_codes = self.remaining().map(|finding| finding.kind.exit_code());
+        ExitCode::gravest(exit_codes.chain(self.summary.errors().map(Diagnostic::exit_code)))
+    }
+
+    /// Adds the problems of the verification `before` that `--fix` has repaired, marked as fixed.
+    #[must_use]
+    pub fn after_fix(mut self, before: &Self) -> Self {
+        let remaining: BTreeSet<_> = self.findings.iter().map(Finding::dedup_key).collect();
+        let resolved = before.findings.iter().filter(|it| !remaining.contains(&it.dedup_key()));
+        let fixed = |finding: &Finding| Finding { fixed: true, ..finding.clone() };
+        let fixed: Vec<Finding> = resolved.map(fixed).collect();
+        drop(remaining);
+        self.findings.extend(fixed);
+        self.findings.sort_by(|a, b| sort_key(a).cmp(&sort_key(b)));
+        self.fix_state = FixState::Unavailable;
+        self
+    }
+}
+
+/// A package that was checked.
+pub(crate) struct CheckedPackage {
+    pub(crate) id: PackageId,
+    /// The root module, if each has its own packages.
+    pub(crate) root: Option<String>,
+    pub(crate) details: CheckedDetails,
+}
+
+/// What is known about a package that was checked.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct CheckedDetails {
+    pub(crate) verdict: Option<Verdict>,
+    pub(crate) size: Option<u64>,
+}
+
+/// Problems by the provider and version that they concern.
+struct FindingsByPackage<'f>(BTreeMap<(&'f ProviderAddr, Option<&'f Version>), Vec<&'f Finding>>);
+
+impl<'f> FindingsByPackage<'f> {
+    /// An unknown file beside packages is not a problem of the packages, so it is left out.
+    fn new(findings: &'f [Finding]) -> Self {
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+        for finding in findings {
+            let subject = &finding.subject;
+            let is_file_finding =
+                matches!(finding.kind, FindingKind::UnexpectedFile | FindingKind::Leftover);
+            if let Some(addr) = &subject.addr
+                && !(is_file_finding && subject.platform.is_none())
+            {
+                let key = (addr, subject.version.as_ref());
+                all.entry(key).or_default().push(finding);
+            }
+        }
+        Self(all)
+    }
+
+    /// The problems of a package, including those of its version and provider.
+    fn for_package(&self, id: &PackageId) -> Vec<&'f Finding> {
+        let keys = [None, Some(&id.version)].map(|version| (&id.addr, version));
+        let related = keys.into_iter().filter_map(|key| self.0.get(&key));
+        let matches_platform = |finding: &&Finding| {
+            let platform = finding.subject.platform.as_ref();
+            platform.is_none_or(|it| *it == id.platform)
+        };
+        related.flatten().copied().filter(matches_platform).collect()
+    }
+}
+
+fn sort_key(finding: &Finding) -> impl Ord + '_ {
+    (
+        &finding.lock_name,
+        &finding.subject,
+        finding.kind,
+        &finding.path,
+        &finding.actual,
+        &finding.expected,
+    )
+}
+
+fn hint_for(finding: &Finding, fix_state: FixState) -> Option<Hint> {
+    let is_fixable = finding.fixability() == Fixability::Automatic;
+    let is_fixable_kind = finding.kind.fixability() == Fixability::Automatic;
+    if is_fixable_kind && (!is_fixable || fix_state == FixState::Unavailable) {
+        return None;
+    }
+    if finding.kind == FindingKind::Unlocked && finding.subject.module.is_some() {
+        return Some(hint!("run ", ["lock"], ", then commit `.provender.lock.hcl`"));
+    }
+    // Other hashes than the locked ones mean that only other platforms are locked.
+    if finding.kind == FindingKind::Unlocked && finding.actual.is_some() {
+        return Some(hint!(
+            "run ",
+            ["lock", "--platform", "OS_ARCH"],
+            " to add the platform to the lock file"
+        ));
+    }
+    finding.kind.hint()
+}

@@ -1,0 +1,219 @@
+//! What the author of a repository may have written.
+//!
+//! CI systems often keep the directories of their user in the checkout, since they only save files
+//! from there. A pull request can then bring a package cache, a plugin directory, a list of signing keys
+//! or a credentials helper, and a variable of the job leads to it. So this module decides for all of
+//! them, and each is judged by its own path: it may be in another repository than the root module.
+
+use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
+
+use crate::fs::normalize_path;
+
+/// The maximum size of a file `.git`, which contains one path.
+const MAX_GIT_FILE_BYTES: u64 = 16 << 10;
+
+/// The places whose files somebody else may have written.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Checkout {
+    home: Option<PathBuf>,
+    /// Whether the command works in a home directory that is a repository itself.
+    is_home_a_checkout: bool,
+    /// Where the command works outside of a repository, for example in a container image.
+    non_git_roots: Vec<PathBuf>,
+}
+
+impl Checkout {
+    /// For a command that works in these directories. `home` is the user's home directory.
+    pub(crate) fn from_working_dirs(dirs: &[&Path], home: Option<&Path>) -> Self {
+        let home = home.and_then(|home| home.canonicalize().ok());
+        let dirs = dirs.iter().filter_map(|dir| dir.canonicalize().ok());
+        let mut checkout = Self { home, is_home_a_checkout: false, non_git_roots: Vec::new() };
+        for dir in dirs {
+            match find_repository_root(&dir, None) {
+                Some(root) => {
+                    let home = checkout.home.as_deref();
+                    checkout.is_home_a_checkout |=
+                        home.is_some_and(|home| root == home || is_submodule(&root, home));
+                }
+                None => checkout.non_git_roots.extend(non_git_root(&dir, checkout.home.as_deref())),
+            }
+        }
+        checkout
+    }
+
+    /// A link on the way to `path` that the author of a repository may have made.
+    pub(crate) fn find_untrusted_symlink<'p>(&self, path: &'p Path) -> Option<&'p Path> {
+        path.ancestors()
+            .find(|it| it.is_symlink() && it.parent().is_some_and(|dir| self.contains(dir)))
+    }
+
+    /// Whether `path` is in any repository, even if it is a link to another place.
+    pub(crate) fn contains(&self, path: &Path) -> bool {
+        let home = self.home.as_deref().filter(|_| !self.is_home_a_checkout);
+        let is_inside = |real: &Path| {
+            nearest_repository_root(real, home).is_some()
+                || self.non_git_roots.iter().any(|root| real.starts_with(root))
+        };
+        // With a final separator, a link would look like its target.
+        for ancestor in path.components().collect::<PathBuf>().ancestors() {
+            let real = match ancestor.canonicalize() {
+                Ok(real) => real,
+                // Once the missing directory is created, the rest of the path can lead anywhere.
+                Err(_) if ancestor.ends_with("..") => return true,
+                Err(_) => continue,
+            };
+            if is_inside(&real) {
+                return true;
+            }
+            if real == ancestor || !ancestor.ancestors().any(Path::is_symlink) {
+                // Without links, a repository cannot change where the path leads, even if `..` leaves one.
+                return false;
+            }
+        }
+        false
+    }
+}
+
+/// The nearest repository around a directory. Some users keep their `home` directory in git, which
+/// says nothing about what else is in it.
+pub(crate) fn find_repository_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
+    let home = home.and_then(|home| home.canonicalize().ok());
+    nearest_repository_root(&dir.canonicalize().ok()?, home.as_deref()).map(Path::to_owned)
+}
+
+/// Like [`find_repository_root`], for paths without links.
+fn nearest_repository_root<'a>(dir: &'a Path, home: Option<&Path>) -> Option<&'a Path> {
+    dir.ancestors().find(|dir| Some(*dir) != home && dir.join(".git").exists())
+}
+
+/// The name of a file or directory for people who work elsewhere: its path from the directory of its
+/// repository, with the name of that directory.
+pub(crate) fn display_path_in_repository(path: &Path) -> String {
+    let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let dir = if path.is_dir() { &path } else { path.parent().unwrap_or(&path) };
+    let root = find_repository_root(dir, None).unwrap_or_else(|| dir.to_owned());
+    let relative = path.strip_prefix(root.parent().unwrap_or(&root));
+    relative.unwrap_or(&path).display().to_string()
+}
+
+/// Whether the repository in `root` is a submodule of the one in `above`.
+fn is_submodule(root: &Path, superproject: &Path) -> bool {
+    let file = crate::fs::read_capped(&root.join(".git"), MAX_GIT_FILE_BYTES).unwrap_or_default();
+    let text = String::from_utf8_lossy(&file);
+    let target =
+        text.strip_prefix("gitdir:").map(|target| normalize_path(&root.join(target.trim())));
+    target.is_some_and(|target| target.starts_with(superproject.join(".git")))
+}
+
+/// The topmost directory that may have been unpacked together with `dir`: not one with the user's home,
+/// and not one of the system, such as `/usr`, unless the command works there.
+fn non_git_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
+    let has_home = |dir: &Path| home.is_some_and(|home| home.starts_with(dir));
+    let ancestors =
+        dir.ancestors().take_while(|it| !has_home(it) && (*it == dir || !is_system_dir(it)));
+    ancestors.last().map(Path::to_owned)
+}
+
+/// Whether a directory is the top of a file system, or one below it that unrelated programs share.
+fn is_system_dir(dir: &Path) -> bool {
+    const SYSTEM_DIRS: [&str; 16] = [
+        "etc",
+        "home",
+        "media",
+        "mnt",
+        "opt",
+        "private",
+        "root",
+        "run",
+        "srv",
+        "tmp",
+        "usr",
+        "var",
+        "Library",
+        "Users",
+        "Volumes",
+        "Program Files",
+    ];
+    let Some(parent) = dir.parent() else {
+        return true;
+    };
+    parent.parent().is_none()
+        && SYSTEM_DIRS.iter().any(|name| dir.file_name() == Some(OsStr::new(name)))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[cfg(unix)]
+    #[test]
+    fn path_leaves_a_repository_only_without_links() {
+        let root = tempfile::tempdir().unwrap();
+        let root = root.path().canonicalize().unwrap();
+        for dir in ["repository/.git", "repository/app", "cache/inner"] {
+            std::fs::create_dir_all(root.join(dir)).unwrap();
+        }
+        std::os::unix::fs::symlink("../cache/inner", root.join("repository/link")).unwrap();
+        for (path, is_inside) in [
+            ("../cache", false),
+            ("app/../../new/cache", false),
+            ("../repository/cache", true),
+            ("link/", true),
+            ("link/.", true),
+            ("link/..", true),
+            ("missing/../../cache", true),
+            ("../missing/../repository/cache", true),
+        ] {
+            let full = root.join("repository").join(path);
+            assert_eq!(Checkout::default().contains(&full), is_inside, "{path}");
+        }
+    }
+
+    #[test]
+    fn files_are_checked_against_their_own_repository() {
+        let root = tempfile::tempdir().unwrap();
+        let root = root.path().canonicalize().unwrap();
+        for dir in
+            ["home/.git", "home/.cache", "home/net/.git", "ci/.git", "ci/infra", "plain/infra"]
+        {
+            fs::create_dir_all(root.join(dir)).unwrap();
+        }
+        fs::write(root.join("ci/infra/.git"), "gitdir: ../.git/modules/infra\n").unwrap();
+        for (dir, home, path, expected) in [
+            ("ci/infra", "home", "ci/.cache/x", true),
+            ("home/net", "home", "ci/.cache/x", true),
+            ("ci", "home", "home/.cache/x", false),
+            ("home/net", "home", "home/.cache/x", false),
+            ("home/net", "home", "home/net/.cache", true),
+            // A job whose home directory is the checkout.
+            ("ci", "ci", "ci/.cache/x", true),
+            ("ci/infra", "ci", "ci/.cache/x", true),
+            ("plain/infra", "home", "plain/.cache", true),
+            ("plain/infra", "plain", "plain/.cache", false),
+            ("plain/infra", "plain", "plain/infra/.cache", true),
+        ] {
+            let checkout = Checkout::from_working_dirs(&[&root.join(dir)], Some(&root.join(home)));
+            assert_eq!(checkout.contains(&root.join(path)), expected, "{dir} {home} {path}");
+        }
+    }
+
+    #[test]
+    fn system_directories_are_not_part_of_a_checkout_without_git() {
+        for (dir, expected) in [
+            ("/usr/src/app", Some("/usr/src")),
+            ("/builds/acme/infra/prod", Some("/builds")),
+            ("/app/infra", Some("/app")),
+            ("/tmp/x/infra", Some("/tmp/x")),
+            ("/app", Some("/app")),
+            ("/home/me/infra", Some("/home/me/infra")),
+            ("/home/me", None),
+            ("/", None),
+        ] {
+            let root = non_git_root(Path::new(dir), Some(Path::new("/home/me")));
+            assert_eq!(root.as_deref(), expected.map(Path::new), "{dir}");
+        }
+    }
+}

@@ -1,0 +1,277 @@
+//! Reads the configuration files and merges them into one configuration (facts/login 6.5).
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::address::{Hostname, Tool};
+use crate::diagnostic::Position;
+use crate::fs;
+use crate::hcl::v1;
+use crate::settings::cli_config::env_expansion::expand;
+use crate::settings::cli_config::file_settings::{FileSettings, decode_settings};
+use crate::settings::cli_config::installation::ProviderInstallation;
+use crate::settings::cli_config::installation_reader::Syntax;
+use crate::settings::cli_config::oci_settings::OciSettings;
+use crate::settings::cli_config::paths::{CliConfigSearch, OsFamily};
+use crate::settings::cli_config::setting::{
+    CredentialsEntry, HelperSetting, HostServices, UnsupportedSetting,
+};
+use crate::settings::cli_config::tool_dirs::credentials_file;
+use crate::settings::cli_config::warning::{CliConfigProblem, CliConfigWarning};
+use crate::settings::environment;
+use crate::settings::environment::Environment;
+
+/// The CLI configuration of one tool, merged from all files and variables.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct CliConfig {
+    /// `host` blocks. Each replaces service discovery for its host.
+    pub hosts: BTreeMap<Hostname, HostServices>,
+    /// `credentials` blocks, including those in `credentials.tfrc.json`.
+    pub credentials: BTreeMap<Hostname, CredentialsEntry>,
+    /// `credentials_helper` blocks by name. More than one causes a warning.
+    pub helpers: BTreeMap<String, HelperSetting>,
+    /// `provider_installation` blocks. Only the first one is used, and more than one causes a
+    /// warning.
+    pub provider_installations: Vec<ProviderInstallation>,
+    /// The `oci_credentials` and `oci_default_credentials` blocks.
+    pub oci: OciSettings,
+    /// `TF_PLUGIN_CACHE_DIR` as it is, or `plugin_cache_dir` with its references expanded.
+    pub plugin_cache_dir: Option<PathBuf>,
+    /// Whether the plugin cache may be used when the lock file does not contain a hash for the
+    /// package.
+    pub plugin_cache_may_break_dependency_lock_file: bool,
+    /// Settings in the files that this version does not support.
+    pub unsupported: Vec<UnsupportedSetting>,
+    pub warnings: Vec<CliConfigWarning>,
+    /// The files that were read, in that order.
+    pub files: Vec<PathBuf>,
+    /// The hosts in the credentials file, if `TF_CLI_CONFIG_FILE` keeps the tools from reading it.
+    pub unread_credentials: BTreeMap<Hostname, PathBuf>,
+}
+
+impl CliConfig {
+    /// Finds, reads and merges the configuration of `tool`.
+    ///
+    /// `home` is the user's home directory, used if the environment does not set one. Relative file
+    /// names in the environment start from `cwd`, the directory before `--chdir`.
+    pub fn load(tool: Tool, environment: &Environment, home: Option<&Path>, cwd: &Path) -> Self {
+        let search = CliConfigSearch { tool, os: OsFamily::current(), environment, home, cwd };
+        let location = search.locate(Path::exists);
+        let mut loader = Loader { tool, environment, config: Self::default() };
+        if let Some(main) = &location.main_file {
+            loader.load_file(main, location.is_explicit);
+        }
+        for file in loader.directory_files(location.directory.as_deref()) {
+            loader.load_file(&file, false);
+        }
+        let config = loader.finish();
+        if !location.is_explicit {
+            return config;
+        }
+        let unread = credentials_file(tool, environment, home);
+        let unread = unread.filter(|file| !config.files.contains(file));
+        let mut other = Loader { tool, environment, config: Self::default() };
+        if let Some(file) = unread {
+            other.load_file(&file, false);
+        }
+        let hosts = other.config.credentials.into_iter();
+        let hosts = hosts.map(|(host, entry)| (host, entry.location.file));
+        Self { unread_credentials: hosts.collect(), ..config }
+    }
+}
+
+struct Loader<'e> {
+    tool: Tool,
+    environment: &'e Environment,
+    config: CliConfig,
+}
+
+impl<'e> Loader<'e> {
+    fn warn(&mut self, file: &Path, position: Option<Position>, problem: CliConfigProblem) {
+        self.config.warnings.push(CliConfigWarning { file: file.to_owned(), position, problem });
+    }
+
+    fn load_file(&mut self, path: &Path, is_explicit: bool) {
+        let bytes = match fs::read_capped(path, v1::MAX_BYTES).map_err(|error| error.source) {
+            Ok(bytes) => bytes,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                if is_explicit {
+                    self.warn(path, None, CliConfigProblem::Missing);
+                }
+                return;
+            }
+            Err(error) => {
+                return self.warn(
+                    path,
+                    None,
+                    CliConfigProblem::Unreadable { reason: error.to_string() },
+                );
+            }
+        };
+        self.config.files.push(path.to_owned());
+        let body = match v1::parse(&bytes) {
+            Ok(body) => body,
+            Err(error) => {
+                let problem = CliConfigProblem::Syntax { message: error.message };
+                return self.warn(path, Some(error.position), problem);
+            }
+        };
+        // The parser uses the same rule.
+        let syntax =
+            if bytes.trim_ascii_start().starts_with(b"{") { Syntax::Json } else { Syntax::Native };
+        match decode_settings(path, self.tool, self.environment, syntax, &body) {
+            Ok(settings) => self.merge(path, settings),
+            Err(error) => {
+                let problem = CliConfigProblem::Type { message: error.message };
+                self.warn(path, Some(error.position), problem);
+            }
+        }
+    }
+
+    fn directory_files(&mut self, directory: Option<&Path>) -> Vec<PathBuf> {
+        let Some(directory) = directory else {
+            return Vec::new();
+        };
+        list_tfrc_files(directory).unwrap_or_else(|error| {
+            let problem = CliConfigProblem::Unreadable { reason: error.to_string() };
+            self.warn(directory, None, problem);
+            Vec::new()
+        })
+    }
+
+    /// Merges a later file. Its entries replace earlier ones as a whole, but the first
+    /// `plugin_cache_dir` is kept.
+    fn merge(&mut self, file: &Path, settings: FileSettings) {
+        let config = &mut self.config;
+        config.hosts.extend(settings.hosts);
+        config.credentials.extend(settings.credentials);
+        config.helpers.extend(settings.helpers);
+        config.provider_installations.extend(settings.provider_installations);
+        for block in settings.oci {
+            config.warnings.extend(block.add_to(&mut config.oci));
+        }
+        config.unsupported.extend(settings.unsupported);
+        config.warnings.extend(settings.warnings);
+        config.plugin_cache_may_break_dependency_lock_file |=
+            settings.plugin_cache_may_break_dependency_lock_file;
+        let Some((raw_path, position)) = settings.plugin_cache_dir else {
+            return;
+        };
+        let path = expand(&raw_path, self.environment);
+        if self.plugin_cache_dir_from_env().is_none() {
+            self.warn_if_cache_dir_missing(file, Some(position), &path);
+        }
+        if self.config.plugin_cache_dir.is_none() {
+            self.config.plugin_cache_dir = Some(PathBuf::from(path));
+        }
+    }
+
+    fn plugin_cache_dir_from_env(&self) -> Option<&'e str> {
+        self.environment.non_empty(environment::TF_PLUGIN_CACHE_DIR)
+    }
+
+    /// Like the tools, warns if the plugin cache directory does not exist. They create it
+    /// nevertheless.
+    fn warn_if_cache_dir_missing(&mut self, file: &Path, position: Option<Position>, path: &str) {
+        if !Path::new(path).exists() {
+            let path = path.to_owned();
+            let problem = CliConfigProblem::CacheDirectoryMissing { path };
+            self.warn(file, position, problem);
+        }
+    }
+
+    fn finish(mut self) -> CliConfig {
+        if let Some(directory) = self.plugin_cache_dir_from_env() {
+            self.warn_if_cache_dir_missing(
+                Path::new(environment::TF_PLUGIN_CACHE_DIR),
+                None,
+                directory,
+            );
+            self.config.plugin_cache_dir = Some(PathBuf::from(directory));
+        }
+        self.config.plugin_cache_may_break_dependency_lock_file |= self
+            .environment
+            .non_empty(environment::TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE)
+            .is_some_and(|value| value != "0");
+        let helper = self.config.helpers.values().nth(1).map(|helper| helper.location.clone());
+        if let Some(location) = helper {
+            self.warn(&location.file, Some(location.position), CliConfigProblem::SeveralHelpers);
+        }
+        let installation =
+            self.config.provider_installations.get(1).map(|block| block.location.clone());
+        if let Some(location) = installation {
+            let problem = CliConfigProblem::SeveralProviderInstallations;
+            self.warn(&location.file, Some(location.position), problem);
+        }
+        self.config
+    }
+}
+
+/// The `*.tfrc` and `*.tfrc.json` files of a directory in byte order, including hidden ones. Empty
+/// if the directory does not exist.
+pub(super) fn list_tfrc_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
+    let entries = match std::fs::read_dir(directory) {
+        Ok(entries) => entries,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+        Err(error) => return Err(error),
+    };
+    let names = entries.map(|entry| Ok(entry?.file_name()));
+    let mut names = names.collect::<io::Result<Vec<_>>>()?;
+    names.retain(|name| {
+        let name = name.as_encoded_bytes();
+        name.ends_with(b".tfrc") || name.ends_with(b".tfrc.json")
+    });
+    names.sort();
+    Ok(names.into_iter().map(|name| directory.join(name)).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::settings::cli_config::setting::TofuSetting;
+
+    fn load(tool: Tool, text: &str) -> CliConfig {
+        let home = tempfile::tempdir().unwrap();
+        std::fs::write(home.path().join(".terraformrc"), text).unwrap();
+        CliConfig::load(tool, &Environment::default(), Some(home.path()), home.path())
+    }
+
+    #[test]
+    fn warnings_show_no_token() {
+        for text in [
+            "credentials \"example.com\" {\n  token = hunter2\n}",
+            "credentials \"example.com\" {\n  token = \"hunter2",
+            "credentials \"example.com\" {\n  token = \"hunter2\\q\"\n}",
+            "credentials \"example.com\" {\n  token = { a = \"hunter2\" }\n}",
+            "credentials = \"hunter2\"",
+        ] {
+            let config = load(Tool::Terraform, text);
+            let message = config.warnings[0].to_string();
+            assert!(!message.contains("hunter2"), "{message}");
+            assert!(message.contains(".terraformrc:"), "{message}");
+        }
+    }
+
+    #[test]
+    fn last_spelling_of_a_host_wins() {
+        let text = "host \"example.com\" {\n}\nhost \"EXAMPLE.com:443\" {\n}\n";
+        let config = load(Tool::Tofu, text);
+        let lines: Vec<usize> =
+            config.hosts.values().map(|host| host.location.position.line).collect();
+        assert_eq!(lines, [3]);
+    }
+
+    #[test]
+    fn unsupported_settings_are_reported() {
+        let text = "registry_protocols {\n}\noci_default_credentials {\n}\nfoo = 1\n";
+        for (tool, expected) in
+            [(Tool::Terraform, vec![]), (Tool::Tofu, vec![TofuSetting::RegistryProtocols])]
+        {
+            let config = load(tool, text);
+            let settings = config.unsupported.iter().map(|it| it.setting);
+            assert_eq!(settings.collect::<Vec<_>>(), expected);
+            assert_eq!(config.warnings.len(), 1, "`foo` alone is unknown");
+        }
+    }
+}

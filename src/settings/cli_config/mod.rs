@@ -1,0 +1,37 @@
+//! The tools' CLI configuration: where it is, what it contains, and how several files are merged
+//! (facts/login 6, facts/providers 9).
+//!
+//! A mistake in it never stops a command. It becomes a warning, and a file with a syntax or type
+//! error is treated as empty. Warnings never contain tokens.
+//!
+//! The files belong to the user. `document::hcl1` protects against oversized, deeply nested and
+//! malformed text.
+
+mod arguments;
+mod decode;
+mod env_expansion;
+mod file_settings;
+mod installation;
+mod installation_problem;
+mod installation_reader;
+mod load;
+mod oci_reader;
+mod oci_settings;
+mod paths;
+mod setting;
+mod tool_dirs;
+mod warning;
+
+pub use installation::{InstallationMethod, InstallationMethodKind, ProviderInstallation};
+pub use installation_problem::InstallationProblem;
+pub use load::CliConfig;
+pub(crate) use oci_settings::{OciAuthMethod, OciSettings, is_helper_name};
+#[cfg(test)]
+pub(crate) use setting::CredentialsEntry;
+pub(crate) use setting::{HelperSetting, HostServices, TofuSetting, UnsupportedSetting};
+pub use setting::{ServiceValue, SettingLocation};
+pub(crate) use tool_dirs::{
+    HelperInstallDir, helper_install_dir, tofu_only_config_file, tofu_xdg_config_dir,
+};
+pub use tool_dirs::{credentials_file, helper_dirs};
+pub use warning::{CliConfigProblem, CliConfigWarning};

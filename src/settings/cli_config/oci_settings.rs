@@ -1,0 +1,49 @@
+//! Logins for OCI registries, and where to find others (facts/providers 10.9).
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use crate::secret::Secret;
+use crate::settings::cli_config::setting::SettingLocation;
+
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct OciSettings {
+    /// `oci_credentials` blocks by label, which is `DOMAIN` or `DOMAIN/PATH`.
+    pub credentials: BTreeMap<String, OciCredentials>,
+    /// The `oci_default_credentials` block.
+    pub defaults: Option<OciDefaults>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct OciCredentials {
+    pub auth: OciAuthMethod,
+    pub location: SettingLocation,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum OciAuthMethod {
+    Password {
+        username: String,
+        password: Secret,
+    },
+    Tokens {
+        access: Secret,
+        refresh: Secret,
+    },
+    /// The name of a helper, see [`is_helper_name`].
+    Helper(String),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct OciDefaults {
+    /// The files of Docker and similar programs to read. `None` for those in the usual places.
+    pub files: Option<Vec<PathBuf>>,
+    /// The name of the helper for all other registries.
+    pub helper: Option<String>,
+    pub location: SettingLocation,
+}
+
+/// Whether `docker-credential-NAME` can be a program in `PATH`.
+pub(crate) fn is_helper_name(name: &str) -> bool {
+    !name.is_empty() && !name.contains(['/', '\\'])
+}

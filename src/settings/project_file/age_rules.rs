@@ -1,0 +1,61 @@
+//! How old a release has to be before it is chosen.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use crate::settings::project_file::blocked_release::BlockReason;
+use crate::settings::project_file::release_rules::ReleasePattern;
+
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct AgeRules {
+    pub min_age: Option<Duration>,
+    /// For some packages, in the order of the file. The last one that matches counts.
+    pub min_age_overrides: Vec<(ReleasePattern, Duration)>,
+    /// Later releases are too new.
+    pub not_after: Option<Timestamp>,
+}
+
+/// What the rules require of the date of a release.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct AgeLimit {
+    min_age: Duration,
+    scope: AgeScope,
+    not_after: Option<Timestamp>,
+}
+
+/// For which releases a minimum age was set.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum AgeScope {
+    All,
+    /// By a `provider` or `module` block, which `--min-age` does not replace.
+    SomePackages,
+}
+
+impl AgeRules {
+    pub(super) const fn none() -> Self {
+        Self { min_age: None, min_age_overrides: Vec::new(), not_after: None }
+    }
+
+    /// The limit for a release; `None` if it may have any age.
+    pub(super) fn limit(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<AgeLimit> {
+        let matching = self.min_age_overrides.iter().rfind(|(releases, _)| is_match(releases));
+        let (min_age, scope) = match matching {
+            Some((_, min_age)) => (*min_age, AgeScope::SomePackages),
+            None => (self.min_age.unwrap_or_default(), AgeScope::All),
+        };
+        let limit = AgeLimit { min_age, scope, not_after: self.not_after };
+        (!min_age.is_zero() || self.not_after.is_some()).then_some(limit)
+    }
+}
+
+impl AgeLimit {
+    /// Why a release of this date is too new; `None` if it is not.
+    pub fn block_reason(self, released: Timestamp, now: Timestamp) -> Option<BlockReason> {
+        if let Some(not_after) = self.not_after.filter(|not_after| released > *not_after) {
+            return Some(BlockReason::AfterCutoff { released, not_after });
+        }
+        let until = released.saturating_add(self.min_age).unwrap_or(Timestamp::MAX);
+        (until > now).then_some(BlockReason::TooNew { until, scope: self.scope })
+    }
+}

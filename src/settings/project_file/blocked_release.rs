@@ -1,0 +1,118 @@
+//! Releases that the rules of a project file do not allow.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use jiff::Timestamp;
+use jiff::tz::Offset;
+
+use crate::diagnostic::{Classification, Classify, ExitCode, hint};
+use crate::settings::project_file::age_rules::AgeScope;
+
+/// A release that must not be chosen.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct BlockedRelease {
+    pub addr: String,
+    pub version: String,
+    pub reason: BlockReason,
+    /// The root modules and files that need it, as far as they are known.
+    pub needed_by: BTreeSet<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum BlockReason {
+    Denied {
+        reason: Option<String>,
+        /// The path of the project file.
+        file: String,
+    },
+    /// Younger than the minimum age.
+    TooNew { until: Timestamp, scope: AgeScope },
+    /// Released after `not_after`.
+    AfterCutoff { released: Timestamp, not_after: Timestamp },
+}
+
+impl BlockedRelease {
+    pub fn new(
+        addr: &dyn fmt::Display,
+        version: &dyn fmt::Display,
+        reason: BlockReason,
+    ) -> Box<Self> {
+        let (addr, version) = (addr.to_string(), version.to_string());
+        Box::new(Self { addr, version, reason, needed_by: BTreeSet::new() })
+    }
+
+    /// Whether `other` refuses the same release for the same reason.
+    pub fn is_same(&self, other: &Self) -> bool {
+        (&self.addr, &self.version, &self.reason) == (&other.addr, &other.version, &other.reason)
+    }
+
+    /// Whether it is refused whatever its age.
+    pub fn is_denied(&self) -> bool {
+        matches!(self.reason, BlockReason::Denied { .. })
+    }
+
+    /// When it may be used; `None` if age does not change that.
+    pub fn until(&self) -> Option<Timestamp> {
+        match self.reason {
+            BlockReason::TooNew { until, .. } => Some(until),
+            BlockReason::Denied { .. } | BlockReason::AfterCutoff { .. } => None,
+        }
+    }
+}
+
+/// A time in UTC, to the minute.
+pub(crate) fn format_utc_minute(time: Timestamp) -> String {
+    let time = Offset::UTC.to_datetime(time);
+    format!("{} {:02}:{:02} UTC", time.date(), time.hour(), time.minute())
+}
+
+impl fmt::Display for BlockedRelease {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "`{}` {} is ", self.addr, self.version)?;
+        match &self.reason {
+            BlockReason::Denied { reason: Some(explanation), file } => {
+                write!(f, "denied: {explanation} ({file})")
+            }
+            BlockReason::Denied { reason: None, file } => write!(f, "denied ({file})"),
+            BlockReason::TooNew { until, .. } => {
+                write!(f, "held back until {}, because it is too new", format_utc_minute(*until))
+            }
+            BlockReason::AfterCutoff { released, not_after } => write!(
+                f,
+                "held back, because it was released on {}, after {} (`not_after`)",
+                format_utc_minute(*released),
+                format_utc_minute(*not_after)
+            ),
+        }
+    }
+}
+
+impl std::error::Error for BlockedRelease {}
+
+impl Classify for BlockedRelease {
+    fn classify(&self) -> Classification {
+        let allow = format!("`allow \"{}@{}\" {{}}`", self.addr, self.version);
+        let needed_by: Vec<String> = self.needed_by.iter().map(|it| format!("`{it}`")).collect();
+        let needed_by = needed_by.join(", ");
+        let needed = (!needed_by.is_empty()).then(|| hint!("it is needed by {needed_by}"));
+        let hints = match &self.reason {
+            BlockReason::Denied { .. } => vec![
+                hint!(
+                    "run ",
+                    ["lock", "--upgrade"],
+                    " to select another version if the lock file has this one"
+                ),
+                hint!("to use it anyway, add {allow} to the end of the project file"),
+            ],
+            BlockReason::TooNew { scope: AgeScope::All, .. } => vec![hint!(
+                "to use it now, add {allow} to the project file, or pass `--min-age 0d`"
+            )],
+            BlockReason::TooNew { scope: AgeScope::SomePackages, .. }
+            | BlockReason::AfterCutoff { .. } => {
+                vec![hint!("to use it now, add {allow} to the project file")]
+            }
+        };
+        ExitCode::NotFound.hints(needed.into_iter().chain(hints))
+    }
+}

@@ -1,0 +1,61 @@
+//! The content of a project file as values.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::address::{DirPattern, ModuleAddr, PerTool, Platform, ProviderAddr, Tool};
+use crate::settings::project_file::release_rules::ReleaseRules;
+use crate::version::{LatestVersions, ModuleConstraints, VersionConstraints};
+
+pub(crate) const PROJECT_FILE_NAME: &str = "provender.hcl";
+
+/// Everything is optional, and options on the command line replace it.
+#[derive(Debug, Clone, Default)]
+pub struct ProjectFile {
+    pub tool: Option<Tool>,
+    /// Empty if not set.
+    pub platforms: BTreeSet<Platform>,
+    /// Directories that `--recursive` skips, relative to that of the file.
+    pub exclude: Vec<DirPattern>,
+    pub rules: ReleaseRules,
+    pub(super) providers: Vec<MirrorEntry<ProviderAddr, VersionConstraints>>,
+    pub(super) modules: Vec<MirrorEntry<ModuleAddr, ModuleConstraints>>,
+}
+
+/// What a mirror has of a package besides the needs of root modules.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MirrorEntry<A, C> {
+    pub addr: PerTool<A>,
+    pub constraints: C,
+    pub latest: LatestVersions,
+}
+
+impl ProjectFile {
+    /// Whether the file names packages to mirror.
+    pub fn has_mirror_entries(&self) -> bool {
+        !(self.providers.is_empty() && self.modules.is_empty())
+    }
+
+    /// The wishes for providers, by their addresses for `tool`.
+    pub fn providers(
+        &self,
+        tool: Tool,
+    ) -> BTreeMap<&ProviderAddr, &MirrorEntry<ProviderAddr, VersionConstraints>> {
+        by_addr(&self.providers, tool)
+    }
+
+    /// The wishes for modules, by their addresses for `tool`.
+    pub fn modules(
+        &self,
+        tool: Tool,
+    ) -> BTreeMap<&ModuleAddr, &MirrorEntry<ModuleAddr, ModuleConstraints>> {
+        by_addr(&self.modules, tool)
+    }
+}
+
+/// Of several wishes for one address, the last one counts.
+fn by_addr<A: Ord, C>(
+    entries: &[MirrorEntry<A, C>],
+    tool: Tool,
+) -> BTreeMap<&A, &MirrorEntry<A, C>> {
+    entries.iter().filter_map(|entry| Some((entry.addr.get(tool)?, entry))).collect()
+}

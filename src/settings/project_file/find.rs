@@ -1,0 +1,152 @@
+//! Finds and reads the project file, `provender.hcl`.
+//!
+//! Unless the user names it, it comes from a repository that may be untrusted. Known attacks, and
+//! the answer to each:
+//! - *A link to a file of this machine*, so that messages quote it: problems of a file outside the
+//!   repository are not shown.
+//! - *A file in a directory that all users share*, such as `/tmp`: only the directory itself and
+//!   the repository around it are searched.
+//! - *Thousands of rules or patterns*, each of which takes memory, and time for every version: the size
+//!   of the file is limited.
+//! - *A `tool` that makes other rules apply*: it counts like any sign of a tool in the repository
+//!   ([`ChosenBy::ProjectFile`](crate::configuration::ChosenBy)).
+
+use std::path::{Path, PathBuf};
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::{LinkedFile, ReadRoot};
+use crate::settings::checkout::find_repository_root;
+use crate::settings::project_file::file::{PROJECT_FILE_NAME, ProjectFile};
+
+/// Enough for more than a thousand rules.
+const MAX_BYTES: u64 = 128 << 10;
+
+/// A project file and its place.
+#[derive(Debug)]
+pub(crate) struct LoadedProjectFile {
+    pub path: PathBuf,
+    pub file: ProjectFile,
+}
+
+impl LoadedProjectFile {
+    /// Reads the file that the user named.
+    pub(crate) fn read(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
+        let mut links = path.ancestors().filter(|it| it.is_symlink());
+        if let Some(repository_root) =
+            links.find_map(|link| find_repository_root(link.parent()?, home))
+        {
+            return Self::read_in_repository(&path, &repository_root);
+        }
+        let bytes = crate::fs::read_capped(&path, MAX_BYTES)?;
+        Self::parse(path, &bytes)
+    }
+
+    /// Reads the nearest file in `dir` or above, up to the top of the repository. Outside of a
+    /// repository, only `dir` counts. `home` is the user's home directory.
+    pub(crate) fn discover(dir: &Path, home: Option<&Path>) -> Result<Option<Self>, Diagnostic> {
+        let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
+        let repository_root = find_repository_root(&dir, home).unwrap_or_else(|| dir.clone());
+        let ancestors = dir.ancestors().take_while(|dir| dir.starts_with(&repository_root));
+        let mut files = ancestors.map(|dir| dir.join(PROJECT_FILE_NAME));
+        let Some(path) = files.find(|file| file.symlink_metadata().is_ok()) else {
+            return Ok(None);
+        };
+        Self::read_in_repository(&path, &repository_root).map(Some)
+    }
+
+    fn read_in_repository(path: &Path, repository_root: &Path) -> Result<Self, Diagnostic> {
+        let unreadable = |cause| {
+            let message = format!("cannot read the project file `{}`", path.display());
+            ExitCode::Local.error(message).caused_by(&cause)
+        };
+        let file = ReadRoot::for_checkout(repository_root).read_following_links(path, MAX_BYTES);
+        let LinkedFile { bytes, outside } = file.map_err(unreadable)?;
+        match (Self::parse(path.to_owned(), &bytes), outside) {
+            // The problems would quote the file (promise 5).
+            (Err(_), Some(cause)) => Err(ExitCode::Usage
+                .error(format!("the project file `{}` is invalid", path.display()))
+                .caused_by(&cause)
+                .hint("to see its problems, pass the target of the link with `--config FILE`")),
+            (parsed, _) => parsed,
+        }
+    }
+
+    fn parse(path: PathBuf, bytes: &[u8]) -> Result<Self, Diagnostic> {
+        let text = String::from_utf8_lossy(bytes);
+        match ProjectFile::parse(&text, &path.display().to_string()) {
+            Ok(file) => Ok(Self { path, file }),
+            Err(error) => {
+                let message = format!("cannot use the project file `{}`", path.display());
+                let error = Diagnostic::from(error.unquoted_if(path.is_symlink()));
+                Err(error.context(message).with_exit_code(ExitCode::Usage))
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    /// The project file that is found from `dir`, relative to a directory with these files.
+    fn discovered_path(dir: &str, files: &[&str]) -> Option<String> {
+        let root = tempfile::tempdir().unwrap();
+        let root = root.path().canonicalize().unwrap();
+        fs::create_dir_all(root.join(dir)).unwrap();
+        for name in files {
+            let file = root.join(name);
+            fs::create_dir_all(file.parent().unwrap()).unwrap();
+            fs::write(file, "").unwrap();
+        }
+        let loaded =
+            LoadedProjectFile::discover(&root.join(dir), Some(&root.join("home"))).unwrap()?;
+        Some(loaded.path.strip_prefix(&root).unwrap().display().to_string())
+    }
+
+    #[test]
+    fn nearest_file_up_to_the_repository_root_is_used() {
+        for (dir, files, expected) in [
+            ("a/b", &["a/.git/HEAD", "a/provender.hcl"][..], Some("a/provender.hcl")),
+            (
+                "a/b",
+                &["a/.git/HEAD", "a/provender.hcl", "a/b/provender.hcl"],
+                Some("a/b/provender.hcl"),
+            ),
+            ("a/b", &["a/.git/HEAD", "provender.hcl"], None),
+            ("a/b", &["a/provender.hcl"], None),
+            ("a/b", &["a/b/provender.hcl"], Some("a/b/provender.hcl")),
+            // Some users keep their home directory in git.
+            ("home/b", &["home/.git/HEAD", "home/provender.hcl"], None),
+        ] {
+            assert_eq!(discovered_path(dir, files).as_deref(), expected, "{dir} {files:?}");
+        }
+    }
+
+    #[test]
+    fn oversized_file_is_rejected() {
+        let root = tempfile::tempdir().unwrap();
+        let path = root.path().join(PROJECT_FILE_NAME);
+        for (count, is_read) in [(1000, true), (100_000, false)] {
+            fs::write(&path, format!("exclude = [{}]", "\"a/**\",".repeat(count))).unwrap();
+            assert_eq!(LoadedProjectFile::discover(root.path(), None).is_ok(), is_read, "{count}");
+            assert_eq!(LoadedProjectFile::read(path.clone(), None).is_ok(), is_read, "{count}");
+        }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_file_outside_the_repository_is_read_but_not_quoted() {
+        let root = tempfile::tempdir().unwrap();
+        let repository = root.path().join("repository");
+        fs::create_dir_all(repository.join(".git")).unwrap();
+        fs::write(root.path().join("secret"), "password = 1\n").unwrap();
+        std::os::unix::fs::symlink("../secret", repository.join("provender.hcl")).unwrap();
+        let error = LoadedProjectFile::discover(&repository, None).unwrap_err();
+        assert!(error.to_string().ends_with("is invalid"), "{error}");
+        assert!(!format!("{error:?}").contains("password"), "{error:?}");
+        fs::write(root.path().join("secret"), "tool = \"tofu\"\n").unwrap();
+        assert!(LoadedProjectFile::discover(&repository, None).unwrap().is_some());
+    }
+}

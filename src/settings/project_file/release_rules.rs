@@ -1,0 +1,182 @@
+//! Which releases may be chosen.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use crate::address::{ModuleAddr, ModulePattern, PerTool, ProviderAddr, ProviderPattern};
+use crate::settings::project_file::age_rules::{AgeLimit, AgeRules};
+use crate::settings::project_file::blocked_release::{BlockReason, BlockedRelease};
+use crate::settings::project_file::suggestion::find_similar_provider;
+use crate::version::{ModuleConstraints, ModuleVersion, Prereleases, Version, VersionConstraints};
+
+/// People do not write more blocks, but a stranger could, and each is compared with all providers.
+const MAX_RULES_CHECKED_FOR_TYPOS: usize = 1000;
+
+/// The rules of a project file for the releases of providers and modules. The default allows all.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct ReleaseRules {
+    /// The path of the project file, for messages.
+    pub(super) file: String,
+    /// In the order of the file. The last one that matches a release counts.
+    pub rules: Vec<Rule>,
+    pub age: AgeRules,
+}
+
+/// An `allow` or `deny` block.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Rule {
+    pub action: RuleAction,
+    pub releases: ReleasePattern,
+    pub reason: Option<String>,
+    /// The label of the block.
+    pub label: String,
+    /// Where the block begins.
+    pub line: usize,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RuleAction {
+    /// In spite of an earlier `deny`, and whatever its age.
+    Allow,
+    Deny,
+}
+
+/// Providers with their versions, as far as these are known.
+pub(crate) type KnownProviders = BTreeMap<ProviderAddr, Option<BTreeSet<Version>>>;
+
+/// Releases of providers or modules.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ReleasePattern {
+    Provider(PerTool<ProviderPattern>, VersionConstraints),
+    Module(PerTool<ModulePattern>, ModuleConstraints),
+}
+
+impl ReleaseRules {
+    /// Rules that allow all releases.
+    pub const fn none() -> Self {
+        Self { file: String::new(), rules: Vec::new(), age: AgeRules::none() }
+    }
+
+    /// Fails if a version of a provider is denied.
+    pub fn check_provider(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<(), Box<BlockedRelease>> {
+        self.check(addr, version, |releases| releases.matches_provider(addr, version))
+    }
+
+    /// Fails if a version of a module is denied.
+    pub fn check_module(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<(), Box<BlockedRelease>> {
+        self.check(addr, version, |releases| releases.matches_module(addr, version))
+    }
+
+    /// Describes the blocks that seem to have a typo. `known` has the providers of a mirror, with all versions
+    /// of those whose registry was asked.
+    pub fn likely_typos(&self, known: &KnownProviders) -> Vec<String> {
+        let rules = self.rules.iter().take(MAX_RULES_CHECKED_FOR_TYPOS);
+        let typos = rules.filter_map(|Rule { releases, label, line, .. }| {
+            let typo = releases.likely_typo(label, known)?;
+            Some(format!("{}:{line}: `{label}` matches no {typo}", self.file))
+        });
+        typos.collect()
+    }
+
+    /// The block of the project file that decides on a version of a provider.
+    pub fn provider_rule(&self, addr: &ProviderAddr, version: &Version) -> Option<&Rule> {
+        self.find_rule(|releases| releases.matches_provider(addr, version))
+    }
+
+    /// Whether any block is about versions of a module.
+    pub fn has_rule_for_module(&self, addr: &ModuleAddr) -> bool {
+        self.rules.iter().any(|rule| match &rule.releases {
+            ReleasePattern::Module(pattern, _) => pattern.any(|pattern| pattern.matches(addr)),
+            ReleasePattern::Provider(..) => false,
+        })
+    }
+
+    /// The block of the project file that decides on a version of a module.
+    pub fn module_rule(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&Rule> {
+        self.find_rule(|releases| releases.matches_module(addr, version))
+    }
+
+    /// The limit for the age of a provider's version; `None` if it may have any age.
+    pub fn provider_age_limit(&self, addr: &ProviderAddr, version: &Version) -> Option<AgeLimit> {
+        self.age_limit(|releases| releases.matches_provider(addr, version))
+    }
+
+    /// The limit for the age of a module's version; `None` if it may have any age.
+    pub fn module_age_limit(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<AgeLimit> {
+        self.age_limit(|releases| releases.matches_module(addr, version))
+    }
+
+    fn check(
+        &self,
+        addr: &dyn fmt::Display,
+        version: &dyn fmt::Display,
+        is_match: impl Fn(&ReleasePattern) -> bool,
+    ) -> Result<(), Box<BlockedRelease>> {
+        match self.find_rule(is_match) {
+            Some(Rule { action: RuleAction::Deny, reason, .. }) => {
+                let (reason, file) = (reason.clone(), self.file.clone());
+                Err(BlockedRelease::new(addr, version, BlockReason::Denied { reason, file }))
+            }
+            Some(Rule { action: RuleAction::Allow, .. }) | None => Ok(()),
+        }
+    }
+
+    fn age_limit(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<AgeLimit> {
+        match self.find_rule(&is_match) {
+            Some(Rule { action: RuleAction::Allow, .. }) => None,
+            Some(Rule { action: RuleAction::Deny, .. }) | None => self.age.limit(is_match),
+        }
+    }
+
+    fn find_rule(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {
+        self.rules.iter().rfind(|rule| is_match(&rule.releases))
+    }
+}
+
+impl ReleasePattern {
+    /// What the pattern matches nothing of, if that is probably a mistake. A denial of other providers, or of all
+    /// versions after one, may be a precaution.
+    fn likely_typo(&self, label: &str, known: &KnownProviders) -> Option<String> {
+        let Self::Provider(pattern, constraints) = self else {
+            return None;
+        };
+        let mut matching =
+            known.iter().filter(|(addr, _)| pattern.any(|it| it.matches(addr))).peekable();
+        if matching.peek().is_none() {
+            let similar = find_similar_provider(label, known.keys())?;
+            return Some(format!("provider of the mirror; did you mean `{similar}`?"));
+        }
+        let allows = |version: &Version| constraints.allows(version, Prereleases::Included);
+        let is_met =
+            matching.any(|(_, known)| known.as_ref().is_none_or(|it| it.iter().any(allows)));
+        let is_typo = !is_met && !allows(&Version::new(u64::MAX, 0, 0));
+        is_typo.then(|| "published version".to_owned())
+    }
+
+    pub fn matches_provider(&self, addr: &ProviderAddr, version: &Version) -> bool {
+        match self {
+            Self::Provider(pattern, constraints) => {
+                pattern.any(|pattern| pattern.matches(addr))
+                    && constraints.allows(version, Prereleases::Included)
+            }
+            Self::Module(..) => false,
+        }
+    }
+
+    pub fn matches_module(&self, addr: &ModuleAddr, version: &ModuleVersion) -> bool {
+        match self {
+            Self::Module(pattern, constraints) => {
+                pattern.any(|pattern| pattern.matches(addr)) && constraints.allows(version)
+            }
+            Self::Provider(..) => false,
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! Numeric settings that the tools read from the environment, with our defaults (facts/providers
+//! 1.20), and our own.
+
+use std::time::Duration;
+
+use crate::settings::environment;
+use crate::settings::environment::Environment;
+
+/// Retries and timeouts of requests.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct RetrySettings {
+    /// Retries of service discovery.
+    pub discovery_retries: u32,
+    /// Retries of a registry request.
+    pub registry_retries: u32,
+    /// Retries of a package download.
+    pub package_retries: u32,
+    /// The total time that a registry request may take.
+    pub registry_timeout: Duration,
+    /// The time without any data after which a transfer is stopped.
+    pub stall_timeout: Duration,
+}
+
+impl RetrySettings {
+    /// Reads the variables. As in the tools, only positive integers are accepted.
+    pub(crate) fn from_environment(environment: &Environment) -> Self {
+        let positive = |name, default| positive_integer(environment, name).unwrap_or(default);
+        let seconds = |name, default| Duration::from_secs(positive(name, default).into());
+        Self {
+            // As in Terraform since 1.15.0, which accepts no other numbers (facts/providers 1.19).
+            discovery_retries: positive(environment::TF_REGISTRY_DISCOVERY_RETRY, 3),
+            registry_retries: positive(environment::TF_REGISTRY_DISCOVERY_RETRY, 2),
+            package_retries: positive(environment::TF_PROVIDER_DOWNLOAD_RETRY, 3),
+            registry_timeout: seconds(environment::TF_REGISTRY_CLIENT_TIMEOUT, 10),
+            stall_timeout: seconds(environment::PROVENDER_STALL_TIMEOUT, 30),
+        }
+    }
+}
+
+/// A variable of our own that is set to something else than a positive integer.
+pub(crate) fn find_invalid_numeric_variable(environment: &Environment) -> Option<&'static str> {
+    let name = environment::PROVENDER_STALL_TIMEOUT;
+    let is_invalid =
+        environment.non_empty(name).is_some() && positive_integer(environment, name).is_none();
+    is_invalid.then_some(name)
+}
+
+fn positive_integer(environment: &Environment, name: &str) -> Option<u32> {
+    environment.get(name)?.trim().parse().ok().filter(|&number| number > 0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_positive_integers_are_accepted() {
+        let settings = |pairs: &[(&str, &str)]| {
+            let pairs = pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned()));
+            RetrySettings::from_environment(&pairs.collect())
+        };
+        let default = settings(&[]);
+        assert_eq!((default.discovery_retries, default.registry_retries), (3, 2));
+        for text in ["0", "-1", "x", ""] {
+            assert_eq!(settings(&[("TF_REGISTRY_DISCOVERY_RETRY", text)]), default, "{text}");
+        }
+        let configured = settings(&[("TF_REGISTRY_DISCOVERY_RETRY", "5")]);
+        assert_eq!((configured.discovery_retries, configured.registry_retries), (5, 5));
+        let slow = settings(&[("TF_REGISTRY_CLIENT_TIMEOUT", "30")]);
+        assert_eq!(slow.registry_timeout, Duration::from_secs(30));
+        assert_eq!(default.stall_timeout, Duration::from_secs(30));
+        let short = settings(&[("PROVENDER_STALL_TIMEOUT", "1")]);
+        assert_eq!(short.stall_timeout, Duration::from_secs(1));
+    }
+}

@@ -1,0 +1,27 @@
+//! OpenPGP signatures of SHA256SUMS documents, and the keys that may make them.
+
+mod certificate;
+mod error;
+mod expired_key_policy;
+mod known_signers;
+mod known_signers_file;
+mod openpgp;
+#[cfg(test)]
+mod openpgp_tests;
+mod packet;
+mod parse_keys;
+mod shasums;
+mod verified_checksums;
+mod work_limit;
+
+pub use certificate::InvalidKeyReason;
+pub use error::SignatureError;
+pub use expired_key_policy::ExpiredKeyPolicy;
+pub use known_signers::KnownSigners;
+pub(crate) use known_signers_file::KnownSignersFile;
+pub use openpgp::{KeyExpiry, Signer, verify_detached};
+pub(crate) use openpgp::{fingerprints, revoked_keys};
+pub use parse_keys::KeyParseError;
+pub(crate) use shasums::ShasumsError;
+pub use shasums::{FilenamePolicy, Shasums};
+pub use verified_checksums::{GpgEnforcement, RevokedKeys, SigningPolicy, VerifiedChecksums};

@@ -1,0 +1,329 @@
+//! Reading the keys that a registry lists, from ASCII armor to certificates.
+//!
+//! A certificate is a primary key with the signatures, user ids and subkeys that follow it. Nothing
+//! is verified here; `certificate` does that. One armor block may hold several keys, CRLF and text
+//! before the block are allowed, and a second block in the same text is ignored (facts/providers
+//! 3.4).
+//!
+//! Attacks and answers:
+//! - a text of unbounded size or with endless packets: both are capped before and while reading;
+//! - thousands of copies of a signature or subkey, each to be verified: only one is kept;
+//! - thousands of keys, or numbers so large that computing with them takes seconds: see `effort`
+//!   and the limits for sizes; secret keys are not even parsed;
+//! - a signature that cannot be parsed (it might be a revocation): the whole certificate is
+//!   dropped;
+//! - a revocation moved to a place where a reader would overlook it: it counts anywhere in the
+//!   certificate;
+//! - a key of version 3 or older, whose id an attacker can choose: dropped;
+//! - control characters or raw bytes in an error message: errors contain no byte of the text.
+
+use std::collections::{HashMap, HashSet};
+use std::io::Read as _;
+
+use pgp::armor::{BlockType, Dearmor};
+use pgp::packet::{
+    Packet, PacketParser, PublicKey, PublicSubkey, Signature, SignatureType, UserId,
+};
+use pgp::types::{KeyDetails as _, KeyVersion, Tag};
+
+use crate::signature::work_limit::WorkLimit;
+
+/// The maximum length of a key text. The largest real ones are below 100 KiB.
+const MAX_ARMOR_SIZE: usize = 4 << 20;
+/// The decoder searches the whole text for each line such as `Comment: …`.
+const MAX_HEADERS: usize = 100;
+/// The maximum number of packets in one block. A key with many certifications has a few thousand.
+const MAX_PACKETS: usize = 20_000;
+
+/// The maximum size of a key or user id, which is hashed again for each of its signatures.
+const MAX_SIGNED_PACKET_SIZE: usize = 16 << 10;
+/// The maximum size of a DSA key, which allows 3072-bit numbers. The time to compute with larger
+/// ones grows without bound. Other algorithms have limits of their own.
+const MAX_DSA_KEY_SIZE: usize = 1300;
+/// The offset of the algorithm's number in a key, and the number of DSA.
+const DSA_ALGORITHM: (usize, u8) = (5, 17);
+
+/// The packets that are parsed. Others, such as secret keys, would take time for nothing.
+const PARSED_TAGS: [Tag; 7] = [
+    Tag::PublicKey,
+    Tag::PublicSubkey,
+    Tag::UserId,
+    Tag::Signature,
+    Tag::Marker,
+    Tag::Trust,
+    Tag::Padding,
+];
+
+/// Why a listed key cannot be read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum KeyParseError {
+    #[error("it has no armored block")]
+    NoArmor,
+    #[error("its armored block is not a public key")]
+    NotPublicKey,
+    #[error("its armor is damaged")]
+    DamagedArmor,
+    /// The block is empty or damaged.
+    #[error("its armored block has no readable key")]
+    NoKey,
+    #[error(
+        "its version or size is not supported; supported are versions 4 and 6, RSA up to 8192 bits and DSA up to 3072 bits"
+    )]
+    Unsupported,
+    /// Too many bytes, packets or keys.
+    #[error("it is too large for a key")]
+    TooLarge,
+}
+
+/// A user id and the signatures that follow it.
+#[derive(Debug)]
+pub(crate) struct UserIdentity {
+    pub(crate) id: UserId,
+    pub(crate) signatures: Vec<Signature>,
+}
+
+/// A subkey and the signatures that follow it.
+#[derive(Debug)]
+pub(crate) struct Subkey {
+    pub(crate) key: PublicSubkey,
+    pub(crate) signatures: Vec<Signature>,
+}
+
+/// A primary key with everything that belongs to it, unverified.
+#[derive(Debug)]
+pub(crate) struct Certificate {
+    pub(crate) primary: PublicKey,
+    pub(crate) revocations: Vec<Signature>,
+    pub(crate) direct_signatures: Vec<Signature>,
+    pub(crate) identities: Vec<UserIdentity>,
+    pub(crate) subkeys: Vec<Subkey>,
+}
+
+/// Reads all certificates of a key text in their order.
+pub(crate) fn parse_certificates(
+    text: &str,
+    work_limit: &WorkLimit,
+) -> Result<Vec<Certificate>, KeyParseError> {
+    if text.len() > MAX_ARMOR_SIZE {
+        return Err(KeyParseError::TooLarge);
+    }
+    let packets = dearmor(text)?;
+    let mut builder = CertificateBuilder::default();
+    let mut parser = PacketParser::new(packets.as_slice());
+    let mut count = 0;
+    let mut reason = KeyParseError::NoKey;
+    while let Some(body) = parser.next_ref() {
+        count += 1;
+        if count > MAX_PACKETS {
+            return Err(KeyParseError::TooLarge);
+        }
+        let Ok(mut body) = body else {
+            return Err(KeyParseError::DamagedArmor);
+        };
+        let header = body.packet_header();
+        let mut bytes = Vec::new();
+        if body.read_to_end(&mut bytes).is_err() {
+            return Err(KeyParseError::DamagedArmor);
+        }
+        if builder.select_duplicate(header.tag(), &bytes) {
+            continue;
+        }
+        let is_key = matches!(header.tag(), Tag::PublicKey | Tag::PublicSubkey);
+        if is_key && !work_limit.try_step() {
+            return Err(KeyParseError::TooLarge);
+        }
+        // Even parsing a DSA key computes with it.
+        let is_dsa = is_key && bytes.get(DSA_ALGORITHM.0) == Some(&DSA_ALGORITHM.1);
+        let limit = if is_dsa { MAX_DSA_KEY_SIZE } else { MAX_SIGNED_PACKET_SIZE };
+        let is_large = (is_key || header.tag() == Tag::UserId) && bytes.len() > limit;
+        if header.tag() == Tag::PublicKey && (is_large || is_unsupported(&bytes)) {
+            reason = KeyParseError::Unsupported;
+        }
+        if is_large || !PARSED_TAGS.contains(&header.tag()) {
+            builder.skip_unreadable(header.tag());
+            continue;
+        }
+        match Packet::from_reader(header, bytes.as_slice()) {
+            Ok(packet) => builder.push(packet, bytes),
+            Err(_) => builder.skip_unreadable(header.tag()),
+        }
+    }
+    if builder.certificates.is_empty() { Err(reason) } else { Ok(builder.certificates) }
+}
+
+/// Whether a key packet has a version or an RSA modulus that the `pgp` crate does not read.
+fn is_unsupported(key: &[u8]) -> bool {
+    const RSA: u8 = 1;
+    const MAX_RSA_BITS: u16 = 8192;
+    match *key {
+        [4, _, _, _, _, RSA, high, low, ..] => u16::from_be_bytes([high, low]) > MAX_RSA_BITS,
+        [] | [4 | 6, ..] => false,
+        [_, ..] => true,
+    }
+}
+
+/// Decodes the first armor block of a text.
+fn dearmor(text: &str) -> Result<Vec<u8>, KeyParseError> {
+    let block = normalize_armor(text).ok_or(KeyParseError::NoArmor)?;
+    if block.lines().filter(|line| line.contains(':')).count() > MAX_HEADERS {
+        return Err(KeyParseError::TooLarge);
+    }
+    let mut dearmor = Dearmor::new(block.as_bytes());
+    dearmor.read_header().map_err(|_| KeyParseError::DamagedArmor)?;
+    if dearmor.typ != Some(BlockType::PublicKey) {
+        return Err(KeyParseError::NotPublicKey);
+    }
+    let mut packets = Vec::new();
+    dearmor.read_to_end(&mut packets).map_err(|_| KeyParseError::DamagedArmor)?;
+    Ok(packets)
+}
+
+/// Drops the text before the first block and the whitespace around lines.
+///
+/// `terraform` and `tofu` trim every line, including Unicode whitespace: one published key has a
+/// no-break space instead of the empty line after the header. The decoder is stricter, so the text
+/// is cleaned first.
+fn normalize_armor(text: &str) -> Option<String> {
+    let mut lines =
+        text.lines().map(str::trim).skip_while(|line| !line.starts_with("-----BEGIN ")).peekable();
+    lines.peek()?;
+    Some(lines.fold(String::with_capacity(text.len()), |mut block, line| {
+        block.push_str(line);
+        block.push('\n');
+        block
+    }))
+}
+
+/// What the next signature belongs to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
+enum SignatureTarget {
+    /// No certificate is open. Everything up to the next primary key is skipped.
+    #[default]
+    Nothing,
+    Primary,
+    /// The index in `identities`.
+    UserIdentity(usize),
+    /// The index in `subkeys`.
+    Subkey(usize),
+    /// Something that is not evaluated, such as a photo or an unreadable subkey.
+    Ignored,
+}
+
+/// Groups packets into certificates.
+#[derive(Debug, Default)]
+struct CertificateBuilder {
+    certificates: Vec<Certificate>,
+    target: SignatureTarget,
+    /// The indexes of the open certificate's identities and subkeys, by content.
+    identities: HashMap<Vec<u8>, usize>,
+    subkeys: HashMap<Vec<u8>, usize>,
+    signatures: HashSet<(SignatureTarget, Vec<u8>)>,
+}
+
+impl CertificateBuilder {
+    /// Whether the open certificate already has this packet. What follows then belongs to the first
+    /// copy.
+    fn select_duplicate(&mut self, tag: Tag, content: &[u8]) -> bool {
+        let existing = if tag == Tag::UserId {
+            self.identities.get(content).copied().map(SignatureTarget::UserIdentity)
+        } else if tag == Tag::PublicSubkey {
+            self.subkeys.get(content).copied().map(SignatureTarget::Subkey)
+        } else {
+            None
+        };
+        if let Some(target) = existing.filter(|_| self.target != SignatureTarget::Nothing) {
+            self.target = target;
+            return true;
+        }
+        false
+    }
+
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "all other packets, also future ones, are ignored"
+    )]
+    fn push(&mut self, packet: Packet, content: Vec<u8>) {
+        if let Packet::PublicKey(primary) = packet {
+            return self.start_certificate(primary);
+        }
+        let Some(certificate) =
+            self.certificates.last_mut().filter(|_| self.target != SignatureTarget::Nothing)
+        else {
+            return;
+        };
+        match packet {
+            Packet::UserId(id) => {
+                let index = certificate.identities.len();
+                certificate.identities.push(UserIdentity { id, signatures: Vec::new() });
+                self.identities.insert(content, index);
+                self.target = SignatureTarget::UserIdentity(index);
+            }
+            Packet::PublicSubkey(key) => {
+                let index = certificate.subkeys.len();
+                certificate.subkeys.push(Subkey { key, signatures: Vec::new() });
+                self.subkeys.insert(content, index);
+                self.target = SignatureTarget::Subkey(index);
+            }
+            Packet::Signature(signature) => {
+                if self.signatures.insert((self.target, content)) {
+                    attach_signature(certificate, self.target, signature);
+                }
+            }
+            Packet::Marker(_) | Packet::Trust(_) | Packet::Padding(_) => {}
+            _ => self.target = SignatureTarget::Ignored,
+        }
+    }
+
+    fn start_certificate(&mut self, primary: PublicKey) {
+        self.identities.clear();
+        self.subkeys.clear();
+        self.signatures.clear();
+        if primary.version() < KeyVersion::V4 {
+            self.target = SignatureTarget::Nothing;
+            return;
+        }
+        self.target = SignatureTarget::Primary;
+        self.certificates.push(Certificate {
+            primary,
+            revocations: Vec::new(),
+            direct_signatures: Vec::new(),
+            identities: Vec::new(),
+            subkeys: Vec::new(),
+        });
+    }
+
+    /// Handles a packet that cannot be parsed. An unreadable signature could be a revocation, so
+    /// the certificate is dropped.
+    fn skip_unreadable(&mut self, tag: Tag) {
+        if tag == Tag::PublicKey {
+            self.target = SignatureTarget::Nothing;
+        } else if self.target != SignatureTarget::Nothing && tag == Tag::Signature {
+            self.certificates.pop();
+            self.target = SignatureTarget::Nothing;
+        } else if self.target != SignatureTarget::Nothing {
+            self.target = SignatureTarget::Ignored;
+        }
+    }
+}
+
+/// Attaches a signature to its owner. A revocation of the key always goes to the key.
+fn attach_signature(certificate: &mut Certificate, target: SignatureTarget, signature: Signature) {
+    if signature.typ() == Some(SignatureType::KeyRevocation) {
+        certificate.revocations.push(signature);
+        return;
+    }
+    match target {
+        SignatureTarget::Primary => certificate.direct_signatures.push(signature),
+        SignatureTarget::UserIdentity(index) => {
+            if let Some(identity) = certificate.identities.get_mut(index) {
+                identity.signatures.push(signature);
+            }
+        }
+        SignatureTarget::Subkey(index) => {
+            if let Some(subkey) = certificate.subkeys.get_mut(index) {
+                subkey.signatures.push(signature);
+            }
+        }
+        SignatureTarget::Nothing | SignatureTarget::Ignored => {}
+    }
+}

@@ -1,0 +1,193 @@
+//! A provider version (facts/providers 11.1, 11.2).
+
+use std::cmp::Ordering;
+use std::fmt;
+use std::str::FromStr;
+
+use semver::{BuildMetadata, Prerelease};
+
+use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::version::precedence::compare_prereleases;
+use crate::version::scan;
+use crate::version::scan::ScanError;
+
+/// A provider version: a semantic version that is parsed and ordered as in the tools.
+///
+/// Equality includes build metadata, precedence does not. The order is total: by precedence, then
+/// by the metadata as text. `Display` prints the canonical text, which always has three numbers.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Version(semver::Version);
+
+impl Version {
+    /// A release, without prerelease and build metadata.
+    pub fn new(major: u64, minor: u64, patch: u64) -> Self {
+        Self(semver::Version::new(major, minor, patch))
+    }
+
+    /// Builds a version from scanned parts.
+    pub(super) fn from_parts(numbers: [u64; 3], pre: Prerelease, build: BuildMetadata) -> Self {
+        let [major, minor, patch] = numbers;
+        Self(semver::Version { major, minor, patch, pre, build })
+    }
+
+    pub fn major(&self) -> u64 {
+        self.0.major
+    }
+
+    pub fn minor(&self) -> u64 {
+        self.0.minor
+    }
+
+    pub fn patch(&self) -> u64 {
+        self.0.patch
+    }
+
+    /// The prerelease without its hyphen, or empty.
+    pub fn pre(&self) -> &Prerelease {
+        &self.0.pre
+    }
+
+    /// The build metadata without its plus sign, or empty.
+    pub fn meta(&self) -> &BuildMetadata {
+        &self.0.build
+    }
+
+    pub fn is_prerelease(&self) -> bool {
+        !self.0.pre.is_empty()
+    }
+
+    /// Whether this is exactly 0.0.0, which the tools treat as "no version" and never select (facts
+    /// 11.9).
+    pub fn is_unspecified(&self) -> bool {
+        *self == Self::new(0, 0, 0)
+    }
+
+    /// Compares by precedence, which ignores build metadata (facts 11.2).
+    pub fn cmp_precedence(&self, other: &Self) -> Ordering {
+        self.numbers()
+            .cmp(&other.numbers())
+            .then_with(|| compare_prereleases(self.pre(), other.pre()))
+    }
+
+    pub(super) fn numbers(&self) -> [u64; 3] {
+        [self.0.major, self.0.minor, self.0.patch]
+    }
+}
+
+impl PartialOrd for Version {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Version {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.cmp_precedence(other).then_with(|| self.meta().as_str().cmp(other.meta()))
+    }
+}
+
+impl FromStr for Version {
+    type Err = VersionError;
+
+    fn from_str(text: &str) -> Result<Self, VersionError> {
+        let scanned =
+            scan::scan(text).map_err(|problem| VersionError { text: text.to_owned(), problem })?;
+        let number = |index| scanned.number(index).unwrap_or(0);
+        Ok(Self::from_parts([number(0), number(1), number(2)], scanned.pre, scanned.meta))
+    }
+}
+
+impl fmt::Display for Version {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.0)
+    }
+}
+
+/// Writes `-PRE` and `+META`, each only if it is not empty.
+pub(super) fn write_suffix(f: &mut fmt::Formatter<'_>, pre: &str, meta: &str) -> fmt::Result {
+    if !pre.is_empty() {
+        write!(f, "-{pre}")?;
+    }
+    if !meta.is_empty() {
+        write!(f, "+{meta}")?;
+    }
+    Ok(())
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("`{text}` is not a version: it {}", problem.description())]
+pub struct VersionError {
+    text: String,
+    problem: ScanError,
+}
+
+impl VersionError {
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+}
+
+impl Classify for VersionError {
+    fn classify(&self) -> Classification {
+        match self.problem {
+            ScanError::VPrefix => {
+                ExitCode::Usage.hint(format!("remove the `v`: `{}`", &self.text[1..]))
+            }
+            ScanError::NotANumber if self.text.starts_with(['=', '~', '>', '<', '!']) => {
+                ExitCode::Usage.hint("use an exact version without an operator")
+            }
+            ScanError::Empty
+            | ScanError::NotANumber
+            | ScanError::TooLarge
+            | ScanError::TooManyNumbers
+            | ScanError::InvalidSuffix
+            | ScanError::InvalidIdentifier => ExitCode::Usage.into(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn version(text: &str) -> Version {
+        text.parse().unwrap()
+    }
+
+    #[test]
+    fn canonical_text_parses_back() {
+        let cases = [
+            ("1", "1.0.0"),
+            ("01.2", "1.2.0"),
+            ("1.0.0.", "1.0.0"),
+            ("1.0.0-", "1.0.0"),
+            ("1-beta.1+b", "1.0.0-beta.1+b"),
+        ];
+        for (text, canonical) in cases {
+            assert_eq!(version(text).to_string(), canonical);
+            assert_eq!(version(canonical), version(text));
+        }
+    }
+
+    #[test]
+    fn order_agrees_with_equality_where_precedence_does_not() {
+        let (plain, with_metadata) = (version("1.0.0"), version("1.0.0+a"));
+        assert_eq!(plain.cmp_precedence(&with_metadata), Ordering::Equal);
+        assert!(plain < with_metadata && plain != with_metadata);
+    }
+
+    #[test]
+    fn only_plain_zero_is_unspecified() {
+        assert!(version("0").is_unspecified());
+        for text in ["0.0.1", "0.0.0-a", "0.0.0+a"] {
+            assert!(!version(text).is_unspecified(), "{text}");
+        }
+    }
+
+    #[test]
+    fn message_and_hint_describe_the_mistake() {
+        let error = "v1.2".parse::<Version>().unwrap_err();
+        assert_eq!(error.to_string(), "`v1.2` is not a version: it begins with a `v`");
+        assert_eq!(error.hints(), ["remove the `v`: `1.2`"]);
+    }
+}

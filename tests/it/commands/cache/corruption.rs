@@ -1,0 +1,253 @@
+//! What happens to the package cache and what it does about it: nothing corrupt stays, nothing corrupt is installed.
+
+use std::fs;
+use std::path::Path;
+
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::support::tree;
+
+const LICENSE: &str = "LICENSE.txt";
+const EXECUTABLE: &str = "terraform-provider-net_v1.0.0_x5";
+
+/// A scene in whose root module `a` everything is installed, and a root module `b` with the same lock file.
+fn with_warm_cache() -> Fixture {
+    let fixture = Fixture::standard();
+    fixture.root_in("a", [("acme/net", "1.0.0")]);
+    fixture.install_in("a", []).expect_code(0);
+    fixture.root_in("b", [("acme/net", "1.0.0")]);
+    let text = fixture.cx.read("a/.terraform.lock.hcl");
+    fixture.cx.write("b/.terraform.lock.hcl", text);
+    fixture.registry.clear_requests();
+    fixture
+}
+
+/// Installs into `b` and makes sure that what lies there is what was published.
+fn assert_installs_original(fixture: &Fixture) {
+    fixture.install_in("b", []).expect_code(0);
+    assert_is_original(fixture, "b");
+    // And the cache has it whole again, so that nobody is asked.
+    fixture.registry.clear_requests();
+    fixture.uninstall_in("b");
+    fixture.install_in("b", ["--offline"]).expect_code(0);
+    assert_is_original(fixture, "b");
+    fixture.run(["cache", "verify"]).expect_code(0);
+}
+
+fn assert_is_original(fixture: &Fixture, dir: &str) {
+    let root = fixture.installed_in(dir, "1.0.0", "");
+    let h1 = provender::archive::hash_directory(&root).unwrap();
+    let published = fixture.registry.h1("acme/net", "1.0.0", LINUX);
+    assert_eq!(h1.to_string(), published, "{:?}", tree::tree(&root));
+}
+
+/// Changes a byte and nothing else; the file keeps its size.
+fn flip_byte(path: &Path) {
+    let mut bytes = fs::read(path).unwrap();
+    let middle = bytes.len() / 2;
+    bytes[middle] ^= 1;
+    fs::write(path, bytes).unwrap();
+}
+
+#[test]
+fn tampered_archive_is_dropped_and_fetched_again() {
+    let fixture = with_warm_cache();
+    let (archive, _) = fixture.cached("1.0.0");
+    flip_byte(&archive);
+    assert_installs_original(&fixture);
+    assert_eq!(fixture.registry.request_lines(), [""; 0], "the second time");
+}
+
+#[test]
+fn tampered_archive_is_fetched_once() {
+    let fixture = with_warm_cache();
+    let (archive, _) = fixture.cached("1.0.0");
+    flip_byte(&archive);
+    fixture.install_in("b", []).expect_code(0);
+    assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
+}
+
+#[test]
+fn short_and_missing_archives_are_fetched_again() {
+    for damage in [truncate as fn(&Path), delete] {
+        let fixture = with_warm_cache();
+        let (archive, _) = fixture.cached("1.0.0");
+        damage(&archive);
+        assert_installs_original(&fixture);
+    }
+}
+
+fn truncate(path: &Path) {
+    fs::write(path, &fs::read(path).unwrap()[..100]).unwrap();
+}
+
+fn delete(path: &Path) {
+    fs::remove_file(path).unwrap();
+}
+
+#[test]
+fn tampered_unpacked_file_is_restored_from_the_archive() {
+    for damage in [flip_byte as fn(&Path), truncate_to_empty, delete, replace_by_a_directory] {
+        for file in [LICENSE, EXECUTABLE] {
+            let fixture = with_warm_cache();
+            let (_, unpacked) = fixture.cached("1.0.0");
+            damage(&unpacked.join(file));
+            assert_installs_original(&fixture);
+            assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
+        }
+    }
+}
+
+fn truncate_to_empty(path: &Path) {
+    fs::write(path, "").unwrap();
+}
+
+fn replace_by_a_directory(path: &Path) {
+    delete(path);
+    fs::create_dir(path).unwrap();
+}
+
+#[test]
+fn stray_unpacked_file_is_not_installed() {
+    let fixture = with_warm_cache();
+    let (_, unpacked) = fixture.cached("1.0.0");
+    fs::write(unpacked.join("stray"), "").unwrap();
+    assert_installs_original(&fixture);
+}
+
+#[cfg(unix)]
+#[test]
+fn symlink_among_unpacked_files_is_not_followed() {
+    let fixture = with_warm_cache();
+    let (_, unpacked) = fixture.cached("1.0.0");
+    let outside = fixture.cx.write("outside", "Public domain.\n");
+    delete(&unpacked.join(LICENSE));
+    std::os::unix::fs::symlink(&outside, unpacked.join(LICENSE)).unwrap();
+    assert_installs_original(&fixture);
+    let elsewhere = fixture.cx.path("elsewhere");
+    fs::rename(&unpacked, &elsewhere).unwrap();
+    std::os::unix::fs::symlink(&elsewhere, &unpacked).unwrap();
+    fixture.uninstall_in("b");
+    assert_installs_original(&fixture);
+}
+
+#[test]
+fn damaged_archive_and_files_are_fetched_again() {
+    let fixture = with_warm_cache();
+    let (archive, unpacked) = fixture.cached("1.0.0");
+    flip_byte(&archive);
+    flip_byte(&unpacked.join(EXECUTABLE));
+    assert_installs_original(&fixture);
+}
+
+#[test]
+fn edit_of_an_installed_file_does_not_poison_the_next_install() {
+    for file in [LICENSE, EXECUTABLE] {
+        let fixture = with_warm_cache();
+        let edited = fixture.installed_in("a", "1.0.0", file);
+        flip_byte(&edited);
+        let content = fs::read(&edited).unwrap();
+        assert_installs_original(&fixture);
+        assert_eq!(fs::read(&edited).unwrap(), content, "mending changes nobody's file");
+        fixture.install_in("a", []).expect_code(0);
+        assert_is_original(&fixture, "a");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn change_of_an_installed_files_mode_does_not_spread() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let fixture = with_warm_cache();
+    let installed = |dir| fixture.installed_in(dir, "1.0.0", EXECUTABLE);
+    fs::set_permissions(installed("a"), fs::Permissions::from_mode(0o600)).unwrap();
+    assert_installs_original(&fixture);
+    let mode = fs::metadata(installed("b")).unwrap().permissions().mode();
+    assert_eq!(mode & 0o111, 0o111);
+}
+
+#[test]
+fn damaged_or_missing_record_is_rebuilt() {
+    for content in [None, Some(""), Some("{}"), Some("{\"format_version\":\"9.0\"}")] {
+        let fixture = with_warm_cache();
+        for entry in fs::read_dir(fixture.cx.cache().join("v1/records")).unwrap() {
+            let path = entry.unwrap().path();
+            match content {
+                None => fs::remove_file(path).unwrap(),
+                Some(text) => fs::write(path, text).unwrap(),
+            }
+        }
+        fixture.install_in("b", []).expect_code(0);
+        assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0, "the archive proves itself");
+        fixture.uninstall_in("b");
+        assert_installs_original(&fixture);
+    }
+}
+
+#[test]
+fn cache_that_was_moved_or_restored_is_used_again() {
+    let fixture = with_warm_cache();
+    let (cache, moved) = (fixture.cx.cache(), fixture.cx.path("moved"));
+    copy_all(&cache, &moved);
+    fs::remove_dir_all(&cache).unwrap();
+    fs::rename(&moved, &cache).unwrap();
+    assert_installs_original(&fixture);
+    assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
+}
+
+fn copy_all(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for entry in fs::read_dir(from).unwrap() {
+        let entry = entry.unwrap();
+        let target = to.join(entry.file_name());
+        if entry.file_type().unwrap().is_dir() {
+            copy_all(&entry.path(), &target);
+        } else {
+            fs::copy(entry.path(), target).unwrap();
+        }
+    }
+}
+
+#[test]
+fn mirror_notices_a_tampered_archive() {
+    let fixture = with_warm_cache();
+    let (archive, _) = fixture.cached("1.0.0");
+    flip_byte(&archive);
+    let address = format!("{HOST}/acme/net@1.0.0");
+    fixture.mirror([&address]).expect_code(0);
+    assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
+    let name = "terraform-provider-net_1.0.0_linux_amd64.zip";
+    let mirrored = fs::read(fixture.mirrored("net").join(name)).unwrap();
+    assert_eq!(mirrored, fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX));
+}
+
+/// Changes a byte and nothing else; not even the time of the last change tells.
+fn corrupt_silently(path: &Path) {
+    let changed = path.metadata().unwrap().modified().unwrap();
+    flip_byte(path);
+    let file = fs::File::options().write(true).open(path).unwrap();
+    file.set_modified(changed).unwrap();
+}
+
+#[test]
+fn silent_corruption_is_found_and_removed_by_verify() {
+    for of_archive in [false, true] {
+        let fixture = with_warm_cache();
+        let (archive, unpacked) = fixture.cached("1.0.0");
+        let file = if of_archive { archive } else { unpacked.join(EXECUTABLE) };
+        corrupt_silently(&file);
+        fixture.run(["cache", "verify"]).expect_code(10);
+        assert_installs_original(&fixture);
+    }
+}
+
+#[test]
+fn corrupt_cache_entry_does_not_replace_a_mismatched_installation() {
+    let fixture = with_warm_cache();
+    let (_, unpacked) = fixture.cached("1.0.0");
+    corrupt_silently(&unpacked.join(EXECUTABLE));
+    // The very same file, so that the cache does not know better.
+    fs::write(fixture.installed_in("a", "1.0.0", LICENSE), "other").unwrap();
+    fixture.install_in("a", []).expect_code(0);
+    assert_is_original(&fixture, "a");
+}

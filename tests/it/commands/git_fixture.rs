@@ -1,0 +1,49 @@
+//! Helpers for tests of git sources: mirrors, submodules, logins, and settings that run commands.
+
+use std::fs;
+use std::path::PathBuf;
+
+use super::module_fixture::{ModuleFixture, Repository, git};
+use crate::support::{Outcome, Reply};
+
+/// The mark of a command that ran.
+pub(super) fn marker_file(fixture: &ModuleFixture) -> PathBuf {
+    fixture.fixture.cx.path("ran")
+}
+
+pub(super) fn mirror(fixture: &ModuleFixture, arguments: &[&str]) -> Outcome {
+    let usual = ["mirror", "--root", "a", "--to", "mirror"];
+    fixture.fixture.cx.run(usual.iter().chain(arguments))
+}
+
+/// The repository `net` in the mirror.
+pub(super) fn bare_repository(fixture: &ModuleFixture) -> PathBuf {
+    let host = format!(
+        "{}@localhost:{}",
+        fixture.server.base_url().split_once(':').unwrap().0,
+        fixture.server.port()
+    );
+    let mirror = fixture.fixture.cx.work_dir().join("mirror");
+    mirror.join("git").join(host).join("net.git")
+}
+
+/// Adds an entry for a submodule to the index.
+pub(super) fn add_submodule(repository: &Repository, path: &str, url: &str, commit: &str) {
+    let names = format!("[submodule \"{path}\"]\n\tpath = {path}\n\turl = {url}\n");
+    fs::write(repository.work.join(".gitmodules"), names).unwrap();
+    let entry = format!("160000,{commit},{path}");
+    let add = ["update-index", "--add", "--cacheinfo", &entry];
+    git(&repository.work, &add);
+    // Otherwise the next commit takes it for deleted.
+    fs::create_dir_all(repository.work.join(path)).unwrap();
+}
+
+/// A server that wants the password `hunter2`.
+pub(super) fn require_password(fixture: &ModuleFixture) {
+    fixture.server.intercept(|request| {
+        // `ci:hunter2`
+        let is_known = request.header("authorization") == Some("Basic Y2k6aHVudGVyMg==");
+        let refusal = Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\"");
+        (!is_known).then_some(refusal)
+    });
+}

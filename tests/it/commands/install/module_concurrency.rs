@@ -1,0 +1,94 @@
+//! Many processes, and modules of one root module or of one source.
+
+use std::fs::{self, File};
+
+use crate::commands::module_fixture::ModuleFixture;
+use crate::support::tree;
+
+#[test]
+fn concurrent_runs_in_one_root_module_give_the_same_result_as_one() {
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
+    let names = ["a", "b", "c", "d"].map(|name| format!("m/{name}.tf"));
+    let files = names.each_ref().map(|name| (name.as_str(), "# x\n"));
+    repository.commit(files, "v1");
+    let source = repository.source("//m?ref=v1");
+    let calls = ["c1", "c2", "c3", "c4", "c5", "c6"].map(|name| (name, source.as_str()));
+    for dir in ["one", "many"] {
+        fixture.root(dir, calls);
+    }
+    fixture.install("one", ["--no-cache"]).expect_code(0);
+    fixture.requests();
+    let arguments = ["install", "--modules-only", "--no-cache", "-C", "many"];
+    let running = [(); 4].map(|()| fixture.fixture.cx.spawn(arguments));
+    for process in running {
+        process.wait().expect_code(0);
+    }
+    let of = |dir: &str| {
+        let mut names = tree::tree(&fixture.installed(dir, ""));
+        names.retain(|line| !line.contains(".git/") && !line.starts_with("modules.json"));
+        names
+    };
+    assert_eq!(of("many"), of("one"));
+    assert_eq!(fixture.content("many", "modules.json"), fixture.content("one", "modules.json"));
+    // Who came later found everything in place.
+    let clones = fixture.requests();
+    let clones = clones.iter().filter(|line| line.contains("/info/refs"));
+    assert_eq!(clones.count(), 1);
+}
+
+#[test]
+fn concurrent_runs_in_separate_root_modules_share_one_cache() {
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
+    repository.commit([("main.tf", "# x\n")], "v1");
+    let source = repository.source("?ref=v1");
+    let roots = ["r1", "r2", "r3", "r4"];
+    for root in roots {
+        fixture.root(root, [("x", &source)]);
+    }
+    let start = |root| fixture.fixture.cx.spawn(["install", "--modules-only", "-C", root]);
+    for process in roots.map(start) {
+        process.wait().expect_code(0);
+    }
+    for root in roots {
+        assert_eq!(fixture.content(root, "x/main.tf"), "# x\n");
+    }
+    fixture.fixture.run(["cache", "verify"]).expect_code(0);
+    let names = tree::names(&fixture.fixture.cx.cache());
+    assert!(!names.iter().any(|name| name.contains(".provender-")), "{names:?}");
+}
+
+#[test]
+fn readers_of_a_root_module_cannot_block_its_installation() {
+    let fixture = ModuleFixture::new();
+    fixture.repository("net").commit([("main.tf", "")], "v1");
+    let source = format!("git::{}/net.git", fixture.server.base_url());
+    fixture.root("a", [("m", &source)]);
+    let modules = fixture.installed("a", "");
+    fs::create_dir_all(&modules).unwrap();
+    // All who can open a directory can lock it.
+    let held =
+        [fixture.fixture.cx.work_dir().join("a"), modules].map(|dir| File::open(dir).unwrap());
+    for dir in &held {
+        dir.lock().unwrap();
+    }
+    fixture.install("a", []).expect_code(0);
+}
+
+#[test]
+fn modules_of_two_root_modules_do_not_share_a_directory() {
+    let mut fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
+    repository.commit([("main.tf", "# one\n")], "v1");
+    repository.commit([("main.tf", "# two\n")], "v2");
+    let sources = ["?ref=v1", "?ref=v2"].map(|version| repository.source(version));
+    fixture.root("a", [("m", &sources[0])]);
+    fixture.root("b", [("m", &sources[1])]);
+    let data = fixture.fixture.cx.work_dir().join("data");
+    fixture.fixture.cx.env("TF_DATA_DIR", &data);
+    let outcome = fixture.install(".", ["--recursive"]).expect_code(1);
+    assert!(outcome.stderr.contains("already contains the modules of"), "{outcome}");
+    let installed = fs::read_to_string(data.join("modules/m/main.tf")).unwrap();
+    assert_eq!(installed, "# one\n");
+}

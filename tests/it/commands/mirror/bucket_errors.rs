@@ -1,0 +1,144 @@
+//! What object stores refuse: each error says what to do, clients see what they saw before, and the next run finishes.
+
+use crate::support::{Fault, ProviderSpec, Reply, TestBucket, TestServer, When};
+
+use super::buckets::{LARGE, fixture, mirror};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+
+/// An error document.
+fn error_response(status: u16, code: &str, message: &str) -> Reply {
+    let body = format!("<Error><Code>{code}</Code><Message>{message}</Message></Error>");
+    Reply::body(body).with_status(status)
+}
+
+#[test]
+fn missing_bucket_and_credentials_are_explained() {
+    let (mut fixture, bucket) = fixture(["1.0.0"]);
+    let refused = mirror(&fixture, "s3://others/mirror", &[]).expect_code(12);
+    assert!(refused.stderr.contains("NoSuchBucket"), "{refused}");
+    for (status, code, exit, hint) in [
+        (400, "ExpiredToken", 4, "AWS_ACCESS_KEY_ID"),
+        (403, "AccessDenied", 4, "permission to list"),
+        (400, "AuthorizationHeaderMalformed", 13, "AWS_REGION"),
+    ] {
+        let reply = error_response(status, code, "It is so.");
+        bucket.server.intercept(move |_| Some(reply.clone()));
+        let refused = mirror(&fixture, &bucket.url("mirror"), &[]).expect_code(exit);
+        assert!(refused.stderr.contains(code) && refused.stderr.contains(hint), "{refused}");
+    }
+    fixture.cx.env_remove("AWS_ACCESS_KEY_ID");
+    let refused = mirror(&fixture, &bucket.url("mirror"), &[]);
+    assert!(refused.code != 0 && refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");
+}
+
+#[test]
+fn bucket_in_another_region_is_explained() {
+    let (fixture, bucket) = fixture(["1.0.0"]);
+    let permanent = error_response(301, "PermanentRedirect", "It is elsewhere.");
+    for (reply, words) in [
+        (permanent.header("x-amz-bucket-region", "eu-west-3"), "the bucket is in `eu-west-3`"),
+        (Reply::redirect("https://eu-west-3.example.test/"), "redirects to another address"),
+    ] {
+        bucket.server.intercept(move |_| Some(reply.clone()));
+        let refused = mirror(&fixture, &bucket.url("mirror"), &[]).expect_code(13);
+        assert!(
+            refused.stderr.contains(words) && refused.stderr.contains("AWS_REGION"),
+            "{refused}"
+        );
+    }
+}
+
+#[test]
+fn errors_of_google_and_azure_are_explained() {
+    let (mut fixture, _bucket) = fixture(["1.0.0"]);
+    let server = TestServer::empty();
+    fixture.cx.env("GOOGLE_BASE_URL", server.base_url());
+    fixture.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "test");
+    fixture.cx.env("AZURE_STORAGE_ENDPOINT", server.base_url());
+    fixture.cx.env("AZURE_STORAGE_ACCOUNT_NAME", "test");
+    fixture.cx.env("AZURE_STORAGE_ACCOUNT_KEY", "dGVzdA==");
+    for (url, status, code, exit, hint) in [
+        ("gs://mirrors", 401, "AuthenticationRequired", 4, "GOOGLE_APPLICATION_CREDENTIALS"),
+        ("gs://mirrors", 403, "AccessDenied", 4, "permission to list"),
+        ("gs://mirrors", 404, "NoSuchBucket", 12, "create the bucket"),
+        ("az://mirrors", 403, "AuthenticationFailed", 4, "AZURE_STORAGE_ACCOUNT_KEY"),
+        ("az://mirrors", 403, "AuthorizationPermissionMismatch", 4, "permission to list"),
+        ("az://mirrors", 404, "ContainerNotFound", 12, "create the bucket"),
+    ] {
+        // Azure adds lines for its support.
+        let reply = error_response(status, code, "It is so.\nRequestId:1\nTime:2");
+        server.intercept(move |_| Some(reply.clone()));
+        let refused = mirror(&fixture, url, &[]).expect_code(exit);
+        let text = format!("`{code}`: It is so.\n");
+        assert!(refused.stderr.contains(&text) && refused.stderr.contains(hint), "{refused}");
+    }
+}
+
+#[test]
+fn run_whose_writes_are_refused_changes_nothing_for_clients_and_the_next_finishes() {
+    let (fixture, bucket) = fixture(["1.0.0", "1.1.0"]);
+    let old = format!("{HOST}/acme/net@1.0.0");
+    for (writes, status, code, exit, hint) in [
+        (0, 507, "InsufficientStorage", 13, "quota"),
+        (2, 403, "QuotaExceeded", 13, "quota"),
+        (3, 507, "", 13, "quota"),
+        (4, 500, "InternalError", 13, "try again later"),
+        (5, 403, "ExpiredToken", 4, "AWS_ACCESS_KEY_ID"),
+    ] {
+        let prefix = format!("mirror{writes}");
+        let (url, index) = (bucket.url(&prefix), format!("{prefix}/{HOST}/acme/net/index.json"));
+        let first = ["mirror", &old, "--to", &url, "--platform", LINUX];
+        fixture.run(first).expect_code(0);
+        let before = bucket.get(&index).unwrap().body;
+        bucket.reject_after("PUT", writes, status, code);
+        let refused = mirror(&fixture, &url, &[]).expect_code(exit);
+        assert!(refused.stderr.contains(code) && refused.stderr.contains(hint), "{refused}");
+        assert!(bucket.get(&index).unwrap().body == before, "{:#?}", bucket.keys());
+        bucket.stop_rejecting();
+        mirror(&fixture, &url, &[]).expect_code(0);
+        fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    }
+}
+
+#[test]
+fn failed_upload_leaves_no_parts_and_the_next_run_finishes() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(LARGE);
+    let mut fixture = Fixture::with_providers([net]);
+    let bucket = TestBucket::start(&mut fixture.cx);
+    let (url, provider) = (bucket.url("mirror"), format!("mirror/{HOST}/acme/net"));
+    let archive = format!("{provider}/terraform-provider-net_1.0.0_{LINUX}.zip");
+    let fails = |words: &str| {
+        let refused = mirror(&fixture, &url, &[]).expect_code(13);
+        assert!(refused.stderr.contains(words), "{refused}");
+        assert!(
+            !bucket.has_open_uploads() && bucket.get(&format!("{provider}/index.json")).is_none()
+        );
+    };
+    // The first write is not a part.
+    bucket.reject_after("PUT", 2, 507, "InsufficientStorage");
+    fails("InsufficientStorage");
+    bucket.stop_rejecting();
+    let parts = format!("PUT /mirrors/{archive}");
+    bucket.server.fault_when(&parts, When::From(2), Fault::HangUp);
+    fails("try again later");
+    bucket.server.clear_faults();
+    bucket.server.fault_when(&parts, When::Nth(2), Fault::HangUp);
+    mirror(&fixture, &url, &[]).expect_code(0);
+    fixture.run(["verify", "--mirror", &url]).expect_code(0);
+}
+
+#[test]
+fn credentials_that_expire_while_a_mirror_is_read_are_no_damage() {
+    let (fixture, bucket) = fixture(["1.0.0"]);
+    let url = bucket.url("mirror");
+    mirror(&fixture, &url, &[]).expect_code(0);
+    fixture.root([("acme/net", "1.0.0")]);
+    // Everything is listed by then.
+    for reads in 2..5 {
+        bucket.reject_after("GET", reads, 403, "ExpiredToken");
+        let refused = fixture.install(["--from", &url, "--no-cache"]).expect_code(4);
+        assert!(refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");
+    }
+    bucket.stop_rejecting();
+    fixture.install(["--from", &url, "--no-cache"]).expect_code(0);
+}

@@ -1,0 +1,77 @@
+//! Archives that are small on the way and huge when opened; correctly summed and signed.
+
+use super::fixture::{Fixture, HOST, LINUX, args, mirror_arguments, net};
+use crate::support::archive::{ArchiveEntry, release_entries};
+use crate::support::tree;
+
+use std::io::{Cursor, Write};
+
+use zip::write::SimpleFileOptions;
+use zip::{CompressionMethod, ZipWriter};
+
+/// What the bombs inflate to: far more than the memory that a run may need.
+const INFLATED: usize = 512 << 20;
+
+/// A release with one member of zeros.
+fn bomb() -> Vec<u8> {
+    let mut writer = ZipWriter::new(Cursor::new(Vec::new()));
+    let options = SimpleFileOptions::default().compression_method(CompressionMethod::Deflated);
+    let start = |writer: &mut ZipWriter<_>, name: &str, mode| {
+        let options = options.unix_permissions(mode);
+        writer.start_file(name, options).expect("names differ");
+    };
+    for ArchiveEntry { name, mode, content } in release_entries("net", "1.0.0", "5", 64) {
+        start(&mut writer, &name, mode);
+        writer.write_all(&content).expect("a vector takes any bytes");
+    }
+    start(&mut writer, "zeros", 0o644);
+    let block = vec![0; 1 << 20];
+    for _ in 0..INFLATED >> 20 {
+        writer.write_all(&block).expect("a vector takes any bytes");
+    }
+    writer.finish().expect("a vector takes any bytes").into_inner()
+}
+
+/// The bomb with another declared size in both places.
+fn with_declared_size(size: u32) -> Vec<u8> {
+    let mut archive = bomb();
+    // The last local header and the last record of the directory are those of the zeros.
+    for (signature, offset) in [(b"PK\x03\x04", 22), (b"PK\x01\x02", 24)] {
+        let header = archive.windows(4).rposition(|window| window == signature);
+        let at = header.expect("every zip has one") + offset;
+        let declared = usize::try_from(u32::from_le_bytes(
+            archive[at..at + 4].try_into().expect("four bytes"),
+        ));
+        assert_eq!(declared, Ok(INFLATED));
+        archive[at..at + 4].copy_from_slice(&size.to_le_bytes());
+    }
+    archive
+}
+
+#[test]
+fn bomb_that_declares_little_is_refused_at_once() {
+    let fixture = Fixture::new(net().archive(LINUX, with_declared_size(1000)));
+    let install =
+        args(["install", "--dir=plugins", "--platform=linux_amd64", &format!("{HOST}/acme/net")]);
+    for arguments in [mirror_arguments(), install] {
+        let measured = fixture.measure(&arguments);
+        let outcome = measured.outcome.expect_code(10);
+        assert!(
+            outcome.stderr.contains("entry `zeros` declares 1000 bytes but has more"),
+            "{outcome}"
+        );
+        assert!(outcome.stderr.contains("\nhint: do not use this package"), "{outcome}");
+    }
+    assert_eq!(fixture.mirrored(), [""; 0]);
+    let plugins = tree::names(&fixture.cx.work_dir().join("plugins"));
+    assert!(plugins.iter().all(|name| name.ends_with('/')), "{plugins:?}");
+}
+
+#[test]
+fn bomb_with_its_true_size_is_hashed_without_buffering() {
+    let fixture = Fixture::new(net().archive(LINUX, bomb()));
+    let measured = fixture.mirror();
+    measured.outcome.expect_code(0);
+    assert!(measured.memory > 0 || !cfg!(target_os = "linux"), "memory is measured");
+    fixture.assert_has_package();
+}
