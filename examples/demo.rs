@@ -1,8 +1,9 @@
 //! Shows what `provender` does in a few seconds, without the internet: `cargo run --example demo`.
 //!
-//! A small registry with signed packages runs inside this program. The commands are real: for each of them, the
-//! program starts itself again and calls the library as the binary does. The environment contains only what is
-//! printed, so the user's home directory and proxy settings have no effect.
+//! A small registry with signed packages runs inside this program. The commands are real: for each
+//! of them, the program starts itself again and calls the library as the binary does. The
+//! environment contains only what is printed, so the user's home directory and proxy settings have
+//! no effect.
 
 #![expect(clippy::print_stdout, reason = "this program is a conversation with its user")]
 #![expect(clippy::disallowed_methods, reason = "this program starts itself again")]
@@ -21,7 +22,7 @@ use provender::cli;
 use provender::settings::Environment;
 use support::{ProviderSpec, TestRegistry};
 
-/// Set where the program should act as `provender`.
+/// Set when this program should act as `provender`.
 const AS_PROVENDER: &str = "PROVENDER_DEMO_COMMAND";
 
 /// The registry stands in for this one, so that addresses are as short as in real configurations.
@@ -179,7 +180,7 @@ struct Demo {
 }
 
 impl Demo {
-    /// A fresh directory, which stays.
+    /// Creates a fresh directory, which is kept afterwards.
     fn create() -> Result<Self, Box<dyn Error>> {
         let dir = tempfile::Builder::new().prefix("provender-demo-").tempdir()?.keep();
         fs::create_dir(dir.join("home"))?;
@@ -205,7 +206,7 @@ impl Demo {
         self.run(&program, dir, arguments, "near.tfrc")
     }
 
-    /// Runs a program with nothing of the user's settings.
+    /// Runs a program without the user's environment.
     fn run(&self, program: &Path, dir: &str, arguments: &str, settings: &str) -> Outcome {
         let status = Command::new(program)
             .args(arguments.split(' '))
@@ -240,7 +241,7 @@ impl Demo {
     }
 }
 
-/// Variables without which programs do not start or look odd; no settings.
+/// The variables that programs need to start and to display output.
 fn inherited_variables() -> impl Iterator<Item = (&'static str, std::ffi::OsString)> {
     ["PATH", "TERM", "NO_COLOR", "SystemRoot", "TEMP", "TMP", "TMPDIR"]
         .into_iter()

@@ -1,55 +1,43 @@
-//! `provender` installs, mirrors and verifies providers and modules for Terraform and OpenTofu.
+//! `provender` installs, locks, mirrors and verifies providers and modules for Terraform and
+//! OpenTofu.
 //!
-//! The program finds a registry, selects versions, downloads packages, verifies them and stores
-//! them: in a root module, in a local mirror directory, or in a mirror for machines without
-//! internet access. It is a single package with a library and a binary, so that tests and examples
-//! can use the same code as the binary. The library has no stable API.
+//! Data flows one way: **arguments → requirements → resolution → download → verification →
+//! destination → report**. `docs/architecture.md` follows one provider and one module through the
+//! code. The library exists so that tests, benchmarks and examples can use the binary's code; it has
+//! no stable API.
 //!
-//! # The flow
+//! # Where things are
 //!
-//! Data flows in one direction: **arguments → requirements → plan → packages → verification →
-//! storage → report**.
+//! Each folder is a subject. A module uses only those below it in this table, which a test checks.
 //!
-//! | step | from what to what | where |
+//! | layer | module | holds |
 //! |---|---|---|
-//! | read | command line, configuration of all modules, state and lock file → requirements | [`commands`], [`config`], [`document`] |
-//! | resolve | requirements and the versions of a [`source`] → what to download and what to keep | [`ops`] |
-//! | fetch | package location → file on disk, hashed while it downloads | [`ops`], [`http`] |
-//! | verify | downloaded package → [`VerifiedPackage`](package::VerifiedPackage), which nothing else can create | [`package`] |
-//! | store | verified package → package cache, install directory, mirror | [`store`] |
-//! | report | [`Summary`](ops::Summary) → text or JSON, exit code | [`ui`], [`commands`] |
+//! | interface | `cli` | arguments, one file per command, the `Session`, and all output |
+//! | use cases | `mirror` | filling, pruning and verifying a mirror |
+//! | | `project` | `install`, `lock`, `verify`, `outdated` and `list` for root modules |
+//! | | `login` | `login`, `logout` and `auth status`: OAuth with PKCE, the callback server |
+//! | packages | `module` | module versions, getters (http, buckets, OCI, files, git), `modules.json` |
+//! | | `provider` | provider sources, version selection, download, the plugin cache |
+//! | | `cache` | our own cache of providers and modules, by content |
+//! | | `report` | progress, outcomes and the findings of `verify`, as values |
+//! | | `package` | the check that turns a downloaded provider into a `VerifiedPackage` |
+//! | protocols | `git` | the only code that starts `git` |
+//! | | `bucket`, `oci` | clients for S3, GCS and Azure; for OCI registries, with Docker's logins |
+//! | | `registry` | service discovery, `providers.v1`, `modules.v1`, the network mirror protocol |
+//! | | `credentials` | finding and storing tokens: variables, the file, helpers, the keyring |
+//! | | `signature` | OpenPGP, SHA256SUMS, and the known keys of providers |
+//! | inputs | `configuration` | reading `.tf` files, evaluating sources, finding root modules |
+//! | | `settings` | the environment, the CLI configuration (`.terraformrc`), `provender.hcl` |
+//! | | `lockfile` | the formats of `.terraform.lock.hcl` and of the module lock |
+//! | foundation | `http` | the client: TLS, proxies, retries, resuming, which host gets a token |
+//! | | `archive` | unpacking zip and tar, and computing `h1:` hashes |
+//! | | `hcl`, `json` | the two syntaxes, without Terraform's meaning |
+//! | | `fs` | atomic writes, file locks, paths that follow no symlink |
+//! | | `address`, `hash`, `version` | values that are always valid: addresses, module sources, platforms, digests, constraints |
+//! | | `process`, `diagnostic`, `secret` | child processes; errors, hints and exit codes; masking |
 //!
-//! # The floors
-//!
-//! A module may only use modules on lower floors, not those on its own floor or above. A test
-//! checks this in the sources.
-//!
-//! | floor | modules | what they are |
-//! |---|---|---|
-//! | 8 | [`commands`] | the command line: one file per command, with arguments and `run`; the only user of clap |
-//! | 7 | [`ui`] | all output to the terminal: printer, progress, tables, JSON report |
-//! | 6 | [`ops`] | one directory per use case; no printing, no clap |
-//! | 5 | [`source`], [`store`] | where packages come from; where verified packages are stored |
-//! | 4 | [`registry`], [`package`] | discovery, the protocols of provider and module registries and network mirrors; OpenPGP, archives, hashes of packages |
-//! | 3 | [`auth`], [`bucket`] | tokens: which host they belong to, where they are stored, how to log in; object stores, for mirrors and modules |
-//! | 2 | [`http`], [`config`] | the HTTP client; root modules, the tools' configuration, the environment |
-//! | 1 | [`document`], [`disk`], [`process`] | formats without I/O; atomic writes, locks, safe paths; child processes |
-//! | 0 | [`address`], [`version`], [`mod@hash`], [`secret`], [`failure`] | values that are always valid |
-//!
-//! Every module may use [`failure`], the type of all errors, and [`secret`], which masks
-//! secrets in output.
-//!
-//! # Where to start
-//!
-//! - For what the program does: [`commands::Cli`], then `run` of one command, then its directory in
-//!   [`ops`].
-//! - For what it trusts: [`package`]. Only [`authenticate`](package::authenticate) turns a
-//!   downloaded package into a verified one. Packages from the [cache](store::PackageCache), which
-//!   were verified earlier, come back through [`IntactArchive`](package::IntactArchive).
-//! - For known attacks: every module that reads hostile input starts with a list of them.
-//! - For the reason behind a rule: comments refer to numbered facts about the tools and protocols,
-//!   such as "facts/providers 6.4". They are in `docs/facts`, and their test cases in
-//!   `tests/vectors`.
+//! Comments name the source of a rule. "promise 3" is in `SECURITY.md`. "facts/providers 6.4" is in
+//! `docs/facts`, and its test cases are in `tests/vectors`.
 //!
 //! # Tests
 //!
@@ -61,8 +49,8 @@
 //! - `faults` runs the binary against a registry that misbehaves.
 //! - `interruption` kills the binary at random moments.
 //! - `hostile_input` mutates the input of parsers. `fuzz` runs the same targets with libFuzzer.
-//! - `real_terraform` installs the written files with the real tool.
-//! - `layering` checks the floors. `generated` checks the man pages, the completions and `docs`.
+//! - `real_terraform` installs the written files with the real tools.
+//! - `layering` checks the table above. `generated` checks the man pages, the completions and `docs`.
 //!
 //! `benches` measures single functions, and compares whole commands with the real tool.
 

@@ -1,6 +1,6 @@
-//! A child process that ends together with everything it started.
+//! Child processes that are killed together with their descendants.
 //!
-//! Floor 1. The callers, which know the program, decide what it may do.
+//! The callers choose the program, its arguments and its environment.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -15,13 +15,14 @@ fn running() -> MutexGuard<'static, Option<BTreeSet<u32>>> {
     RUNNING.lock()
 }
 
-/// Kills all processes and their helpers, and starts no others. For the end of the program, when threads
-/// may still wait for some of them.
+/// Kills all child processes and their descendants, and makes later spawns fail. Call it at exit,
+/// when threads may still wait for some of them.
 pub(crate) fn kill_all() {
     running().take().into_iter().flatten().for_each(kill_group);
 }
 
-/// A process and its helpers. Dropping it kills all of them if the process is still running.
+/// A child process and its descendants. Dropping it kills all of them if the process is still
+/// running.
 #[derive(Debug)]
 pub(crate) struct ProcessTree {
     pub child: Child,
@@ -66,7 +67,8 @@ fn own_group(command: &mut Command) {
     command.process_group(0);
 }
 
-/// Kills the group of a process, its descendants, and the groups that they have made, as `timeout` does.
+/// Kills the group of a process, its descendants, and the groups that they have made, as `timeout`
+/// does.
 #[cfg(unix)]
 fn kill_group(id: u32) {
     use rustix::process::{Pid, Signal, kill_process, kill_process_group};
@@ -87,7 +89,8 @@ fn kill_group(id: u32) {
     tree.into_iter().rev().for_each(|id| send(id, Signal::KILL));
 }
 
-/// Only Linux lists them. The `/proc` of another namespace has other processes under the same ids.
+/// The ids of a process's children, which only Linux lists. The `/proc` of another namespace has
+/// other processes under the same ids.
 #[cfg(unix)]
 fn children(id: u32) -> Vec<u32> {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();

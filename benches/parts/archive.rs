@@ -1,4 +1,4 @@
-//! One pass over a package: what `mirror` does with every archive, and `install` with every directory.
+//! One pass over a package, as `mirror` does for each archive and `install` for each directory.
 
 use std::fs::{self, File};
 use std::io::Write;

@@ -1,4 +1,4 @@
-//! Versions of a provider with a long history against constraints.
+//! Matching the versions of a provider with a long history against constraints.
 
 use divan::Bencher;
 use provender::version::{Prereleases, Version, VersionConstraints};

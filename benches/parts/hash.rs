@@ -1,4 +1,4 @@
-//! SHA-256 of a package while it arrives, in pieces of the size that the program reads.
+//! SHA-256 of a package as it streams in, in chunks of the size that `provender` reads.
 
 use divan::Bencher;
 use divan::counter::BytesCount;
@@ -19,7 +19,7 @@ fn sha2(bencher: Bencher) {
     });
 }
 
-/// By what rustls brings along.
+/// With the crypto library of rustls.
 #[divan::bench]
 fn ring(bencher: Bencher) {
     measure(bencher, |pieces| {

@@ -1,7 +1,8 @@
-//! How long the parts take on which the time of a run depends: `cargo bench`.
+//! Benchmarks of the steps that dominate the time of a run: `cargo bench`.
 //!
-//! `cargo bench --bench parts -- inflate` runs one group; `compare.sh` beside this directory measures whole
-//! commands against the real `terraform`. Where another crate could do the work, it is measured beside ours.
+//! `cargo bench --bench parts -- inflate` runs one group; `compare.sh` beside this directory
+//! measures whole commands against the real `terraform`. Where another crate could do the work, it
+//! is measured beside ours.
 
 mod archive;
 mod constraints;

@@ -1,4 +1,4 @@
-//! The documents of a mirror of 10,000 packages, and a registry's answer of that size.
+//! The index files of a mirror with 10,000 packages, and a registry response of that size.
 
 use divan::Bencher;
 use divan::counter::ItemsCount;
@@ -27,7 +27,7 @@ pub(crate) fn versions() -> impl Iterator<Item = Version> {
     (1..=VERSIONS).map(|n| Version::new(n / 100, n % 100, 0))
 }
 
-/// The registry's answer, which lists the platforms of each version.
+/// The registry's response, which lists the platforms of each version.
 #[divan::bench]
 fn parse_registry_response(bencher: Bencher) {
     let platform = |text: &&str| {

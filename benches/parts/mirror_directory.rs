@@ -1,19 +1,20 @@
-//! What a run in which nothing is new asks of a mirror of 10,000 packages.
+//! The cost of a run that changes nothing in a mirror of 10,000 packages.
 
 use std::collections::BTreeSet;
 use std::{fs, io};
 
 use divan::Bencher;
 use divan::counter::ItemsCount;
-use provender::address::{PackageId, ProviderAddr, Verdict};
+use provender::address::{PackageId, ProviderAddr};
 use provender::hash::{PackageHash, Sha256Digest};
 use provender::mirror::{MirrorLayout, MirrorStore, ProviderCatalogEntry};
+use provender::signature::Verdict;
 use provender::version::Version;
 use tempfile::TempDir;
 
 use crate::mirror::{PACKAGES, PLATFORMS, versions};
 
-/// Nobody reads the archives, only their size counts.
+/// The archives are never read; only their size matters.
 const ARCHIVE: &[u8] = b"PK";
 
 struct Mirror {

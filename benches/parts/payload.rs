@@ -1,12 +1,12 @@
-//! Bytes that behave like a provider's executable: made by rule, and deflate brings them to about a third.
+//! Generates bytes that compress like a provider's executable, to about a third.
 //!
-//! Executables of Go are machine code, tables of growing offsets, and names. Random bytes or zeros would say
-//! nothing about inflating them.
+//! Go executables consist of machine code, tables of growing offsets, and names. Random bytes or
+//! zeros would not be representative for inflating.
 
 /// Every page is of one kind.
 const PAGE: usize = 4096;
 
-/// A stream of numbers without a pattern (`SplitMix64`), the same in every run.
+/// A pseudorandom generator (`SplitMix64`), the same in every run.
 pub(crate) struct SplitMix64(u64);
 
 impl SplitMix64 {
@@ -38,7 +38,7 @@ impl SplitMix64 {
     }
 }
 
-/// `size` such bytes; every seed makes others.
+/// Generates `size` bytes, which differ for each seed.
 pub(crate) fn executable(seed: u64, size: usize) -> Vec<u8> {
     let mut numbers = SplitMix64::from(seed);
     let instructions = words(&mut numbers, 1_200, 2..8, SplitMix64::byte);
@@ -70,7 +70,7 @@ fn words(
     (0..count).map(|_| word()).collect()
 }
 
-/// Instructions, some with the distance of a jump behind them; compilers repeat themselves.
+/// Machine instructions, some with a jump offset, and with repetitions as in compiled code.
 fn code(bytes: &mut Vec<u8>, numbers: &mut SplitMix64, instructions: &[Vec<u8>]) {
     let end = bytes.len() + PAGE;
     while bytes.len() < end {
@@ -82,7 +82,7 @@ fn code(bytes: &mut Vec<u8>, numbers: &mut SplitMix64, instructions: &[Vec<u8>])
     }
 }
 
-/// Some bytes again of those not far back.
+/// Repeats some recent bytes.
 fn repeat(bytes: &mut Vec<u8>, numbers: &mut SplitMix64) {
     let back = numbers.skewed(8 * PAGE) + 1;
     let start = bytes.len().saturating_sub(back);

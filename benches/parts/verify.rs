@@ -1,6 +1,7 @@
-//! `verify --mirror` beside what the machine can do: the same work on the same bytes in memory, with nothing around it.
+//! Compares `verify --mirror` with a baseline that hashes the same bytes in memory.
 //!
-//! One package is as large as three others, as in real mirrors, so that the division of the work counts, too.
+//! One package is as large as three others, as in real mirrors, so that the division of the work
+//! counts, too.
 
 use std::fs;
 use std::io::{Cursor, Read, Write};

@@ -1,4 +1,4 @@
-//! Whether the name of an archive in a signed document stands for a package.
+//! Checks that a file name in a SHA256SUMS document belongs to a package.
 //!
 //! A signature covers only names and digests. So the name has to show the type, the version and the
 //! platform, or a registry could pass off an old release as a new one (promise 3). Any usual
@@ -35,7 +35,28 @@ const VERSION_SUFFIXES: [&str; 4] = ["x4", "x5", "x6", "bin"];
 const PRERELEASES: [&str; 8] =
     ["alpha", "beta", "dev", "nightly", "pre", "preview", "rc", "snapshot"];
 
-pub(crate) fn matches_package(id: &PackageId, filename: &str) -> bool {
+impl PackageId {
+    /// Whether a file name has the type, version and platform of this package, in any usual
+    /// spelling.
+    pub fn matches_filename(&self, filename: &str) -> bool {
+        matches_package(self, filename)
+    }
+
+    /// Whether a file name has the standard form, but names another package.
+    pub fn is_filename_of_other_package(&self, filename: &str) -> bool {
+        is_canonical(filename) && !self.matches_filename(filename)
+    }
+}
+
+/// Whether a name has the form `terraform-provider-TYPE_[v]VERSION_PLATFORM.zip`.
+fn is_canonical(filename: &str) -> bool {
+    let rest = filename.strip_prefix("terraform-provider-").and_then(|it| it.strip_suffix(".zip"));
+    let parts: Vec<&str> = rest.unwrap_or_default().splitn(3, '_').collect();
+    let [_, version, _] = parts[..] else { return false };
+    version.strip_prefix('v').unwrap_or(version).parse::<Version>().is_ok()
+}
+
+fn matches_package(id: &PackageId, filename: &str) -> bool {
     // `sha256sum` writes `*` before the names of binary files.
     let name = filename.rsplit(['/', '\\', '*']).next().unwrap_or_default().to_lowercase();
     // No file system has longer names.
@@ -60,7 +81,8 @@ pub(crate) fn matches_package(id: &PackageId, filename: &str) -> bool {
     })
 }
 
-/// The type and version of a name like `terraform-provider-TYPE_VERSION_OS_ARCH`. It has no other reading.
+/// The type and version of a name like `terraform-provider-TYPE_VERSION_OS_ARCH`. Such a name is
+/// unambiguous.
 fn parse_standard_name(name: &str) -> Option<(&str, String)> {
     let parts: Vec<&str> = name.strip_prefix("terraform-provider-")?.split('_').collect();
     let [ty, version, _, _, ..] = parts[..] else { return None };

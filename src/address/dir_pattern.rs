@@ -5,21 +5,22 @@ use std::path::{Path, PathBuf};
 
 use globset::{GlobBuilder, GlobMatcher};
 
-/// `examples` matches a name at any depth, `modules/*` a path from the top. `modules/**` also
-/// matches `modules` itself.
+/// A glob for directories. `examples` matches a name at any depth, `modules/*` a path from the
+/// pattern's base directory. `modules/**` also matches `modules` itself.
 #[derive(Debug, Clone)]
 pub struct DirPattern {
     /// As given.
     text: String,
     /// Takes linear time, since the pattern and the path may be an attacker's.
     pattern: GlobMatcher,
-    /// The directory itself, if the pattern selects all that is in it.
+    /// The directory itself, if the pattern selects all of its contents.
     dir_matcher: Option<GlobMatcher>,
-    /// The path from the top of the pattern to the directory that is searched.
+    /// The path from the pattern's base directory to the directory that is searched.
     search_dir: PathBuf,
 }
 
 impl DirPattern {
+    /// Ignores a leading `./` and a trailing `/`. The error is a reason for use after a colon.
     pub fn parse(text: &str) -> Result<Self, String> {
         let path = text.trim_start_matches("./").trim_end_matches('/');
         if path.is_empty() {
@@ -38,8 +39,8 @@ impl DirPattern {
         })
     }
 
-    /// The same pattern for a search in `search_dir`, a path from the top of the pattern. `None` if
-    /// it matches that directory, which somebody chose in spite of it.
+    /// The same pattern for a search in `search_dir`, a path from the pattern's base directory.
+    /// `None` if it matches that directory, because the user chose the directory explicitly.
     #[must_use]
     pub fn for_search_in(self, search_dir: &Path) -> Option<Self> {
         let is_excluded = search_dir.ancestors().any(|dir| self.matches(dir));

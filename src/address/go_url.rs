@@ -1,4 +1,5 @@
-//! URL schemes and escaping as the tools' URL library sees them (facts/modules 1.4).
+//! URL schemes and escaping by the rules of Go's `net/url`, which the tools use (facts/modules
+//! 1.4).
 //!
 //! That library decides whether a module source "is a URL", and it accepts more than others do:
 //! `c:/foo` has the scheme `c`. So its rules are followed here instead of using a web URL parser.
@@ -8,7 +9,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_e
 /// Everything but the unreserved characters of RFC 3986.
 const COMPONENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
-/// What the tools escape in a path.
+/// The characters that the tools escape in a path.
 const PATH: &AsciiSet = &COMPONENT
     .remove(b'$')
     .remove(b'&')
@@ -100,7 +101,8 @@ pub(crate) fn split_query(url: &str) -> (&str, &str) {
     url.split_once('?').unwrap_or((url, ""))
 }
 
-/// The decoded pairs of a query, in order.
+/// The decoded pairs of a query, in order. `None` if one has a `;`, a malformed escape or invalid
+/// UTF-8.
 pub(crate) fn query_pairs(query: &str) -> Option<Vec<(String, String)>> {
     let decode = |text: &str| {
         let bytes = unescape(&text.replace('+', " "))?;
@@ -116,6 +118,7 @@ pub(crate) fn query_pairs(query: &str) -> Option<Vec<(String, String)>> {
         .collect()
 }
 
+/// Encodes pairs as a query, in order and without the leading `?`.
 pub(crate) fn encode_pairs(pairs: &[(String, String)]) -> String {
     let encode =
         |(key, value): &(String, String)| format!("{}={}", escape_query(key), escape_query(value));

@@ -1,7 +1,7 @@
 //! Host names of registries and mirrors, with an optional port (facts/providers 1.3, 1.4).
 //!
 //! A [`Hostname`] is not a URL and has no scheme. It is used for service discovery, as a directory
-//! name in mirrors and as a part of provider addresses. Known attacks, and the answer to each:
+//! name in mirrors and as a part of provider addresses. Attacks and defences:
 //! - *A name that becomes `..` when it is mapped*: empty labels are refused before and after
 //!   mapping.
 //! - *A name that looks like another one*: punycode in the input is refused, and names are compared
@@ -167,7 +167,7 @@ impl Hash for Hostname {
     }
 }
 
-/// Each variant holds the text as given.
+/// Why a text is not a host name. Each variant holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HostnameError {
     #[error("host name `{0}` is empty")]

@@ -2,7 +2,7 @@
 //! addresses (facts/providers 1.3, 1.4, 12.2).
 //!
 //! The text comes from configurations, lock files and directory names, and ends up in paths and
-//! URLs. Known attacks, and the answer to each:
+//! URLs. Attacks and defences:
 //!
 //! - *A look-alike that maps to a dot, a slash or a colon* (`‥`, `。`, `／`), to produce `..` or
 //!   another path after the check: [`Idn::map`] is the last step. The callers check its result,

@@ -1,7 +1,13 @@
-//! Names and addresses: hosts, providers, modules, platforms, and the tool whose rules apply.
+//! Names and addresses: hosts, providers, modules and platforms.
 //!
-//! Floor 0. Each type is parsed once, at the edge, and is valid from then on. All of them end up in
-//! paths and URLs, so each parser refuses text that could leave its directory.
+//! Each type is parsed once and is valid from then on. All of them end up in paths and URLs, so
+//! each parser refuses text that could leave its directory.
+//!
+//! - `provider`: [`ProviderAddr`], patterns, and `ADDRESS@CONSTRAINT` arguments.
+//! - `module`: [`ModuleSource`], with registry addresses, remote sources and their shorthands.
+//! - `package_id`: [`PackageId`]. `archive_name` decides which file names belong to it.
+//! - `hostname`, `platform`, `oci_repository`: the other parts of a package's location.
+//! - `tool`: [`Tool`], which selects the rules of Terraform or OpenTofu.
 
 mod archive_name;
 mod dir_pattern;
@@ -35,8 +41,8 @@ pub(crate) use oci_repository::{
     OciNameError, OciRepository, RepositoryTemplate, tag_to_version, version_to_tag,
 };
 pub(crate) use organisation::Organisation;
+pub use package_id::PackageId;
 pub(crate) use package_id::parse_packed_name;
-pub use package_id::{PackageId, SigningKey, Verdict};
 pub(crate) use per_tool::PerTool;
 pub use platform::Platform;
 pub(crate) use provider::ProviderPatternError;

@@ -1,8 +1,8 @@
-//! Repositories of OCI registries, their tags, and the templates that lead to those of providers
-//! (facts/providers 10.1, 10.2).
+//! Repositories of OCI registries, their tags, and the templates that map a provider to its
+//! repository (facts/providers 10.1, 10.2).
 //!
-//! Names of modules and templates may come from others, so a repository's name is checked before it becomes
-//! part of a URL.
+//! Names of modules and templates may be untrusted, so a repository's name is checked before it
+//! becomes part of a URL.
 
 use std::fmt;
 use std::str::FromStr;
@@ -16,13 +16,14 @@ use crate::secret::redact_url;
 const MAX_NAME_LEN: usize = 255;
 const MAX_TAG_LEN: usize = 128;
 
-/// `REGISTRY[:PORT]/NAME`.
+/// A repository in an OCI registry: `REGISTRY[:PORT]/NAME`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct OciRepository {
     registry: String,
     name: String,
 }
 
+/// An invalid repository, tag or template. URLs in it are redacted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum OciNameError {
     #[error("`{0}` is not a repository; expected `REGISTRY/NAME`")]
@@ -59,6 +60,7 @@ impl OciRepository {
         &self.registry
     }
 
+    /// The path of the repository in its registry.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -106,7 +108,7 @@ fn is_component(text: &str) -> bool {
         && text.split(is_allowed).all(is_separator)
 }
 
-/// The tag of a version.
+/// The tag of a version, with `_` instead of `+`. Fails if the result is not a valid tag.
 pub(crate) fn version_to_tag(version: &str) -> Result<String, OciNameError> {
     let tag = version.replace('+', "_");
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
@@ -118,20 +120,21 @@ pub(crate) fn version_to_tag(version: &str) -> Result<String, OciNameError> {
     }
 }
 
-/// The version that a tag stands for, in the same spelling.
+/// The inverse of [`version_to_tag`]. `None` unless the tag is a version in its canonical form.
 pub(crate) fn tag_to_version<V: FromStr + fmt::Display>(tag: &str) -> Option<V> {
     let text = tag.replace('_', "+");
     text.parse::<V>().ok().filter(|version| version.to_string() == text)
 }
 
-/// Where the packages of each provider are, such as `registry.example/mirror/${hostname}/${namespace}/${type}`.
+/// Maps each provider to a repository, e.g.
+/// `registry.example/mirror/${hostname}/${namespace}/${type}`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RepositoryTemplate(String);
 
 const PLACEHOLDERS: [&str; 3] = ["hostname", "namespace", "type"];
 
 impl RepositoryTemplate {
-    /// Each provider has to have a repository of its own, unless the template is `is_partial`.
+    /// Parses a template. It must contain all three placeholders, unless `is_partial` is set.
     pub fn parse(text: &str, is_partial: bool) -> Result<Self, OciNameError> {
         let error = || OciNameError::InvalidTemplate(redact_url(text));
         let mut count = [0; PLACEHOLDERS.len()];
@@ -149,7 +152,8 @@ impl RepositoryTemplate {
         }
     }
 
-    /// Whether no two providers share a repository. Names have hyphens, but no dots.
+    /// Whether a `/` or `.` separates all placeholders, so that no two providers share a
+    /// repository. A hyphen is not enough, since names can contain one.
     pub fn is_unambiguous(&self) -> bool {
         let mut parts = self.0.split("${").skip(1).filter_map(|it| it.split_once('}')).peekable();
         let mut is_separated = true;
@@ -159,6 +163,7 @@ impl RepositoryTemplate {
         is_separated
     }
 
+    /// Fills in the placeholders. Fails if the result is not a valid repository.
     pub fn repository(&self, addr: &ProviderAddr) -> Result<OciRepository, OciNameError> {
         let values = [addr.hostname().for_comparison(), addr.namespace(), addr.ty()];
         let mut parts = self.0.split("${");

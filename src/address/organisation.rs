@@ -8,7 +8,8 @@ use url::Url;
 
 use crate::address::module::ModuleSource;
 
-/// Leading path segments that belong to the protocol: ssh on Azure DevOps, https on Bitbucket Server.
+/// Leading path segments that belong to the protocol: ssh on Azure DevOps, https on Bitbucket
+/// Server.
 const PROTOCOL_PREFIXES: [&str; 2] = ["v3", "scm"];
 
 /// Leading path segments that all organisations of a server usually share.
@@ -28,6 +29,7 @@ const SHARED_PREFIXES: [&str; 13] = [
     "v1",
 ];
 
+/// The owner of a repository or registry module, such as `github.com/acme`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Organisation {
     host: String,
@@ -87,7 +89,8 @@ impl Organisation {
     }
 }
 
-/// The prefixes and the directory after them, in lower case. The repository's name is never included.
+/// The prefixes and the directory after them, in lower case. The repository's name is never
+/// included.
 fn organisation_segments(url: &Url) -> Vec<String> {
     let segments = url.path().split('/').filter(|segment| !segment.is_empty());
     let mut segments: Vec<String> = segments.map(str::to_lowercase).collect();

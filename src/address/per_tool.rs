@@ -10,16 +10,16 @@ pub struct PerTool<T> {
 }
 
 impl<T> PerTool<T> {
-    /// Reads an address for both tools. One of them may refuse it: only Terraform allows `_` in the
-    /// namespaces of providers.
-    pub fn read<E>(read: impl Fn(Tool) -> Result<T, E>) -> Result<Self, E> {
-        match (read(Tool::Terraform), read(Tool::Tofu)) {
+    /// Parses an address for both tools. Fails only if both refuse it: only Terraform allows `_` in
+    /// the namespaces of providers.
+    pub fn parse<E>(parse: impl Fn(Tool) -> Result<T, E>) -> Result<Self, E> {
+        match (parse(Tool::Terraform), parse(Tool::Tofu)) {
             (Err(error), Err(_)) => Err(error),
             (terraform, tofu) => Ok(Self { terraform: terraform.ok(), tofu: tofu.ok() }),
         }
     }
 
-    /// What it means for `tool`.
+    /// The address as `tool` reads it; `None` if that tool refuses it.
     pub fn get(&self, tool: Tool) -> Option<&T> {
         match tool {
             Tool::Terraform => self.terraform.as_ref(),
@@ -27,7 +27,7 @@ impl<T> PerTool<T> {
         }
     }
 
-    /// Whether `is_match` holds for any of the meanings.
+    /// Whether `is_match` holds for the address of either tool.
     pub fn any(&self, is_match: impl Fn(&T) -> bool) -> bool {
         self.terraform.iter().chain(&self.tofu).any(is_match)
     }
@@ -40,7 +40,7 @@ mod tests {
 
     #[test]
     fn addresses_without_a_host_mean_the_registry_of_each_tool() {
-        let read = |text: &str| PerTool::read(|tool| ProviderAddr::parse(text, tool)).unwrap();
+        let read = |text: &str| PerTool::parse(|tool| ProviderAddr::parse(text, tool)).unwrap();
         let (short, full) = (read("acme/net"), read("example.com/acme/net"));
         for tool in Tool::ALL {
             let host =
@@ -51,6 +51,6 @@ mod tests {
         let terraform_only = read("acme_corp/net");
         assert!(terraform_only.get(Tool::Terraform).is_some());
         assert!(terraform_only.get(Tool::Tofu).is_none());
-        assert!(PerTool::read(|tool| ProviderAddr::parse("-/aws", tool)).is_err());
+        assert!(PerTool::parse(|tool| ProviderAddr::parse("-/aws", tool)).is_err());
     }
 }

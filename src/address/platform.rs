@@ -1,8 +1,8 @@
 //! Platforms: an operating system and an architecture, e.g. `linux_amd64` (facts/providers 12.8).
 //!
 //! Registries list platforms, and mirrors name directories after them, so a hostile name could try
-//! to leave its directory. Each part therefore has only ASCII letters, digits and hyphens,
-//! and begins with a letter or digit. That rules out separators, drives, parent directories, and names
+//! to leave its directory. Each part therefore has only ASCII letters, digits and hyphens, and
+//! begins with a letter or digit. That rules out separators, drives, parent directories, and names
 //! such as `a.html`, which a web server would serve as a page.
 
 use std::env::consts;
@@ -50,7 +50,8 @@ impl Platform {
         &self.0.arch
     }
 
-    /// Parses an argument. Refuses `macos_arm64`, since packages for macOS are published as `darwin`.
+    /// Parses an argument. Refuses `macos_arm64`, since packages for macOS are published as
+    /// `darwin`.
     pub fn parse_argument(text: &str) -> Result<Self, PlatformError> {
         let platform: Self = text.parse()?;
         let is_known = go_os(platform.os()) == platform.os();
@@ -91,7 +92,7 @@ impl FromStr for Platform {
     type Err = PlatformError;
 
     fn from_str(text: &str) -> Result<Self, PlatformError> {
-        // Lists and mirrors name the same ones thousands of times.
+        // Version lists and mirrors repeat the same platforms thousands of times.
         if let Some((_, known)) = COMMON.iter().find(|(it, _)| *it == text) {
             return Ok(known.clone());
         }

@@ -1,15 +1,14 @@
-//! The location of a service on its own host.
+//! The path of a service on its own host.
 //!
-//! Mirrors store such paths, and clients follow them, so they may be hostile. A path can never be
+//! Mirrors store such paths, and clients follow them, so they are untrusted. A path can never be
 //! the address of another server, in any spelling.
-//! of another server, in whatever spelling.
 
 use std::fmt;
 use std::str::FromStr;
 
 use url::Url;
 
-/// An absolute path.
+/// An absolute URL path in normal form, without a query or fragment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServicePath(String);
 

@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use crate::diagnostic::{Classification, Classify, ExitCode};
 
+/// Terraform or OpenTofu. Comments call the two "the tools".
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub enum Tool {
     #[default]

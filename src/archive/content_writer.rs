@@ -1,5 +1,6 @@
-//! Writes a file from an archive, and computes its SHA-256 and CRC-32. For a large file, a second
-//! thread does this while the first inflates the next bytes, which takes twice as long.
+//! Writes a file from an archive, and computes its SHA-256 and CRC-32.
+//!
+//! For a large file, a second thread writes and hashes while the first inflates the next bytes.
 
 use std::io::{self, Write};
 use std::mem;

@@ -1,4 +1,4 @@
-//! Why an archive is refused.
+//! The errors of zip archives.
 
 use std::io;
 use std::path::PathBuf;

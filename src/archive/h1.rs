@@ -3,7 +3,7 @@
 //! The two differ if an archive has directory entries, `./`, double slashes or duplicate names
 //! (facts 4.6). Lock files hold the directory's hash, mirror indexes the archive's.
 //!
-//! Attacks and answers (for archives see `archive`):
+//! Threats and mitigations (for archives see `zip_reader`):
 //! - a file name with a line feed, which would forge lines of the hashed text: refused;
 //! - a link to a directory outside, a broken link, or an endless pipe or device: refused. A link to
 //!   a file counts with that file's content, wherever it is: `terraform` and `tofu` do the same,
@@ -23,7 +23,6 @@ use crate::fs::{DiskError, ReadBuffer, SafePath, WalkLimits, open_file, real_pat
 use crate::hash::{PackageHash, Sha256Digest};
 
 use crate::archive::error::ArchiveError;
-use crate::archive::module::ModuleFilesError;
 use crate::archive::zip_extract::DiscardSink;
 use crate::archive::zip_reader::{MAX_ENTRIES, MAX_UNPACKED_SIZE, ZipEntry, ZipReader};
 
@@ -46,9 +45,6 @@ pub enum DirectoryHashError {
     /// A name that the hashed text cannot represent.
     #[error("the name {:?} cannot be hashed", path.display().to_string())]
     InvalidName { path: PathBuf },
-    /// The files of a module exceed the limits or cannot be read.
-    #[error(transparent)]
-    Module(#[from] ModuleFilesError),
 }
 
 impl Classify for DirectoryHashError {
@@ -58,7 +54,6 @@ impl Classify for DirectoryHashError {
             Self::NotRegularFile { .. } | Self::TooLarge { .. } | Self::InvalidName { .. } => {
                 ExitCode::Verification.into()
             }
-            Self::Module(source) => source.classify(),
         }
     }
 }

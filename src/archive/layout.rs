@@ -1,11 +1,12 @@
-//! From the entries of an archive to the files of a package.
+//! Maps the entries of a provider archive to the files and directories of its package.
 //!
-//! `mirror` and `install` share this module, so both refuse the same archives. As in `terraform` and
-//! `tofu` (facts/providers 3.14), a link or device becomes a regular file with the entry's content,
-//! and the last of several entries for one file counts.
+//! `mirror` and `install` share this module, so both refuse the same archives. As in `terraform`
+//! and `tofu` (facts/providers 3.14), a link or device becomes a regular file with the entry's
+//! content, and the last of several entries for one file counts.
 //!
-//! Attacks and answers (for names see [`SafePath`]):
-//! - a link that points outside, and a file written through it: links are never created (promise 2);
+//! Threats and mitigations (for names see [`SafePath`]):
+//! - a link that points outside, and a file written through it: links are never created (promise
+//!   2);
 //! - set-user-id and world-writable modes: only the executable bit is taken from the archive;
 //! - few names with many parent directories: these count as entries, too (promise 8);
 //! - a package without its plugin, or with a file where another entry needs a directory: refused,
@@ -47,12 +48,13 @@ pub(crate) struct PackageLayout<'a> {
     pub(crate) items: Vec<LayoutItem<'a>>,
     /// The path of the plugin.
     pub(crate) executable: String,
-    /// Whether two names differ only in case or Unicode normalization. Some file systems merge them.
+    /// Whether two names differ only in case or Unicode normalization. Some file systems merge
+    /// them.
     pub(crate) has_similar_names: bool,
 }
 
 impl<'a> PackageLayout<'a> {
-    /// Determines what an archive would unpack to.
+    /// Computes the layout without reading any content.
     pub(crate) fn from_archive(archive: &'a ZipReader, ty: &str) -> Result<Self, ArchiveError> {
         if archive.entries().is_empty() {
             return Err(ArchiveError::Empty);

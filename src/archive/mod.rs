@@ -1,5 +1,15 @@
-//! Zip and tar archives: reading them safely, unpacking them, and the `h1:` hash of their files.
+//! Zip and tar archives: reads them safely, unpacks them, and computes the hashes of their files.
+//!
+//! - Provider packages: [`unpack()`] and [`inspect`] in `unpack`, on top of `zip_reader` and
+//!   `layout`.
+//!   `streaming` does the same during a download.
+//! - The `h1:` hash of a provider: [`hash_zip`] and [`hash_directory`] in `h1`.
+//! - Module packages: `module` unpacks and packs them, and checks `checksum=`.
+//! - The hash of a module: `hash_module` in `module/hash.rs`.
+//!
+//! The hashes as values are in `crate::hash`. Everything here blocks.
 
+mod archive_bytes;
 mod content_writer;
 mod error;
 mod h1;
@@ -13,15 +23,17 @@ mod unpack;
 mod zip_extract;
 mod zip_reader;
 
+pub(crate) use archive_bytes::DownloadState;
 pub use error::ArchiveError;
 pub(crate) use h1::DirectoryHashError;
 pub use h1::{hash_directory, hash_zip};
 pub use module::{ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module};
 pub(crate) use module::{
-    ModuleArchiveError, ModuleFilesError, ModuleHashes, ModuleWriter, UrlFormat, check_installable,
-    check_size, digest_module, has_symlinks, hash_module, is_within_limits, pack_module,
+    ModuleArchiveError, ModuleFilesError, ModuleHashError, ModuleHashes, ModuleWriter, UrlFormat,
+    check_installable, check_size, digest_module, has_symlinks, hash_module, is_within_limits,
+    pack_module,
 };
 pub(crate) use plugin_name::is_plugin_name;
-pub(crate) use streaming::{DownloadState, StreamedContents, StreamingArchive};
+pub(crate) use streaming::{StreamedContents, StreamingArchive};
 pub(crate) use unpack::PackageContents;
 pub use unpack::{inspect, unpack};

@@ -1,4 +1,4 @@
-//! Which file of a package is the plugin (facts/providers 3.13).
+//! Recognises the executable of a provider package by its name (facts/providers 3.13).
 
 /// Whether a file in the root of a package can be the plugin of a provider of type `ty`. Its name
 /// must be `terraform-provider-TYPE`, optionally followed by `_…` or `.…`.

@@ -1,4 +1,4 @@
-//! Attacks by archives, each assembled byte by byte.
+//! Valid and hostile provider archives, each assembled byte by byte.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 use flate2::Crc;
 use tempfile::TempDir;
 
+use crate::archive::archive_bytes::DownloadState;
 use crate::archive::error::ArchiveError;
 use crate::archive::h1::{hash_directory, hash_zip};
-use crate::archive::streaming::{DownloadState, StreamedContents, StreamingArchive};
+use crate::archive::streaming::{StreamedContents, StreamingArchive};
 use crate::archive::unpack::{PackageContents, inspect, unpack};
 use crate::diagnostic::{Classify as _, ExitCode};
 use crate::fs::{RootedPath, UnsafePathReason};

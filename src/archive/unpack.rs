@@ -1,7 +1,7 @@
 //! Inspecting a package without writing it, and unpacking it into a new directory. Both read the
 //! content only once.
 //!
-//! For attacks and answers see `archive` and `layout`. In addition, nothing is written until every
+//! For threats see `zip_reader` and `layout`. In addition, nothing is written until every
 //! name in the archive is known to be safe. The directory starts empty and gets no links, so
 //! nothing outside it can be written (promise 2).
 
@@ -18,12 +18,12 @@ use crate::archive::layout::{ItemKind, LayoutItem, PackageLayout};
 use crate::archive::zip_extract::{DiscardSink, EntrySink};
 use crate::archive::zip_reader::ZipReader;
 
-/// What one pass over a package reveals.
+/// The hashes and sizes of a provider package, computed in one pass over its archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PackageContents {
-    /// For mirror indexes (facts/providers 4.5).
+    /// The `h1:` hash of the archive, for mirror indexes (facts/providers 4.5).
     pub h1_zip: PackageHash,
-    /// For lock files (facts 4.4).
+    /// The `h1:` hash of the unpacked files, for lock files (facts 4.4).
     pub h1_directory: PackageHash,
     /// The total size of all files in bytes.
     pub unpacked_size: u64,
@@ -32,7 +32,8 @@ pub struct PackageContents {
     pub executable: String,
 }
 
-/// Returns what [`unpack`] would, and fails if it would, without writing anything.
+/// Validates and hashes the archive of a provider of type `ty` like [`unpack()`], but writes
+/// nothing.
 pub fn inspect(path: &Path, ty: &str) -> Result<PackageContents, ArchiveError> {
     inspect_archive(&ZipReader::open(path)?, ty)
 }
@@ -134,7 +135,7 @@ impl EntrySink for DirectorySink<'_> {
             return Ok(Box::new(io::sink()));
         }
         let file = match create_new_file(&path, item.kind == ItemKind::Executable) {
-            // The file system takes the name for that of an earlier entry.
+            // The file system treats this name as equal to that of an earlier entry.
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => File::create(&path),
             created => created,
         };

@@ -1,4 +1,5 @@
-//! The walk over the contents of an archive, which hashes as it reads. For attacks see `archive`.
+//! Extracts the entries of a zip archive in one pass, and hashes them. For threats see
+//! `zip_reader`.
 
 use std::io::{self, Read, Write};
 use std::path::PathBuf;
@@ -17,7 +18,7 @@ use crate::archive::zip_reader::{ZipEntry, ZipReader};
 /// Large enough to make system calls cheap, small enough to fit the processor's cache.
 const BUFFER_SIZE: usize = 128 << 10;
 
-/// Where the walk writes contents.
+/// The destination of extracted entries.
 pub(crate) trait EntrySink {
     type Writer: Write + Send + 'static;
 
@@ -44,7 +45,7 @@ impl EntrySink for DiscardSink {
 }
 
 impl ZipReader {
-    /// Reads every content once, writes it to its place, and returns the digests in entry order.
+    /// Reads every content once, writes it to `sink`, and returns the digests in entry order.
     pub(crate) fn extract(
         &self,
         sink: &mut impl EntrySink,
@@ -54,7 +55,7 @@ impl ZipReader {
         entries.map(|(index, entry)| self.extract_entry(index, entry, sink, &mut buffer)).collect()
     }
 
-    /// Writes the content of an entry to its place, compares it with the central directory, and
+    /// Writes the content of an entry to `sink`, compares it with the central directory, and
     /// returns its digest.
     fn extract_entry(
         &self,

@@ -1,10 +1,9 @@
-//! Reading zip archives: the list of entries, and one walk over their contents that hashes as it
-//! reads.
+//! Reads and validates the list of entries of a zip archive. `zip_extract` reads their content.
 //!
 //! `hash_zip`, `inspect` and `unpack` share this reader, so what is hashed is what is unpacked. It
 //! checks the archive itself, and [`SafePath`] checks the names.
 //!
-//! Attacks and answers:
+//! Threats and mitigations:
 //! - zip bomb by ratio: the sum of the declared sizes is capped, and no entry may hold more than it
 //!   declares;
 //! - zip bomb by overlap (many entries over the same bytes): byte ranges of entries must not
@@ -28,8 +27,8 @@ use zip::{CompressionMethod, HasZipMetadata as _};
 
 use crate::fs::SafePath;
 
+use crate::archive::archive_bytes::{ArchiveBytes, ArchiveCursor};
 use crate::archive::error::ArchiveError;
-use crate::archive::streaming::{ArchiveBytes, ArchiveCursor};
 
 const TYPE_MASK: u32 = 0o170_000;
 const DIRECTORY: u32 = 0o040_000;
@@ -48,7 +47,7 @@ pub(crate) struct ZipEntry {
     pub(crate) path: SafePath,
     /// Unix mode with file type bits; derived from the DOS attributes if the archive has none.
     pub(crate) mode: u32,
-    /// The declared size of the content. The walk verifies it.
+    /// The declared size of the content. Extraction verifies it.
     pub(crate) size: u64,
     pub(crate) crc: u32,
     pub(crate) record: ZipFileEntry<'static>,
@@ -100,7 +99,8 @@ fn unix_mode(system: u8, attributes: u32) -> u32 {
 
 /// The fields of a central directory header that `zip` does not give as stored (APPNOTE 4.3.12).
 struct CentralHeader {
-    /// `zip` prefers the name in a Unicode Path field. The tools ignore that field, so `h1` must too.
+    /// `zip` prefers the name in a Unicode Path field. The tools ignore that field, so `h1` must
+    /// too.
     name: Vec<u8>,
     system: u8,
     method: u16,
@@ -146,7 +146,7 @@ impl ZipReader {
         Ok(Self { path: path.to_owned(), bytes, entries })
     }
 
-    /// Waits for the whole archive, and checks what needs all of it.
+    /// Waits for the whole archive, then checks its tail and its local headers.
     pub(crate) fn finish_streaming(&self) -> Result<(), ArchiveError> {
         let end = self.bytes.check_tail();
         end.map_err(|source| ArchiveError::Read { path: self.path.clone(), source })?;

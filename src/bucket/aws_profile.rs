@@ -1,17 +1,17 @@
 //! The credentials and region of an AWS profile, in the files that the AWS CLI writes.
 //!
-//! The key of a profile belongs to its server, so both are used or none. Only static credentials are supported. Profiles with SSO or a role need the AWS CLI, which exports
-//! them as variables.
+//! A profile's key belongs to its endpoint, so both are used or neither. Only static credentials
+//! are supported. Profiles with SSO or a role need the AWS CLI, which exports them as variables.
 
 use std::path::{Path, PathBuf};
 
 use crate::fs;
 use crate::settings::{Environment, environment, home_dir};
 
-/// The files are short.
+/// Far larger than any real AWS configuration file.
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
-/// In a profile, and the variable with the same meaning.
+/// The keys of a profile, each with the equivalent environment variable.
 const SETTINGS: [(&str, &str); 5] = [
     ("aws_access_key_id", environment::AWS_ACCESS_KEY_ID),
     ("aws_secret_access_key", environment::AWS_SECRET_ACCESS_KEY),
@@ -20,7 +20,8 @@ const SETTINGS: [(&str, &str); 5] = [
     ("endpoint_url", environment::AWS_ENDPOINT_URL),
 ];
 
-/// The variables that the profile of this environment stands for, as far as the environment lacks them.
+/// The settings of the profile in `AWS_PROFILE`, or of `default`, as environment variables. Leaves
+/// out settings that the environment already has. Unreadable files count as empty.
 pub(crate) fn aws_profile_variables(environment: &Environment) -> Vec<(&'static str, String)> {
     let profile = environment.non_empty(environment::AWS_PROFILE).unwrap_or("default");
     let file = |name, default_path: &str| {
@@ -31,7 +32,7 @@ pub(crate) fn aws_profile_variables(environment: &Environment) -> Vec<(&'static 
     let config = file(environment::AWS_CONFIG_FILE, ".aws/config");
     let texts = [credentials, config].map(|file| file.map(|file| read(&file)).unwrap_or_default());
     let entries = texts.iter().flat_map(|text| parse_profile(text, profile));
-    // What the environment has of a group replaces all of it.
+    // If the environment sets one variable of a group, the profile supplies none of that group.
     let groups = [
         &[environment::AWS_ACCESS_KEY_ID, environment::AWS_WEB_IDENTITY_TOKEN_FILE][..],
         &[environment::AWS_REGION, environment::AWS_DEFAULT_REGION],
@@ -57,14 +58,15 @@ pub(crate) fn aws_profile_variables(environment: &Environment) -> Vec<(&'static 
     variables
 }
 
-/// Whether the name of a region may become part of that of the server, which gets the credentials. With a
-/// region `s3`, that of the login server would be a bucket.
+/// Whether a region is safe to put into the hostname of a server that gets credentials. With the
+/// region `s3`, the hostname of the token service would be that of a bucket.
 pub(crate) fn is_valid_aws_region(text: &str) -> bool {
     let is_plain = text.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'-');
     is_plain && !text.to_ascii_lowercase().starts_with("s3")
 }
 
-/// The variables that the profile `name` stands for, whatever the environment says.
+/// The settings of the profile `name` as environment variables, even if the environment has its own
+/// credentials, region or endpoint.
 pub(crate) fn named_aws_profile_variables(
     environment: &Environment,
     name: &str,
@@ -81,14 +83,14 @@ pub(crate) fn named_aws_profile_variables(
     aws_profile_variables(&others.collect())
 }
 
-/// Without the file, the environment decides alone.
+/// A missing or unreadable file counts as empty.
 fn read(file: &Path) -> String {
     let bytes = fs::read_capped(file, MAX_FILE_BYTES);
     let bytes = bytes.inspect_err(|error| tracing::debug!("{error}")).unwrap_or_default();
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
-/// The settings of a profile. In the configuration, its section has a prefix.
+/// The settings of a profile. Its section is `[NAME]` or `[profile NAME]`.
 fn parse_profile<'t>(text: &'t str, profile: &str) -> Vec<(&'t str, &'t str)> {
     let (mut in_section, mut settings) = (false, Vec::new());
     for line in text.lines().map(str::trim) {

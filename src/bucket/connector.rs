@@ -1,13 +1,14 @@
-//! Sends the requests of the `object_store` library with our client, so that certificates, proxies and
-//! `--offline` mean the same for buckets.
+//! Sends the requests of the `object_store` library with our client, so that certificates, proxies
+//! and `--offline` mean the same for buckets.
 //!
-//! The library signs requests, repeats them and reads the answers. Signatures need no encryption, but a
-//! bucket's answers over plain http could come from anyone.
+//! The library signs requests, retries them and parses the responses. Plain http is refused unless
+//! it is local or the user allows it, because anyone could forge the response.
 //!
-//! Module sources of others name buckets, too. Attacks and answers:
-//! - *An address that makes this machine ask its cloud for credentials, or that reads them*: the servers
-//!   for credentials are only asked for the user's own addresses.
-//! - *A listing or error message without an end*, which the library would read into memory: cut off.
+//! Third-party module sources can name buckets, too. Attacks and defences:
+//! - *An address that uses or reads this machine's cloud credentials*: metadata endpoints are
+//!   contacted only for addresses that the user specified.
+//! - *An endless listing or error message*, which the library would read into memory: refused above
+//!   a size limit.
 //! - *An error that repeats the credentials of the request*: they are masked.
 
 use std::net::Ipv4Addr;
@@ -27,12 +28,11 @@ use url::{Host, Url};
 use crate::bucket::object_listing::{has_valid_continuation_token, remove_directory_markers};
 use crate::http::{
     AttemptError, Client, HttpError, MIN_UPLOAD_BYTES_PER_SEC, SpecifiedBy, TransportError,
-    TransportErrorKind, receive_with_timeout,
+    TransportErrorKind, is_https_or_loopback, receive_with_timeout,
 };
-use crate::registry::is_https_or_loopback;
 use crate::secret::{RedactedUrl, Secret};
 
-/// Only a cloud's own machines have a server for credentials, and it is beside them.
+/// A metadata endpoint exists only inside a cloud, where it responds quickly.
 const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A page of a listing has up to 5000 names of 1 KiB each, with a few details.
@@ -128,7 +128,7 @@ impl Service {
         Ok(store_response)
     }
 
-    /// Reads an answer that the library would read without a limit.
+    /// Reads a response that the library would read without a limit.
     async fn read(&self, mut response: Response, url: &Url) -> Result<String, AttemptError> {
         let (stall_timeout, mut body) = (self.client.timeouts().stall, Vec::new());
         let too_large = || {
@@ -151,7 +151,7 @@ impl Service {
     }
 }
 
-/// The tokens and signatures in a request, and the secrets in the `form` that asks for a token.
+/// The tokens and signatures in a request, and the secrets in the `form` of a token request.
 fn request_secrets(url: &Url, headers: &HeaderMap, form: &[u8]) -> Vec<Secret> {
     const KEYS: [&str; 6] = [
         "sig",
@@ -174,13 +174,13 @@ fn redact_error_body(error: &str, secrets: &[Secret]) -> Vec<u8> {
     secrets.iter().fold(start.unwrap_or(error).into(), |text, secret| secret.redact_bytes(text))
 }
 
-/// Whether the answer is a list of objects. All others to `GET` are objects, which the library does not
-/// keep in memory.
+/// Whether the request lists objects. Every other `GET` returns an object, which the library
+/// streams.
 fn is_listing(url: &Url) -> bool {
     url.query_pairs().any(|(key, value)| key == "list-type" || (key == "comp" && value == "list"))
 }
 
-/// Whether the host is one that gives credentials to a cloud's own machines.
+/// Whether the host is a cloud's instance metadata service, which hands out credentials.
 fn is_metadata_endpoint(url: &Url) -> bool {
     match url.host() {
         Some(Host::Ipv4(address)) => Ipv4Addr::is_link_local(&address),
@@ -197,7 +197,7 @@ fn body_error(url: &Url, error: &reqwest::Error) -> StoreHttpError {
     )
 }
 
-/// The kind decides whether the library repeats the request.
+/// The kind decides whether the library retries the request.
 fn store_error_kind(error: &HttpError) -> HttpErrorKind {
     match error.transport_kind() {
         Some(

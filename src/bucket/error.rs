@@ -1,4 +1,5 @@
-//! Turns errors of the `object_store` library, which quote whole answers, into sentences with advice.
+//! Converts errors of the `object_store` library, which quote whole responses, to short messages
+//! with hints and exit codes.
 
 use std::error::Error;
 use std::io;
@@ -111,7 +112,8 @@ impl StoreErrorKind {
     }
 }
 
-/// The error for an `action` on the object or directory `place`.
+/// The error for an `action`, such as `read`, on the object or directory at `location`. Its I/O
+/// kind is `NotFound` only if the object is missing, not if the bucket is.
 pub(crate) fn store_error(
     kind: BucketKind,
     action: &'static str,
@@ -134,7 +136,7 @@ pub(crate) fn store_error(
     DiskError::wrap(action, location)(io::Error::new(io_kind, describe(kind, error)))
 }
 
-/// The error for an `action` that moves an object between `place` and the local `file`.
+/// The error for an `action` that moves an object between `location` and the local `file`.
 pub(crate) fn transfer_error(
     kind: BucketKind,
     action: &'static str,
@@ -168,15 +170,16 @@ pub(crate) fn config_error(
     DiskError::wrap("open", location)(io::Error::other(RemoteIoError { message, advice }))
 }
 
-/// The connector has masked answers with an error status, but not those that the library cannot parse.
+/// The connector masks secrets in error responses, but not in successful ones that the library
+/// cannot parse.
 fn redact_for_log(error: &object_store::Error) -> String {
     let text = error.to_string();
     let redacted = redact_quoted(&text);
     if parse_status(&redacted).is_some() { text } else { redacted }
 }
 
-/// Errors quote a key file or an answer with credentials that they cannot parse. A variable for the path of
-/// a key may contain the key itself.
+/// Errors quote a key file or a response with credentials that they cannot parse. A variable for
+/// the path of a key may contain the key itself.
 fn redact_quoted(text: &str) -> String {
     text.split_once(['{', '"']).map_or_else(|| text.to_owned(), |(start, _)| format!("{start}***"))
 }
@@ -210,20 +213,19 @@ fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
     RemoteIoError { message, advice: error_kind.classify(kind) }
 }
 
-/// The code in the answer that an error quotes. The library has others for objects that cannot be
-/// deleted.
+/// The code in the response that an error quotes. A failed deletion has it as `(code: …)`.
 fn parse_error_code(text: &str) -> Option<&str> {
     let deletion_code = || Some(text.split_once("(code: ")?.1.split_once(')')?.0);
     xml_element(text, "Code").or_else(deletion_code)
 }
 
-/// The status of the answer that an error quotes.
+/// The status of the response that an error quotes.
 fn parse_status(text: &str) -> Option<u16> {
     text.split_once("status code: ")?.1.get(..3)?.parse().ok()
 }
 
-/// The first line in the first XML element with this name in an error document. Azure adds others for
-/// its support.
+/// The first line in the first XML element with this name in an error document. Azure appends lines
+/// with a request id.
 fn xml_element<'t>(text: &'t str, name: &str) -> Option<&'t str> {
     let (_, rest) = text.split_once(&format!("<{name}>"))?;
     let (value, _) = rest.split_once(&format!("</{name}>"))?;

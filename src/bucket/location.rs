@@ -1,4 +1,4 @@
-//! The URL of a mirror in a bucket, and how the library finds its server and credentials.
+//! The URL of a bucket, and how to open it with the endpoint and credentials from the environment.
 
 use std::fmt;
 use std::str::FromStr;
@@ -25,6 +25,7 @@ pub(crate) struct BucketLocation {
     pub(crate) prefix: Key,
 }
 
+/// The API of an object store. `S3` includes compatible servers such as MinIO.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum BucketKind {
     S3,
@@ -32,14 +33,15 @@ pub(crate) enum BucketKind {
     Azure,
 }
 
+/// Why a text is not a [`BucketLocation`]. Each variant holds the whole text.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum BucketLocationError {
     /// The text may be something else, such as an https URL.
     #[error("`{0}` is not the URL of a bucket")]
     UnsupportedScheme(String),
-    #[error("`{0}` has no name of a bucket")]
+    #[error("`{0}` has no bucket name")]
     InvalidBucketName(String),
-    #[error("`{0}` has a path that cannot be in a bucket")]
+    #[error("`{0}` has a path that is not valid in a bucket")]
     InvalidPath(String),
 }
 
@@ -54,7 +56,7 @@ impl BucketKind {
         }
     }
 
-    /// What to do if the library finds no credentials.
+    /// The hint for missing or invalid credentials.
     pub(crate) fn credentials_hint(self) -> &'static str {
         match self {
             Self::S3 => {
@@ -86,7 +88,7 @@ impl FromStr for BucketLocation {
     }
 }
 
-/// Whether the text can be a part of the URL for requests.
+/// Whether `text` is safe as the bucket name in a request URL.
 pub(crate) fn is_bucket_name(text: &str) -> bool {
     !text.is_empty() && !text.contains(['?', '#', '@', ':', '%'])
 }
@@ -100,8 +102,8 @@ impl fmt::Display for BucketLocation {
 }
 
 impl BucketLocation {
-    /// Connects to the store. `variables` are those of the environment, in which the library looks for
-    /// its settings.
+    /// Creates a client for the whole bucket, without making a request. `variables` are environment
+    /// variables such as `AWS_REGION`; empty ones are ignored. Fails if a setting is invalid.
     pub(crate) fn open<'v>(
         &self,
         variables: impl IntoIterator<Item = (&'v str, &'v str)>,
@@ -145,7 +147,7 @@ impl BucketLocation {
     }
 }
 
-/// The variables that are settings of the library for a cloud, whose name they begin with.
+/// The variables that start with `prefix` and that the library knows as configuration keys.
 fn config_options<'v, K: FromStr>(
     prefix: &str,
     variables: impl Iterator<Item = (String, &'v str)>,
@@ -173,7 +175,7 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
     ];
     let mut endpoints = ENDPOINT_VARIABLES.iter().chain(&environment::AWS_ENDPOINTS);
     let is_endpoint =
-        *name == environment::GOOGLE_BASE_URL || endpoints.any(|server| server == name);
+        *name == environment::GOOGLE_BASE_URL || endpoints.any(|endpoint| endpoint == name);
     let is_key = HEADER_VARIABLES.contains(name);
     let is_url_char = |c: char| c.is_ascii_alphanumeric() || "-._~:/?#[]@!$&'()*+,;=%".contains(c);
     let is_url =
@@ -189,7 +191,7 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
     Err(object_store::Error::Generic { store: "", source })
 }
 
-/// A server that is gone is reported after a few seconds.
+/// Few retries, so that an unreachable server is reported after a few seconds.
 fn retry_config() -> RetryConfig {
     RetryConfig { max_retries: 4, retry_timeout: Duration::from_secs(60), ..RetryConfig::default() }
 }

@@ -1,8 +1,13 @@
-//! Buckets of object stores (S3 and compatible, Google Cloud Storage, Azure Blob Storage) as trees of
-//! files, and as places of modules.
+//! Access to object stores: S3 and compatible servers, Google Cloud Storage and Azure Blob Storage.
+//! A bucket can hold a mirror or a module source.
 //!
-//! Floor 3. The library `object_store` speaks the protocols, and [`http`](crate::http) sends its
-//! requests.
+//! The `object_store` library implements the protocols, and `connector` sends its requests through
+//! the `http` module.
+//!
+//! - `location`: the URL of a bucket (`BucketLocation`), and opening it.
+//! - `object_address`, `object_reader`: parse and download `s3::` and `gcs::` module sources.
+//! - `transfer`: uploads and downloads.
+//! - `aws_profile`: credentials from the files of the AWS CLI.
 
 mod aws_profile;
 mod connector;

@@ -1,11 +1,11 @@
-//! The addresses of objects in module sources with `s3::` and `gcs::`, read like `terraform` and `tofu`
-//! do (facts/modules 4.5).
+//! The addresses of objects in module sources with `s3::` and `gcs::`, read like `terraform` and
+//! `tofu` do (facts/modules 4.5).
 //!
-//! The host of an `s3::` address is either Amazon's, and then names region and bucket in one of several
-//! ways, or any other server with the same protocol.
+//! The host of an `s3::` address is either Amazon's, and then names region and bucket in one of
+//! several ways, or any other server with the same protocol.
 //!
-//! Attack: *a region that is a part of another URL*, since the library puts it into the name of the server
-//! that gives out credentials. Only letters, digits and hyphens are accepted.
+//! Attack: *a region that is a part of another URL*, since the library puts it into the name of the
+//! server that gives out credentials. Only letters, digits and hyphens are accepted.
 
 use object_store::path::Path as Key;
 use url::Url;
@@ -29,7 +29,7 @@ const AWS_FORM_HINT: &str = "write `s3::https://s3-REGION.amazonaws.com/BUCKET/P
 const S3_FORM_HINT: &str = "write `s3::https://HOST/BUCKET/PATH`";
 const GCS_FORM_HINT: &str = "write `gcs::https://www.googleapis.com/storage/v1/BUCKET/PATH`";
 
-/// An object, or a directory of objects.
+/// A parsed `s3::` or `gcs::` module source: one object, or a directory of objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ObjectAddress {
     pub(crate) location: BucketLocation,
@@ -41,7 +41,7 @@ pub(crate) struct ObjectAddress {
     pub credentials: Option<InlineCredentials>,
 }
 
-/// Credentials that a source names.
+/// Credentials in the query of an `s3::` source, such as `aws_profile` or `aws_access_key_id`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum InlineCredentials {
     /// Those of a profile of the AWS CLI.
@@ -54,7 +54,8 @@ pub(crate) enum InlineCredentials {
 }
 
 impl ObjectAddress {
-    /// Reads the URL after `s3::` or `gcs::`.
+    /// Parses the URL after `s3::` or `gcs::`; `getter` is `s3` or `gcs`. Fails if the URL has no
+    /// bucket and path, or an invalid region or generation.
     pub(crate) fn parse(getter: &str, url: &Url) -> Result<Self, Diagnostic> {
         // The library panics if an address is too long for a request.
         if url.as_str().len() > MAX_URL_LEN {
@@ -123,7 +124,8 @@ impl ObjectAddress {
         })
     }
 
-    /// The address that a user can allow: of Amazon's and Google's servers only that of the bucket.
+    /// The URL to check against the allowed hosts. For Amazon and Google its host includes the
+    /// bucket, so allowing one bucket does not allow the others.
     pub(crate) fn allowlist_url(&self) -> Option<Url> {
         let bucket = &self.location.bucket;
         let url = match (&self.endpoint, self.location.kind) {
@@ -139,7 +141,7 @@ impl ObjectAddress {
         url.parse().ok()
     }
 
-    /// The server that the source chose, unless it is Amazon's or Google's.
+    /// The endpoint from the source; `None` for the default endpoints of Amazon and Google.
     pub(crate) fn custom_endpoint(&self) -> Option<&Url> {
         self.endpoint.as_ref()
     }
@@ -148,7 +150,7 @@ impl ObjectAddress {
         self.location.kind == BucketKind::Google
     }
 
-    /// What the address says in place of variables of the environment.
+    /// The region and endpoint as environment variables, which override those of the user.
     pub(crate) fn variables(&self) -> Vec<(&'static str, &str)> {
         let region = self.region.iter().map(|region| (environment::AWS_REGION, region.as_str()));
         let endpoint = self.endpoint.iter().flat_map(|endpoint| {
@@ -175,8 +177,8 @@ impl InlineCredentials {
     }
 }
 
-/// The region, the server if the library does not know it, and the bucket if the host has it. `None` for hosts
-/// of others.
+/// The region, the endpoint unless it is the default, and the bucket if the hostname has it. `None`
+/// for a host outside of AWS.
 type AwsHost<'h> = Option<(String, Option<Url>, Option<&'h str>)>;
 
 fn is_aws_host(host: &str) -> bool {
@@ -196,7 +198,8 @@ fn parse_aws_host(host: &str) -> Result<AwsHost<'_>, Diagnostic> {
     let (bucket, region) = match labels.split('.').collect::<Vec<_>>()[..] {
         ["s3"] => (None, DEFAULT_REGION.to_owned()),
         [label] => (None, region(label)),
-        // The tools look for a bucket named `s3`, which cannot exist, or for a region without a name.
+        // The tools look for a bucket named `s3`, which cannot exist, or for a region without a
+        // name.
         ["s3", _] | [_, "s3"] => return Err(bad_url(AWS_FORM_HINT)),
         [bucket, label] => (Some(bucket), region(label)),
         [bucket, _, region] => (Some(bucket), region.to_owned()),

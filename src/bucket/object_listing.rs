@@ -1,9 +1,9 @@
-//! Listings of object stores, as the `object_store` library should see them.
+//! Checks and filters the XML listing of a bucket before the `object_store` library parses it.
 //!
-//! Keys are any text, and the library takes `a/` for `a`. A stranger's object could pass for another, and
-//! the objects that some programs create for directories for files.
+//! The library reads the key `a/` as `a`. A hostile object could then pass for another one, and the
+//! directory markers that some programs create would look like files.
 
-/// An element of a listing, and the one in it that has the key.
+/// The XML element of an object and its child with the key, for S3 and for Azure.
 const ENTRIES: [[&str; 2]; 2] = [["Contents", "Key"], ["Blob", "Name"]];
 
 /// Removes the objects whose keys end with a slash.
@@ -29,7 +29,7 @@ pub(crate) fn has_valid_continuation_token(listing: &str) -> bool {
     tokens.iter().flatten().all(|(_, token, _)| token.len() <= MAX_TOKEN_LEN)
 }
 
-/// What is before the first element with this name, in it and after it.
+/// The text before, inside and after the first XML element with this name.
 fn split_element<'t>(text: &'t str, name: &str) -> Option<(&'t str, &'t str, &'t str)> {
     let (before, rest) = text.split_once(&format!("<{name}>"))?;
     let (content, after) = rest.split_once(&format!("</{name}>"))?;

@@ -1,11 +1,12 @@
-//! The objects that a module source names: an archive, or a directory with everything below it.
+//! Lists and downloads the objects of a module source: an archive, or a directory with everything
+//! below it.
 //!
-//! The bucket may be a stranger's. Attacks and answers:
-//! - *A listing without an end, or with more objects than a module has files*: the number of objects and
-//!   the time between two of them are limited.
+//! The bucket may be hostile. Attacks and defences:
+//! - *An endless listing, or one with more objects than a module has files*: the number of objects
+//!   and the time between two of them are limited.
 //! - *An object that is larger than its listing says*: its download stops there.
-//! - *Names that lead elsewhere*: the library refuses `..` and empty parts, and the code that creates the
-//!   files checks the names again.
+//! - *Names that escape the directory*: the library refuses `..` and empty parts, and the code that
+//!   creates the files checks the names again.
 
 use std::fmt;
 use std::fs::File;
@@ -25,9 +26,10 @@ use crate::bucket::transfer::{STALL_TIMEOUT, TransferError, download};
 use crate::fs::DiskError;
 use crate::http::Client;
 
-/// A server can send one object at a time.
+/// For the whole listing, since a server may return one object per page.
 const LIST_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
+/// A client for the object or directory at one [`ObjectAddress`].
 pub(crate) struct ObjectReader {
     address: ObjectAddress,
     store: Arc<dyn ObjectStore>,
@@ -45,13 +47,13 @@ pub(crate) struct ListedObject {
 /// The library would print credentials.
 impl fmt::Debug for ObjectReader {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Objects").field(&self.address.location.to_string()).finish()
+        f.debug_tuple("ObjectReader").field(&self.address.location.to_string()).finish()
     }
 }
 
 impl ObjectReader {
-    /// Makes no request. `variables` are like those of the environment, in which the library looks for
-    /// its settings; the address has precedence.
+    /// Makes no request. `variables` are environment variables such as `AWS_REGION`; the region and
+    /// endpoint of the address override them.
     pub(crate) fn open(
         address: ObjectAddress,
         variables: &[(String, String)],
@@ -70,7 +72,8 @@ impl ObjectReader {
         self.address.location.to_string()
     }
 
-    /// Writes the object that the address names to a file, up to `cap` bytes. Blocks while it writes.
+    /// Writes the object that the address names to a file, and fails if it exceeds `cap` bytes.
+    /// Blocks while it writes.
     pub(crate) async fn download(&self, to: &File, cap: u64) -> Result<(), DiskError> {
         let version = self.address.version.clone();
         let options = GetOptions { version, ..GetOptions::default() };
@@ -103,7 +106,8 @@ impl ObjectReader {
         transfer_error(kind, action, &path, &path, error)
     }
 
-    /// All objects below the directory, but at most `limit` and one more.
+    /// Lists the objects below the directory, recursively. Stops after `limit + 1`, so that the
+    /// caller can detect too many.
     pub(crate) async fn list(&self, limit: usize) -> Result<Vec<ListedObject>, DiskError> {
         let dir = &self.address.location.prefix;
         let mut listing = self.store.list(Some(dir)).take(limit + 1);

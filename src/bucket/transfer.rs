@@ -1,4 +1,4 @@
-//! Moves files between a bucket and this machine's disk, part by part.
+//! Uploads files to a bucket in parts and streams objects from it, with bounded memory.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, Write};
@@ -20,10 +20,10 @@ use crate::http::SpeedMonitor;
 /// Smaller files are sent in one request. All stores accept parts of this size.
 const PART_SIZE: u64 = 5 << 20;
 
-/// How many parts of all files are in memory.
+/// The maximum number of parts in memory, across all uploads.
 const MAX_CONCURRENT_PARTS: usize = 4;
 
-/// A server that sends nothing for so long has stopped.
+/// A transfer fails if the server sends nothing for this long.
 pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Why a transfer failed.
@@ -42,7 +42,7 @@ pub(crate) enum TransferError {
     TooLarge { cap: u64 },
 }
 
-/// Sends files, with a limit on the memory for all of them.
+/// Uploads files. All uploads share one limit on the parts in memory.
 #[derive(Debug)]
 pub(crate) struct Uploader {
     permits: Arc<Semaphore>,
@@ -55,8 +55,8 @@ impl Default for Uploader {
 }
 
 impl Uploader {
-    /// Sends a file, and returns its size. Readers see it once it is complete. Blocks while it reads the
-    /// file.
+    /// Uploads a file from its start, and returns its size in bytes. Readers see it once it is
+    /// complete. Blocks while it reads the file.
     pub(crate) async fn upload(
         &self,
         store: &dyn ObjectStore,
@@ -110,12 +110,12 @@ impl Uploader {
         Ok(())
     }
 
-    /// Up to [`PART_SIZE`] bytes, as soon as there is room for them.
+    /// Waits for a permit, then reads up to [`PART_SIZE`] bytes.
     async fn next_part(
         &self,
         file: &File,
     ) -> Result<(Option<OwnedSemaphorePermit>, Vec<u8>), TransferError> {
-        // It is never closed.
+        // The semaphore is never closed.
         let permit = Arc::clone(&self.permits).acquire_owned().await.ok();
         let mut part = Vec::new();
         file.take(PART_SIZE).read_to_end(&mut part)?;
@@ -123,7 +123,8 @@ impl Uploader {
     }
 }
 
-/// Writes an object of up to `cap` bytes to `to`. Blocks while it writes.
+/// Streams an object to `to`. Fails if it exceeds `cap` bytes, or if the server stalls or is too
+/// slow. Blocks while it writes.
 pub(crate) async fn download(
     store: &dyn ObjectStore,
     key: &Key,

@@ -1,16 +1,17 @@
-//! The package cache's notes about installed directories, which avoid reading their files again
-//! (`v1/installed/SHA256-OF-STAMPS.json`).
+//! Caches the `h1:` hashes of installed directories, so that their files are not read again
+//! (`v1/installed/SHA256-OF-FINGERPRINTS.json`).
 //!
-//! The note is in the cache instead of next to the files, so that someone who can change the files
-//! cannot vouch for them. It belongs to the stamps that all files had when they were read, so hard links
-//! share it. It also covers directories: thousands of them are a reason to refuse a package.
+//! An entry is in the cache instead of next to the files, so that someone who can change the files
+//! cannot forge it. Its key is the fingerprints that all files had when they were read, so hard
+//! links share it. The key also covers directories, since thousands of them are a reason to refuse
+//! a package.
 
 use std::collections::HashMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::archive::hash_directory;
@@ -26,7 +27,7 @@ struct DirHashEntry {
     h1: String,
 }
 
-/// The notes in a directory, and what this run has found already. Clones share that.
+/// The entries on disk, and the hashes that this run has already found. Clones share the latter.
 #[derive(Debug, Clone)]
 pub(crate) struct DirHashCache {
     dir: RootedPath,
@@ -41,13 +42,13 @@ impl DirHashCache {
         Self { dir, hashes: Arc::default() }
     }
 
-    /// The `h1:` of the installed directory `dir`, from its note or from its files. Returns `None` if the
-    /// directory does not exist, changes, or contains anything but files. Blocks.
+    /// The `h1:` of the installed directory `dir`, from its entry or from its files. Returns `None`
+    /// if the directory does not exist, changes, or contains anything but files. Blocks.
     pub(crate) fn hash_dir(&self, dir: &Path) -> Option<PackageHash> {
         let Some(key) = fingerprint_dir(dir).ok()? else {
             return hash_directory(dir).ok();
         };
-        let cell = Arc::clone(self.lock_hashes().entry(key).or_default());
+        let cell = Arc::clone(self.hashes.lock().entry(key).or_default());
         let h1 = cell.get_or_init(|| {
             let stored = read_entry(&self.entry_path(key)).and_then(|entry| entry.h1.parse().ok());
             stored.or_else(|| {
@@ -59,7 +60,7 @@ impl DirHashCache {
         h1.clone()
     }
 
-    /// Notes that the directory `dir`, which has this key, has this hash.
+    /// Stores the hash of `dir` under its fingerprint `key`. A failure is only logged.
     pub(crate) fn insert(&self, dir: &Path, key: Sha256Digest, h1: &PackageHash) {
         let path = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
         // Paths that are not text cannot be stored, and the cache may be read-only.
@@ -71,7 +72,7 @@ impl DirHashCache {
         }
     }
 
-    /// Removes the notes for files that no longer exist.
+    /// Removes the entries of directories that have changed or no longer exist.
     pub(crate) fn remove_orphans(&self) {
         for name in crate::fs::file_names(self.dir.unchecked()).unwrap_or_default() {
             let entry_path = self.dir.join(&name);
@@ -87,10 +88,6 @@ impl DirHashCache {
         }
     }
 
-    fn lock_hashes(&self) -> MutexGuard<'_, HashMap<Sha256Digest, HashCell>> {
-        self.hashes.lock()
-    }
-
     fn entry_path(&self, key: Sha256Digest) -> RootedPath {
         self.dir.join(format!("{key}.json"))
     }
@@ -101,20 +98,21 @@ fn read_entry(entry_path: &RootedPath) -> Option<DirHashEntry> {
         .ok()
 }
 
-/// Identifies the content of a directory without reading it; `None` if it could change without notice.
-/// Fails if it contains anything but files and directories.
+/// Identifies the content of a directory without reading it; `None` if it could change without
+/// notice. Fails if it contains anything but files and directories.
 fn fingerprint_dir(dir: &Path) -> Result<Option<Sha256Digest>, DiskError> {
     let (files, dirs) =
         (crate::fs::fingerprint_files(dir)?, crate::fs::list_dirs_recursively(dir)?);
-    let is_settled = files.values().all(FileFingerprint::is_reliable);
-    Ok(is_settled.then(|| Sha256Digest::compute(format!("{files:?}{dirs:?}").as_bytes())))
+    let is_reliable = files.values().all(FileFingerprint::is_reliable);
+    Ok(is_reliable.then(|| Sha256Digest::compute(format!("{files:?}{dirs:?}").as_bytes())))
 }
 
 fn has_fingerprint(dir: &Path, expected: Sha256Digest) -> bool {
     fingerprint_dir(dir).is_ok_and(|key| key == Some(expected))
 }
 
-/// The key of a directory that was just written.
+/// The fingerprint of a directory that was just written. Waits for the next clock tick, so that a
+/// later change gives another fingerprint. `None` if there is no reliable one.
 pub(crate) fn fingerprint_new_dir(dir: &Path) -> Option<Sha256Digest> {
     crate::fs::wait_for_clock_tick();
     fingerprint_dir(dir).ok().flatten()
@@ -128,12 +126,12 @@ mod tests {
     fn edit_is_detected_although_mtime_was_restored() {
         let root = tempfile::tempdir().unwrap();
         let dir = root.path().join("dir");
-        let cache = || DirHashCache::new(RootedPath::new(root.path()).join("notes"));
+        let cache = || DirHashCache::new(RootedPath::new(root.path()).join("installed"));
         let hash_dir = |dir: &Path| cache().hash_dir(dir);
         fs::create_dir(&dir).unwrap();
         fs::write(dir.join("file"), "good").unwrap();
         let good = hash_dir(&dir).unwrap();
-        while !root.path().join("notes").exists() {
+        while !root.path().join("installed").exists() {
             assert_eq!(hash_dir(&dir), Some(good.clone()));
         }
         let time = fs::metadata(dir.join("file")).unwrap().modified().unwrap();
@@ -141,7 +139,7 @@ mod tests {
         let file = fs::File::options().write(true).open(dir.join("file")).unwrap();
         file.set_modified(time).unwrap();
         assert_ne!(hash_dir(&dir), Some(good));
-        // The note of the good file is of no use any more.
+        // The entry of the original file is stale now.
         cache().remove_orphans();
         let count = || crate::fs::file_names(cache().dir.unchecked()).unwrap().len();
         assert!(count() <= 1);
@@ -153,7 +151,7 @@ mod tests {
     #[test]
     fn hard_links_are_read_once() {
         let root = tempfile::tempdir().unwrap();
-        let cache = DirHashCache::new(RootedPath::new(root.path()).join("notes"));
+        let cache = DirHashCache::new(RootedPath::new(root.path()).join("installed"));
         let (one, other) = (root.path().join("one"), root.path().join("other"));
         fs::create_dir(&one).unwrap();
         fs::create_dir(&other).unwrap();

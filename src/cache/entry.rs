@@ -1,13 +1,13 @@
 //! A locked entry of the package cache: reading, adding, repairing and deleting packages.
 //!
-//! For threats and answers see `package_cache`.
+//! For threats see `packages`.
 
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use crate::address::{PackageId, Verdict};
+use crate::address::PackageId;
 use crate::archive::hash_directory;
 use crate::cache::error::CacheError;
 use crate::cache::layout::CacheLayout;
@@ -20,8 +20,9 @@ use crate::package::{
     CachedArchive, CachedVerification, CheckLevel, ContentHashes, IntactArchive, PublishedHashes,
     VerifiedPackage,
 };
+use crate::signature::Verdict;
 
-/// The entry of one archive. No other process changes it while this value exists.
+/// The locked entry of one provider archive. No other process changes it while this value exists.
 #[derive(Debug)]
 pub struct CacheEntry {
     cache: PackageCache,
@@ -30,11 +31,11 @@ pub struct CacheEntry {
     lock: Option<FileLock>,
 }
 
-/// A package in the cache.
+/// A provider package in the cache: its unpacked directory and that directory's `h1:` hash.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CachedPackage {
-    /// The unpacked files; `None` if they were unpacked for another provider type, or if a read-only
-    /// cache does not have them unchanged.
+    /// The unpacked files; `None` if they were unpacked for another provider type, or if a
+    /// read-only cache does not have them unchanged.
     pub(crate) unpacked: Option<PathBuf>,
     pub(crate) h1_directory: PackageHash,
 }
@@ -48,11 +49,34 @@ pub struct CacheCorruption {
     pub expected: String,
 }
 
-impl CacheEntry {
-    pub(crate) fn new(cache: PackageCache, digest: Sha256Digest, lock: Option<FileLock>) -> Self {
-        Self { cache, digest, lock }
+impl PackageCache {
+    /// Locks the entry of `digest`, which need not exist; `None` if another process holds the lock.
+    pub fn try_lock_entry(&self, digest: Sha256Digest) -> Result<Option<CacheEntry>, CacheError> {
+        let lock = FileLock::try_exclusive(&self.layout().lock(digest));
+        let lock = match lock {
+            Err(error) if self.is_read_only_hit(&error, digest) => Some(None),
+            other => other?.map(Some),
+        };
+        Ok(lock.map(|lock| CacheEntry { cache: self.clone(), digest, lock }))
     }
 
+    /// Locks the entry of `digest`, and waits if another process holds the lock. Blocks.
+    pub fn lock_entry(&self, digest: Sha256Digest) -> Result<CacheEntry, CacheError> {
+        let on_wait = || tracing::warn!("waiting for another process that uses the package cache");
+        let lock = match FileLock::exclusive(&self.layout().lock(digest), on_wait) {
+            Err(error) if self.is_read_only_hit(&error, digest) => None,
+            other => Some(other?),
+        };
+        Ok(CacheEntry { cache: self.clone(), digest, lock })
+    }
+
+    /// Whether an archive can still be used although the cache is not writable.
+    fn is_read_only_hit(&self, error: &DiskError, digest: Sha256Digest) -> bool {
+        error.is_access_denied() && self.has_archive(digest)
+    }
+}
+
+impl CacheEntry {
     fn is_read_only(&self) -> bool {
         self.lock.is_none()
     }
@@ -62,7 +86,7 @@ impl CacheEntry {
     }
 
     /// The archive, if it exists and matches its digest. A damaged archive is deleted together with
-    /// everything derived from it. Blocks, and reads the archive if its stamp does not prove it.
+    /// everything derived from it. Blocks, and hashes the archive unless its record is current.
     pub fn archive(&self) -> Result<Option<IntactArchive>, CacheError> {
         let record = self.read_record();
         let is_consistent =
@@ -74,13 +98,13 @@ impl CacheEntry {
         };
         let path: PathBuf = self.layout().archive(self.digest).unchecked().to_owned();
         let exists = path.symlink_metadata().is_ok();
-        let claim = CachedArchive {
+        let cached = CachedArchive {
             path,
             digest: self.digest,
             stamp: record.as_ref().map(|record| record.archive),
             content_hashes: record.as_ref().map(|record| record.contents.clone()),
         };
-        let Some(archive) = IntactArchive::check(claim, check_level)? else {
+        let Some(archive) = IntactArchive::check(cached, check_level)? else {
             if exists {
                 tracing::info!(
                     "{} in the package cache is damaged and will be downloaded again",
@@ -97,8 +121,8 @@ impl CacheEntry {
         if let Some(mut record) = record
             && record.archive != archive.stamp()
         {
-            // The archive was copied or restored unchanged. With the new stamp, the next use need
-            // not read it.
+            // The archive was copied or restored unchanged. With the new fingerprint, the next use
+            // need not read it.
             record.archive = archive.stamp();
             self.write_record(&record).unwrap_or_else(|error| tracing::debug!("{error}"));
         }
@@ -162,8 +186,9 @@ impl CacheEntry {
         })
     }
 
-    /// Adds the archive and its proof without unpacking it, for callers that only need the hashes.
-    /// As in [`CacheEntry::insert`], `file` is taken once the archive is in place. Blocks.
+    /// Adds the archive and its verification without unpacking it, for callers that only need the
+    /// hashes. As in [`CacheEntry::insert`], `file` is taken when it is moved into the cache.
+    /// Blocks.
     pub fn insert_archive(
         &self,
         package: &VerifiedPackage,
@@ -209,9 +234,9 @@ impl CacheEntry {
         Ok(corruptions)
     }
 
-    /// Drops everything with these `damages`, because a changed file with an unchanged stamp would
-    /// otherwise be used. Files are unpacked from the archive again when they are next needed.
-    /// Blocks.
+    /// Deletes the files with these `corruptions`, because a changed file with an unchanged
+    /// fingerprint would otherwise be used. Files are unpacked from the archive again when they are
+    /// next needed. Blocks.
     pub fn remove_corrupted(&self, corruptions: &[CacheCorruption]) -> Result<(), CacheError> {
         let archive = self.layout().archive(self.digest);
         if corruptions.iter().any(|corruption| corruption.path == *archive.unchecked()) {
@@ -296,7 +321,8 @@ impl CacheEntry {
         })
     }
 
-    /// Moves `file` into place as the archive, if there is one, and returns the archive's stamp.
+    /// Moves `file` into place as the archive, if there is one, and returns the archive's
+    /// fingerprint.
     fn persist_archive(&self, file: &mut Option<TempFile>) -> Result<FileFingerprint, CacheError> {
         let archive = self.layout().archive(self.digest);
         if let Some(file) = file.take() {
@@ -305,7 +331,7 @@ impl CacheEntry {
         Ok(FileFingerprint::read(archive.unchecked())?)
     }
 
-    /// Writes `record` with the proofs from `old` and the one of `package`.
+    /// Writes `record` with the verifications from `old` and the one of `package`.
     fn record_verification(
         &self,
         record: &mut CacheRecord,
@@ -328,7 +354,8 @@ impl CacheEntry {
             if let Some(dir) = index_entry.parent_dir() {
                 fs::create_dir_all(&dir)?;
             }
-            // An empty file is complete at once, even if another process creates it at the same time.
+            // An empty file is complete at once, even if another process creates it at the same
+            // time.
             match fs::create_new_file(index_entry.unchecked(), false) {
                 Err(error) if error.kind() != io::ErrorKind::AlreadyExists => {
                     return Err(DiskError::wrap("write", index_entry.unchecked())(error).into());

@@ -1,4 +1,4 @@
-//! The errors of caches and install directories that a run can work around.
+//! The errors of the package cache and of install directories.
 
 use crate::archive::{ArchiveError, DirectoryHashError};
 use crate::diagnostic::{Classification, Classify, Diagnostic};

@@ -1,11 +1,12 @@
 //! `cache gc`: deletes entries that have not been used for a long time, or that exceed the cache's
-//! size limit. Every run that adds to the cache also deletes what exceeds the limit.
+//! size limit. Every run that adds to the cache also deletes the entries over the limit.
 
 use std::time::{Duration, SystemTime};
 
+use crate::cache::contents::CacheContents;
 use crate::cache::error::CacheError;
 use crate::cache::modules::CachedModule;
-use crate::cache::packages::{CacheContents, CachedProvider, PackageCache};
+use crate::cache::packages::{CachedProvider, PackageCache};
 use crate::diagnostic::Diagnostic;
 use crate::fs::run_blocking;
 use crate::report::{Action, Summary, WriteMode};
@@ -15,6 +16,7 @@ const DEFAULT_MAX_BYTES: u64 = 20 << 30;
 /// The size limit for modules alone. They are small unless they are made to fill the disk.
 const DEFAULT_MAX_MODULE_BYTES: u64 = 1 << 30;
 
+/// The limits for `cache gc`. A limit of `None` does not apply.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct CacheGcRequest {
     /// Size limit in bytes. The least recently used entries are deleted first.
@@ -28,10 +30,11 @@ pub(crate) struct CacheGcRequest {
     pub write_mode: WriteMode,
 }
 
+/// The entries that `cache gc` removed, or would remove in a dry run, and those that stay.
 #[derive(Debug, Default)]
 pub(crate) struct CacheGcOutcome {
     /// The deleted packages, for reports.
-    pub summarize: Summary,
+    pub summary: Summary,
     pub removed: CacheContents,
     pub kept: CacheContents,
 }
@@ -91,7 +94,7 @@ impl Entry {
     }
 }
 
-/// Deletes leftovers of killed processes. If the cache has grown, also deletes what exceeds the
+/// Deletes leftovers of killed processes. If the cache has grown, also deletes the entries over the
 /// limits, the least recently used entries first.
 pub(crate) async fn trim_cache(cache: PackageCache) -> Result<(), CacheError> {
     let request = CacheGcRequest {
@@ -121,8 +124,9 @@ pub(crate) async fn collect_cache_garbage(
         let mut outcome = evict(&cache, &request)?;
         if request.write_mode == WriteMode::Write {
             cache.remove_stale_files()?;
+            cache.modules().remove_stale_files()?;
         }
-        outcome.summarize = summarize(&outcome.removed, request.write_mode);
+        outcome.summary = summarize(&outcome.removed, request.write_mode);
         Ok(outcome)
     };
     run_blocking(work).await
@@ -162,7 +166,7 @@ fn summarize(removed: &CacheContents, write_mode: WriteMode) -> Summary {
         WriteMode::Write => Action::Removed,
         WriteMode::DryRun => Action::WouldRemove,
     };
-    Summary::from_cache_contents(removed, action)
+    removed.to_summary(action)
 }
 
 #[cfg(test)]

@@ -3,11 +3,11 @@
 //! ```text
 //! v1/archives/SHA256.zip            archives
 //! v1/unpacked/SHA256/               their files
-//! v1/records/SHA256.json            what is known about each archive
+//! v1/records/SHA256.json            the hashes and verifications of each archive
 //! v1/index/HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/SHA256
 //!                                   empty files: the known archives of a package
-//! v1/installed/SHA256.json          hashes of installed directories, see `installed_note`
-//! v1/modules/, v1/module-releases/  module packages, see `module_cache`, `module_releases`
+//! v1/installed/SHA256.json          hashes of installed directories, see `dir_hashes`
+//! v1/modules/, v1/module-releases/  module packages, see `modules`, `module_releases`
 //! v1/locks/SHA256.lock              locks of entries; the file's time is that of the last use
 //! ```
 //!
@@ -114,8 +114,8 @@ impl CacheLayout {
     }
 
     /// The directory whose file names are the digests of a package's archives. Packages may share
-    /// one if the file system treats their names as equal; the records show which proof belongs to
-    /// which package.
+    /// one if the file system treats their names as equal; the records show which verification
+    /// belongs to which package.
     pub(crate) fn index(&self, id: &PackageId) -> RootedPath {
         self.version_index(&id.addr, &id.version).join(id.platform.to_string())
     }

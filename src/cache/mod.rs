@@ -1,5 +1,15 @@
 //! The package cache: providers and modules by content, shared by all projects of a user.
+//!
+//! - `packages` has `PackageCache` and its trust rules; `layout` lists its files.
+//! - Providers: `entry` reads and changes one archive under a lock, `record` is its JSON record,
+//!   and
+//!   `queries` looks up hashes and signatures.
+//! - Modules: `modules` stores their files, `module_record` is their JSON record, and
+//!   `module_releases` maps registry versions to them.
+//! - `dir_hashes` caches the `h1:` hashes of installed directories.
+//! - `contents`, `gc` and `verify` implement the `cache` commands.
 
+mod contents;
 mod dir_hashes;
 mod entry;
 mod error;
@@ -11,8 +21,10 @@ mod modules;
 mod packages;
 mod queries;
 mod record;
+mod summary;
 mod verify;
 
+pub use contents::CacheContents;
 pub(crate) use dir_hashes::fingerprint_new_dir;
 pub use entry::CacheCorruption;
 pub(crate) use entry::{CacheEntry, CachedPackage};
@@ -21,7 +33,6 @@ pub(crate) use gc::{CacheGcOutcome, CacheGcRequest, collect_cache_garbage, trim_
 pub(crate) use module_releases::{CachedRelease, ModuleReleaseIndex};
 pub(crate) use modules::ModuleCache;
 pub use modules::{CachedModule, ModuleCacheKey};
-pub use packages::CacheContents;
 pub(crate) use packages::{CachedProvider, PackageCache};
 pub use verify::CacheFinding;
 pub(crate) use verify::{CacheVerification, verify_cache};

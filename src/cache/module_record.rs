@@ -1,6 +1,6 @@
 //! The package cache's record of a module package (`v1/modules/KEY/IDENTITY.json`).
 //!
-//! The format is our own: a JSON object with `"format_version": "1.0"`. A record that is unreadable
+//! It is a JSON object with `"format_version": "1.0"`. A record that is unreadable
 //! or has another major version is ignored.
 
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use crate::hash::PackageIdentity;
 const FORMAT_VERSION: &str = "1.0";
 const SUPPORTED_MAJOR_PREFIX: &str = "1.";
 
-/// What is known about a package.
+/// The source, identity and expected content of a cached module package.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ModuleCacheRecord {
     /// The source as shown in messages, without secrets.

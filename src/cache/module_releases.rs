@@ -1,11 +1,11 @@
-//! Which cached package belongs to a version of a registry module. This is all that `--offline`
+//! Maps the versions of registry modules to their cached packages. This is all that `--offline`
 //! knows about module registries.
 //!
 //! ```text
 //! v1/module-releases/TOOL/HOST/NAMESPACE/NAME/SYSTEM/VERSION.json
 //! ```
 //!
-//! The format is our own. An entry that is damaged or about another module is ignored. An entry
+//! An entry that is damaged or about another module is ignored. An entry
 //! contains no download address, only a key of the cache.
 
 use serde::{Deserialize, Serialize};
@@ -23,18 +23,18 @@ const FORMAT_VERSION: &str = "1.0";
 const SUPPORTED_MAJOR_PREFIX: &str = "1.";
 const MAX_ENTRY_BYTES: u64 = 1 << 20;
 
-/// The package of a version.
+/// The location of a module version's package, as its registry last returned it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CachedRelease {
     /// Identifies the package's source in the cache.
     pub key: ModuleCacheKey,
     /// The package's source as shown in messages.
     pub source: String,
-    /// The directory in the registry's answer.
+    /// The module's directory in the package, according to the registry.
     pub subdir: PackageDir,
 }
 
-/// What the cache knows about registry modules.
+/// An index on disk from module address, tool and version to a `CachedRelease`.
 #[derive(Debug, Clone)]
 pub struct ModuleReleaseIndex {
     cache: PackageCache,
@@ -50,11 +50,14 @@ struct ReleaseJson {
     subdir: String,
 }
 
-impl ModuleReleaseIndex {
-    pub(crate) fn new(cache: PackageCache) -> Self {
-        Self { cache }
+impl PackageCache {
+    /// The index from versions of registry modules to their cached packages.
+    pub fn module_releases(&self) -> ModuleReleaseIndex {
+        ModuleReleaseIndex { cache: self.clone() }
     }
+}
 
+impl ModuleReleaseIndex {
     /// The versions of a module whose packages are cached. Blocks.
     pub fn versions(
         &self,

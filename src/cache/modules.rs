@@ -7,7 +7,7 @@
 //! v1/locks/KEY.lock               locked while any of these files change
 //! ```
 //!
-//! Like the whole cache, it belongs to the user. Accidents, attacks and answers:
+//! Like the whole cache, it belongs to the user. Threats and mitigations:
 //! - *files that were changed, by accident or on purpose*: all bytes are hashed when they leave the
 //!   cache, and a tree that differs is dropped instead of used;
 //! - *a tree of another commit or archive under the same source*: the caller specifies the
@@ -34,11 +34,11 @@ use crate::hash::{PackageIdentity, Sha256Digest};
 /// A record is one line of text.
 const MAX_RECORD_BYTES: u64 = 1 << 20;
 const LATEST_FILE_NAME: &str = "latest";
-/// How much of a damaged note is reported.
+/// How much of a damaged `latest` file is reported.
 const MAX_EXCERPT_CHARS: usize = 80;
 const RECORD_SUFFIX: &str = ".json";
 
-/// Identifies the packages of one source.
+/// The SHA-256 of a module source's text. All cached packages of that source are stored under it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ModuleCacheKey(Sha256Digest);
 
@@ -65,7 +65,7 @@ pub struct ModuleCache {
     cache: PackageCache,
 }
 
-/// Facts about a cached package that are known without reading its files.
+/// The metadata of a cached module package, from its record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CachedModule {
     pub key: ModuleCacheKey,
@@ -78,18 +78,21 @@ pub struct CachedModule {
     pub last_used: Option<SystemTime>,
 }
 
-impl ModuleCache {
-    pub(crate) fn new(cache: PackageCache) -> Self {
-        Self { cache }
+impl PackageCache {
+    /// The part of the cache that holds module packages.
+    pub fn modules(&self) -> ModuleCache {
+        ModuleCache { cache: self.clone() }
     }
+}
 
+impl ModuleCache {
     /// Whether the cache has any package of this source. Blocks.
     pub fn has_source(&self, key: ModuleCacheKey) -> bool {
         self.latest(key).is_some()
     }
 
-    /// The last known identity of the source, if that package is cached. Without a usable note, the
-    /// only package of the source. Blocks.
+    /// The last known identity of the source, if that package is cached. Without a valid `latest`
+    /// file, the only package of the source. Blocks.
     pub fn latest(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
         let latest = self.read_latest(key).or_else(|| self.sole_identity(key))?;
         self.contains(key, &latest).then_some(latest)
@@ -97,7 +100,7 @@ impl ModuleCache {
 
     /// Whether the package has a record. Does not check its files. Blocks.
     pub fn contains(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> bool {
-        // In a shared cache, a record proves nothing about the files next to it.
+        // In a shared cache, anyone can forge a record.
         !self.cache.is_shared() && self.read_record(key, identity).is_some()
     }
 
@@ -136,7 +139,7 @@ impl ModuleCache {
             self.touch(key, identity);
             return Ok(true);
         }
-        // Another process may be replacing or deleting the tree. The lock settles that.
+        // Another process may be replacing or deleting the tree. Check again under the lock.
         let lock = self.lock(key)?;
         if self.read_record(key, identity).is_none() {
             // Another process deleted it.
@@ -209,7 +212,7 @@ impl ModuleCache {
         Ok(fs::write_atomically(&path, name.as_bytes())?)
     }
 
-    /// Like [`Self::set_latest`], but only if there is no usable note. Blocks.
+    /// Like [`Self::set_latest`], but only if there is no valid `latest` file. Blocks.
     pub fn repair_latest(
         &self,
         key: ModuleCacheKey,
@@ -221,7 +224,7 @@ impl ModuleCache {
         }
     }
 
-    /// Deletes unreadable notes about the current package of a source, and returns what they
+    /// Deletes invalid `latest` files, and returns what they
     /// contained. Blocks.
     pub fn remove_corrupted_latest_files(&self) -> Result<Vec<CacheCorruption>, CacheError> {
         let mut corruptions = Vec::new();
@@ -244,7 +247,7 @@ impl ModuleCache {
         Ok(corruptions)
     }
 
-    /// Facts about all packages, by key and identity. Blocks.
+    /// Lists all packages, sorted by key and identity. Blocks.
     pub fn list(&self) -> Result<Vec<CachedModule>, CacheError> {
         let mut modules = Vec::new();
         for key in self.keys()? {
@@ -292,6 +295,7 @@ impl ModuleCache {
         }))
     }
 
+    /// Deletes a package. Waits for the lock of its source. Blocks.
     pub fn remove(
         &self,
         key: ModuleCacheKey,

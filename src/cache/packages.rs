@@ -1,18 +1,19 @@
 //! The package cache: archives by SHA-256 with their unpacked files, shared by all processes of a
 //! user.
 //!
-//! It is trusted like the rest of the machine, whoever owns it. Accidents, attacks and answers:
-//! - every user can write to the cache, or it is in the checkout: only its bytes are used, after they
-//!   have been copied and hashed. New caches are accessible only to their owner;
+//! It is trusted like the rest of the machine, whoever owns it. Threats and mitigations:
+//! - every user can write to the cache, or it is in the checkout: only its bytes are used, after
+//!   they have been copied and hashed. New caches are accessible only to their owner;
 //! - a project's files are changed in place: they are copies, so the cache does not change;
-//! - a program writes to unpacked files in the cache: their stamps are compared at each use, and a
-//!   directory that differs is unpacked from the archive again;
-//! - a damaged archive: noticed by its stamp, confirmed by its digest, dropped and downloaded
+//! - a program writes to unpacked files in the cache: their fingerprints are compared at each use,
+//!   and a directory that differs is unpacked from the archive again;
+//! - a damaged archive: noticed by its fingerprint, confirmed by its digest, dropped and downloaded
 //!   again;
-//! - a mirror's claim about a package reaches projects that use the registry: each proof is stored
-//!   with its source;
-//! - a proof for one package passed off as proof for another with the same bytes: verdicts are
-//!   stored for each address, version, platform and digest, and `package` decides when they count;
+//! - a mirror's claim about a package reaches projects that use the registry: each verification is
+//!   stored with its source;
+//! - a verification for one package passed off as verification for another with the same bytes:
+//!   verdicts are stored for each address, version, platform and digest, and `package` decides when
+//!   they count;
 //! - two processes that fill, repair or delete the same entry: entries are locked, and only the
 //!   process that holds the lock changes them;
 //! - a process that is killed at any time: archive, files, index and record are written in this
@@ -26,17 +27,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::SystemTime;
 
-use crate::address::{PackageId, Platform, ProviderAddr, Verdict};
+use crate::address::{PackageId, Platform, ProviderAddr};
 use crate::cache::dir_hashes::DirHashCache;
-use crate::cache::entry::CacheEntry;
 use crate::cache::error::CacheError;
 use crate::cache::layout::{CacheLayout, parse_digest};
-use crate::cache::module_releases::ModuleReleaseIndex;
-use crate::cache::modules::{CachedModule, ModuleCache};
 use crate::cache::record::CacheRecord;
-use crate::fs::{DiskError, FileLock, RootedPath, TempDir, TempFile};
+use crate::fs::{DiskError, RootedPath, TempDir, TempFile};
 use crate::hash::Sha256Digest;
-use crate::signature::{GpgEnforcement, RevokedKeys};
+use crate::signature::{GpgEnforcement, RevokedKeys, Verdict};
 use crate::version::Version;
 
 /// A record for thousands of files has a few hundred kilobytes.
@@ -46,7 +44,7 @@ const MAX_RECORD_BYTES: u64 = 64 << 20;
 const CACHEDIR_TAG_NAME: &str = "CACHEDIR.TAG";
 const CACHEDIR_TAG: &[u8] = b"Signature: 8a477f597d28d172789f06886806bc55\n";
 
-/// The packages downloaded on this machine.
+/// A handle to the cache directory. Clones refer to the same cache.
 #[derive(Debug, Clone)]
 pub struct PackageCache {
     layout: CacheLayout,
@@ -65,30 +63,21 @@ pub struct PackageCache {
 /// Who can write to a cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum CacheTrust {
-    /// Those whom its owner has chosen.
+    /// Only its owner, and users whom the owner has allowed.
     Trusted,
     /// Every user, or the author of the repository that contains it, so its records are not
     /// trusted.
     Untrusted,
 }
 
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct CacheContents {
-    /// Provider archives and their files, by digest.
-    pub archives: Vec<CachedProvider>,
-    /// Module packages, by source and identity.
-    pub modules: Vec<CachedModule>,
-}
-
-/// Facts about an entry that are known without reading its archive.
+/// The metadata of a provider archive in the cache.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CachedProvider {
     pub digest: Sha256Digest,
     /// The packages with this archive and their verdicts; empty if the record is missing.
     pub packages: Vec<(PackageId, Verdict)>,
-    /// In bytes, including a partial download.
+    /// Includes a partial download.
     pub archive_bytes: u64,
-    /// In bytes.
     pub unpacked_bytes: u64,
     /// When the entry was last used, if known.
     pub last_used: Option<SystemTime>,
@@ -137,12 +126,12 @@ impl PackageCache {
         }
     }
 
-    /// What is known about installed directories, unless the cache is shared.
+    /// The cached hashes of installed directories; `None` if the cache is shared.
     pub(crate) fn dir_hashes(&self) -> Option<&DirHashCache> {
         (!self.is_shared()).then_some(&self.dir_hashes)
     }
 
-    /// The same cache, as part of a repository whose author may have put packages into it.
+    /// Marks the cache as untrusted, because it is in a repository whose author may have filled it.
     #[must_use]
     pub fn in_checkout(self) -> Self {
         Self { trust: CacheTrust::Untrusted, ..self }
@@ -217,31 +206,6 @@ impl PackageCache {
         }
     }
 
-    /// Locks the entry of `digest`, which need not exist; `None` if another process holds the lock.
-    pub fn try_lock_entry(&self, digest: Sha256Digest) -> Result<Option<CacheEntry>, CacheError> {
-        let lock = FileLock::try_exclusive(&self.layout.lock(digest));
-        let lock = match lock {
-            Err(error) if self.is_read_only_hit(&error, digest) => Some(None),
-            other => other?.map(Some),
-        };
-        Ok(lock.map(|lock| CacheEntry::new(self.clone(), digest, lock)))
-    }
-
-    /// Locks the entry of `digest`, and waits if another process holds the lock. Blocks.
-    pub fn lock_entry(&self, digest: Sha256Digest) -> Result<CacheEntry, CacheError> {
-        let on_wait = || tracing::warn!("waiting for another process that uses the package cache");
-        let lock = match FileLock::exclusive(&self.layout.lock(digest), on_wait) {
-            Err(error) if self.is_read_only_hit(&error, digest) => None,
-            other => Some(other?),
-        };
-        Ok(CacheEntry::new(self.clone(), digest, lock))
-    }
-
-    /// Whether an archive can still be used although the cache is not writable.
-    fn is_read_only_hit(&self, error: &DiskError, digest: Sha256Digest) -> bool {
-        error.is_access_denied() && self.has_archive(digest)
-    }
-
     /// The known archives of package `id`. Blocks.
     pub fn archive_digests(&self, id: &PackageId) -> Result<Vec<Sha256Digest>, CacheError> {
         let names = list_names(self.layout.index(id).unchecked())?;
@@ -270,12 +234,7 @@ impl PackageCache {
         Ok(())
     }
 
-    /// Facts about everything in the cache. Blocks.
-    pub fn contents(&self) -> Result<CacheContents, CacheError> {
-        Ok(CacheContents { archives: self.list_archives()?, modules: self.modules().list()? })
-    }
-
-    /// Facts about all entries, by digest. Blocks.
+    /// Lists the provider archives, sorted by digest. Blocks.
     pub fn list_archives(&self) -> Result<Vec<CachedProvider>, CacheError> {
         let mut digests = Vec::new();
         for (dir, suffix) in [
@@ -293,9 +252,10 @@ impl PackageCache {
         Ok(digests.into_iter().map(|digest| self.stat(digest)).collect())
     }
 
-    /// Removes leftovers of killed processes and returns their number. Blocks.
+    /// Like [`Self::remove_stale_temps`], and also removes the hashes of directories that have
+    /// changed or are gone. Blocks.
     pub fn remove_stale_files(&self) -> Result<usize, CacheError> {
-        let removed = self.remove_stale_temps()? + self.modules().remove_stale_files()?;
+        let removed = self.remove_stale_temps()?;
         self.dir_hashes.remove_orphans();
         Ok(removed)
     }
@@ -311,14 +271,6 @@ impl PackageCache {
             removed += crate::fs::remove_stale_temps(&dir)?;
         }
         Ok(removed)
-    }
-
-    pub fn modules(&self) -> ModuleCache {
-        ModuleCache::new(self.clone())
-    }
-
-    pub fn module_releases(&self) -> ModuleReleaseIndex {
-        ModuleReleaseIndex::new(self.clone())
     }
 
     pub(crate) fn layout(&self) -> &CacheLayout {
@@ -354,7 +306,7 @@ impl PackageCache {
             }),
             archive_bytes: size(self.layout.archive(digest).unchecked())
                 + size(self.layout.partial(digest).unchecked()),
-            unpacked_bytes: files.values().map(|stamp| stamp.size).sum(),
+            unpacked_bytes: files.values().map(|fingerprint| fingerprint.size).sum(),
             last_used: modified.ok(),
         }
     }

@@ -1,16 +1,17 @@
-//! What the package cache knows about a package's files anywhere: in a root module, a mirror or the
-//! plugin cache of `terraform` and `tofu`.
+//! Read-only queries of the cache: the hashes and signatures that it has recorded for a provider
+//! package, and the hash of an installed directory.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::SystemTime;
 
-use crate::address::{PackageId, Platform, ProviderAddr, Verdict};
+use crate::address::{PackageId, Platform, ProviderAddr};
 use crate::cache::error::CacheError;
 use crate::cache::packages::PackageCache;
 use crate::cache::record::CacheRecord;
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::{ContentHashes, TrustSource};
+use crate::signature::Verdict;
 use crate::version::Version;
 
 impl PackageCache {
@@ -45,8 +46,8 @@ impl PackageCache {
         Ok(locked)
     }
 
-    /// Whether a valid signature by a key with an accepted fingerprint covers the archive or the files
-    /// of package `id` with this hash. Blocks.
+    /// Whether a valid signature by a key with an accepted fingerprint covers the archive or the
+    /// files of package `id` with this hash. Blocks.
     pub fn is_signed_by(
         &self,
         id: &PackageId,

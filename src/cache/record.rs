@@ -1,33 +1,34 @@
 //! The package cache's record of an archive (`v1/records/SHA256.json`).
 //!
-//! The format is our own: a JSON object with `"format_version": "1.0"`. A record that is unreadable
+//! It is a JSON object with `"format_version": "1.0"`. A record that is unreadable
 //! or has another major version is ignored, since everything in it can be determined again.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::address::{PackageId, ProviderAddr};
 use crate::fs::FileFingerprint;
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::{
     CachedVerification, ContentHashes, PublishedHashes, SignerIdentity, TrustSource,
 };
+use crate::signature::Verdict;
 
 const FORMAT_VERSION: &str = "1.0";
 const SUPPORTED_MAJOR_PREFIX: &str = "1.";
 
-/// What is known about an archive.
+/// The fingerprints, hashes and verification results of a provider archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CacheRecord {
     pub(crate) digest: Sha256Digest,
-    /// The stamp of the archive when its digest was verified.
+    /// The fingerprint of the archive when its digest was verified.
     pub(crate) archive: FileFingerprint,
     /// The hashes found by unpacking or inspecting it, with the provider type.
     pub(crate) contents: ContentHashes,
-    /// The stamps of the unpacked files; `None` if the archive was never unpacked.
+    /// The fingerprints of the unpacked files; `None` if the archive was never unpacked.
     pub(crate) files: Option<BTreeMap<String, FileFingerprint>>,
-    /// The proofs of all packages with these bytes.
+    /// The verifications of all packages with these bytes.
     pub(crate) verifications: BTreeMap<PackageId, CachedVerification>,
 }
 
@@ -38,7 +39,7 @@ impl CacheRecord {
         if !document.format_version.starts_with(SUPPORTED_MAJOR_PREFIX) {
             return None;
         }
-        let verifications = document.proofs.into_iter().map(VerificationJson::into_entry);
+        let verifications = document.verifications.into_iter().map(VerificationJson::into_entry);
         Some(Self {
             digest: document.sha256.parse().ok()?,
             archive: document.archive,
@@ -60,7 +61,7 @@ impl CacheRecord {
             h1_archive: self.contents.h1_zip.to_string(),
             h1_directory: self.contents.h1_directory.to_string(),
             unpacked: UnpackedJson { r#type: self.contents.ty.clone(), files: self.files.clone() },
-            proofs: self.verifications.iter().map(VerificationJson::from_entry).collect(),
+            verifications: self.verifications.iter().map(VerificationJson::from_entry).collect(),
         };
         serde_json::to_string_pretty(&document).expect("texts and numbers make JSON")
     }
@@ -74,7 +75,7 @@ struct RecordJson {
     h1_archive: String,
     h1_directory: String,
     unpacked: UnpackedJson,
-    proofs: Vec<VerificationJson>,
+    verifications: Vec<VerificationJson>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -90,10 +91,10 @@ struct VerificationJson {
     version: String,
     platform: String,
     verdict: Verdict,
-    voucher: TrustSourceJson,
+    trust_source: TrustSourceJson,
     signed: Vec<String>,
     listed: Vec<String>,
-    vouched: Vec<String>,
+    trusted: Vec<String>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -136,8 +137,8 @@ impl VerificationJson {
         Self {
             signed: format_hashes(&verification.published.signed),
             listed: format_hashes(&verification.published.listed),
-            vouched: format_hashes(&verification.published.trusted),
-            voucher: TrustSourceJson::new(&verification.published.trust_source),
+            trusted: format_hashes(&verification.published.trusted),
+            trust_source: TrustSourceJson::new(&verification.published.trust_source),
             address: id.addr.to_string(),
             version: id.version.to_string(),
             platform: id.platform.to_string(),
@@ -152,10 +153,10 @@ impl VerificationJson {
             platform: self.platform.parse().ok()?,
         };
         let published = PublishedHashes {
-            trust_source: self.voucher.into_trust_source(),
+            trust_source: self.trust_source.into_trust_source(),
             signed: parse_hashes(&self.signed)?,
             listed: parse_hashes(&self.listed)?,
-            trusted: parse_hashes(&self.vouched)?,
+            trusted: parse_hashes(&self.trusted)?,
         };
         Some((id, CachedVerification { verdict: self.verdict, published }))
     }
@@ -174,7 +175,7 @@ mod tests {
     use super::*;
 
     fn record() -> CacheRecord {
-        let stamp =
+        let fingerprint =
             |size| FileFingerprint { size, mtime_ns: 1, inode: 2, mode: 0o644, changed_ns: 3 };
         let id = |addr: &str| PackageId {
             addr: ProviderAddr::parse_canonical(addr).unwrap(),
@@ -197,13 +198,13 @@ mod tests {
         };
         CacheRecord {
             digest: Sha256Digest([7; 32]),
-            archive: stamp(3),
+            archive: fingerprint(3),
             contents: ContentHashes {
                 ty: "net".to_owned(),
                 h1_zip: "h1:a".parse().unwrap(),
                 h1_directory: "h1:b".parse().unwrap(),
             },
-            files: Some([("d/file".to_owned(), stamp(4))].into()),
+            files: Some([("d/file".to_owned(), fingerprint(4))].into()),
             verifications: [
                 (id("bücher.example/acme/net"), verification(signed, key)),
                 (

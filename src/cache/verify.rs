@@ -1,13 +1,14 @@
 //! `cache verify`: compares everything in the package cache with its recorded hashes, and deletes
-//! what is damaged.
+//! damaged entries.
 
 use futures_util::{FutureExt, StreamExt, stream};
 
 use crate::address::PackageId;
+use crate::cache::contents::CacheContents;
 use crate::cache::entry::CacheCorruption;
 use crate::cache::error::CacheError;
 use crate::cache::modules::{CachedModule, ModuleCache};
-use crate::cache::packages::{CacheContents, CachedProvider, PackageCache};
+use crate::cache::packages::{CachedProvider, PackageCache};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::run_blocking;
 
@@ -22,7 +23,7 @@ pub struct CacheFinding {
 }
 
 impl CacheFinding {
-    /// The name of the problem's kind in reports.
+    /// `mismatch` or `missing`, as in reports.
     pub fn kind(&self) -> &'static str {
         match self.corruption.actual {
             Some(_) => "mismatch",
@@ -31,6 +32,7 @@ impl CacheFinding {
     }
 }
 
+/// The result of `verify_cache`. The damaged entries are already deleted.
 #[derive(Debug)]
 pub(crate) struct CacheVerification {
     /// Everything that was in the cache.
@@ -40,21 +42,22 @@ pub(crate) struct CacheVerification {
 }
 
 impl CacheVerification {
-    /// The error that the findings lead to; `None` if there are none.
+    /// The error for the findings: a verification failure if any hash differs, a difference if
+    /// files are only missing, and `None` without findings.
     pub(crate) fn failure(&self) -> Option<Diagnostic> {
         let has_mismatch = self.findings.iter().any(|it| it.corruption.actual.is_some());
         let exit_code = if has_mismatch { ExitCode::Verification } else { ExitCode::Difference };
-        let places = match self.findings.len() {
+        let problems = match self.findings.len() {
             0 => return None,
-            1 => "1 place".to_owned(),
-            count => format!("{count} places"),
+            1 => "1 problem".to_owned(),
+            count => format!("{count} problems"),
         };
         let hint = "no action is needed: damaged entries were removed and will be restored when they are next needed";
-        Some(exit_code.error(format!("the package cache is damaged in {places}")).hint(hint))
+        Some(exit_code.error(format!("the package cache has {problems}")).hint(hint))
     }
 }
 
-/// Reads everything in the cache, `jobs` entries at once, and deletes what is damaged.
+/// Reads everything in the cache, `jobs` entries at once, and deletes damaged entries.
 pub(crate) async fn verify_cache(
     cache: &PackageCache,
     jobs: usize,

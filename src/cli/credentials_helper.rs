@@ -18,8 +18,7 @@ use crate::credentials::{
     CredentialsResponse, HELPER_PROGRAM, KeyringError, KeyringHosts, keyring, token_variable_name,
 };
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::login::sanitize_server_text;
-use crate::secret::Secret;
+use crate::secret::{Secret, sanitize_server_text};
 use crate::settings::{Environment, user_data_dir};
 
 /// Far larger than any credentials object.
@@ -34,8 +33,8 @@ pub(super) fn is_helper_call(args: &[OsString]) -> bool {
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with("_v"))
 }
 
-/// Answers a call by one of the tools. Arguments from the `credentials_helper` block come before
-/// the verb and are ignored.
+/// Serves one request of `terraform` or `tofu`. Arguments from the `credentials_helper` block come
+/// before the verb and are ignored.
 pub(super) fn run_helper(args: &[OsString], printer: &Printer) -> process::ExitCode {
     let mut words = args.iter().skip(1).rev().map(|word| word.to_string_lossy());
     let (host, verb) = (words.next(), words.next());

@@ -112,7 +112,7 @@ pub(super) fn ignore_file_size_signal() {
 pub(super) fn ignore_file_size_signal() {}
 
 #[cfg(not(unix))]
-async fn signal() {
+async fn wait_for_signal() {
     wait_forever_on_error(tokio::signal::ctrl_c().await).await;
 }
 

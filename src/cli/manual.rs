@@ -1,12 +1,15 @@
 //! The parts of the manual that follow the options: exit status, environment, files, JSON document.
 //!
-//! The test `generated` writes the pages, and checks that they match the code.
+//! The tests in `tests/it/generated` write the pages, and check that they match the code.
 
-use clap::CommandFactory;
-
-use crate::cli::args::Cli;
 use crate::diagnostic::ExitCode;
 use crate::report::{FindingKind, Fixability};
+
+/// The forms of an address, for `--help` and every manual page.
+pub(super) const ADDRESS_HELP: &str = "A provider address is `TYPE`, `NAMESPACE/TYPE` or `HOST/NAMESPACE/TYPE`, optionally \
+     followed by `@` and a version constraint as in Terraform: \
+     `hashicorp/aws@~>5.0`, `'acme/net@>= 2.1, != 2.3.0'`, `random@3.6.0`. A module address is \
+     `NAMESPACE/NAME/SYSTEM` or `HOST/NAMESPACE/NAME/SYSTEM`.";
 
 /// A section of a manual page. Literals in the texts are in backticks.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -18,7 +21,8 @@ pub struct Section {
     pub entries: Vec<(String, String)>,
 }
 
-/// The sections after the options, for the page of `command` or for the main page.
+/// The sections after the options, for the page of `command` (e.g. `cache-gc`), or for the main
+/// page if it is `None`.
 pub fn sections(command: Option<&str>) -> Vec<Section> {
     let mut sections = vec![addresses(), exit_status(), environment(), files(command)];
     if matches!(command, None | Some("mirror" | "verify")) {
@@ -32,10 +36,8 @@ pub fn sections(command: Option<&str>) -> Vec<Section> {
     sections
 }
 
-/// The forms of an address, as in `--help`.
 fn addresses() -> Section {
-    let help = Cli::command().get_after_help().map(ToString::to_string);
-    Section { title: "ADDRESSES", introduction: help.unwrap_or_default(), entries: Vec::new() }
+    Section { title: "ADDRESSES", introduction: ADDRESS_HELP.to_owned(), entries: Vec::new() }
 }
 
 fn exit_status() -> Section {
@@ -481,7 +483,7 @@ const JSON_FIELDS: &[(&str, &str)] = &[
     (
         "explanation",
         "Only for `explain`: `address`, `dev_override` (a directory or null), `version` (or null), `methods` (objects with \
-         `method`, `asked`, `reason`, `versions`, `failure`, `serves` and `stops_the_tools`) and `hosts` (objects with `host`, \
+         `method`, `queried`, `reason`, `versions`, `failure`, `package_location` and `fails_in_tools`) and `hosts` (objects with `host`, \
          `credentials`, `host_block`, `discovery`, `registry` and `failure`).",
     ),
     (
@@ -492,8 +494,8 @@ const JSON_FIELDS: &[(&str, &str)] = &[
     (
         "credentials",
         "Only for `login`, `logout` and `auth status`: a list of objects with `host`, `source` (`variable`, \
-         `file`, `helper` or null), `place` (its name, or file and line), `has_token` and, where known, `expires_at` \
-         (seconds since 1970), `account` and `failure` (why the helper gave no answer). For `logout`, lists what still provides a token.",
+         `file`, `helper` or null), `location` (its name, or file and line), `has_token` and, where known, `expires_at` \
+         (seconds since 1970), `account` and `failure` (why the helper failed). For `logout`, lists what still provides a token.",
     ),
     (
         "findings",

@@ -1,9 +1,16 @@
-//! The command line: clap definitions, one file per command, and the mapping of errors to exit
-//! codes.
+//! The command line.
+//!
+//! `run` is the entry point and `definition` has the clap definition. Each command has a file in
+//! `commands` with its arguments and its `run`. Commands get their settings and clients from
+//! `session` and print through `output`. `args` has the arguments that commands share,
+//! `compatibility` translates command lines of `terraform`, and `manual` has the prose of the man
+//! pages.
 
 mod args;
 mod commands;
+mod compatibility;
 mod credentials_helper;
+mod definition;
 mod interrupt;
 mod manual;
 mod output;
@@ -12,8 +19,8 @@ mod print_summary;
 mod run;
 mod session;
 
-pub use args::Cli;
 pub use commands::{completion_script, man_pages, visible_subcommands};
+pub use definition::Cli;
 pub use manual::{Section, sections};
 pub use output::{CacheReport, JsonReport, VersionRow};
 pub use run::run;

@@ -18,7 +18,7 @@ pub(super) fn report(
         session.printer.json(&JsonReport::from_summary(command, summary));
     } else {
         session.printer.errors(summary.errors());
-        session.printer.summary(session.totals.lines(summary));
+        session.printer.summary(session.summary_format.lines(summary));
     }
     summary.exit_code()
 }
@@ -50,7 +50,7 @@ pub(super) fn report_error(session: &Session<'_>, error: Option<&Diagnostic>) {
 }
 
 /// Like [`report`], for several root modules.
-pub(super) fn report_tree(
+pub(super) fn report_roots(
     session: &Session<'_>,
     command: &'static str,
     tree: &RootsSummary,
@@ -60,13 +60,13 @@ pub(super) fn report_tree(
         printer.json(&JsonReport::from_tree(command, tree));
     } else {
         printer.errors(tree.summaries().flat_map(Summary::errors));
-        printer.summary(session.totals.tree_lines(tree, printer.verbosity()));
+        printer.summary(session.summary_format.roots_lines(tree, printer.verbosity()));
     }
     tree.exit_code()
 }
 
 /// The error for a result that cannot be printed.
-pub(super) fn unwritten(cause: &io::Error) -> Diagnostic {
+pub(super) fn stdout_error(cause: &io::Error) -> Diagnostic {
     let hint = "the command itself has finished; free some space, or write the output elsewhere";
     ExitCode::Local.error("cannot write to standard output").caused_by(cause).hint(hint)
 }

@@ -10,21 +10,25 @@ use clap::error::ErrorKind;
 use clap::{Arg, CommandFactory as _, Parser};
 use tokio::runtime::{Builder, Runtime};
 
-use crate::cli::args::{Cli, ColorChoice, Command, GlobalArgs, compatibility, translate_args};
+use crate::cli::args::{ColorChoice, GlobalArgs};
+use crate::cli::compatibility::{compat_hint, translate_args};
 use crate::cli::credentials_helper::{is_helper_call, run_helper};
+use crate::cli::definition::{Cli, Command};
 use crate::cli::interrupt::{InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal};
 use crate::cli::output::{
     Colour, JsonReport, Printer, PrinterOptions, RunningCommand, Verbosity, install_logger,
     is_safe_line,
 };
 use crate::cli::panics::catch_panics;
-use crate::cli::print_summary::unwritten;
+use crate::cli::print_summary::stdout_error;
 use crate::cli::session::Session;
 use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use crate::process::kill_all;
 use crate::settings::{Environment, environment, find_invalid_numeric_variable};
 
-/// Runs the program. The first argument is its name.
+/// Runs the program and prints all results and errors. The first argument is the program's name,
+/// which decides whether it acts as a credentials helper. Sets the logger and the panic hook of the
+/// process.
 pub fn run(
     args: impl IntoIterator<Item = OsString>,
     environment: &Environment,
@@ -51,7 +55,7 @@ pub fn run(
         }
     };
     if let Some(source) = printer.take_write_error() {
-        let error = unwritten(&source);
+        let error = stdout_error(&source);
         printer.error(&error);
         return process::ExitCode::from(error.exit_code().number());
     }
@@ -82,10 +86,10 @@ fn running_command(args: &[OsString]) -> RunningCommand {
     RunningCommand(command_args)
 }
 
-/// Tokio's usual runtime, but without its variable `TOKIO_WORKER_THREADS`, which panics if it is not a
-/// number.
+/// Tokio's usual runtime, but without its variable `TOKIO_WORKER_THREADS`, which panics if it is
+/// not a number.
 fn build_runtime() -> io::Result<Runtime> {
-    /// The allocator keeps what each thread has freed for that thread, so few should be left over.
+    /// Idle threads end quickly, because the allocator keeps freed memory for each thread.
     const THREAD_KEEP_ALIVE: Duration = Duration::from_millis(20);
 
     let threads = std::thread::available_parallelism()?.get();
@@ -96,7 +100,7 @@ fn build_runtime() -> io::Result<Runtime> {
         .build()
 }
 
-fn no_threads(cause: &io::Error) -> Diagnostic {
+fn thread_start_error(cause: &io::Error) -> Diagnostic {
     let hint = "raise the limits on processes and open files; `ulimit -u -n` shows them";
     ExitCode::Local.error("cannot start the worker threads").caused_by(cause).hint(hint)
 }
@@ -121,9 +125,9 @@ fn execute(
         interrupt_printer.show_bars(false);
         report_failure(&interrupt_printer, command, &error);
     });
-    let interrupt = interrupt.map_err(|error| no_threads(&error))?;
-    let session = Session::new(cli, environment, printer.clone())?;
-    let runtime = build_runtime().map_err(|error| no_threads(&error))?;
+    let interrupt = interrupt.map_err(|error| thread_start_error(&error))?;
+    let session = Session::new(&cli.global, &cli.command.options(), environment, printer.clone())?;
+    let runtime = build_runtime().map_err(|error| thread_start_error(&error))?;
     let result = runtime.block_on(async {
         ignore_file_size_signal();
         tokio::select! {
@@ -164,8 +168,8 @@ async fn dispatch(
         Command::Login(args) => args.run(session).await,
         Command::Logout(args) => args.run(session).await,
         Command::Auth(args) => args.run(session).await,
-        Command::Completions(args) => Ok(args.run(session)),
-        Command::Man(args) => args.run(session),
+        Command::Completions(args) => Ok(args.run(session, Cli::command())),
+        Command::Man(args) => args.run(session, Cli::command()),
     }
 }
 
@@ -182,7 +186,7 @@ fn report_failure(printer: &Printer, command: &'static str, error: &Diagnostic) 
 fn report_usage(args: &[OsString], error: &clap::Error) -> process::ExitCode {
     let json = wants_json(args);
     let is_plain = |arg: &OsString| is_safe_line(&arg.to_string_lossy());
-    let hint = compatibility::compat_hint(args).filter(|_| !is_help_or_version(error));
+    let hint = compat_hint(args).filter(|_| !is_help_or_version(error));
     if is_help_or_version(error) || (!json && hint.is_none() && args.iter().all(is_plain)) {
         return print_clap_message(error);
     }

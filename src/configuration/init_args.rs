@@ -1,5 +1,5 @@
-//! Values for the input variables of root modules, given by options and in the environment, and the
-//! other arguments that the environment adds to `init`.
+//! The `-var`, `-var-file` and `-plugin-dir` arguments of `init`, from the command line and from
+//! `TF_CLI_ARGS` and `TF_CLI_ARGS_init`.
 
 use std::path::PathBuf;
 
@@ -51,8 +51,8 @@ impl VariableArg {
 }
 
 /// The directories of `-plugin-dir` in the arguments that the environment adds to `init`
-/// (facts/providers 6.10). Relative ones start from the root module. Fails with the name of a variable
-/// that cannot be split into words, if it hides such a flag.
+/// (facts/providers 6.10). Relative ones start from the root module. Fails with the name of a
+/// variable that cannot be split into words, if one of the variables contains `-plugin-dir`.
 pub(crate) fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'static str> {
     let has_flag = |name: &&str| environment.get(name).is_some_and(|it| it.contains("-plugin-dir"));
     if !CLI_ARGS_VARIABLES.iter().any(has_flag) {
@@ -62,7 +62,8 @@ pub(crate) fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'s
     Ok(flags.filter(|(flag, _)| *flag == "plugin-dir").map(|(_, dir)| dir.into()).collect())
 }
 
-/// The flags with values in [`CLI_ARGS_VARIABLES`]: `-FLAG VALUE` or `-FLAG=VALUE`, with one or two dashes.
+/// The flags with values in [`CLI_ARGS_VARIABLES`]: `-FLAG VALUE` or `-FLAG=VALUE`, with one or two
+/// dashes.
 fn parse_init_flags(
     environment: &Environment,
 ) -> Result<Vec<(&'static str, String)>, &'static str> {
@@ -87,9 +88,9 @@ fn parse_init_flags(
     Ok(flags)
 }
 
-/// Splits arguments as the tools do. Unlike in a shell, `\` escapes every character in double quotes, and `#`
-/// starts no comment. `None` for open quotes, and for operators of a shell, at which the tools stop or
-/// change their rules.
+/// Splits arguments as the tools do. Unlike in a shell, `\` escapes every character in double
+/// quotes, and `#` starts no comment. `None` for open quotes, and for operators of a shell, at
+/// which the tools stop or change their rules.
 fn split_words(text: &str) -> Option<Vec<String>> {
     let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
     let mut characters = text.chars();

@@ -1,4 +1,12 @@
-//! Everything that the user configures: root modules, CLI configuration, settings and environment.
+//! Reads Terraform configurations to find the providers and modules that they require.
+//!
+//! - `root_modules` finds the root modules below a directory (`--recursive`).
+//! - `root_module` describes one of them: its repository, data directory and workspace. `tfvars`
+//!   and `init_args` supply the values of its variables.
+//! - `tool_choice` decides whether the rules of `terraform` or of `tofu` apply.
+//! - `scan` reads the `.tf` files of one module, and `module_walk` follows the module calls.
+//! - `eval` evaluates the `source` and `version` of module calls.
+//! - `state` reads the providers in a local state file.
 
 mod eval;
 mod init_args;
@@ -8,6 +16,7 @@ mod root_module;
 mod root_modules;
 mod scan;
 mod state;
+mod state_address_mode;
 mod tfvars;
 mod tool_choice;
 

@@ -1,4 +1,5 @@
-//! Problems of module calls that only show in the module tree, not in the call's own file.
+//! Errors of module calls that appear when the call is followed, such as a cycle or a missing
+//! directory.
 
 use std::path::{Path, PathBuf};
 
@@ -11,12 +12,14 @@ use crate::diagnostic::{Citation, Classification, Classify, Diagnostic, ExitCode
 #[derive(Debug, thiserror::Error)]
 #[error("cannot use module `{key}` ({location})")]
 pub struct ModuleCallError {
+    /// The names of the calls from the root module down, joined with `.`.
     pub key: String,
     pub location: Location,
     #[source]
     pub problem: ModuleCallErrorKind,
 }
 
+/// Why a module call cannot be followed.
 #[derive(Debug, thiserror::Error)]
 pub enum ModuleCallErrorKind {
     #[error("its source or version cannot be computed")]
@@ -42,7 +45,7 @@ pub enum ModuleCallErrorKind {
 }
 
 impl ModuleCallErrorKind {
-    /// The problem of a module that is not installed. Only installed modules are read.
+    /// The error for a module that has to be read, but is not installed.
     pub fn not_installed() -> Self {
         ExitCode::Local
             .error("it is not installed, and it may require providers")

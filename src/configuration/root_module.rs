@@ -6,7 +6,7 @@ use std::path::{Component, Path, PathBuf};
 use crate::address::{Platform, Tool};
 use crate::configuration::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
 use crate::configuration::init_args::VariableArg;
-use crate::configuration::state::StateAddressMode;
+use crate::configuration::state_address_mode::StateAddressMode;
 use crate::configuration::tfvars::{load_auto_tfvars, load_var_file};
 use crate::configuration::tool_choice::{ChosenBy, ToolChoice};
 use crate::fs;
@@ -38,8 +38,8 @@ pub struct RootModule {
     pub locks_dir: Option<PathBuf>,
     /// The nearest directory with `.git`, or the root module's own directory.
     pub repository: ReadRoot,
-    /// `false` if it is in a package or a cache, so that somebody else wrote it. Its lock files then
-    /// count neither for other root modules nor for a mirror.
+    /// `false` if it is inside a downloaded package or a cache. Its lock files are then ignored for
+    /// other root modules and for mirrors.
     pub is_first_party: bool,
     is_in_repository: bool,
     /// The workspace in `TF_WORKSPACE`.
@@ -52,7 +52,7 @@ pub struct RootModule {
     cli_variable_args: Vec<VariableArg>,
 }
 
-/// What variable values from the environment may be used for.
+/// Whether module sources may use variable values from the environment (promise 5).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum EnvValuePolicy {
     /// They may be used in sources. The user chose the tool, and thereby accepts what it evaluates.
@@ -122,7 +122,7 @@ impl RootModule {
         }
     }
 
-    /// Closes directories with packages, which configuration must not read even if they are in the
+    /// Forbids the configuration to read these directories of packages, even if they are in the
     /// repository.
     #[must_use]
     pub fn with_denied_dirs(mut self, denied: &[PathBuf]) -> Self {
@@ -136,22 +136,23 @@ impl RootModule {
         Self { cli_variable_args: args, ..self }
     }
 
-    /// Sets the boundary of a root module outside of a repository to the directory `top` that was searched
-    /// for root modules, unless it contains the user's `home` directory.
+    /// For a root module outside any repository, sets the read root to `search_root`, the directory
+    /// that was searched for root modules. The root of the file system and directories that contain
+    /// `home` are not used.
     #[must_use]
     pub fn with_search_root(mut self, search_root: &Path, home: Option<&Path>) -> Self {
         if !self.is_in_repository {
-            let boundary = ReadRoot::for_checkout(search_root);
-            let has_home = home.is_some_and(|home| boundary.resolve(home).is_ok());
-            if !has_home && search_root.parent().is_some() && boundary.resolve(&self.dir).is_ok() {
-                self.repository = boundary.with_denied_from(self.repository);
+            let read_root = ReadRoot::for_checkout(search_root);
+            let has_home = home.is_some_and(|home| read_root.resolve(home).is_ok());
+            if !has_home && search_root.parent().is_some() && read_root.resolve(&self.dir).is_ok() {
+                self.repository = read_root.with_denied_from(self.repository);
             }
         }
         self.confine_to_package()
     }
 
-    /// The selected workspace, from the environment or the data directory. It is unknown if the tools
-    /// would read a file that is not read here, such as a link, which could lead to a secret.
+    /// The selected workspace, from the environment or the data directory. It is unknown if the
+    /// tools would read a file that is not read here, such as a link, which could lead to a secret.
     pub(crate) fn workspace(&self) -> Result<String, ValueRestriction> {
         if let Some(name) = &self.env_workspace {
             return Ok(name.clone());
@@ -183,7 +184,7 @@ impl RootModule {
             (None, _) | (_, EnvValuePolicy::Allow) => self.workspace(),
         };
         inputs.files =
-            FileAccess { base: self.working_dir.clone(), boundary: Some(self.repository.clone()) };
+            FileAccess { base: self.working_dir.clone(), read_root: Some(self.repository.clone()) };
         for (name, text) in &self.env_variables {
             let variable = format!("{}{name}", environment::TF_VAR_PREFIX);
             let input = text_input(text, self.env_value_policy(), &variable);
@@ -222,13 +223,13 @@ impl RootModule {
         }
     }
 
-    /// The file in which `init` has noted the selected workspace.
+    /// The file in which `init` records the selected workspace.
     pub(crate) fn workspace_file(&self) -> RootedPath {
         self.data_dir.join(WORKSPACE_FILE)
     }
 }
 
-/// As in Go, `PWD` spells the current directory if it leads there.
+/// The absolute path of `dir`. Like Go, prefers `PWD` if that is the same directory.
 fn working_dir(dir: &Path, environment: &Environment) -> PathBuf {
     let real = fs::real_path(dir).unwrap_or_else(|_| dir.to_owned());
     let pwd = environment.non_empty(environment::PWD).map(PathBuf::from);
@@ -236,7 +237,8 @@ fn working_dir(dir: &Path, environment: &Environment) -> PathBuf {
     pwd.filter(is_same).unwrap_or(real)
 }
 
-/// Whether `dir` is an unpacked provider, as in a plugin cache or a mirror: `OS_ARCH` with a plugin in it.
+/// Whether `dir` is an unpacked provider, as in a plugin cache or a mirror: `OS_ARCH` with a plugin
+/// in it.
 fn is_unpacked_provider(dir: &Path) -> bool {
     let is_plugin = |name: &String| name.starts_with("terraform-provider-");
     dir.file_name().is_some_and(|name| name.to_string_lossy().parse::<Platform>().is_ok())
@@ -255,8 +257,8 @@ fn environment_restriction(variable: &str) -> ValueRestriction {
     ValueRestriction::Environment { variable: variable.to_owned() }
 }
 
-/// The data directory of the root module in `dir`. If the user named it, it may be a link, but not in the
-/// `repository`, which can bring a link of any name.
+/// The data directory of the root module in `dir`. One that the user configured may be a symlink,
+/// except inside `repository`, where a checkout can contain a symlink of any name.
 fn resolve_data_dir(
     dir: &Path,
     repository: Option<&Path>,
@@ -275,8 +277,9 @@ fn resolve_data_dir(
     }
 }
 
-/// What `TF_DATA_DIR` names has packages in all root modules. A directory that contains the root module
-/// has more than packages.
+/// The data directories that configurations must not read, because they contain packages: a
+/// relative `TF_DATA_DIR` in any root module, and the data directory of this one unless it contains
+/// `dir`.
 fn denied_data_dirs(dir: &Path, own_data_dir: &Path, environment: &Environment) -> Vec<PathBuf> {
     let configured = data_dir(environment);
     let contains_root = own_data_dir.canonicalize().is_ok_and(|own_data_dir| {

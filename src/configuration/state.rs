@@ -4,7 +4,7 @@
 //! Only the local state of the selected workspace is read, never a remote one. Only provider
 //! addresses are taken from it, so that messages cannot contain its values.
 //!
-//! Known attacks, and the answer to each:
+//! Attacks and their defences:
 //! - *A state too large for memory*: refused above [`MAX_BYTES`], before parsing.
 //! - *Deep nesting*: limited by the JSON reader. Members that are not needed are skipped without
 //!   parsing them.
@@ -29,7 +29,6 @@ use crate::configuration::scan::StateLocation;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{ReadRoot, ReadRootError, RootedPath};
 use crate::json::JsonError;
-use crate::settings::{Environment, environment};
 use crate::{fs, json};
 
 /// The maximum size of a state file in bytes.
@@ -50,37 +49,7 @@ pub struct StateProviders {
     pub warnings: Vec<String>,
 }
 
-/// How provider addresses in a state are read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum StateAddressMode {
-    /// As they are.
-    Literal,
-    /// As OpenTofu reads a state written by Terraform: a provider from Terraform's registry that
-    /// the configuration does not require stands for the provider with the same name in OpenTofu's
-    /// registry.
-    Translated,
-}
-
-impl StateAddressMode {
-    pub fn from_environment(tool: Tool, environment: &Environment) -> Self {
-        let variable = environment::OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION;
-        match (tool, environment.get(variable)) {
-            (Tool::Terraform, _) | (Tool::Tofu, Some("0")) => Self::Literal,
-            (Tool::Tofu, Some(_) | None) => Self::Translated,
-        }
-    }
-
-    /// The provider that `addr` in a state stands for, if the configuration does not require `addr`
-    /// itself.
-    pub fn translate(self, addr: ProviderAddr) -> ProviderAddr {
-        match self {
-            Self::Literal => addr,
-            Self::Translated => addr.with_default_registry(Tool::Tofu).unwrap_or(addr),
-        }
-    }
-}
-
-/// The fields that tell whether a state can be read. Older formats have other `resources`.
+/// The fields that decide whether a state can be read. Older formats have other `resources`.
 #[derive(Deserialize)]
 struct StateHeader {
     version: Option<i64>,
@@ -135,11 +104,11 @@ const CURRENT_VERSION: i64 = 4;
 /// How many characters of an invalid address are printed.
 const MAX_QUOTED_CHARS: usize = 200;
 
-/// A stranger's state can have any number of legacy addresses, and each warning names the file.
+/// An untrusted state can have any number of legacy addresses.
 const MAX_WARNINGS: usize = 100;
 
 /// The error for a state file whose content has this `problem`.
-fn damaged(path: &Path, problem: &str) -> Diagnostic {
+fn invalid_state_error(path: &Path, problem: &str) -> Diagnostic {
     let path = path.display();
     ExitCode::Local.error(format!("the state file `{path}` {problem}")).hint(format!(
         "restore `{path}` from a backup, e.g. `{path}.backup`, or move it elsewhere if it is not needed"
@@ -147,15 +116,16 @@ fn damaged(path: &Path, problem: &str) -> Diagnostic {
 }
 
 /// Reads the providers of the resources in the state file at `path`, which must not be outside of
-/// `boundary`. A missing or empty file has none.
+/// `read_root`. A missing or empty file has none.
 ///
-/// An old format, encryption and legacy provider addresses only cause warnings.
+/// An old format, encryption and legacy provider addresses only cause warnings. Invalid JSON or an
+/// invalid provider address is an error.
 pub fn read_state_providers(
     path: &Path,
-    boundary: &ReadRoot,
+    read_root: &ReadRoot,
     tool: Tool,
 ) -> Result<StateProviders, Diagnostic> {
-    let bytes = match boundary.read_capped(path, MAX_BYTES) {
+    let bytes = match read_root.read_capped(path, MAX_BYTES) {
         Ok(bytes) => bytes,
         Err(ReadRootError::Unreadable(error)) if error.kind() == io::ErrorKind::NotFound => {
             return Ok(StateProviders::default());
@@ -168,7 +138,7 @@ pub fn read_state_providers(
     if bytes.trim_ascii().is_empty() {
         return Ok(StateProviders::default());
     }
-    let malformed = |cause| damaged(path, "is invalid").caused_by(&cause);
+    let malformed = |cause| invalid_state_error(path, "is invalid").caused_by(&cause);
     let header: StateHeader = json::from_slice(&bytes).map_err(malformed)?;
     let Some(version) = header.version else {
         return Ok(only_warning(format!("`{}` has no format version", path.display())));
@@ -194,8 +164,8 @@ pub fn read_state_providers(
     parse_provider_addresses(path, tool, &providers)
 }
 
-/// The state files that the tools may read with this `backend`, or with the one that `init` has saved.
-/// `None` stands for a state that is not in the repository.
+/// The state files that the tools may read with this `backend`, or with the one that `init` has
+/// saved. `None` stands for a state that is not in the repository.
 pub(crate) fn state_files(
     root: &RootModule,
     backend: Option<&StateLocation>,
@@ -207,7 +177,7 @@ pub(crate) fn state_files(
     Ok(files)
 }
 
-/// The workspace `..` leads to the state of the default one.
+/// The state files of one backend. The workspace `..` resolves to the default state.
 fn backend_state_files(
     root: &RootModule,
     backend: Option<&StateLocation>,
@@ -265,7 +235,7 @@ fn saved_state_location(data_dir: &RootedPath) -> Result<Option<StateLocation>, 
         return Ok(None);
     }
     parse_local_backend(&bytes)
-        .map_err(|cause| damaged(path.unchecked(), "is invalid").caused_by(&cause))
+        .map_err(|cause| invalid_state_error(path.unchecked(), "is invalid").caused_by(&cause))
 }
 
 fn parse_local_backend(saved: &[u8]) -> Result<Option<StateLocation>, JsonError> {
@@ -291,7 +261,10 @@ fn parse_provider_addresses(
     for text in texts {
         let invalid = || {
             let text: String = text.chars().take(MAX_QUOTED_CHARS).collect();
-            damaged(path, &format!("has the invalid provider address `{}`", text.escape_default()))
+            invalid_state_error(
+                path,
+                &format!("has the invalid provider address `{}`", text.escape_default()),
+            )
         };
         let config = strip_module_path(text).ok_or_else(invalid)?;
         let address = config.strip_prefix("provider[").and_then(split_quoted).map(|(it, _)| it);
@@ -443,27 +416,6 @@ mod tests {
             let result = state(text).unwrap();
             assert_eq!(addresses(&result), Vec::<String>::new(), "{text}");
             assert!(result.warnings[0].contains(word), "{text}: {:?}", result.warnings);
-        }
-    }
-
-    #[test]
-    fn only_tofu_translates_addresses_and_only_zero_turns_it_off() {
-        let translate = |tool, value: Option<&str>, addr: &str| {
-            let variable = "OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION";
-            let pairs = value.map(|value| (variable.to_owned(), value.to_owned()));
-            let addresses = StateAddressMode::from_environment(tool, &pairs.into_iter().collect());
-            addresses.translate(addr.parse().unwrap()).to_string()
-        };
-        let (terraform_addr, tofu_addr) =
-            ("registry.terraform.io/a/b", "registry.opentofu.org/a/b");
-        for value in [None, Some(""), Some("1"), Some("false"), Some("00")] {
-            assert_eq!(translate(Tool::Tofu, value, terraform_addr), tofu_addr, "{value:?}");
-            assert_eq!(translate(Tool::Terraform, value, terraform_addr), terraform_addr);
-        }
-        assert_eq!(translate(Tool::Tofu, Some("0"), terraform_addr), terraform_addr);
-        for other in ["example.com/a/b", tofu_addr] {
-            assert_eq!(translate(Tool::Tofu, None, other), other);
-            assert_eq!(translate(Tool::Terraform, None, other), other);
         }
     }
 

@@ -2,8 +2,8 @@
 //! (facts/modules 5.4) and those of `--var-file`.
 //!
 //! The values are only used to evaluate the sources of module calls, and sources are sent to
-//! servers. The repository may be untrusted. Known attack, and the answer:
-//! - *A link in place of a variables file*, to send a file of this machine to a server, e.g. one
+//! servers. The repository may be untrusted. The attack and its defence:
+//! - *A variables file that is a symlink*, to send a file of this machine to a server, e.g. one
 //!   with tokens or a state: the variables that such a file sets are unknown (promise 5).
 //!
 //! A file that is not read could set any variable. All values are therefore treated as unknown,
@@ -27,8 +27,8 @@ pub(crate) fn load_auto_tfvars(dir: &Path, repository: &ReadRoot, inputs: &mut M
     }
 }
 
-/// Adds the values of a file that the user specified. It may be anywhere, unless a link in the
-/// repository decides where that is.
+/// Adds the values of a file that the user specified. It may be anywhere, but if its path passes
+/// through a symlink in the repository, it is treated like a file of the repository.
 pub(crate) fn load_var_file(file: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
     let is_linked = |resolved: ResolvedPath| {
         resolved.links.iter().any(|link| link.starts_with(repository.dir()))
@@ -150,8 +150,8 @@ mod tests {
         symlink("real/terraform.json", repository.join("near.json")).unwrap();
         let read = |name: &str| {
             let mut inputs = ModuleInputs::for_root();
-            let boundary = ReadRoot::for_checkout(&repository);
-            load_var_file(&repository.join(name), &boundary, &mut inputs);
+            let read_root = ReadRoot::for_checkout(&repository);
+            load_var_file(&repository.join(name), &read_root, &mut inputs);
             inputs.variables.get("a").cloned()
         };
         assert_eq!(read("ci.json"), Some(InputValue::Evaluated(Ok("1".into()))));

@@ -1,9 +1,11 @@
-//! Chooses the tool for a root module if the user does not specify it.
+//! Detects whether a root module is for `terraform` or `tofu`, if the user does not specify it.
 //!
-//! It looks for signs of one kind after the other, from files that only one tool reads to the
-//! programs installed on this machine. If signs of one kind disagree, the next kind decides. The
-//! repository may be untrusted, so a choice based on its signs never sends or reads anything that
-//! the rules of the other tool would not ([`ChosenBy::User`]).
+//! It checks these kinds of hints in order: configuration that only one tool reads, the lock file,
+//! version files such as `.opentofu-version`, the CLI configuration, and the installed programs. If
+//! hints of one kind disagree, the next kind decides.
+//!
+//! The repository may be untrusted, so only [`ChosenBy::User`] lets module sources use values from
+//! the environment (promise 5).
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -25,15 +27,16 @@ pub struct ToolChoice {
     pub chosen_by: ChosenBy,
 }
 
+/// Where the choice of the tool comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ChosenBy {
     /// The user, with `--tool` or `PROVENDER_TOOL`.
     User,
-    /// `tool` in the project file, which a stranger may have written.
+    /// `tool` in the project file, which may be untrusted.
     ProjectFile,
-    /// Signs in the repository or on this machine.
+    /// Hints in the repository or on this machine.
     Hints,
-    /// There were no signs, so it is the default.
+    /// There were no hints, so it is the default.
     Default,
 }
 
@@ -50,7 +53,7 @@ impl ToolChoice {
         Self { tool, chosen_by: ChosenBy::ProjectFile }
     }
 
-    /// The choice for everything that no repository decides.
+    /// Detects the tool from the CLI configuration, or else from the programs in `PATH`.
     pub fn detect_on_machine(environment: &Environment, home: Option<&Path>) -> Self {
         let settings = tofu_only_config_file(environment, home)
             .map(|file| ToolHints::single(Tool::Tofu, &file));
@@ -59,7 +62,7 @@ impl ToolChoice {
             .unwrap_or(Self { tool: Tool::default(), chosen_by: ChosenBy::Default })
     }
 
-    /// The choice for the root module in `dir`, if its repository has signs of a tool.
+    /// The choice for the root module in `dir`, if its repository has hints at a tool.
     pub fn detect_in_repository(dir: &Path) -> Option<Self> {
         let detectors = [configuration_hints, lock_file_hints, version_file_hints];
         let subject = format!("`{}`", dir.display());
@@ -67,7 +70,7 @@ impl ToolChoice {
     }
 
     /// The choice for the root module in `dir`. This choice is kept if the user or the project file
-    /// made it, or if the repository has no signs of a tool.
+    /// made it, or if the repository has no hints at a tool.
     #[must_use]
     pub fn for_root_module(self, dir: &Path) -> Self {
         match self.chosen_by {
@@ -76,8 +79,8 @@ impl ToolChoice {
         }
     }
 
-    /// A note for the user if a provider or module on `host` is needed, the tool makes a difference
-    /// there, and it is only a default.
+    /// A note that the tool is only assumed. `None` if it was chosen or detected, or if `host` is
+    /// not the tool's default registry.
     pub fn default_tool_note(self, host: &Hostname) -> Option<String> {
         let other = self.tool.other();
         let matters = host.for_comparison() == self.tool.default_host();
@@ -97,7 +100,7 @@ impl ToolChoice {
     }
 }
 
-/// Signs of one kind, with one example for each tool.
+/// Hints of one kind, with one example for each tool.
 #[derive(Debug, Default)]
 struct ToolHints(BTreeMap<Tool, String>);
 
@@ -106,7 +109,7 @@ impl ToolHints {
         Self(BTreeMap::from([(tool, file.display().to_string())]))
     }
 
-    /// The tool that all signs indicate.
+    /// The tool that all hints indicate.
     fn unanimous(mut self) -> Option<(Tool, String)> {
         let first = self.0.pop_first()?;
         self.0.is_empty().then_some(first)

@@ -15,6 +15,7 @@ use crate::secret::Secret;
 /// The service name for tokens.
 const SERVICE_NAME: &str = "terraform";
 
+/// Why the keyring cannot be used. Callers may tolerate `Unavailable`.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum KeyringError {
     /// There is no keyring, or it cannot be reached or unlocked.
@@ -36,6 +37,7 @@ impl Classify for KeyringError {
     }
 }
 
+/// The token for `host`; `None` without an entry. An entry without a token is an error.
 pub(crate) fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
     let text = match entry(host)?.get_password() {
         Ok(text) => text,
@@ -51,6 +53,7 @@ pub(crate) fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError
     })
 }
 
+/// Stores the token for `host`. If that fails, the old token is deleted as well.
 pub(crate) fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> {
     let object = CredentialsResponse::new(Some(token)).render();
     let entry = entry(host)?;

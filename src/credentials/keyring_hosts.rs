@@ -11,7 +11,7 @@ use crate::fs;
 use crate::fs::{DiskError, FileLock, RootedPath};
 
 /// Far longer than any real list.
-const FILE_CAP: u64 = 1 << 20;
+const MAX_FILE_SIZE: u64 = 1 << 20;
 
 /// `keyring-hosts.txt`: one host per line.
 #[derive(Debug, Clone)]
@@ -25,8 +25,9 @@ impl KeyringHosts {
         Self { path: dir.join("keyring-hosts.txt") }
     }
 
+    /// The listed hosts. A missing file counts as empty, and invalid lines are skipped.
     pub(crate) fn read(&self) -> Result<BTreeSet<Hostname>, DiskError> {
-        let bytes = match fs::read_capped(&self.path, FILE_CAP) {
+        let bytes = match fs::read_capped(&self.path, MAX_FILE_SIZE) {
             Ok(bytes) => bytes,
             Err(error) if error.source.kind() == io::ErrorKind::NotFound => Vec::new(),
             Err(error) => return Err(error),

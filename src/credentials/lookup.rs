@@ -14,6 +14,7 @@ use crate::http::SingleFlightCache;
 use crate::secret::Secret;
 use crate::settings::{CliConfig, Environment, SettingLocation};
 
+/// Where a token comes from. Displays as a phrase for messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CredentialsSource {
     /// The name of an environment variable.
@@ -34,6 +35,7 @@ impl fmt::Display for CredentialsSource {
     }
 }
 
+/// A usable token and its source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HostCredentials {
     /// The token without surrounding white space. It is not empty and is valid in a header.
@@ -130,6 +132,8 @@ impl Credentials {
         self.ignored_files.keys().filter_map(|host| self.ignored_token_reason(host))
     }
 
+    /// Runs the credentials helper, bypassing the cache, variables and files. `None` without a
+    /// helper or a usable token.
     pub async fn query_helper(
         &self,
         host: &Hostname,

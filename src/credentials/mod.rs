@@ -1,8 +1,12 @@
-//! Authentication: finds the credentials for a host (facts/login 4.5), stores tokens, and logs in
-//! (facts/login 2).
+//! Finds and stores the tokens of hosts (facts/login 4).
 //!
-//! This module only looks tokens up, for one host at a time; `http` and `registry` send them.
-//! Tokens are [`Secret`](crate::secret::Secret)s and never appear in messages.
+//! - `lookup`: [`Credentials`] finds the token for a host (facts/login 4.5).
+//! - `token_storage`: chooses where `login` stores a token.
+//! - `token_variable`, `file`, `helper`, `keyring`: `TF_TOKEN_*` variables,
+//!   `credentials.tfrc.json`, credentials helpers and the operating system's keyring.
+//!
+//! `login` obtains tokens; `http` and `registry` send them. Tokens are
+//! [`Secret`](crate::secret::Secret)s and never appear in messages.
 
 mod file;
 mod helper;

@@ -12,6 +12,7 @@ use crate::fs::run_blocking;
 use crate::secret::Secret;
 use crate::settings::CliConfig;
 
+/// Where `login` stores a token: the credentials file or a credentials helper.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TokenStorage {
     File(PathBuf),
@@ -19,10 +20,11 @@ pub enum TokenStorage {
 }
 
 impl TokenStorage {
-    /// Chooses the place for the token of `host`, as the tools do: the credentials file if it has
+    /// Chooses the storage for the token of `host`, as the tools do: the credentials file if it has
     /// the host, otherwise the helper if one is configured, otherwise the credentials file. A
     /// configured helper that is not installed is an error, whereas the tools silently write the
-    /// token to the plain text file.
+    /// token to the plain text file. A `credentials` block for the host in another file is an
+    /// error, too.
     pub fn for_host(
         host: &Hostname,
         config: &CliConfig,
@@ -69,6 +71,7 @@ impl TokenStorage {
         }
     }
 
+    /// The token that this storage has for `host`, regardless of variables and other files.
     pub async fn get(&self, host: &Hostname) -> Result<Option<Secret>, Diagnostic> {
         match self {
             Self::File(path) => Ok(edit::read(path)?.token(host)),

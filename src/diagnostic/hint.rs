@@ -192,7 +192,7 @@ impl Hint {
             Part::Command(..) | Part::Text(_) | Part::Separator(_) => part.clone(),
         };
         let mut kept = Vec::new();
-        // A clause that is left out hands its separator on to the next one.
+        // A clause that is left out passes its separator to the next one.
         let mut separator = None;
         for clause in self.0.chunk_by(|_, next| !matches!(next, Part::Separator(_))) {
             let start = usize::from(matches!(clause, [Part::Separator(_), ..]));

@@ -5,21 +5,22 @@ use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::diagnostic::exit_code::ExitCode;
 use crate::diagnostic::hint::Hint;
+use crate::diagnostic::problems::{Problem, Problems};
 use crate::diagnostic::source_text::Snippet;
-use crate::diagnostic::{Classification, Classify, ExitCode, Problem, Problems};
 
 /// An error as the user sees it: exit code, message, causes, hints and location.
 ///
 /// Create it where the error arises, with [`ExitCode::error`]. A typed error that implements
-/// [`Classify`] converts with `?`. `Display` prints only the message; the causes are the
+/// `Classify` converts with `?`. `Display` prints only the message; the causes are the
 /// [`source`](Error::source) chain.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Diagnostic(Box<Inner>);
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Inner {
-    /// Has no meaning in a cause, and neither have the hints.
+    /// Ignored in a cause, and so are the hints.
     kind: ExitCode,
     hints: Vec<Hint>,
     /// Without the location.
@@ -42,7 +43,7 @@ pub struct Location {
     pub line: usize,
     /// Starts at 1, and counts characters.
     pub column: Option<usize>,
-    /// Whether a link leads to the file from the repository, which does not contain it.
+    /// Whether the file is outside the repository, and reached through a symlink.
     pub is_external: bool,
     /// The line itself; `None` if the file must not be quoted.
     pub snippet: Option<Snippet>,
@@ -69,7 +70,7 @@ pub enum Citation {
 pub enum Scope {
     /// One of several root modules.
     Root {
-        /// What could not be done with it, e.g. `lock`.
+        /// The action that failed, e.g. `lock`.
         verb: &'static str,
         /// Relative to the directory that was searched for root modules.
         dir: String,
@@ -185,7 +186,7 @@ impl Diagnostic {
         self
     }
 
-    /// Sets what the error affects.
+    /// Sets the part of the run that the error affects.
     #[must_use]
     pub fn with_scope(mut self, scope: Scope) -> Self {
         self.0.scope = Some(scope);
@@ -200,11 +201,6 @@ impl Diagnostic {
     /// The hints as they were written; the printer completes their commands.
     pub fn hints(&self) -> Vec<Hint> {
         self.0.hints.clone()
-    }
-
-    /// Exit code and hints, for a typed error that wraps this one.
-    pub fn classify(&self) -> Classification {
-        self.0.kind.hints(self.hints())
     }
 
     /// The location of this message; a cause may have its own.
@@ -222,7 +218,7 @@ impl Diagnostic {
         self.0.scope.as_ref()
     }
 
-    /// The single problems, if this cause was made from [`Problems`].
+    /// The individual problems, if this cause was made from [`Problems`].
     pub fn problems(&self) -> &[Problem] {
         &self.0.problems
     }
@@ -255,12 +251,6 @@ impl fmt::Display for Diagnostic {
 impl Error for Diagnostic {
     fn source(&self) -> Option<&(dyn Error + 'static)> {
         self.0.cause.as_ref().map(|cause| cause as &dyn Error)
-    }
-}
-
-impl<E: Classify> From<E> for Diagnostic {
-    fn from(error: E) -> Self {
-        error.to_diagnostic()
     }
 }
 

@@ -6,15 +6,14 @@ use std::{fmt, fs, io};
 use walkdir::DirEntry;
 
 use crate::fs::copy::copy_file;
-use crate::fs::error::DiskError;
-use crate::fs::fingerprint::not_regular_file_error;
-use crate::fs::rooted_path::{RootedPath, SymlinkInPathError};
+use crate::fs::error::{DiskError, SymlinkInPathError, not_regular_file_error, special_file_error};
+use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
 use crate::fs::system::DirPair;
 use crate::fs::tree_digest::{TreeDigest, TreeHasher};
 use crate::fs::walk::{WalkLimits, metadata, walk};
 
-/// How files were placed, from the cheapest and most independent method to the most expensive one.
+/// How files were copied, from the cheapest and most independent method to the most expensive one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum CopyMethod {
     /// The files share blocks until one of them is written to.
@@ -35,8 +34,8 @@ impl fmt::Display for CopyMethod {
     }
 }
 
-/// How [`copy_tree()`] treats files, links and hidden names. Files always keep their modes, as far as
-/// the umask allows.
+/// How [`copy_tree()`] treats files, links and hidden names. Files always keep their modes, as far
+/// as the umask allows.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct CopyOptions {
     /// The methods to try for files, in this order. One that fails is not tried for later files.
@@ -94,8 +93,8 @@ pub(crate) fn copy_tree(
     Copier { from: &from, options, hasher: None, open_dirs: None }.run(to)
 }
 
-/// Like [`copy_tree()`] with plain copies and preserved symlinks, but returns the digest and size of
-/// what was read.
+/// Like [`copy_tree()`] with plain copies and preserved symlinks, but returns the digest and size
+/// of what was read.
 pub(crate) fn copy_tree_hashed(from: &Path, to: &RootedPath) -> Result<TreeDigest, DiskError> {
     let options = CopyOptions::new(&[CopyMethod::Copy], Symlinks::Preserve);
     let mut hasher = TreeHasher::new();
@@ -127,10 +126,10 @@ impl Copier<'_> {
         Ok(self.options.methods.first().copied().unwrap_or(CopyMethod::Copy))
     }
 
-    fn copy_entry(&mut self, copy_entry: &DirEntry, to: &Path) -> Result<(), DiskError> {
-        let (from, kind) = (copy_entry.path(), copy_entry.file_type());
+    fn copy_entry(&mut self, entry: &DirEntry, to: &Path) -> Result<(), DiskError> {
+        let (from, kind) = (entry.path(), entry.file_type());
         if let Some(hasher) = &mut self.hasher {
-            hasher.add(copy_entry, Some(to))?;
+            hasher.add(entry, Some(to))?;
             if kind.is_file() {
                 return Ok(());
             }
@@ -140,7 +139,7 @@ impl Copier<'_> {
         }
         if kind.is_dir() {
             let created = match self.options.symlinks {
-                Symlinks::Preserve => system::create_dir_like(&metadata(copy_entry)?, to),
+                Symlinks::Preserve => system::create_dir_like(&metadata(entry)?, to),
                 Symlinks::Refuse | Symlinks::Resolve => fs::create_dir(to),
             };
             return created.map_err(DiskError::wrap("create the directory", to));
@@ -180,7 +179,7 @@ impl Copier<'_> {
 
     fn hard_link(&mut self, from: &Path, to: &Path) -> io::Result<()> {
         if let (Some(dir), Some(to), Some(name)) = (from.parent(), to.parent(), from.file_name()) {
-            if self.open_dirs.as_ref().is_none_or(|(open_dirs, _)| open_dirs != dir) {
+            if self.open_dirs.as_ref().is_none_or(|(open_dir, _)| open_dir != dir) {
                 self.open_dirs = DirPair::open(dir, to).ok().map(|pair| (dir.to_owned(), pair));
             }
             if self.open_dirs.as_ref().is_some_and(|(_, pair)| pair.link(name).is_ok()) {
@@ -203,10 +202,6 @@ fn resolve_file_within(root: &Path, link: &Path) -> io::Result<PathBuf> {
         return Err(io::Error::other(SymlinkInPathError));
     }
     if real.is_file() { Ok(real) } else { Err(not_regular_file_error()) }
-}
-
-pub(super) fn special_file_error() -> io::Error {
-    io::Error::other("it is not a file, directory or link")
 }
 
 #[cfg(all(test, unix))]

@@ -1,7 +1,7 @@
-//! Makes a directory in a larger tree independent, so that its links still work elsewhere.
+//! Replaces the symlinks that leave a subdirectory with copies, so that it can be moved elsewhere.
 //!
-//! The tree may be untrusted. Attacks and answers:
-//! - *A link to a place outside the tree*, whether it exists or not: refused.
+//! The tree may be untrusted. Attacks and defences:
+//! - *A link to a path outside the tree*, whether it exists or not: refused.
 //! - *A link to a directory that contains the link*: refused, because copying it would never end.
 //! - *Links to directories of links to directories, or many links to one large file, so that copies
 //!   multiply*: the number and the size of the copies are capped, also for broken links, which are
@@ -21,8 +21,8 @@ const MAX_COPIES: usize = 100_000;
 const MAX_BYTES: u64 = 2 << 30;
 
 /// Makes `subtree`, a directory in the tree `tree` or the tree itself, independent of its location.
-/// Links to other parts of the tree become copies of their targets. Links that stay in `subtree` are
-/// kept, and so are broken links that stay in the tree.
+/// Links to other parts of the tree become copies of their targets. Links that stay in `subtree`
+/// are kept, and so are broken links that stay in the tree.
 pub(crate) fn detach_subtree(tree: &Path, subtree: &RootedPath) -> Result<(), Diagnostic> {
     let canonicalize =
         |dir: &Path| dir.canonicalize().map_err(DiskError::wrap("read the directory", dir));
@@ -42,7 +42,7 @@ struct Detacher<'p> {
 }
 
 impl Detacher<'_> {
-    /// Processes the links in a directory of the part.
+    /// Processes the links in a directory of the subtree.
     fn detach_dir(&mut self, dir: &Path) -> Result<(), Diagnostic> {
         for path in list_dir(dir)? {
             if path.is_symlink() {
@@ -63,7 +63,7 @@ impl Detacher<'_> {
         let Ok(target) = link.canonicalize() else {
             return if stays_in(self.tree) { Ok(()) } else { Err(self.link_error(link)) };
         };
-        // A directory that contains the link cannot be copied to the link's place.
+        // A directory that contains the link cannot be copied to the link's path.
         if !target.starts_with(self.tree) || dir.starts_with(&target) {
             return Err(self.link_error(link));
         }
@@ -131,8 +131,9 @@ fn list_dir(dir: &Path) -> Result<Vec<PathBuf>, DiskError> {
         .collect()
 }
 
-/// How much a file or link counts where their number is limited. Following a link takes time for
-/// each of its parts, and again for each link that leads to it.
+/// The weight of a file or symlink in a limit on their number: 1, plus 1 for each 64 bytes of a
+/// link's target. Following a link takes time for each component, and again for each link that
+/// leads to it.
 pub(crate) fn lookup_cost(metadata: &fs::Metadata) -> usize {
     const TYPICAL_LINK_LEN: u64 = 64;
     let length = if metadata.is_symlink() { metadata.len() } else { 0 };

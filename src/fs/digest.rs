@@ -40,7 +40,8 @@ fn open_package(path: &Path) -> io::Result<io::Take<File>> {
     Ok(file)
 }
 
-/// The SHA-256 of the package at `path`, which is read in chunks.
+/// The SHA-256 of the package at `path`. Refuses files above 8 GiB and large, almost empty sparse
+/// files (promise 8).
 pub(crate) fn sha256_file(path: &Path) -> Result<Sha256Digest, DiskError> {
     let (digest, _) = hash_package(path, io::sink()).map_err(DiskError::wrap("read", path))?;
     Ok(digest)

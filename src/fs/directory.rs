@@ -6,10 +6,11 @@ use std::io;
 use std::path::Path;
 
 use crate::fs::error::DiskError;
-use crate::fs::lock::FileLock;
+use crate::fs::lock::{FileLock, InUseMarker};
+use crate::fs::normalize::parent_or_current_dir;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
-use crate::fs::temp::{InUseMarker, parent_or_current_dir, temp_builder};
+use crate::fs::temp_name::temp_builder;
 
 /// Creates `path` and its missing parents.
 pub(crate) fn create_dir_all(path: &RootedPath) -> Result<(), DiskError> {
@@ -87,8 +88,8 @@ impl TempDir {
         &self.path
     }
 
-    /// Moves the directory to `target`, which it replaces like [`move_dir`]. Syncs nothing: the files
-    /// inside are not synced either.
+    /// Moves the directory to `target`, which it replaces like [`move_dir`]. Syncs nothing: the
+    /// files inside are not synced either.
     pub fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
         move_dir(&self.path, target)?;
         // The directory has been moved, so there is nothing to remove.
@@ -130,7 +131,7 @@ pub(crate) fn move_creating_parents(from: &RootedPath, to: &RootedPath) -> Resul
 
 /// Like [`rename_dir`], but without syncing, for callers that move many directories and sync once.
 pub(crate) fn move_dir(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
-    // Links on the way to a root are allowed.
+    // The path of a root may contain symlinks.
     if from.parent_dir().is_some() {
         from.check_no_symlink_parents()?;
     }

@@ -1,13 +1,12 @@
-//! The error type of this module: the failed action, the path and the cause.
+//! [`DiskError`]: the failed action, the path and the cause.
 
 use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::diagnostic::{Classification, Classify, ExitCode};
-use crate::fs::rooted_path::SymlinkInPathError;
 use crate::fs::system;
-use crate::fs::walk::WalkLimitError;
 
+/// A failed file operation. Prints as ``cannot ACTION `PATH` ``, with the I/O error as its source.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {action} `{}`", path.display())]
 pub struct DiskError {
@@ -23,7 +22,7 @@ impl DiskError {
         move |source| Self { action, path: path.to_owned(), source }
     }
 
-    /// Whether a walk exceeded its [`WalkLimits`](crate::fs::walk::WalkLimits).
+    /// Whether a walk exceeded its `WalkLimits`.
     pub fn is_over_limit(&self) -> bool {
         matches!(self.source.get_ref(), Some(cause) if cause.is::<WalkLimitError>())
     }
@@ -35,13 +34,35 @@ impl DiskError {
     }
 }
 
-/// Why a file is not accessible that is not on a disk, as the source of a [`DiskError`]. It has its own
-/// advice.
+/// The source of a [`DiskError`] for a file in a bucket or an OCI registry.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub(crate) struct RemoteIoError {
     pub message: String,
+    /// Replaces the exit code and hints of a local I/O error.
     pub advice: Classification,
+}
+
+/// A symbolic link among the components of a path. Writing through it would break promise 2.
+#[derive(Debug, thiserror::Error)]
+#[error("it is a symbolic link, which could point elsewhere")]
+pub(super) struct SymlinkInPathError;
+
+/// The limit that a directory walk exceeded.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum WalkLimitError {
+    #[error("directories are nested more than {0} levels deep")]
+    Depth(usize),
+    #[error("it has more than {0} entries")]
+    Entries(usize),
+}
+
+pub(super) fn special_file_error() -> io::Error {
+    io::Error::other("it is not a file, directory or link")
+}
+
+pub(super) fn not_regular_file_error() -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, "it is not a regular file")
 }
 
 impl Classify for DiskError {
@@ -68,7 +89,7 @@ pub(crate) fn io_error_hint(source: &io::Error) -> Option<&'static str> {
     }
     if kind == io::ErrorKind::NotADirectory || kind == io::ErrorKind::AlreadyExists {
         return Some(
-            "a file is in the place of a directory; move the file, or choose another directory",
+            "a file exists where a directory is needed; move the file, or choose another directory",
         );
     }
     if let Some(cause) = source.get_ref()
@@ -108,7 +129,7 @@ mod tests {
             (io::ErrorKind::PermissionDenied, Some("permissions")),
             (io::ErrorKind::StorageFull, Some("free some disk space")),
             (io::ErrorKind::ReadOnlyFilesystem, Some("read-only")),
-            (io::ErrorKind::NotADirectory, Some("a file is in the place")),
+            (io::ErrorKind::NotADirectory, Some("a file exists where")),
             (io::ErrorKind::NotFound, None),
         ];
         for (kind, expected) in cases {

@@ -13,9 +13,9 @@ use parking_lot::{Mutex, MutexGuard};
 
 use crate::fs::error::DiskError;
 use crate::fs::lock::{interpret_try_lock, open_lock_file};
+use crate::fs::normalize::parent_or_current_dir;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
-use crate::fs::temp::parent_or_current_dir;
 
 /// The files that this process has locked or is about to lock.
 static CLAIMED_PATHS: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());

@@ -1,21 +1,21 @@
-//! A tree of files, in which a mirror lives: a directory, or a part of a bucket.
+//! [`FileTree`]: the storage of a mirror, which is a directory, a bucket prefix or an OCI registry.
 //!
 //! # Design
 //!
-//! Code that reads or changes a mirror knows only [`FileTree`] and paths relative to its root, so it
-//! is the same for both. Four rules make that possible:
+//! Code that reads or changes a mirror knows only [`FileTree`] and paths relative to its root, so
+//! it is the same for all of them. Four rules make that possible:
 //!
-//! - *A file is replaced as a whole.* It is prepared on this machine's disk ([`FileTree::staging_path`])
-//!   and then put into the tree. Readers see the old or the new one.
+//! - *A file is replaced as a whole.* It is prepared on this machine's disk
+//!   ([`FileTree::staging_path`]) and then put into the tree. Readers see the old or the new one.
 //! - *Large files are never in memory.* To hash or unpack one, ask for a copy on the disk
 //!   ([`FileTree::fetch`]), which in a directory is the file itself.
-//! - *Nothing depends on locks or conditional writes.* Buckets have neither everywhere.
-//! - *What only a directory can do is asked for once*, by [`FileTree::local_dir`]: locks, and unpacked
-//!   packages, which `terraform` and `tofu` can use only from a disk.
+//! - *Nothing depends on locks or conditional writes.* Not all buckets support them.
+//! - *Features of local directories have one entry point*, [`FileTree::local_dir`]: locks, and
+//!   unpacked packages, which `terraform` and `tofu` can use only from a disk.
 //!
-//! Listings may be remembered. They are made anew as soon as this process has changed what they
-//! cover, because views have to include the records of others. To get the latest state before a change,
-//! ask for it ([`FileTree::invalidate`]).
+//! Listings may be cached. A change by this process invalidates those that cover it, because index
+//! files must include the entries of other writers. Call [`FileTree::invalidate`] to get the latest
+//! state before a change.
 //!
 //! All functions block. Others may be able to write to the tree, so names in it are hostile, and no
 //! link in a directory is followed unless a function says so.
@@ -32,19 +32,25 @@ use crate::fs;
 use crate::fs::directory::TempDir;
 use crate::fs::error::DiskError;
 use crate::fs::rooted_path::RootedPath;
-use crate::fs::temp::{TempFile, is_temp_name};
+use crate::fs::temp::TempFile;
+use crate::fs::temp_name::is_temp_name;
 use crate::hash::Sha256Digest;
 
+/// Files addressed by paths relative to a root. All methods block. [`RootedPath`] is the
+/// implementation for a local directory.
 pub trait FileTree: fmt::Debug + Send + Sync {
-    /// What is in a directory, sorted by name; empty if the directory does not exist. The root has to exist.
+    /// The entries of a directory, sorted by name; empty if the directory does not exist. The root
+    /// has to exist.
     fn entries(&self, dir: &Path) -> Result<Vec<TreeEntry>, DiskError>;
 
-    /// Announces that everything below `dir` will be listed, so that a bucket is asked only once.
+    /// Announces that everything below `dir` will be listed, so that a bucket needs only one
+    /// listing.
     fn prefetch(&self, _dir: &Path) -> Result<(), DiskError> {
         Ok(())
     }
 
-    /// Has everything below `dir` listed anew, for those who need the latest changes of other processes.
+    /// Drops the cached listings below `dir`, so that the changes of other processes become
+    /// visible.
     fn invalidate(&self, _dir: &Path) {}
 
     /// All files below `dir`, in any order; empty if the directory does not exist.
@@ -53,7 +59,7 @@ pub trait FileTree: fmt::Debug + Send + Sync {
     /// The size of a regular file; `None` if it does not exist.
     fn size(&self, path: &Path) -> Result<Option<u64>, DiskError>;
 
-    /// The bytes of a file, which may have at most `max_size`; `None` if it does not exist.
+    /// The bytes of a file, which may have at most `max_size` bytes; `None` if it does not exist.
     fn read(&self, path: &Path, max_size: u64) -> Result<Option<Vec<u8>>, DiskError>;
 
     /// Whether a file has exactly this content. Some trees know that without reading it.
@@ -62,17 +68,18 @@ pub trait FileTree: fmt::Debug + Send + Sync {
         content.is_ok_and(|content| content.as_deref() == Some(bytes))
     }
 
-    /// A file or directory for programs that need one on the disk.
+    /// Makes a file or directory available on the local disk.
     fn fetch(&self, path: &Path) -> Result<LocalCopy, DiskError>;
 
     /// Writes small files. Readers may see them in any order.
     fn write_all(&self, files: &[(&Path, &[u8])]) -> Result<(), DiskError>;
 
+    /// Writes one small file.
     fn write(&self, path: &Path, bytes: &[u8]) -> Result<(), DiskError> {
         self.write_all(&[(path, bytes)])
     }
 
-    /// The place on the disk beside which a new file for `path` is prepared.
+    /// The local path next to which a new file for `path` is prepared.
     fn staging_path(&self, path: &Path) -> RootedPath;
 
     /// Moves a finished file, which is beside its [`Self::staging_path`], to `path`.
@@ -84,46 +91,49 @@ pub trait FileTree: fmt::Debug + Send + Sync {
     /// Deletes a file or directory, if it exists.
     fn remove(&self, path: &Path) -> Result<(), DiskError>;
 
-    /// How many tasks of a process may change the tree at once. Where there are locks, one holds them.
+    /// How many tasks of a process may change the tree at once. Where there are locks, one holds
+    /// them.
     fn max_writers(&self) -> usize {
         1
     }
 
-    /// Prepares for the next run, as far as that saves it work.
+    /// Optimises the stored form, so that the next run has less to do.
     fn compact(&self) -> Result<(), DiskError> {
         Ok(())
     }
 
-    /// The name of a file in messages. Such a name stays as it is.
+    /// The name of a file in messages. A path that already has this form is returned unchanged.
     fn display_path(&self, path: &Path) -> PathBuf;
 
     /// The directory, if the tree is one.
     fn local_dir(&self) -> Option<&RootedPath>;
 
-    /// The programs that read the tree besides this one.
+    /// How `terraform` and `tofu` read the tree.
     fn protocol(&self) -> MirrorProtocol {
         MirrorProtocol::Http
     }
 }
 
+/// The protocol by which clients read a mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MirrorProtocol {
-    /// They ask a web server, by the protocols of network mirrors and registries.
+    /// The network mirror and registry protocols, served by a web server.
     Http,
-    /// OpenTofu asks an OCI registry, which needs no documents for that.
+    /// The OCI distribution protocol, which OpenTofu supports. It needs no index files.
     Oci,
 }
 
-/// Something in a directory of a tree.
+/// An entry of a directory in a [`FileTree`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TreeEntry {
-    /// If it is not Unicode, with replacement characters.
+    /// Has replacement characters if it is not Unicode.
     pub name: String,
-    /// From the root of the tree.
+    /// Relative to the root of the tree.
     pub path: PathBuf,
     pub kind: TreeEntryKind,
 }
 
+/// The type of an entry, without following symlinks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TreeEntryKind {
     File {
@@ -136,7 +146,7 @@ pub enum TreeEntryKind {
     },
 }
 
-/// What programs find that follow links.
+/// The type of an entry after following symlinks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TargetKind {
     File,
@@ -145,7 +155,7 @@ pub enum TargetKind {
 }
 
 impl TreeEntry {
-    /// What is directly in `dir`, from the sizes of all files below it.
+    /// The entries of `dir`, given the paths and sizes of all files below it.
     pub fn from_files<'f>(
         dir: &Path,
         files: impl IntoIterator<Item = (&'f Path, u64)>,
@@ -174,7 +184,7 @@ impl TreeEntry {
         self.kind == TreeEntryKind::Directory
     }
 
-    /// What programs find that follow links.
+    /// The type of an entry after following symlinks.
     pub fn target(&self) -> TargetKind {
         match self.kind {
             TreeEntryKind::File { .. } => TargetKind::File,
@@ -189,7 +199,8 @@ impl TreeEntry {
     }
 }
 
-/// A file or directory of a tree on this machine's disk. A copy is removed when this value is dropped.
+/// A file or directory of a tree on this machine's disk. A copy is removed when this value is
+/// dropped.
 #[derive(Debug)]
 pub struct LocalCopy {
     path: PathBuf,
@@ -197,7 +208,7 @@ pub struct LocalCopy {
 }
 
 impl LocalCopy {
-    /// The original.
+    /// A file that is already local. It is not removed.
     pub fn from_original(path: impl Into<PathBuf>) -> Self {
         Self { path: path.into(), _temp_dir: None }
     }
@@ -228,7 +239,7 @@ impl TreeFile {
         Self { tree, path: path.into() }
     }
 
-    /// From the root of its tree.
+    /// Relative to the root of its tree.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -238,12 +249,13 @@ impl TreeFile {
         self.tree.display_path(&self.path)
     }
 
-    /// The path of a file that is on this machine's disk anyway.
+    /// The path on disk, if the tree is a local directory.
     pub fn local_path(&self) -> Option<PathBuf> {
         Some(self.tree.local_dir()?.join(&self.path).unchecked().to_owned())
     }
 
-    /// Unlike [`FileTree::fetch`], takes a link in place of the file, as the tools do for providers. Blocks.
+    /// Unlike [`FileTree::fetch`], accepts a symlink as the file, as the tools do for providers.
+    /// Blocks.
     pub fn fetch(&self) -> Result<LocalCopy, DiskError> {
         let Some(dir) = self.tree.local_dir() else {
             return self.tree.fetch(&self.path);
@@ -384,7 +396,8 @@ impl FileTree for RootedPath {
     }
 }
 
-/// The name of a file below `root` in messages. Such a name stays as it is.
+/// The name of a file below `root` in messages. A path that already has this form is returned
+/// unchanged.
 pub(crate) fn join_for_display(root: &Path, path: &Path) -> PathBuf {
     let relative = path.strip_prefix(root).unwrap_or(path);
     // Joining nothing would add a slash.

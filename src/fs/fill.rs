@@ -7,9 +7,9 @@ use std::path::Path;
 
 use crate::fs::directory::TempDir;
 use crate::fs::error::DiskError;
+use crate::fs::normalize::parent_or_current_dir;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
-use crate::fs::temp::parent_or_current_dir;
 
 /// Whether `dir` is empty or missing.
 pub(crate) fn is_empty_or_missing(dir: &Path) -> Result<bool, DiskError> {

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime, SystemTimeError, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 
-use crate::fs::error::DiskError;
+use crate::fs::error::{DiskError, not_regular_file_error};
 use crate::fs::resolved_path::to_slash_string;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
@@ -20,18 +20,18 @@ use crate::fs::walk::{WalkLimits, walk};
 const BACKDATE_BY: Duration = Duration::from_secs(10);
 
 /// File system clocks tick every few milliseconds. A file that changed just now could change again
-/// within the same tick and keep its stamp.
+/// within the same tick and keep its fingerprint.
 const CLOCK_TICK: Duration = Duration::from_millis(20);
 
-/// The size, times and number of a regular file. Files with the same stamp have the same content.
-/// On systems with `changed_ns`, this is true even if a program has set the other times.
+/// The size, times and inode of a regular file. Files with the same fingerprint have the same
+/// content. On systems with `changed_ns`, this is true even if a program has set the other times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FileFingerprint {
     /// In bytes.
     pub size: u64,
     /// When the content last changed, in nanoseconds since 1970.
     pub mtime_ns: i64,
-    /// The file's number; 0 if the system has none.
+    /// The inode number; 0 if the system has none.
     pub inode: u64,
     /// The permissions, which all hard links share; 0 if the system has none.
     pub mode: u32,
@@ -42,14 +42,14 @@ pub struct FileFingerprint {
 }
 
 impl FileFingerprint {
-    /// The stamp of the file at `path`. Does not follow links.
+    /// The fingerprint of the file at `path`. Does not follow links.
     pub fn read(path: &Path) -> Result<Self, DiskError> {
         let read_metadata = || Self::from_metadata(&fs::symlink_metadata(path)?);
         read_metadata().map_err(DiskError::wrap("access", path))
     }
 
-    /// Whether the file is old enough that a later change must have another stamp. Never true on
-    /// systems that do not report change times.
+    /// Whether the file is old enough that a later change must have another fingerprint. Never true
+    /// on systems that do not report change times.
     pub fn is_reliable(&self) -> bool {
         self.inode != 0 && self.changed_ns != 0 && self.age().is_ok_and(|age| age >= CLOCK_TICK)
     }
@@ -77,7 +77,7 @@ impl FileFingerprint {
     }
 }
 
-/// The stamps of all files below `dir`, by relative path with `/`.
+/// The fingerprints of all files below `dir`, by relative path with `/`.
 pub(crate) fn fingerprint_files(
     dir: &Path,
 ) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
@@ -104,13 +104,13 @@ pub(crate) fn list_dirs_recursively(dir: &Path) -> Result<BTreeSet<String>, Disk
     Ok(dirs)
 }
 
-/// Waits until a change to any existing file must show in its stamp.
+/// Waits until a change to any existing file must show in its fingerprint.
 pub(crate) fn wait_for_clock_tick() {
     sleep(CLOCK_TICK);
 }
 
-/// Dates all files below `dir` back by a few seconds and returns their stamps. Any later write then
-/// changes a file's stamp. Files whose time cannot be set keep it.
+/// Dates all files below `dir` back by a few seconds and returns their fingerprints. Any later
+/// write then changes a file's fingerprint. Files whose time cannot be set keep it.
 pub(crate) fn backdate_and_fingerprint(
     dir: &RootedPath,
 ) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
@@ -145,14 +145,11 @@ fn set_modified(path: &Path, time: SystemTime) -> Result<(), DiskError> {
     set().map_err(DiskError::wrap("set the time of", path))
 }
 
-/// A relative path as text. One that is not UTF-8 is escaped, after a `/` that no other starts with.
+/// A relative path as text. One that is not UTF-8 is escaped, after a `/` that no other starts
+/// with.
 fn path_key(name: &Path) -> String {
     let escaped = || format!("/{}", name.as_os_str().as_encoded_bytes().escape_ascii());
     name.to_str().map_or_else(escaped, |_| to_slash_string(name))
-}
-
-pub(super) fn not_regular_file_error() -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, "it is not a regular file")
 }
 
 #[cfg(test)]
@@ -207,7 +204,7 @@ mod tests {
             assert_eq!(edited.mtime_ns, before.mtime_ns);
             edited != before
         };
-        // An edit may fall into the clock tick in which the stamp was taken.
+        // An edit may fall into the clock tick in which the fingerprint was taken.
         assert!((0..1_000_000).any(|_| is_detected()));
     }
 

@@ -58,6 +58,31 @@ impl FileLock {
     }
 }
 
+/// Marks a new temporary file or directory as being in use, in several attempts if necessary.
+#[derive(Default)]
+pub(super) struct InUseMarker {
+    lost_races: usize,
+}
+
+impl InUseMarker {
+    /// Anyone who can read a file can lock it first, so it stays unlocked after this many attempts.
+    pub(super) const MAX_ATTEMPTS: usize = 10;
+
+    /// Locks the file; `false` if another process has just taken it for a leftover. On file systems
+    /// without locks, the age decides whether it is a leftover.
+    pub(super) fn mark(&mut self, file: &File, path: &Path) -> bool {
+        match file.try_lock() {
+            Ok(()) => path.symlink_metadata().is_ok(),
+            Err(TryLockError::WouldBlock) => {
+                self.lost_races += 1;
+                self.lost_races >= Self::MAX_ATTEMPTS
+            }
+            // Network file systems refuse locks with many different errors.
+            Err(TryLockError::Error(_)) => true,
+        }
+    }
+}
+
 /// Ends all current and future waits for locks, because the program is about to exit.
 pub(crate) fn cancel_lock_waits() {
     IS_CANCELLED.store(true, Ordering::Relaxed);

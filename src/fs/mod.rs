@@ -1,30 +1,33 @@
-//! Files and directories: errors that name the path, and writes that leave either the old or the
-//! new state.
+//! File system access: atomic writes, locks, safe paths, and errors that name the path.
 //!
-//! Floor 1. Everything here blocks; async callers use the blocking pool.
+//! Write through a [`RootedPath`] (`write`, `temp`, `directory`), and read untrusted directories
+//! through a [`ReadRoot`]. `walk` and `copy_tree` are the directory walk and the tree copy.
+//! `file_tree` abstracts over directories and buckets. `system` has the code that differs between
+//! operating systems.
 //!
-//! Names from outside (archive entries, registry answers, lock files) are hostile:
+//! File operations block; async callers use `run_blocking`.
 //!
-//! | attack | answer |
+//! Names from outside (archive entries, registry responses, lock files) are hostile:
+//!
+//! | attack | defence |
 //! |---|---|
 //! | a name escapes the root with `..` | [`SafePath`] refuses any `..` component, separated by `/` or `\` |
 //! | an absolute name, a drive letter, a UNC path | [`SafePath`] refuses them, or keeps them below the root if an archive has them |
 //! | a NUL byte truncates the name | [`SafePath`] refuses it |
 //! | an empty name makes the root itself the target | [`SafePath`] refuses it |
 //! | the name of a Windows device or stream | [`SafePath`] refuses it on Windows |
-//! | a planted symbolic link below a directory that the user specified redirects writes | everything that writes, deletes or locks takes a [`RootedPath`], which refuses links on the way |
-//! | a symbolic link in place of a directory to delete | [`remove_dir_all`] removes the link, never its target |
-//! | endlessly nested directories exhaust the stack | [`walk()`] does not recurse, and limits the depth |
-//! | a link in a downloaded tree points outside | [`detach`] refuses it, and [`ReadRoot`] does not read it |
-//! | a file too large for memory | [`read_capped`] stops at its cap |
+//! | a planted symbolic link below a directory that the user specified redirects writes | everything that writes, deletes or locks takes a [`RootedPath`], which refuses symlinks below its root |
+//! | a symbolic link in place of a directory to delete | `remove_dir_all` removes the link, never its target |
+//! | endlessly nested directories exhaust the stack | `walk` does not recurse, and limits the depth |
+//! | a link in a downloaded tree points outside | `detach_subtree` refuses it, and [`ReadRoot`] does not read it |
+//! | a file too large for memory | `read_capped` stops at its cap |
 //! | a symbolic link with the name of a partial download | [`TempFile::resume_beside`] compares file and name after opening, and writes to its own file instead |
-//! | a pipe with the name of a temporary file blocks the clean-up | [`remove_stale_temps`] opens only regular files and directories |
+//! | a pipe with the name of a temporary file blocks the clean-up | `remove_stale_temps` opens only regular files and directories |
 
 mod blocking;
 mod case;
 mod copy;
 mod copy_tree;
-mod cpu_pool;
 mod detach;
 mod digest;
 mod directory;
@@ -39,6 +42,7 @@ mod list;
 mod lock;
 mod normalize;
 mod partial;
+mod partial_guard;
 mod private_dir;
 mod read;
 mod read_buffer;
@@ -50,16 +54,16 @@ mod space;
 mod stale;
 mod system;
 mod temp;
+mod temp_name;
 mod tree_digest;
 mod wait;
 mod walk;
 mod write;
 
-pub(crate) use blocking::run_blocking;
+pub(crate) use blocking::{run_blocking, run_cpu_bound};
 pub(crate) use case::is_case_insensitive;
 pub(crate) use copy::{copy_hashed, copy_into};
 pub(crate) use copy_tree::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
-pub(crate) use cpu_pool::run_cpu_bound;
 pub(crate) use detach::{detach_subtree, lookup_cost};
 pub(crate) use digest::{sha256_file, sha256_path_text};
 pub(crate) use directory::{
@@ -97,7 +101,7 @@ pub(crate) use safe_path::UnsafePathReason;
 pub(crate) use space::require_space;
 pub(crate) use stale::{has_temps_in_use, remove_stale_temps, remove_stale_temps_below};
 pub use temp::TempFile;
-pub(crate) use temp::is_temp_file;
+pub(crate) use temp_name::is_temp_file;
 pub(crate) use tree_digest::{TreeDigest, hash_tree};
 pub(crate) use wait::poll_until_ready;
 pub(crate) use walk::{WalkLimits, walk};

@@ -1,4 +1,4 @@
-//! Paths without detours, so that different spellings of a directory are equal.
+//! Lexical operations on paths, which do not access the disk.
 
 use std::path::{Component, Path, PathBuf};
 
@@ -24,6 +24,15 @@ pub(crate) fn normalize_path(path: &Path) -> PathBuf {
         normalized.push(".");
     }
     normalized
+}
+
+/// The directory that contains `path`.
+pub(super) fn parent_or_current_dir(path: &Path) -> &Path {
+    match path.parent() {
+        Some(parent) if parent.as_os_str().is_empty() => Path::new("."),
+        Some(parent) => parent,
+        None => path,
+    }
 }
 
 #[cfg(test)]

@@ -7,21 +7,17 @@
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use tempfile::{NamedTempFile, TempPath};
 
 use crate::fs::error::DiskError;
+use crate::fs::normalize::parent_or_current_dir;
+use crate::fs::partial_guard::PartialFileGuard;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
-use crate::fs::temp::{TEMP_PREFIX, TempFile, parent_or_current_dir};
+use crate::fs::temp::TempFile;
+use crate::fs::temp_name::{PART_SUFFIX, TEMP_PREFIX};
 use crate::hash::Sha256Digest;
-
-/// The suffix of partial downloads.
-pub(super) const PART_SUFFIX: &str = ".part";
-
-/// Smaller files are deleted, because downloading them again is just as fast.
-const MIN_RESUMABLE_SIZE: u64 = 1 << 20;
 
 /// The name of a partial download whose complete file has this digest.
 pub(crate) fn partial_name(digest: Sha256Digest) -> String {
@@ -32,45 +28,6 @@ pub(crate) fn partial_name(digest: Sha256Digest) -> String {
 pub(crate) fn parse_partial_name(name: &str) -> Option<Sha256Digest> {
     let digest = name.strip_prefix(TEMP_PREFIX)?.strip_suffix(PART_SUFFIX)?;
     digest.parse().ok()
-}
-
-/// Decides what happens to a partial download that is dropped before it is moved into place.
-#[derive(Debug)]
-pub(super) struct PartialFileGuard {
-    path: PathBuf,
-    should_keep: bool,
-    /// The size of the complete file, as far as it is known.
-    total_size: AtomicU64,
-}
-
-impl PartialFileGuard {
-    pub(super) fn discard(&mut self) {
-        self.should_keep = false;
-    }
-
-    pub(super) fn set_total_size(&self, total_size: u64) {
-        self.total_size.store(total_size, Ordering::Relaxed);
-    }
-
-    /// Call this after the file was renamed. Then there is nothing to remove.
-    pub(super) fn disarm(mut self) {
-        self.path = PathBuf::new();
-    }
-}
-
-impl Drop for PartialFileGuard {
-    fn drop(&mut self) {
-        if self.path.as_os_str().is_empty() {
-            return;
-        }
-        let size = self.path.symlink_metadata().map_or(0, |metadata| metadata.len());
-        let total_size = self.total_size.load(Ordering::Relaxed).max(size);
-        if self.should_keep && size > 0 && total_size >= MIN_RESUMABLE_SIZE {
-            tracing::info!("keeping `{}` for the next run", self.path.display());
-        } else if let Err(error) = std::fs::remove_file(&self.path) {
-            tracing::info!("cannot remove `{}`: {error}", self.path.display());
-        }
-    }
 }
 
 impl TempFile {
@@ -104,9 +61,7 @@ impl TempFile {
         let mut inner = NamedTempFile::from_parts(file, temp_path);
         inner.disable_cleanup(true);
         let has_content = inner.as_file().metadata().is_ok_and(|metadata| metadata.len() > 0);
-        let total_size = AtomicU64::new(if has_content { MIN_RESUMABLE_SIZE } else { 0 });
-        let guard = PartialFileGuard { path, should_keep: true, total_size };
-        Ok(Self::new(inner, Some(guard)))
+        Ok(Self::new(inner, Some(PartialFileGuard::new(path, has_content))))
     }
 }
 
@@ -164,6 +119,7 @@ mod tests {
     use std::io::Write;
 
     use super::*;
+    use crate::fs::partial_guard::MIN_RESUMABLE_SIZE;
 
     const DIGEST: Sha256Digest = Sha256Digest([7; 32]);
 

@@ -13,8 +13,8 @@ const SHARED_MEMORY_DIR: &str = "/dev/shm";
 
 /// Reads the file at `path`, which may have at most `max_size` bytes.
 ///
-/// Never reads more than `max_size` + 1 bytes. Refuses pipes and devices, which someone could put in
-/// place of a file to make the read wait forever.
+/// Never reads more than `max_size` + 1 bytes. Refuses pipes and devices, which someone could put
+/// in place of a file to make the read wait forever.
 pub(crate) fn read_capped(path: &Path, max_size: u64) -> Result<Vec<u8>, DiskError> {
     read(path, max_size).map_err(DiskError::wrap("read", path))
 }
@@ -33,8 +33,8 @@ fn is_system_path(path: &Path) -> bool {
     SYSTEM_DIRS.iter().any(|dir| path.starts_with(dir)) && !path.starts_with(SHARED_MEMORY_DIR)
 }
 
-/// Opens a file that ends at the size that it reports, so that limits for sizes hold. A link may point to a
-/// system file, which reports none and may never end.
+/// Opens a file and limits reading to its reported size, so that size limits hold. A symlink may
+/// point to a system file, which reports no size and may never end.
 pub(crate) fn open_file(path: &Path) -> io::Result<io::Take<File>> {
     let metadata = checked_metadata(path)?;
     Ok(File::open(path)?.take(metadata.len()))

@@ -1,4 +1,4 @@
-//! Reading the contents of an untrusted directory, and nothing else on this machine.
+//! Confines reads to an untrusted directory, so that its symlinks cannot expose other files.
 
 use std::io;
 use std::path::{Component, Path, PathBuf};
@@ -13,10 +13,11 @@ use crate::fs::system::canonicalize;
 pub struct ReadRoot {
     /// With all links resolved.
     dir: PathBuf,
-    /// More directories with internal data, or relative names of such directories. Those that do not
-    /// exist yet may appear during the run.
+    /// More directories with internal data, or relative names of such directories. Those that do
+    /// not exist yet may appear during the run.
     denied: Vec<PathBuf>,
-    /// The package of a module, with all links resolved. The tools may use a copy of it in another place.
+    /// The package of a module, with all links resolved. The tools may use a copy of it at another
+    /// path.
     package: Option<PathBuf>,
     /// Whether [`Self::read_following_links`] follows links that lead outside.
     is_checkout: bool,
@@ -24,29 +25,29 @@ pub struct ReadRoot {
     is_external: bool,
 }
 
-/// A file that was read wherever its links lead.
+/// The content of a file that was read through symlinks, which may lead outside the root.
 #[derive(Debug)]
 pub struct LinkedFile {
     pub bytes: Vec<u8>,
-    /// Why the file is not part of the checkout. Its values must then enter no request and no message.
+    /// Why the file is not part of the checkout. Its values must then enter no request and no
+    /// message.
     pub outside: Option<ReadRootError>,
 }
 
-/// Directories in which other programs and this one keep internal data, such as the packages of private
-/// repositories and CI's token for git.
+/// Directories in which other programs and this one keep internal data, such as the packages of
+/// private repositories and CI's token for git.
 const DENIED_DIRS: [&str; 2] = [".git", ".terraform"];
 
-/// How the names of directories begin in which the tools keep data, such as `.terraform-prod` of
-/// another job.
+/// The prefix of the tools' data directories, such as `.terraform-prod` of another job.
 const DATA_PREFIX: &str = ".terraform";
 
-/// A file in directories of caches, of this program and others.
+/// Marks a cache directory, of this program or another.
 const CACHE_TAG: &str = "CACHEDIR.TAG";
 
-/// A file in directories with the modules of a root module, which can have any place (`TF_DATA_DIR`).
+/// Marks a directory of installed modules, which can be anywhere (`TF_DATA_DIR`).
 const MANIFEST: &str = "modules.json";
 
-/// Why something below a boundary is not read.
+/// Why a [`ReadRoot`] does not read a path.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadRootError {
     #[error("it points to `{}`, outside `{}`", target.display(), read_root.display())]
@@ -60,19 +61,20 @@ pub enum ReadRootError {
 }
 
 impl ReadRoot {
-    /// Creates the boundary of the directory `dir`, which may itself be a link.
+    /// A root at the directory `dir`, which may itself be a link.
     pub fn new(dir: &Path) -> Self {
         // A missing directory has no contents to protect.
         let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
         Self { dir, denied: Vec::new(), package: None, is_checkout: false, is_external: false }
     }
 
-    /// Creates the boundary of the user's own files, whose links may lead anywhere.
+    /// A root for the user's own files. [`Self::read_following_links`] follows its symlinks
+    /// anywhere.
     pub fn for_checkout(dir: &Path) -> Self {
         Self { is_checkout: true, ..Self::new(dir) }
     }
 
-    /// This boundary, for a directory outside the repository that a configuration refers to.
+    /// Marks the root as a directory outside the repository that a configuration refers to.
     #[must_use]
     pub fn external(self) -> Self {
         Self { is_external: true, ..self }
@@ -84,19 +86,19 @@ impl ReadRoot {
         !self.is_external && !path.is_symlink()
     }
 
-    /// This boundary, for downloaded files in it.
+    /// The same root for downloaded files in it, whose symlinks must not lead outside.
     #[must_use]
     pub fn into_confined(self) -> Self {
         Self { is_checkout: false, ..self }
     }
 
-    /// Creates the boundary of a module's package.
+    /// A root for a module's package. Its symlinks must not leave it, even to come back.
     pub fn for_package(dir: &Path) -> Self {
         let plain = Self::new(dir);
         Self { package: Some(plain.dir.clone()), ..plain }
     }
 
-    /// This boundary, for a module in the package of `other`.
+    /// The same root, confined, for a module in the package of `other`. Unchanged for `None`.
     #[must_use]
     pub fn with_package_from(self, other: Option<&Self>) -> Self {
         match other {
@@ -109,7 +111,8 @@ impl ReadRoot {
         self.package.is_some()
     }
 
-    /// Whether the way to `path` passes a hidden file in a package. The tools leave these out of copies.
+    /// Whether resolving `path` passes through a hidden name in the package. The tools leave these
+    /// out of copies.
     pub fn has_hidden_component(&self, path: &Path) -> bool {
         let Some(package) = &self.package else {
             return false;
@@ -121,7 +124,8 @@ impl ReadRoot {
         })
     }
 
-    /// Fails if a link in the package leaves it, even to come back. In a copy, it would lead elsewhere.
+    /// Fails if a link in the package leaves it, even to come back. In a copy, it would lead
+    /// elsewhere.
     fn check_links_stay_in_package(&self, links: &[PathBuf]) -> Result<(), ReadRootError> {
         let Some(package) = &self.package else {
             return Ok(());
@@ -136,18 +140,19 @@ impl ReadRoot {
         Ok(())
     }
 
+    /// The directory, with all symlinks resolved.
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// Closes more directories. A relative one is closed wherever it is.
+    /// Denies access to more directories. A relative path matches at any depth.
     #[must_use]
     pub fn with_denied(mut self, denied: impl IntoIterator<Item = PathBuf>) -> Self {
         self.denied.extend(denied);
         self
     }
 
-    /// This boundary, with the closed directories of `other`.
+    /// Replaces the denied directories with those of `other`.
     #[must_use]
     pub fn with_denied_from(self, other: Self) -> Self {
         Self { denied: other.denied, ..self }
@@ -158,8 +163,9 @@ impl ReadRoot {
         !self.denied_ancestors(target).is_empty()
     }
 
-    /// The directories with internal data that contain `target`, and how deep in them the packages are. A
-    /// stranger can make any directory look like one of these, so one must not hide another.
+    /// The directories with internal data that contain `target`, and how deep in them the packages
+    /// are. An attacker can make any directory look like one of these, so one must not hide
+    /// another.
     fn denied_ancestors<'t>(&self, target: &'t Path) -> Vec<(&'t Path, usize)> {
         let is_below = |dir: &&Path| *dir != self.dir && dir.starts_with(&self.dir);
         let is_denied_path = self.denied_path_matcher();
@@ -172,13 +178,14 @@ impl ReadRoot {
         ancestors.filter_map(|dir| Some((dir, depth(dir)?))).collect()
     }
 
-    /// Whether a path from [`Self::resolve`] is in a directory whose packages `install` may replace.
+    /// Whether a path from [`Self::resolve`] is in a directory whose packages `install` may
+    /// replace.
     pub fn is_replaceable(&self, target: &Path) -> bool {
         let is_denied_path = self.denied_path_matcher();
         self.denied_ancestors(target).iter().any(|(dir, _)| is_denied_path(dir))
     }
 
-    /// Recognises closed directories by their paths.
+    /// Recognises denied directories by their paths.
     fn denied_path_matcher(&self) -> impl Fn(&Path) -> bool {
         let denied_paths = self.denied.iter().filter(|denied| denied.is_absolute());
         let denied_paths: Vec<PathBuf> =
@@ -211,13 +218,13 @@ impl ReadRoot {
         resolved_path.starts_with(&self.dir)
     }
 
-    /// The part of `path` below the boundary. `path` must come from [`Self::resolve`].
+    /// The part of `path` below the root. `path` must come from [`Self::resolve`].
     pub fn relative_path<'p>(&self, path: &'p Path) -> &'p Path {
         path.strip_prefix(&self.dir).unwrap_or(path)
     }
 
-    /// Follows all links in `path`. Fails if the target is outside, or if a link leads to a state or to
-    /// a directory with internal data.
+    /// Follows all links in `path`. Fails if the target is outside, or if a link leads to a state
+    /// file or to a directory with internal data.
     pub fn resolve(&self, path: &Path) -> Result<PathBuf, ReadRootError> {
         let ResolvedPath { target, links, .. } = ResolvedPath::resolve(path)?;
         let mut denied = self.denied_ancestors(&target).into_iter();
@@ -236,8 +243,8 @@ impl ReadRoot {
         Ok(target)
     }
 
-    /// Whether `path` itself names a package in the directory `denied`, at this depth, and `resolved_path` is in
-    /// that package.
+    /// Whether `path` itself names a package in the directory `denied`, at this depth, and
+    /// `resolved_path` is in that package.
     fn is_in_same_package(path: &Path, resolved_path: &Path, denied: &Path, depth: usize) -> bool {
         let Ok(path) = std::path::absolute(path) else {
             return false;
@@ -254,12 +261,13 @@ impl ReadRoot {
         resolved_path.starts_with(package)
     }
 
-    /// Reads a file like [`read_capped`](crate::fs::read::read_capped). Fails if `path` leads outside.
+    /// Reads a file of at most `max_size` bytes. Fails if `path` leads outside.
     pub fn read_capped(&self, path: &Path, max_size: u64) -> Result<Vec<u8>, ReadRootError> {
         Ok(read(&self.resolve(path)?, max_size)?)
     }
 
-    /// Like [`Self::read_capped`], but follows the links of a checkout to any file, as the tools do.
+    /// Like [`Self::read_capped`], but follows the links of a checkout to any file, as the tools
+    /// do.
     pub fn read_following_links(
         &self,
         path: &Path,
@@ -331,7 +339,7 @@ mod tests {
         symlink("a/file", inside.join("near")).unwrap();
         symlink("../secret", inside.join("far")).unwrap();
         symlink("..", inside.join("up")).unwrap();
-        // Its name starts with that of the boundary.
+        // Its name starts with that of the root.
         fs::create_dir(dir.path().join("inside-out")).unwrap();
         symlink("../inside-out", inside.join("beside")).unwrap();
         let read_root = ReadRoot::new(&inside);

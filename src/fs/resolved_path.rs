@@ -1,8 +1,9 @@
-//! Follows links, and notes what the result depends on.
+//! Resolves symlinks, and records the paths that the result depends on.
 //!
-//! A check is only of use if the tools find the same file later. Attacks and answers:
-//! - *A link through `/proc/self/cwd`*, which leads each process to another place: refused.
-//! - *A link through a directory that `install` replaces*: callers judge the [`ResolvedPath::intermediate`].
+//! A check only holds if the tools find the same file later. Attacks and defences:
+//! - *A link through `/proc/self/cwd`*, which resolves differently in each process: refused.
+//! - *A link through a directory that `install` replaces*: callers check
+//!   [`ResolvedPath::intermediate`].
 //! - *Links that take seconds to follow*: the number of steps is limited.
 
 use std::io;
@@ -10,21 +11,22 @@ use std::path::{Component, Path, PathBuf};
 
 use crate::fs::system::canonicalize;
 
-/// How many names the links on one way may have together.
+/// The maximum number of components in all symlink targets of one path.
 const MAX_STEPS: usize = 1000;
 
-/// Where a path leads. Parts that do not exist are taken as they are written.
+/// A path with its symlinks resolved. Parts that do not exist are taken as they are written.
 #[derive(Debug, Default)]
 pub(crate) struct ResolvedPath {
     pub target: PathBuf,
-    /// What links lead through before they reach the target: other links, and directories that `..`
-    /// leaves again.
+    /// The paths that symlinks pass through before the target: other symlinks, and directories that
+    /// `..` leaves again.
     pub intermediate: Vec<PathBuf>,
     /// All links that are followed.
     pub links: Vec<PathBuf>,
 }
 
 impl ResolvedPath {
+    /// Fails if a symlink is in `/proc`, or if the symlinks loop or are too long.
     pub(crate) fn resolve(path: &Path) -> io::Result<Self> {
         let path = std::path::absolute(path)?;
         match canonicalize(&path) {
@@ -63,7 +65,8 @@ impl ResolvedPath {
         Ok(resolution)
     }
 
-    /// Goes on to `part`. If that is a link, stays and returns the parts of its text, the last one first.
+    /// Appends `part` to the target. If that is a symlink, returns the components of its text
+    /// instead, the last one first.
     fn step(&mut self, base: &Path, part: &Path) -> io::Result<Vec<PathBuf>> {
         if part == Path::new(".") {
             return Ok(Vec::new());
@@ -99,15 +102,15 @@ fn is_parent(part: &Path) -> bool {
     part.components().eq([Component::ParentDir])
 }
 
-/// The existing file or directory that `path` leads to, in every process.
+/// Resolves the symlinks in `path`. Fails if the target is missing or a symlink is in `/proc`.
 pub(crate) fn real_path(path: &Path) -> io::Result<PathBuf> {
     let target = ResolvedPath::resolve(path)?.target;
     path.metadata().map(|_| target)
 }
 
 /// Resolves the links in `path`, which is absolute or relative to `base`, as the tools do for the
-/// record of installed modules (facts/modules 3.2). The result uses `/`, and is relative unless
-/// `path` or a link on the way is absolute. `base` itself is `.`.
+/// module manifest (facts/modules 3.2). The result uses `/`, and is relative unless `path` or one
+/// of its links is absolute. `base` itself is `.`.
 pub(crate) fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
     let target = to_slash_string(&ResolvedPath::resolve_stepwise(base, Path::new(path))?.target);
     // Text cannot hold every name, and may then be the name of another file.

@@ -1,27 +1,22 @@
 //! Paths below a directory that the user specified, on which links are not followed.
 //!
-//! Repositories and mirrors may come from strangers, including the links in them:
-//! `.terraform/modules` may point to `~/.config`, and `archives/HOST` in a mirror to `~/.ssh`.
-//! Checking the text of a path is not enough, because links are on the disk. Everything that
-//! creates, replaces, deletes or locks files therefore takes a [`RootedPath`]. It knows which part
-//! the user specified, and refuses links and `..` after that part.
+//! Repositories and mirrors may be untrusted, including the links in them: `.terraform/modules` may
+//! point to `~/.config`, and `archives/HOST` in a mirror to `~/.ssh`. Checking the text of a path
+//! is not enough, because links are on the disk. Everything that creates, replaces, deletes or
+//! locks files therefore takes a [`RootedPath`]. It knows which part the user specified, and
+//! refuses links and `..` after that part.
 
 use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Component, Display, Path, PathBuf};
 
-use crate::fs::error::DiskError;
+use crate::fs::error::{DiskError, SymlinkInPathError};
 use crate::fs::system;
 
-/// A symbolic link on the way to a file. Writing through it would break promise 2.
-#[derive(Debug, thiserror::Error)]
-#[error("it is a symbolic link, which could point elsewhere")]
-pub(super) struct SymlinkInPathError;
-
-/// A path that starts with a trusted directory, which the user specified or this program owns.
-/// Links on the way to that directory are allowed; links below it are not followed. The last
-/// component may be a link, which is itself replaced or deleted.
+/// A path that starts with a trusted directory, which the user specified or this program owns. The
+/// path of that directory may contain links; links below it are not followed. The last component
+/// may be a link, which is itself replaced or deleted.
 ///
 /// It does not convert to a [`Path`] implicitly, so that no call skips the check by accident.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -71,8 +66,8 @@ impl RootedPath {
         &self.path
     }
 
-    /// The plain path, for writing to it or below it right away. Fails if the path is a link or there
-    /// is one on the way.
+    /// The plain path, for writing to it or below it right away. Fails if any component below the
+    /// root is a link.
     pub fn checked(&self) -> Result<&Path, DiskError> {
         self.check_no_symlinks()?;
         Ok(&self.path)
@@ -88,29 +83,28 @@ impl RootedPath {
         self.path.file_name()
     }
 
-    /// Creates a file that does not exist yet, in a directory that does. Fails if there is a link on
-    /// the way.
+    /// Creates a file that does not exist yet, in a directory that does. Fails if a parent below
+    /// the root is a link.
     pub fn create_new(&self) -> Result<File, DiskError> {
         self.check_no_symlink_parents()?;
         File::create_new(&self.path).map_err(DiskError::wrap("create", &self.path))
     }
 
-    /// Creates or overwrites a file in a private directory; unlike
-    /// [`write_atomically`](crate::fs::write::write_atomically), in place and without syncing. Fails if
-    /// the path is a link or there is one on the way.
+    /// Creates or overwrites a file in a private directory; unlike `write_atomically`, in place and
+    /// without syncing. Fails if any component below the root is a link.
     pub fn write(&self, bytes: impl AsRef<[u8]>) -> Result<(), DiskError> {
         fs::write(self.checked()?, bytes).map_err(DiskError::wrap("write", &self.path))
     }
 
-    /// Creates a symbolic link to the directory `target`, in a directory that exists. Fails if there
-    /// is a link on the way.
+    /// Creates a symbolic link to the directory `target`, in a directory that exists. Fails if a
+    /// parent below the root is a link.
     pub fn symlink_to_dir(&self, target: &Path) -> Result<(), DiskError> {
         self.check_no_symlink_parents()?;
         system::symlink_dir(target, &self.path)
             .map_err(DiskError::wrap("create a link at", &self.path))
     }
 
-    /// Removes an empty directory. Fails if the path is a link or there is one on the way.
+    /// Removes an empty directory. Fails if any component below the root is a link.
     pub fn remove_empty_dir(&self) -> Result<(), DiskError> {
         fs::remove_dir(self.checked()?).map_err(DiskError::wrap("remove", &self.path))
     }
@@ -121,15 +115,15 @@ impl RootedPath {
         Self { root: self.root.clone(), path: self.path.with_file_name(name) }
     }
 
-    /// The directory that holds the path; the root itself ends the way up.
+    /// The parent directory; `None` for the root.
     pub fn parent_dir(&self) -> Option<Self> {
         let is_root = self.path == self.root;
         let path = self.path.parent().filter(|_| !is_root)?.to_owned();
         Some(Self { root: self.root.clone(), path })
     }
 
-    /// Fails if there is a link or `..` on the way from the root to the path. Does not check the
-    /// last component.
+    /// Fails if there is a link or `..` between the root and the path. Does not check the last
+    /// component.
     pub fn check_no_symlink_parents(&self) -> Result<(), DiskError> {
         for dir in self.intermediate_dirs()? {
             // Nothing can be below a missing directory.
@@ -140,18 +134,19 @@ impl RootedPath {
         Ok(())
     }
 
-    /// Whether the path exists. Fails if it is a link or there is one on the way.
+    /// Whether the path exists. Fails if it or a parent below the root is a link.
     pub fn checked_exists(&self) -> Result<bool, DiskError> {
         self.check_no_symlink_parents()?;
         exists_as_non_symlink(&self.path)
     }
 
-    /// Whether the path exists, without any link on the way. The target of one could be exchanged later.
+    /// Whether the path exists, and neither it nor a parent below the root is a link. A link's
+    /// target could be exchanged later.
     pub fn exists_without_links(&self) -> bool {
         self.checked_exists().is_ok_and(|it| it)
     }
 
-    /// Fails if there is a link on the way to the path, or if it is one. Its root may be one.
+    /// Fails if any component below the root is a link or `..`. The root itself may be a link.
     pub fn check_no_symlinks(&self) -> Result<(), DiskError> {
         if self.path != self.root {
             self.checked_exists()?;
@@ -159,7 +154,7 @@ impl RootedPath {
         Ok(())
     }
 
-    /// Creates the missing directories on the way to the path, but not the path itself.
+    /// Creates the missing parents of the path, but not the path itself.
     pub(super) fn create_parents(&self) -> Result<(), DiskError> {
         if self.path != self.root {
             self.create_root()?;
@@ -276,7 +271,7 @@ mod tests {
             }
         }
         assert_eq!(fs::read_dir(outside.path()).unwrap().count(), 0);
-        // The link itself may be replaced, and links on the way to the root are the user's.
+        // The link itself may be replaced, and links in the root's own path are the user's.
         root.join("link").check_no_symlink_parents().unwrap();
         RootedPath::new(dir.path().join("link")).join("a/b").create_all().unwrap();
         assert!(outside.path().join("a/b").is_dir());

@@ -15,7 +15,7 @@ use crate::fs::system;
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct SafePath(Vec<u8>);
 
-/// What is wrong with a name. Completes the sentence "the name …".
+/// Why a name is not a [`SafePath`]. Completes the sentence "the name …".
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum UnsafePathReason {
     /// The name is empty or consists only of `.` and `/`.

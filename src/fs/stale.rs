@@ -9,10 +9,9 @@ use crate::fs::directory::remove_dir_all;
 use crate::fs::error::DiskError;
 use crate::fs::list::file_names;
 use crate::fs::lock::FileLock;
-use crate::fs::partial::PART_SUFFIX;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
-use crate::fs::temp::{TEMP_PREFIX, TEMP_SUFFIX};
+use crate::fs::temp_name::{PART_SUFFIX, TEMP_PREFIX, TEMP_SUFFIX};
 
 /// Partial downloads are kept for this long.
 const PARTIAL_MAX_AGE: Duration = Duration::from_secs(7 * 24 * 60 * 60);
@@ -62,8 +61,8 @@ pub(crate) fn remove_stale_temps_below(dir: &RootedPath, levels: usize) -> Resul
     Ok(())
 }
 
-/// Whether a running process has a temporary file or directory in `dir`. On file systems without locks,
-/// this is unknown and counts as no.
+/// Whether a running process has a temporary file or directory in `dir`. On file systems without
+/// locks, this is unknown and counts as no.
 pub(crate) fn has_temps_in_use(dir: &RootedPath) -> Result<bool, DiskError> {
     dir.check_no_symlink_parents()?;
     for entry in fs::read_dir(dir.unchecked())

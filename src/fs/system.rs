@@ -27,7 +27,7 @@ pub(super) fn set_mode(builder: &mut tempfile::Builder<'_, '_>, readable_by: Rea
 
 /// Files inherit the access list of their directory, and user profiles are private.
 #[cfg(not(unix))]
-pub(super) fn set_mode(_builder: &mut tempfile::Builder<'_, '_>, _readers: ReadableBy) {}
+pub(super) fn set_mode(_builder: &mut tempfile::Builder<'_, '_>, _readable_by: ReadableBy) {}
 
 /// Makes a new temporary directory inaccessible to others.
 #[cfg(unix)]
@@ -48,7 +48,7 @@ pub(super) fn allocated_bytes(metadata: &std::fs::Metadata) -> u64 {
     std::os::unix::fs::MetadataExt::blocks(metadata) * 512
 }
 
-/// Without an answer from the system, every file counts as full.
+/// This system does not report it, so no file counts as sparse.
 #[cfg(not(unix))]
 pub(super) fn allocated_bytes(metadata: &std::fs::Metadata) -> u64 {
     metadata.len()
@@ -352,8 +352,8 @@ pub(super) fn create_like(_original: &std::fs::Metadata, path: &Path) -> io::Res
     std::fs::File::create_new(path)
 }
 
-/// Creates a directory with the mode of `original`, as far as the umask allows. Its owner can always
-/// fill it.
+/// Creates a directory with the mode of `original`, as far as the umask allows. Its owner can
+/// always fill it.
 #[cfg(unix)]
 pub(super) fn create_dir_like(original: &std::fs::Metadata, path: &Path) -> io::Result<()> {
     use std::os::unix::fs::{DirBuilderExt, MetadataExt};
@@ -439,8 +439,8 @@ fn is_special_on_windows(name: &str) -> bool {
         || name.ends_with(['.', ' '])
 }
 
-/// The absolute path, with all links followed. The usual way asks for one directory after the other, which
-/// takes seconds for a long chain of links. Linux can do it in one step.
+/// The absolute path, with all links followed. The standard library resolves one component at a
+/// time, which takes seconds for a long chain of links. Linux can do it in one step.
 #[cfg(target_os = "linux")]
 pub(super) fn canonicalize(path: &Path) -> io::Result<std::path::PathBuf> {
     use std::os::fd::AsRawFd;

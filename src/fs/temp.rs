@@ -1,7 +1,7 @@
 //! A temporary file next to its target. It replaces the target atomically, or is removed.
 
 use std::collections::BTreeSet;
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::io::{self, Write};
 use std::path::Path;
 
@@ -10,22 +10,18 @@ use tokio::task::spawn_blocking;
 
 use crate::fs::directory::TempDir;
 use crate::fs::error::DiskError;
-use crate::fs::partial::{PART_SUFFIX, PartialFileGuard};
+use crate::fs::lock::InUseMarker;
+use crate::fs::normalize::parent_or_current_dir;
+use crate::fs::partial_guard::PartialFileGuard;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
 use crate::fs::system::ReadableBy;
-
-/// The prefix of all temporary files and directories. `terraform` and `tofu` ignore such names.
-pub(super) const TEMP_PREFIX: &str = ".provender-";
-
-/// The suffix of temporary files, which distinguishes them from our other hidden files.
-pub(super) const TEMP_SUFFIX: &str = ".tmp";
+use crate::fs::temp_name::temp_builder;
 
 /// A file that is being written. Dropping it removes it; [`TempFile::persist`] moves it into place.
 ///
-/// The file is locked as long as this value exists. This is how
-/// [`remove_stale_temps`](crate::fs::stale::remove_stale_temps) in another process distinguishes a file
-/// in use from a leftover.
+/// The file is locked as long as this value exists. This is how `remove_stale_temps` in another
+/// process distinguishes a file in use from a leftover.
 #[derive(Debug)]
 pub struct TempFile {
     /// Decides what happens to a partial download. Must be dropped before the lock on the file.
@@ -83,7 +79,8 @@ impl TempFile {
         }
     }
 
-    /// Sets the size of the complete file. A later run can resume a large one from any part.
+    /// Sets the size of the complete file in bytes. A partial download is only kept if that is at
+    /// least 1 MiB.
     pub fn set_total_size(&self, size: u64) {
         if let Some(partial_guard) = &self.partial_guard {
             partial_guard.set_total_size(size);
@@ -99,8 +96,8 @@ impl TempFile {
         self.inner.as_file()
     }
 
-    /// Starts to write the contents to disk in the background, so that [`Self::persist`] has less to
-    /// wait for.
+    /// Starts to write the contents to disk in the background, so that [`Self::persist`] has less
+    /// to wait for.
     pub fn start_sync(&self) {
         let path = self.path().to_owned();
         // Opened again, because the system reports a failed write once for each time that a file is
@@ -115,7 +112,8 @@ impl TempFile {
         Self::persist_all(vec![(self, target)])
     }
 
-    /// Like [`Self::persist`] for each file, but much faster: the disk saves all of them with the first.
+    /// Like [`Self::persist`] for each file, but much faster: the first sync writes all of them to
+    /// disk.
     pub(super) fn persist_all(files: Vec<(Self, &RootedPath)>) -> Result<(), DiskError> {
         for (file, target) in &files {
             target.check_no_symlink_parents()?;
@@ -147,67 +145,10 @@ impl Write for TempFile {
     }
 }
 
-/// The naming scheme of temporary files and directories.
-pub(super) fn temp_builder() -> tempfile::Builder<'static, 'static> {
-    let mut builder = tempfile::Builder::new();
-    builder.prefix(TEMP_PREFIX).suffix(TEMP_SUFFIX).rand_bytes(10);
-    builder
-}
-
-/// Whether a path is one of our temporary files or partial downloads. The name alone is not enough,
-/// since a directory with such a name could hide files.
-pub(crate) fn is_temp_file(path: &Path) -> bool {
-    is_temp_name(&path.file_name().unwrap_or_default().to_string_lossy())
-        && path.symlink_metadata().is_ok_and(|metadata| metadata.is_file())
-}
-
-/// Whether a file with this name is one of them.
-pub(super) fn is_temp_name(name: &str) -> bool {
-    let rest = name.strip_prefix(TEMP_PREFIX);
-    let stem = rest.and_then(|rest| {
-        let part = rest.strip_suffix(PART_SUFFIX);
-        part.or_else(|| rest.strip_suffix(TEMP_SUFFIX))
-    });
-    stem.is_some_and(|stem| stem.chars().all(|c| c.is_ascii_alphanumeric()))
-}
-
-/// Marks a new temporary file or directory as being in use, in several tries if necessary.
-#[derive(Default)]
-pub(super) struct InUseMarker {
-    lost_races: usize,
-}
-
-impl InUseMarker {
-    /// Anyone who can read a file can lock it first, so it stays unlocked after this many tries.
-    const MAX_ATTEMPTS: usize = 10;
-
-    /// Locks the file; `false` if another process has just taken it for a leftover. On file systems
-    /// without locks, the age decides whether it is a leftover.
-    pub(super) fn mark(&mut self, file: &File, path: &Path) -> bool {
-        match file.try_lock() {
-            Ok(()) => path.symlink_metadata().is_ok(),
-            Err(TryLockError::WouldBlock) => {
-                self.lost_races += 1;
-                self.lost_races >= Self::MAX_ATTEMPTS
-            }
-            // Network file systems refuse locks with many different errors.
-            Err(TryLockError::Error(_)) => true,
-        }
-    }
-}
-
-/// The directory that contains `path`.
-pub(super) fn parent_or_current_dir(path: &Path) -> &Path {
-    match path.parent() {
-        Some(parent) if parent.as_os_str().is_empty() => Path::new("."),
-        Some(parent) => parent,
-        None => path,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fs::temp_name::{TEMP_PREFIX, TEMP_SUFFIX, is_temp_file};
 
     #[test]
     fn persist_replaces_the_target_and_leaves_nothing_else() {

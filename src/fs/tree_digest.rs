@@ -10,24 +10,24 @@ use std::path::Path;
 use sha2::{Digest, Sha256};
 use walkdir::DirEntry;
 
-use crate::fs::copy_tree::special_file_error;
 use crate::fs::digest::MAX_PACKAGE_SIZE;
-use crate::fs::error::DiskError;
+use crate::fs::error::{DiskError, special_file_error};
 use crate::fs::read::open_file;
 use crate::fs::read_buffer::ReadBuffer;
 use crate::fs::system;
 use crate::fs::walk::{WalkLimits, metadata, walk};
 use crate::hash::Sha256Digest;
 
+/// The digest and size of a directory tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct TreeDigest {
     /// Identifies the tree.
     pub digest: Sha256Digest,
-    /// The total size of all files.
+    /// The total size of all files in bytes.
     pub bytes: u64,
 }
 
-/// Reads the tree below `dir`.
+/// Hashes the tree below `dir`. Fails for pipes and devices, and beyond 8 GiB or 256 levels.
 pub(crate) fn hash_tree(dir: &Path) -> Result<TreeDigest, DiskError> {
     let mut hasher = TreeHasher::new();
     for entry in walk(dir, TreeHasher::LIMITS) {
@@ -53,7 +53,8 @@ impl TreeHasher {
         Self { open_dirs: 1, hasher: Sha256::new(), bytes: 0, buffer }
     }
 
-    /// Hashes the next entry. A regular file is also written to `copy`, so that it is read only once.
+    /// Hashes the next entry. A regular file is also written to `copy`, so that it is read only
+    /// once.
     pub(super) fn add(&mut self, entry: &DirEntry, copy: Option<&Path>) -> Result<(), DiskError> {
         let (path, kind) = (entry.path(), entry.file_type());
         self.close_dirs(entry.depth());

@@ -1,4 +1,4 @@
-//! Waiting for something that another process holds.
+//! Polling for a resource that another process holds, such as a lock.
 
 use std::time::Duration;
 
@@ -10,8 +10,8 @@ pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The number of checks before the user is informed, which take about a second.
 pub(super) const POLLS_BEFORE_NOTICE: usize = 20;
 
-/// Calls `poll` on the blocking pool until it finds something. Calls `on_wait` once if that takes
-/// longer than a second. Dropping the future ends the wait.
+/// Runs the closures that `poll` returns on the blocking pool, until one returns a value or fails.
+/// Calls `on_wait` once if that takes longer than a second. Dropping the future ends the wait.
 pub(crate) async fn poll_until_ready<T, E, L>(
     poll: impl Fn() -> L,
     on_wait: impl FnOnce(),

@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 
 use walkdir::{DirEntry, WalkDir};
 
-use crate::fs::error::DiskError;
+use crate::fs::error::{DiskError, WalkLimitError};
 
 /// How many directories one walk keeps open. Many walks run at once.
 const MAX_OPEN: usize = 8;
 
-/// The limits of a [`walk`]. Exceeding one is an error for which [`DiskError::is_over_limit`] holds.
+/// The limits of a [`walk`]. Exceeding one is an error for which [`DiskError::is_over_limit`]
+/// holds.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct WalkLimits {
     /// The maximum number of components in a path below the root.
@@ -25,14 +26,6 @@ impl Default for WalkLimits {
     fn default() -> Self {
         Self { depth: 2048, entries: usize::MAX }
     }
-}
-
-#[derive(Debug, thiserror::Error)]
-pub(super) enum WalkLimitError {
-    #[error("directories are nested more than {0} levels deep")]
-    Depth(usize),
-    #[error("it has more than {0} entries")]
-    Entries(usize),
 }
 
 /// Iterates over everything below the directory `root`, sorted by name, with each directory before
@@ -100,7 +93,8 @@ impl Iterator for DirWalk {
     }
 }
 
-/// The metadata of an entry itself, not of a link's target. Unlike its type, this costs a system call.
+/// The metadata of an entry itself, not of a link's target. Unlike its type, this costs a system
+/// call.
 pub(super) fn metadata(entry: &DirEntry) -> Result<Metadata, DiskError> {
     entry.path().symlink_metadata().map_err(DiskError::wrap("access", entry.path()))
 }

@@ -1,12 +1,12 @@
-//! Writing the files of a repository and its submodules into a directory.
+//! Writes the files of a repository and its submodules into a directory.
 //!
-//! The repository may be untrusted. Attacks and answers:
+//! The repository may be untrusted. Threats and mitigations:
 //! - *Repeated trees that turn a few kilobytes into millions of files*: files are counted before
 //!   the first one is written.
 //! - *Attributes that make git write many times what is stored* (`ident`, `working-tree-encoding`):
 //!   they apply as for the tools, so files are also counted while git writes them.
 //! - *A submodule in place of a link or a directory of the repository*: only a commit entry counts
-//!   as a submodule, and links are not followed on the way to its directory.
+//!   as a submodule, and symlinks in the path of its directory are not followed.
 //! - *A submodule that refers to the local disk, or to another host by `../`*: refused, see
 //!   `source`.
 //! - *Endless submodules*: their depth and number are limited.
@@ -17,15 +17,18 @@ use std::time::Duration;
 
 use crate::address::OutsidePackageError;
 use crate::archive::{ModuleLimits, is_within_limits};
-use crate::diagnostic::ExitCode;
+use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs;
 use crate::fs::{DiskError, RootedPath, SafePath, run_blocking};
+use crate::git::checkout_job::CheckoutJob;
+use crate::git::client::GitClient;
 use crate::git::command::GitWorkspace;
+use crate::git::error::GitError;
 use crate::git::lfs::warn_if_lfs_pointers;
 use crate::git::repository::{GitRepository, require_utf8};
 use crate::git::source::GitSource;
+use crate::git::source_errors;
 use crate::hash::CommitId;
-use crate::module::ModuleFetchError;
 
 /// The maximum nesting depth of submodules.
 const MAX_SUBMODULE_DEPTH: usize = 10;
@@ -47,33 +50,32 @@ pub(crate) struct GitCheckout {
     submodule_count: usize,
 }
 
-/// A repository that still has to be checked out.
-#[derive(Debug, Clone)]
-pub struct CheckoutJob {
-    /// The repository and the wanted commit.
-    pub source: GitSource,
-    /// The directory of a submodule; `None` for the main repository.
-    submodule_path: Option<String>,
-    depth: usize,
-}
-
-impl CheckoutJob {
-    /// The part for the main repository.
-    pub fn root(source: GitSource) -> Self {
-        Self { source, submodule_path: None, depth: 0 }
-    }
-
-    pub fn is_submodule(&self) -> bool {
-        self.submodule_path.is_some()
-    }
-}
-
-/// The totals for all parts.
+/// The total size of a repository and its submodules.
 #[derive(Debug)]
 struct SizeCounter {
     limits: ModuleLimits,
     entries: usize,
     bytes: u64,
+}
+
+impl GitClient {
+    /// Writes the files of `source` with all submodules to the empty directory `dest`, and returns
+    /// their commit.
+    pub async fn fetch_module(
+        &self,
+        source: GitSource,
+        dest: &RootedPath,
+        limits: ModuleLimits,
+    ) -> Result<CommitId, GitError> {
+        let mut checkout = GitCheckout::new(source, dest, limits);
+        let mut root_commit = None;
+        while let Some(job) = checkout.next_job() {
+            let (repository, commit) = self.clone_for_job(&job).await?;
+            checkout.check_out(job, repository, &commit).await?;
+            root_commit.get_or_insert(commit);
+        }
+        Ok(root_commit.ok_or_else(source_errors::bad_url)?)
+    }
 }
 
 impl GitCheckout {
@@ -87,17 +89,19 @@ impl GitCheckout {
         }
     }
 
-    /// The next part. The caller has to find its repository and commit.
+    /// The next repository to check out. The caller clones it and passes it to `check_out`.
     pub(crate) fn next_job(&mut self) -> Option<CheckoutJob> {
         self.pending.pop()
     }
 
+    /// Writes the files of `commit`, queues its submodules, and deletes `repository`. Fails if the
+    /// package exceeds the limits.
     pub(crate) async fn check_out(
         &mut self,
         job: CheckoutJob,
         repository: GitRepository,
         commit: &CommitId,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), GitError> {
         let TreeListing { submodules, has_gitmodules, .. } =
             TreeListing::read(&repository, commit, &mut self.usage).await?;
         let dir = self.prepare_dir(job.submodule_path.clone()).await?;
@@ -125,7 +129,7 @@ impl GitCheckout {
         workspace: &GitWorkspace,
         dir: &Path,
         commit: &str,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), GitError> {
         let mut writing = pin!(workspace.write_files(dir, commit));
         loop {
             let written = tokio::time::timeout(POLL_INTERVAL, &mut writing).await;
@@ -147,7 +151,7 @@ impl GitCheckout {
         parent: &CheckoutJob,
         path: &str,
         source: GitSource,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), GitError> {
         self.submodule_count += 1;
         if self.submodule_count > MAX_SUBMODULES || parent.depth == MAX_SUBMODULE_DEPTH {
             let error = format!(
@@ -167,15 +171,15 @@ impl GitCheckout {
         Ok(())
     }
 
-    /// The directory for a part. Git created it empty for a submodule.
-    async fn prepare_dir(
-        &self,
-        submodule_path: Option<String>,
-    ) -> Result<RootedPath, ModuleFetchError> {
+    /// The directory for a job. Git created it empty for a submodule.
+    async fn prepare_dir(&self, submodule_path: Option<String>) -> Result<RootedPath, GitError> {
         let Some(submodule_path) = submodule_path else {
             return Ok(self.dest.clone());
         };
-        let outside_error = || ModuleFetchError::from(OutsidePackageError(submodule_path.clone()));
+        let outside_error = || {
+            let error = OutsidePackageError(submodule_path.clone());
+            GitError::SubmoduleOutside(Diagnostic::from_error(ExitCode::Verification, &error))
+        };
         let path: SafePath = submodule_path.parse().map_err(|_| outside_error())?;
         let dir = self.dest.join(path.to_path(Path::new("")));
         let prepared = run_blocking(move || {
@@ -193,7 +197,7 @@ impl GitCheckout {
 /// The entries of a commit, as listed by `git ls-tree -l -z`.
 struct TreeListing<'c> {
     usage: &'c mut SizeCounter,
-    /// An incomplete entry from the last piece.
+    /// An incomplete entry from the previous chunk.
     partial_entry: Vec<u8>,
     submodules: Vec<(String, CommitId)>,
     /// Whether there is a file `.gitmodules`.
@@ -210,21 +214,19 @@ impl<'c> TreeListing<'c> {
         repository: &GitRepository,
         commit: &CommitId,
         usage: &'c mut SizeCounter,
-    ) -> Result<Self, ModuleFetchError> {
+    ) -> Result<Self, GitError> {
         let mut tree = Self::new(usage);
         let list = ["ls-tree", "-r", "-t", "-l", "-z", "--full-tree", &commit.to_string()];
         repository.workspace.stream(&list, &mut |chunk: &[u8]| tree.feed(chunk)).await?;
         Ok(tree)
     }
 
-    fn feed(&mut self, chunk: &[u8]) -> Result<(), ModuleFetchError> {
+    fn feed(&mut self, chunk: &[u8]) -> Result<(), GitError> {
         let mut segments = chunk.split(|byte| *byte == 0).peekable();
         while let Some(segment) = segments.next() {
             self.partial_entry.extend_from_slice(segment);
             if self.partial_entry.len() > 2 * MAX_PATH_LEN {
-                return Err(ModuleFetchError::bad_git_source(
-                    "it has a file whose path is too long",
-                ));
+                return Err(GitError::bad_source("it has a file whose path is too long"));
             }
             if segments.peek().is_some() {
                 let entry = std::mem::take(&mut self.partial_entry);
@@ -235,13 +237,11 @@ impl<'c> TreeListing<'c> {
     }
 
     /// Parses `MODE TYPE OBJECT SIZE<tab>PATH`.
-    fn parse_entry(&mut self, bytes: &[u8]) -> Result<(), ModuleFetchError> {
+    fn parse_entry(&mut self, bytes: &[u8]) -> Result<(), GitError> {
         let entry = &*String::from_utf8_lossy(bytes);
         let (head, path) = entry.split_once('\t').unwrap_or((entry, ""));
         if path.split('/').count() > ModuleLimits::MAX_DEPTH {
-            return Err(ModuleFetchError::bad_git_source(
-                "it has a file with too many parent directories",
-            ));
+            return Err(GitError::bad_source("it has a file with too many parent directories"));
         }
         self.has_gitmodules |= path == ".gitmodules" && head.starts_with("100");
         let mut fields = head.split_whitespace().skip(1);
@@ -260,7 +260,7 @@ impl SizeCounter {
         Self { limits, entries: 0, bytes: 0 }
     }
 
-    fn add(&mut self, bytes: Option<u64>) -> Result<(), ModuleFetchError> {
+    fn add(&mut self, bytes: Option<u64>) -> Result<(), GitError> {
         self.entries += 1;
         self.bytes = self.bytes.saturating_add(bytes.unwrap_or_default());
         let limits = self.limits;
@@ -271,7 +271,7 @@ impl SizeCounter {
     }
 }
 
-fn too_large(limits: ModuleLimits) -> ModuleFetchError {
+fn too_large(limits: ModuleLimits) -> GitError {
     let ModuleLimits { entries, bytes } = limits;
     let message =
         format!("the repository exceeds {entries} files and directories or {bytes} bytes");
@@ -283,7 +283,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::git::command::{CommandKind, GitClient, GitInput};
+    use crate::git::command::{CommandKind, GitInput};
 
     const COMMIT: &str = "1111111111111111111111111111111111111111";
 

@@ -1,28 +1,31 @@
-//! The filters that git runs when it writes the files of a module: git-lfs, and no other.
+//! Enables git-lfs, the only filter that git may run when it writes the files of a module.
 //!
-//! Other filters would make the files depend on the machine. Git-lfs obeys the file `.lfsconfig` of a
-//! repository, whose settings can run commands (promise 1). So it works in another directory, whose
-//! `.lfsconfig` has nothing but the address of a web server. `mirror` never runs it (promise 6).
+//! Other filters would make the files depend on the machine. Git-lfs reads the file `.lfsconfig` of
+//! a repository, whose settings can run commands (promise 1). So it works in another directory,
+//! whose `.lfsconfig` has nothing but the address of a web server. `mirror` never runs it (promise
+//! 6).
 
 use std::path::Path;
 
 use url::Url;
 
 use crate::fs::ReadRoot;
-use crate::git::command::{CommandKind, GitClient, GitInput, GitWorkspace};
+use crate::git::client::GitClient;
+use crate::git::command::{CommandKind, GitInput, GitWorkspace};
+use crate::git::error::GitError;
 use crate::git::remote::is_http;
 use crate::git::source::GitSource;
 use crate::git::user_config::{GitUserConfig, quote};
 use crate::hash::CommitId;
-use crate::module::ModuleFetchError;
 use crate::secret::redact_url;
 
 const FILTER_KEYS: [&str; 3] = ["filter.lfs.smudge", "filter.lfs.clean", "filter.lfs.process"];
 
-/// A lock and the package cache need all files, whatever the user's checkouts leave out.
+/// A lock and the package cache need all files, even those that the user's settings exclude.
 const FETCH_ALL_CONFIG: [&str; 2] = ["lfs.fetchinclude=", "lfs.fetchexclude="];
 
-/// From a storage that the user's repositories share, a module would get any file whose digest it names.
+/// From a storage that the user's repositories share, a module would get any file whose digest it
+/// names.
 const PRIVATE_STORAGE_CONFIG: &str = "lfs.storage=lfs";
 
 /// Makes git-lfs fail if it has anything to download.
@@ -39,7 +42,7 @@ impl GitClient {
         &self,
         workspace: &mut GitWorkspace,
         commit: &CommitId,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), GitError> {
         if self.publishing_client().is_some() {
             return Ok(());
         }

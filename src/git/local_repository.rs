@@ -1,7 +1,7 @@
 //! Repositories on the local disk, which may be part of an untrusted checkout.
 //!
-//! To clone one, git starts a second process that works in the repository and obeys its settings.
-//! That process therefore gets a view: a new directory with only the names and objects of the
+//! To clone one, git starts a second process that works in the repository and applies its settings.
+//! That process therefore gets a view: a new directory with only the refs and objects of the
 //! repository.
 
 use std::path::{Path, PathBuf};
@@ -10,11 +10,11 @@ use crate::address::unescape;
 use crate::diagnostic::ExitCode;
 use crate::fs;
 use crate::fs::{DiskError, RootedPath};
+use crate::git::error::GitError;
+use crate::git::git_dir::{bare_config, is_dir, is_file};
 use crate::git::source::GitSource;
-use crate::mirror::{is_dir, is_file, settings};
-use crate::module::ModuleFetchError;
 
-/// The maximum size of a list of names.
+/// The maximum size of `packed-refs` and the other files that are read whole.
 const MAX_FILE_SIZE: u64 = 256 << 20;
 
 /// The maximum size of a branch or tag file, and the maximum number of `/` in its name.
@@ -27,7 +27,7 @@ const SUFFIXES: [&str; 4] = ["/.git", "", ".git/.git", ".git"];
 /// Where git-lfs keeps its files.
 const LFS_OBJECTS_DIR: &str = "lfs/objects";
 
-/// The files in a repository that list names or commits.
+/// The files in a repository that list refs or commits.
 const REF_LIST_FILES: [&str; 2] = ["packed-refs", "shallow"];
 
 /// Creates the directory `view` as a view of the repository of `source`. Fails if there
@@ -36,7 +36,7 @@ const REF_LIST_FILES: [&str; 2] = ["packed-refs", "shallow"];
 pub(crate) fn create_sanitized_view(
     source: &GitSource,
     view: &RootedPath,
-) -> Result<bool, ModuleFetchError> {
+) -> Result<bool, GitError> {
     if !source.is_local() {
         return Ok(false);
     }
@@ -69,7 +69,7 @@ pub(crate) fn create_sanitized_view(
     let config = fs::read_capped(&repository.join("config"), MAX_FILE_SIZE).unwrap_or_default();
     let config = String::from_utf8_lossy(&config).to_lowercase().replace(' ', "");
     let is_sha256 = config.contains("objectformat=sha256");
-    fs::write_atomically(&view.join("config"), settings(is_sha256).as_bytes())?;
+    fs::write_atomically(&view.join("config"), bare_config(is_sha256).as_bytes())?;
     Ok(true)
 }
 

@@ -4,9 +4,21 @@
 //! A repository is always cloned into a private directory first. From there, its files are written
 //! to the module's directory, and its packs to a mirror. Untrusted data, such as a checkout or a
 //! mirror, is read as plain files and never opened as a repository.
+//!
+//! - `source` parses and validates a `git::` URL.
+//! - `checkout` has `GitClient::fetch_module`, which writes a repository and its `submodules`.
+//! - `repository` clones and resolves refs; `refs` holds branches and tags as values.
+//! - `access` decides which credentials and settings git gets, and follows redirects.
+//! - `client` prepares a private workspace, and `command` runs git in it.
+//! - `error` maps git's messages to exit codes and hints.
 
+mod access;
 mod checkout;
+mod checkout_job;
+mod client;
 mod command;
+mod error;
+mod git_dir;
 mod lfs;
 mod local_repository;
 mod prompt;
@@ -14,15 +26,19 @@ mod refs;
 mod remote;
 mod repository;
 mod source;
+pub(crate) mod source_errors;
 mod stderr;
 mod submodules;
 mod user_config;
 
-pub(crate) use checkout::{CheckoutJob, GitCheckout};
-pub use command::GitClient;
+pub(crate) use checkout::GitCheckout;
+pub(crate) use checkout_job::CheckoutJob;
+pub use client::GitClient;
 pub(crate) use command::{CommandKind, GitInput};
+pub(crate) use error::GitError;
+pub(crate) use git_dir::{bare_config, is_dir, is_file, is_pack, pack_names};
 pub(crate) use prompt::PromptTerminal;
-pub(crate) use refs::{Refs, parse_head, short_id};
+pub(crate) use refs::{DEFAULT_BRANCH_ALIASES, Refs, parse_head, short_id};
 pub(crate) use repository::{GitRepository, list_remote_refs, no_such_ref_error};
 pub(crate) use source::GitSource;
 pub(crate) use user_config::secrets_in_address;

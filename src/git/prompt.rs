@@ -1,7 +1,7 @@
 //! The terminal on which git and ssh ask for passwords, passphrases and new host keys.
 //!
-//! Many clones run at once, so each first runs without a terminal. One that fails for want of an
-//! answer runs again, with the terminal to itself.
+//! Many clones run at once, so each first runs without a terminal. One that fails because it needs
+//! input runs again, with exclusive use of the terminal.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,13 +10,13 @@ use tokio::sync::{Mutex, MutexGuard};
 
 static TERMINAL_LOCK: Mutex<()> = Mutex::const_new(());
 
-/// The user's terminal.
+/// The user's terminal, which one git process at a time may use for prompts.
 #[derive(Clone)]
 pub struct PromptTerminal {
     show_progress: Arc<dyn Fn(bool) + Send + Sync>,
 }
 
-/// The use of the terminal. Progress bars are hidden until it is dropped.
+/// Exclusive use of the terminal. Progress bars are hidden until it is dropped.
 pub(crate) struct PromptGuard {
     terminal: PromptTerminal,
     _lock: MutexGuard<'static, ()>,

@@ -10,6 +10,9 @@ use crate::git::source::{GitSource, parse_pinned_commit};
 use crate::hash::CommitId;
 use crate::version::ModuleVersion;
 
+/// Other names of the default branch in a clone.
+pub(crate) const DEFAULT_BRANCH_ALIASES: [&str; 2] = ["origin", "origin/HEAD"];
+
 const BRANCH_PREFIX: &str = "refs/heads/";
 const TAG_PREFIX: &str = "refs/tags/";
 /// Where a clone keeps the branches of its origin.
@@ -19,6 +22,7 @@ const KEPT_TAG_PREFIX: &str = "provender-kept-";
 /// The suffix of a tag's name on the line with the tag's target.
 const PEELED_SUFFIX: &str = "^{}";
 
+/// The target of `HEAD`: the default branch, or a commit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Head {
     /// The name of a branch, without `refs/heads/`.
@@ -126,8 +130,8 @@ impl Refs {
         }
     }
 
-    /// The commits that a clone may check out first, each after its `known` one. Without a default branch, the
-    /// settings of a client choose one.
+    /// The commits that a clone may check out first, each paired with its predecessor in `known`.
+    /// Without a default branch, a client's settings can choose any branch.
     pub(crate) fn initial_checkouts(&self, known: &Self) -> Vec<(Option<CommitId>, CommitId)> {
         if let Some(head) = self.head_commit() {
             return vec![(known.head_commit(), head)];
@@ -178,7 +182,7 @@ impl Refs {
         tags.filter_map(|name| name.strip_prefix(TAG_PREFIX)).collect()
     }
 
-    /// Whether git cannot have the tag beside the others here, because one name is a directory of the other.
+    /// Whether the tag cannot coexist with these refs, because one name is a directory of another.
     pub(crate) fn conflicts_with_tag(&self, name: &str) -> bool {
         self.conflicts_with(&format!("{TAG_PREFIX}{name}"))
     }
@@ -192,8 +196,7 @@ impl Refs {
             || next.next().is_some_and(|(next, _)| next.starts_with(&prefix))
     }
 
-    /// The branches that `origin` has replaced with others, beside which git cannot have them. By their
-    /// names in a clone.
+    /// The branches that cannot coexist with the refs of `origin`, by their names in a clone.
     pub(crate) fn replaced_branches(&self, origin: &Self) -> Vec<String> {
         let branches =
             self.by_name.keys().filter_map(|name| Some((name, name.strip_prefix(BRANCH_PREFIX)?)));
@@ -220,9 +223,9 @@ impl Refs {
         }
     }
 
-    /// Removes new branches with the name of a `known` tag, and new tags with that of a branch: git would
-    /// prefer one of the two. Also removes new names that keep a known one or a later version away. Returns
-    /// their names.
+    /// Removes new branches with the name of a `known` tag, and new tags with that of a branch: git
+    /// would prefer one of the two. Also removes new names that would block a known ref or a later
+    /// version. Returns their names.
     pub(crate) fn remove_ambiguous(&mut self, known: &Self) -> Vec<String> {
         let is_ambiguous = |name: &String| {
             let other = match (name.strip_prefix(BRANCH_PREFIX), name.strip_prefix(TAG_PREFIX)) {
@@ -240,7 +243,8 @@ impl Refs {
         names
     }
 
-    /// The branches and tags whose names can be short commit ids: the full name, the id, and their commit.
+    /// The branches and tags whose names can be short commit ids: the full name, the id, and their
+    /// commit.
     pub(crate) fn hex_like_refs(&self) -> impl Iterator<Item = (&str, &str, &CommitId)> {
         let refs = self.by_name.iter();
         refs.filter_map(|(name, it)| Some((&**name, short_id(short_name(name)?)?, it.commit())))
@@ -284,7 +288,8 @@ impl Refs {
         self
     }
 
-    /// The `known` branches that lead elsewhere now, by their full names, with the old and the new commit.
+    /// The `known` branches that lead elsewhere now, by their full names, with the old and the new
+    /// commit.
     pub(crate) fn changed_branches(&self, known: &Self) -> Vec<(String, [String; 2])> {
         let branches = known.by_name.iter().filter(|(name, _)| name.starts_with(BRANCH_PREFIX));
         let changed = branches.filter_map(|(name, before)| {
@@ -294,14 +299,14 @@ impl Refs {
         changed.collect()
     }
 
-    /// Sets a branch or tag to what is `known` of it.
+    /// Resets a branch or tag to its target in `known`.
     pub(crate) fn reset_to(&mut self, name: &str, known: &Self) {
         if let Some(target) = known.by_name.get(name) {
             self.by_name.insert(name.to_owned(), target.clone());
         }
     }
 
-    /// The branches and tags that clients may see and that are not in `before` like this.
+    /// The visible branches and tags that are new or have moved since `before`.
     pub(crate) fn changed_since(&self, before: &Self) -> Self {
         let before = before.visible().collect::<BTreeMap<_, _>>();
         let changed = self.visible().filter(|(name, target)| before.get(name) != Some(target));
@@ -318,7 +323,7 @@ impl Refs {
         self.by_name.is_empty()
     }
 
-    /// Adds a later `change`. It counts if git cannot have two names beside each other.
+    /// Adds the refs of a later `change`, and removes those that cannot coexist with them.
     pub(crate) fn apply(&mut self, change: Self) {
         for (name, target) in change.by_name {
             for (end, _) in name.match_indices('/') {
@@ -368,13 +373,14 @@ impl Refs {
         Self { head: None, by_name: refs }
     }
 
-    /// Whether the git of clients could prefer this ref to the tag or commit with the same name, or cannot have it
-    /// beside `origin/HEAD`. Clients also try full names such as `refs/tags/ID`, which git looks up below `refs/tags/`.
-    /// For `origin/NAME`, it also tries the branch `NAME/HEAD`.
+    /// Whether the git of clients could prefer this ref to the tag or commit with the same name, or
+    /// cannot have it beside `origin/HEAD`. Clients also try full names such as `refs/tags/ID`,
+    /// which git looks up below `refs/tags/`. For `origin/NAME`, it also tries the branch
+    /// `NAME/HEAD`.
     ///
-    /// Any branch can become the default one, because git guesses that if `HEAD` names none. In a clone, it then takes
-    /// the names `heads/NAME`, `HEAD`, `origin` and `remotes/origin/HEAD`, and its own name comes before all others,
-    /// such as `origin/BRANCH` and `tags/TAG`.
+    /// Any branch can become the default one, because git guesses that if `HEAD` names none. In a
+    /// clone, it then takes the names `heads/NAME`, `HEAD`, `origin` and `remotes/origin/HEAD`, and
+    /// its own name comes before all others, such as `origin/BRANCH` and `tags/TAG`.
     fn is_hidden(&self, name: &str) -> bool {
         let is_misleading = |name: &str| {
             parse_pinned_commit(name).is_some()
@@ -391,7 +397,8 @@ impl Refs {
         }
     }
 
-    /// The content of the file `HEAD`. If clients do not see the default branch, it names the commit.
+    /// The content of the file `HEAD`. If clients do not see the default branch, it names the
+    /// commit.
     pub(crate) fn render_head(&self) -> String {
         match (&self.head, self.head_commit()) {
             (Some(Head::Branch(name)), _) if !self.is_hidden(&format!("{BRANCH_PREFIX}{name}")) => {
@@ -423,7 +430,8 @@ impl Refs {
     }
 }
 
-/// The short id that git may read in a name: all of it, or the end of `NAME-gID`. `~1` or the like may follow.
+/// The short id that git may read in a name: all of it, or the end of `NAME-gID`. `~1` or the like
+/// may follow.
 pub(crate) fn short_id(name: &str) -> Option<&str> {
     const MIN_LEN: usize = 4;
     let id = name.split(['~', '^']).next()?.rsplit("-g").next()?;
@@ -476,7 +484,8 @@ fn parse_branch(name: &str) -> Option<Head> {
     Some(Head::Branch(branch.to_owned()))
 }
 
-/// Whether a tag is below the name of a version, as in `v1.2.0/x`. Git could then never have that version.
+/// Whether a tag is below the name of a version, as in `v1.2.0/x`. Git could then never have that
+/// version.
 fn is_below_version(name: &str) -> bool {
     let is_version =
         |part: &str| part.split('.').count() > 2 && part.parse::<ModuleVersion>().is_ok();

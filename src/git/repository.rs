@@ -1,24 +1,24 @@
-//! A private repository with the layout of a clone of its origin.
+//! Clones a repository into a private workspace, and resolves refs to commits in it.
 
 use std::collections::BTreeSet;
 
-use crate::archive::ModuleLimits;
 use crate::diagnostic::ExitCode;
 use crate::fs;
-use crate::fs::{RootedPath, run_blocking};
-use crate::git::checkout::{CheckoutJob, GitCheckout};
-use crate::git::command::{CommandKind, GitClient, GitInput, GitWorkspace};
-use crate::git::refs::{Head, Refs, parse_head};
+use crate::fs::run_blocking;
+use crate::git::checkout_job::CheckoutJob;
+use crate::git::client::GitClient;
+use crate::git::command::{CommandKind, GitInput, GitWorkspace};
+use crate::git::error::GitError;
+use crate::git::git_dir::pack_names;
+use crate::git::refs::{DEFAULT_BRANCH_ALIASES, Head, Refs, parse_head};
 use crate::git::remote::GitRemote;
 use crate::git::source::GitSource;
 use crate::hash::CommitId;
-use crate::mirror::DEFAULT_BRANCH;
-use crate::module::ModuleFetchError;
 
 /// The maximum size of the file `HEAD`.
 const HEAD_CAP: u64 = 64 << 10;
 
-/// A repository that only this process uses.
+/// A private clone without a working tree. It is deleted when dropped.
 #[derive(Debug)]
 pub struct GitRepository {
     pub(crate) workspace: GitWorkspace,
@@ -29,29 +29,11 @@ pub struct GitRepository {
 }
 
 impl GitClient {
-    /// Writes the files of `source` with all submodules to the empty directory `dest`, and returns
-    /// their commit.
-    pub async fn fetch_module(
-        &self,
-        source: GitSource,
-        dest: &RootedPath,
-        limits: ModuleLimits,
-    ) -> Result<CommitId, ModuleFetchError> {
-        let mut checkout = GitCheckout::new(source, dest, limits);
-        let mut root_commit = None;
-        while let Some(job) = checkout.next_job() {
-            let (repository, commit) = self.clone_for_job(&job).await?;
-            checkout.check_out(job, repository, &commit).await?;
-            root_commit.get_or_insert(commit);
-        }
-        root_commit.ok_or_else(ModuleFetchError::bad_url)
-    }
-
-    /// Clones the repository of a part and finds its commit.
+    /// Clones the repository of a job and finds its commit.
     pub(crate) async fn clone_for_job(
         &self,
         job: &CheckoutJob,
-    ) -> Result<(GitRepository, CommitId), ModuleFetchError> {
+    ) -> Result<(GitRepository, CommitId), GitError> {
         let mut attempts = self.start_attempts(&job.source).await?;
         loop {
             let cloned = async {
@@ -67,7 +49,7 @@ impl GitClient {
         }
     }
 
-    async fn clone_remote(&self, remote: &GitRemote) -> Result<GitRepository, ModuleFetchError> {
+    async fn clone_remote(&self, remote: &GitRemote) -> Result<GitRepository, GitError> {
         let (workspace, source) = (self.create_workspace(Some(remote)).await?, &remote.source);
         let mut arguments = vec!["clone", "--progress", "--no-checkout"];
         arguments.extend(["--template=", "--origin=origin", "--no-local"]);
@@ -82,7 +64,7 @@ impl GitClient {
         let dir = dir.unchecked().to_string_lossy();
         arguments.extend(["--", workspace.address(), &dir]);
         match workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await {
-            Err(error) if branch.is_some() && error.is_missing_git_ref() => {
+            Err(error) if branch.is_some() && error.is_missing_ref() => {
                 return Err(not_a_branch_or_tag_error(source));
             }
             cloned => cloned?,
@@ -96,10 +78,7 @@ impl GitClient {
 
     /// The current commit of the source; `None` if only a clone can resolve it, as for short
     /// commits.
-    pub async fn current_commit(
-        &self,
-        source: &GitSource,
-    ) -> Result<Option<CommitId>, ModuleFetchError> {
+    pub async fn current_commit(&self, source: &GitSource) -> Result<Option<CommitId>, GitError> {
         let reference = source.reference.as_deref().unwrap_or("HEAD");
         // The commit of a tag is listed only if requested by name.
         let peeled = format!("{reference}^{{}}");
@@ -109,35 +88,37 @@ impl GitClient {
     }
 }
 
-fn not_a_branch_or_tag_error(source: &GitSource) -> ModuleFetchError {
+fn not_a_branch_or_tag_error(source: &GitSource) -> GitError {
     let reference = source.reference.as_deref().unwrap_or_default();
     let error = format!("the repository has no branch or tag `{reference}`");
     let hint = "with `depth`, `ref` must be a branch or tag; remove `depth` to use a commit id";
     ExitCode::NotFound.error(error).hint(hint).into()
 }
 
-/// Text in which git compares names by their bytes. Replacing invalid ones would confuse these names.
-pub(crate) fn require_utf8(text: &[u8]) -> Result<&str, ModuleFetchError> {
+/// Fails unless `text` is UTF-8. Git compares names by their bytes, so a lossy conversion could
+/// make different names equal.
+pub(crate) fn require_utf8(text: &[u8]) -> Result<&str, GitError> {
     let reason = "the name of its default branch or of a submodule is not UTF-8";
-    str::from_utf8(text).map_err(|_| ModuleFetchError::bad_git_source(reason))
+    str::from_utf8(text).map_err(|_| GitError::bad_source(reason))
 }
 
-fn bad_index_error() -> ModuleFetchError {
+fn bad_index_error() -> GitError {
     let error = "the server sent a pack that does not match its index";
     ExitCode::Verification.error(error).hint("ask the owner of the server to run `git fsck`").into()
 }
 
-pub(crate) fn no_such_ref_error(source: &GitSource) -> ModuleFetchError {
+/// The error for a source whose ref does not exist.
+pub(crate) fn no_such_ref_error(source: &GitSource) -> GitError {
     let reference = source.reference.as_deref().unwrap_or("HEAD");
-    ModuleFetchError::no_such_ref_error(reference)
+    GitError::no_such_ref(reference)
 }
 
-/// The branches and tags of the origin that match `names`.
+/// Runs `git ls-remote` with `options`, and returns the branches and tags that match `names`.
 pub(crate) async fn list_remote_refs(
     workspace: &GitWorkspace,
     options: &[&str],
     names: &[&str],
-) -> Result<Refs, ModuleFetchError> {
+) -> Result<Refs, GitError> {
     let mut arguments = vec!["ls-remote"];
     arguments.extend(options);
     arguments.extend(["--", workspace.address()]);
@@ -147,13 +128,10 @@ pub(crate) async fn list_remote_refs(
 }
 
 impl GitRepository {
-    /// Finds the commit of a part by the rules of `git checkout`, except that a full commit never
+    /// Finds the commit of a job by the rules of `git checkout`, except that a full commit never
     /// means a branch or tag with that name. As in git, a submodule's commit is fetched if no
     /// branch or tag leads to it.
-    pub(crate) async fn resolve_commit(
-        &self,
-        job: &CheckoutJob,
-    ) -> Result<CommitId, ModuleFetchError> {
+    pub(crate) async fn resolve_commit(&self, job: &CheckoutJob) -> Result<CommitId, GitError> {
         let source = &job.source;
         let mut resolved = self.find_commit(source).await?;
         if let (None, Some(commit), true) = (&resolved, source.commit(), job.is_submodule()) {
@@ -163,12 +141,13 @@ impl GitRepository {
         resolved.ok_or_else(|| no_such_ref_error(source))
     }
 
-    /// The commit that `source` refers to, if it exists. If `source` has the id of an object, that must be
-    /// the object's own: in a repository with ids of another length, a branch or tag can have that name.
+    /// The commit that `source` refers to, if it exists. If `source` has the id of an object, that
+    /// must be the object's own: in a repository with ids of another length, a branch or tag can
+    /// have that name.
     pub(crate) async fn find_commit(
         &self,
         source: &GitSource,
-    ) -> Result<Option<CommitId>, ModuleFetchError> {
+    ) -> Result<Option<CommitId>, GitError> {
         let names = self.candidate_refs(source);
         let lines = names.iter().map(|name| format!("{name}\n{name}^{{commit}}\n"));
         let input = GitInput::from_text(lines.collect());
@@ -198,7 +177,7 @@ impl GitRepository {
             Some(_) if source.depth.is_some() => vec!["HEAD".to_owned()],
             // A repository from a mirror has neither `HEAD` nor a local branch.
             Some(name) if self.is_head_alias(name) => vec![self.head_ref()],
-            Some(name) if DEFAULT_BRANCH.contains(&&**name) => {
+            Some(name) if DEFAULT_BRANCH_ALIASES.contains(&&**name) => {
                 vec![name.clone(), self.head_ref()]
             }
             Some(name) => vec![name.clone(), branch(name)],
@@ -206,7 +185,7 @@ impl GitRepository {
         }
     }
 
-    /// Whether `name` means what a new clone has checked out.
+    /// Whether `name` refers to the branch or commit that a new clone checks out.
     pub(crate) fn is_head_alias(&self, name: &str) -> bool {
         let is_default =
             |branch| matches!(name.strip_suffix(branch), Some("" | "heads/" | "refs/heads/"));
@@ -224,7 +203,7 @@ impl GitRepository {
 
     /// Fetches `refspecs`. They are passed on standard input, since there may be too many for
     /// arguments.
-    pub(crate) async fn fetch(&self, refspecs: &[String]) -> Result<(), ModuleFetchError> {
+    pub(crate) async fn fetch(&self, refspecs: &[String]) -> Result<(), GitError> {
         let address = self.workspace.address();
         let arguments = ["fetch", "--progress", "--no-tags", "--stdin", "--", address];
         let input = GitInput::from_text(refspecs.join("\n"));
@@ -232,14 +211,17 @@ impl GitRepository {
         self.check_indexes().await
     }
 
-    /// Compares downloaded indexes with their packs. Some versions of git keep the index of a plain web server,
-    /// which can list any content under any id. Those that git has made itself are read-only.
-    async fn check_indexes(&self) -> Result<(), ModuleFetchError> {
-        for pack in self.pack_files()? {
+    /// Compares downloaded indexes with their packs. Some versions of git keep the index of a plain
+    /// web server, which can list any content under any id. Those that git has made itself are
+    /// read-only.
+    async fn check_indexes(&self) -> Result<(), GitError> {
+        let dir = self.workspace.git_dir().join("objects/pack");
+        for name in pack_names(dir.unchecked())? {
+            let pack = dir.unchecked().join(name);
             if !pack.with_extension("idx").metadata().is_ok_and(|it| it.permissions().readonly()) {
                 let arguments = ["index-pack", "--verify", &pack.to_string_lossy()];
                 match self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await {
-                    Err(ModuleFetchError::Git { .. }) => return Err(bad_index_error()),
+                    Err(GitError::Failed { .. }) => return Err(bad_index_error()),
                     checked => checked?,
                 };
             }
@@ -253,7 +235,7 @@ impl GitRepository {
     }
 
     /// Runs git in the repository and returns its output without surrounding space.
-    pub(crate) async fn output(&self, arguments: &[&str]) -> Result<String, ModuleFetchError> {
+    pub(crate) async fn output(&self, arguments: &[&str]) -> Result<String, GitError> {
         let output = self.workspace.git(CommandKind::Local, arguments, GitInput::Nothing).await?;
         Ok(String::from_utf8_lossy(&output).trim().to_owned())
     }

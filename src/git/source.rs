@@ -1,6 +1,6 @@
 //! Parses the URL of a git source into the address for git, the requested ref, and the credentials.
 //!
-//! URL and ref come from configurations, registries and servers. Attacks and answers:
+//! URL and ref come from configurations, registries and servers. Threats and mitigations:
 //! - *A ref or URL that git mistakes for an option*: refs that start with `-` are refused, and URLs
 //!   must start with a scheme.
 //! - *A transport that runs commands* (`ext::…`, `https::file:///…`): only URLs with the schemes in
@@ -16,15 +16,17 @@ use std::net::Ipv6Addr;
 use url::Url;
 
 use crate::address::{Organisation, encode_pairs, query_pairs, unescape};
+use crate::git::error::GitError;
+use crate::git::source_errors;
 use crate::hash::CommitId;
 use crate::http::SpecifiedBy;
-use crate::module::ModuleFetchError;
 use crate::registry::SpecifiedModule;
 use crate::secret::{Secret, redact_url};
 
 /// The transports that git may use.
 pub(crate) const SCHEMES: [&str; 7] = ["file", "git", "http", "https", "ssh", "git+ssh", "ssh+git"];
 
+/// A validated `git::` module source, whose parts are safe to pass to git.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GitSource {
     /// The URL of the repository, without credentials and without the query keys for `terraform`
@@ -32,7 +34,7 @@ pub struct GitSource {
     pub url: String,
     /// A branch, tag or commit.
     pub reference: Option<String>,
-    /// The number of commits to fetch.
+    /// The number of commits to fetch; `None` for the whole history.
     pub depth: Option<u64>,
     /// The credentials in an http(s) URL.
     pub credentials: Option<UrlCredentials>,
@@ -56,52 +58,51 @@ pub struct UrlCredentials {
 }
 
 impl GitSource {
-    pub fn from_module(module: &SpecifiedModule) -> Result<Self, ModuleFetchError> {
+    /// Parses the URL of `module`. Fails if git or ssh could misread a part of it.
+    pub fn from_module(module: &SpecifiedModule) -> Result<Self, GitError> {
         Ok(Self { specified_by: module.specified_by, ..Self::parse(module.module.url())? })
     }
 
     /// Parses the URL of a module source.
-    pub(crate) fn parse(url: &str) -> Result<Self, ModuleFetchError> {
+    pub(crate) fn parse(url: &str) -> Result<Self, GitError> {
         let (address, query) = url.split_once('?').unwrap_or((url, ""));
         // The tools leave a fragment in the URL for git, which then finds no repository.
         if query.contains('#') {
-            return Err(ModuleFetchError::bad_git_source(
+            return Err(GitError::bad_source(
                 "its query is followed by a fragment; write `#` as `%23`",
             ));
         }
         let (address, credentials) = split_credentials(address)?;
-        let mut pairs = query_pairs(query)
-            .ok_or_else(|| ModuleFetchError::bad_git_source("its query cannot be parsed"))?;
+        let mut pairs =
+            query_pairs(query).ok_or_else(|| GitError::bad_source("its query cannot be parsed"))?;
         let mut take = |key: &str| {
             let first = pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.clone());
             pairs.retain(|(name, _)| name != key);
             first.filter(|value| !value.is_empty())
         };
         if take("checksum").is_some() {
-            return Err(ModuleFetchError::checksum_of_directory());
+            return Err(source_errors::checksum_of_directory().into());
         }
         if take("archive").is_some_and(|value| !matches!(value.as_str(), "false" | "0")) {
-            return Err(ModuleFetchError::bad_git_source("a repository is not an archive"));
+            return Err(GitError::bad_source("a repository is not an archive"));
         }
         let reference = take("ref");
         if reference.as_ref().is_some_and(|it| it.starts_with('-')) {
-            return Err(ModuleFetchError::bad_git_source("its ref starts with `-`"));
+            return Err(GitError::bad_source("its ref starts with `-`"));
         }
         if reference.as_ref().is_some_and(|it| it.contains(":/") || it.contains("^{/")) {
-            return Err(ModuleFetchError::bad_git_source(
-                "its ref is a search for a commit message",
-            ));
+            return Err(GitError::bad_source("its ref is a search for a commit message"));
         }
         // Git would take a branch that is named like the id.
         let start = reference.as_deref().and_then(|it| it.split_once(['~', '^', '@', ':']));
         if start.is_some_and(|(start, _)| parse_pinned_commit(start).is_some()) {
-            return Err(ModuleFetchError::bad_git_source(
+            return Err(GitError::bad_source(
                 "its ref is a commit id with a suffix; use the id alone",
             ));
         }
         let has_control = |it: &String| it.contains(char::is_control);
         if reference.as_ref().is_some_and(has_control) {
-            return Err(ModuleFetchError::bad_git_source("its ref contains control characters"));
+            return Err(GitError::bad_source("its ref contains control characters"));
         }
         // `terraform` and `tofu` also ignore a depth that is not a number.
         let depth = take("depth").and_then(|depth| depth.parse().ok());
@@ -110,7 +111,7 @@ impl GitSource {
         check_no_brackets(&rest)?;
         // Git would read the query as a part of the host.
         if !rest.is_empty() && address.matches('/').count() < 3 {
-            return Err(ModuleFetchError::bad_git_source("its URL has a query but no path"));
+            return Err(GitError::bad_source("its URL has a query but no path"));
         }
         Ok(Self {
             url: if rest.is_empty() { address } else { format!("{address}?{rest}") },
@@ -150,8 +151,8 @@ impl GitSource {
         with_user.unwrap_or_else(|| self.url.clone())
     }
 
-    /// The URL as clients of a mirror pass it to git; `None` if it has a secret. A user name is no
-    /// secret if it is the organisation in the path, as in the URLs of Azure DevOps.
+    /// The URL as clients of a mirror pass it to git; `None` if it has a secret. A user name is not
+    /// a secret if it is the organisation in the path, as in the URLs of Azure DevOps.
     pub fn public_url(&self) -> Option<String> {
         let is_organisation = |credentials: &UrlCredentials| {
             let organisation = self.fetch_url().map(|url| Organisation::url_path(&url));
@@ -175,7 +176,7 @@ impl GitSource {
     }
 
     /// This source after a redirect to `target`. As in git, its login stays with its server.
-    pub(crate) fn redirected_to(&self, target: &Url) -> Result<Self, ModuleFetchError> {
+    pub(crate) fn redirected_to(&self, target: &Url) -> Result<Self, GitError> {
         let (address, credentials) = split_credentials(target.as_str())?;
         let is_same_server = self.fetch_url().is_some_and(|it| it.origin() == target.origin());
         let credentials =
@@ -202,8 +203,8 @@ impl GitSource {
     }
 
     /// The source of a submodule at `commit`. Its `url` may be relative to this source.
-    pub(crate) fn submodule(&self, url: &str, commit: &CommitId) -> Result<Self, ModuleFetchError> {
-        let bad = || ModuleFetchError::bad_git_source("the URL of a submodule is not valid");
+    pub(crate) fn submodule(&self, url: &str, commit: &CommitId) -> Result<Self, GitError> {
+        let bad = || GitError::bad_source("the URL of a submodule is not valid");
         if url.contains('?') {
             return Err(bad());
         }
@@ -225,7 +226,7 @@ impl GitSource {
             Self { fetch_address: Some(url.to_owned()), ..Self::parse(&full)? }
         };
         if submodule.is_local() && !self.is_local() {
-            return Err(ModuleFetchError::bad_git_source("a submodule refers to the local disk"));
+            return Err(GitError::bad_source("a submodule refers to the local disk"));
         }
         submodule.reference = Some(commit.to_string());
         submodule.specified_by = self.specified_by_for(&submodule);
@@ -256,20 +257,21 @@ impl GitSource {
     }
 }
 
-/// The commit whose full id is this name, or ends it as in the output of `git describe`: `NAME-gID`.
+/// The commit whose full id is this name, or ends it as in the output of `git describe`:
+/// `NAME-gID`.
 pub(crate) fn parse_pinned_commit(name: &str) -> Option<CommitId> {
     name.rsplit("-g").next()?.to_ascii_lowercase().parse().ok()
 }
 
 /// Separates the credentials from a URL.
-fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), ModuleFetchError> {
+fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), GitError> {
     let (scheme, rest) = address
         .split_once("://")
         .map(|(scheme, rest)| (scheme.to_ascii_lowercase(), rest))
         .filter(|(scheme, _)| SCHEMES.contains(&scheme.as_str()))
-        .ok_or_else(|| ModuleFetchError::bad_git_source("URLs of this kind are not supported"))?;
+        .ok_or_else(|| GitError::bad_source("URLs of this kind are not supported"))?;
     if address.contains(char::is_control) {
-        return Err(ModuleFetchError::bad_git_source("its URL contains control characters"));
+        return Err(GitError::bad_source("its URL contains control characters"));
     }
     let (is_local, is_http) = (scheme == "file", scheme.starts_with("http"));
     // Git and URL parsers skip more slashes before a web server, and its login.
@@ -277,13 +279,11 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
     // Promise 6: the path decides which organisation a repository belongs to.
     if !is_local && percent_decode(path)?.split(['/', '\\']).any(|part| part.starts_with("..")) {
-        return Err(ModuleFetchError::bad_git_source(
-            "its path contains `..`; write the path without it",
-        ));
+        return Err(GitError::bad_source("its path contains `..`; write the path without it"));
     }
     check_no_brackets(path)?;
     if !(is_local || is_http || is_safe_ssh_authority(&percent_decode(authority)?)) {
-        return Err(ModuleFetchError::bad_git_source(
+        return Err(GitError::bad_source(
             "its user or host contains characters that ssh could interpret as commands",
         ));
     }
@@ -295,7 +295,7 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
     let encoded = Secret::new(user.replace('@', "%40"));
     if user.contains(['#', '\\']) {
         // For a URL parser, the host ends there.
-        return Err(ModuleFetchError::bad_git_source(
+        return Err(GitError::bad_source(
             "its host is unclear; write `#` in a login as `%23`, and `\\` as `%5C`",
         ));
     }
@@ -305,13 +305,13 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
     };
     if password.is_some() && path.contains('@') {
         // What seems to be the host may be a part of the password, and git would print it.
-        return Err(ModuleFetchError::bad_git_source(
+        return Err(GitError::bad_source(
             "it is unclear where its password ends; write `/` in a password as `%2F`, and `@` in a path as `%40`",
         ));
     }
     if is_local || scheme == "git" {
         // Git would take it for a part of the host, and print it.
-        return Err(ModuleFetchError::bad_git_source(
+        return Err(GitError::bad_source(
             "its URL has a login, which `git://` and `file://` do not support",
         ));
     }
@@ -329,11 +329,11 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
     Ok((url, Some(credentials)))
 }
 
-/// Over ssh, git takes what follows `@[` for the host, even in a path or query. The user's `insteadOf` can
-/// lead any URL to ssh.
-fn check_no_brackets(part: &str) -> Result<(), ModuleFetchError> {
+/// Over ssh, git takes what follows `@[` for the host, even in a path or query. The user's
+/// `insteadOf` can lead any URL to ssh.
+fn check_no_brackets(part: &str) -> Result<(), GitError> {
     if percent_decode(part)?.contains("@[") {
-        return Err(ModuleFetchError::bad_git_source(
+        return Err(GitError::bad_source(
             "its path contains `@[`, which git would read as the start of a host",
         ));
     }
@@ -343,8 +343,9 @@ fn check_no_brackets(part: &str) -> Result<(), ModuleFetchError> {
 /// Whether user and host are safe for ssh, whose settings may insert both into a command line
 /// (`ProxyCommand`). Git decodes them first, so `%0A` would become a line break.
 ///
-/// Git removes brackets, and looks for them before anything else. So they may only be around an IPv6
-/// address: `[git.example]@registry.example` would be another host for git than for a URL parser.
+/// Git removes brackets, and looks for them before anything else. So they may only be around an
+/// IPv6 address: `[git.example]@registry.example` would be another host for git than for a URL
+/// parser.
 fn is_safe_ssh_authority(authority: &str) -> bool {
     let is_safe_char = |c: char| c.is_ascii_alphanumeric() || "._-+@:[]".contains(c);
     let (user, host) = authority.rsplit_once('@').unwrap_or(("", authority));
@@ -361,37 +362,34 @@ fn is_safe_ssh_authority(authority: &str) -> bool {
 
 /// Checks that the URL parses. An unencoded `/`, `?` or `#` in a password would end the host too
 /// early.
-fn check_host(url: &str) -> Result<(), ModuleFetchError> {
+fn check_host(url: &str) -> Result<(), GitError> {
     if !url.to_ascii_lowercase().starts_with("http") {
         return Ok(());
     }
     let url = Url::parse(url).map_err(|_| {
-        ModuleFetchError::bad_git_source("its URL cannot be parsed; in a password, write `/` as `%2F`, `?` as `%3F` and `#` as `%23`")
+        GitError::bad_source("its URL cannot be parsed; in a password, write `/` as `%2F`, `?` as `%3F` and `#` as `%23`")
     })?;
     // In the setting that fixes the address of a host, these start a command or match all hosts.
     if url.host_str().is_some_and(|host| host.starts_with(['-', '+', '*'])) {
-        return Err(ModuleFetchError::bad_git_source("its host starts with `-`, `+` or `*`"));
+        return Err(GitError::bad_source("its host starts with `-`, `+` or `*`"));
     }
     Ok(())
 }
 
-fn percent_decode(text: &str) -> Result<String, ModuleFetchError> {
+fn percent_decode(text: &str) -> Result<String, GitError> {
     let text = unescape(text).and_then(|bytes| String::from_utf8(bytes).ok());
     text.filter(|text| !text.contains(char::is_control)).ok_or_else(|| {
-        ModuleFetchError::bad_git_source(
-            "its URL has an invalid escape sequence or a control character",
-        )
+        GitError::bad_source("its URL has an invalid escape sequence or a control character")
     })
 }
 
-fn decode_ssh_key(text: &str) -> Result<Secret, ModuleFetchError> {
+fn decode_ssh_key(text: &str) -> Result<Secret, GitError> {
     use base64::Engine as _;
 
     let engine = base64::engine::general_purpose::STANDARD;
     let bytes = engine.decode(text.replace(' ', "+")).ok();
     let key = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
-    key.map(Secret::new)
-        .ok_or_else(|| ModuleFetchError::bad_git_source("its `sshkey` is not base64"))
+    key.map(Secret::new).ok_or_else(|| GitError::bad_source("its `sshkey` is not base64"))
 }
 
 #[cfg(test)]
@@ -400,7 +398,7 @@ mod tests {
 
     const COMMIT: &str = "1111111111111111111111111111111111111111";
 
-    fn parse(url: &str) -> Result<GitSource, ModuleFetchError> {
+    fn parse(url: &str) -> Result<GitSource, GitError> {
         GitSource::parse(url)
     }
 

@@ -1,7 +1,7 @@
-//! The parts of git's messages that explain a failure.
+//! Collects git's standard error, and reduces it to one line without progress and secrets.
 
 use crate::diagnostic::ExitCode;
-use crate::module::ModuleFetchError;
+use crate::git::error::GitError;
 use crate::secret::{Secret, redact, redact_ranges};
 
 /// How much of the end of the messages is kept, in bytes.
@@ -21,7 +21,7 @@ pub(crate) struct Stderr {
 }
 
 impl Stderr {
-    pub(crate) fn push(&mut self, chunk: &[u8]) -> Result<(), ModuleFetchError> {
+    pub(crate) fn push(&mut self, chunk: &[u8]) -> Result<(), GitError> {
         self.total_size += chunk.len();
         if self.total_size > MAX_STDERR_SIZE {
             let error = "the messages of `git` exceeded the size limit";
@@ -54,8 +54,9 @@ impl Stderr {
     }
 }
 
-/// Masks the rest of a line from where a secret can start in a URL. Git and git-lfs print the addresses that a server
-/// sends, whole or in parts, however malformed they are. So nothing shows where one ends.
+/// Masks the rest of a line from where a secret can start in a URL. Git and git-lfs print the
+/// addresses that a server sends, whole or in parts, however malformed they are. So nothing shows
+/// where one ends.
 fn redact_url_tail(line: String) -> String {
     let Some((before, url)) = line.split_once("//") else {
         return line;

@@ -1,17 +1,18 @@
 //! The submodules of a commit: commit entries in its tree that `.gitmodules` describes.
 //!
 //! `git submodule` is never run, because it takes more than paths and URLs from a repository,
-//! including commands. The tools do run it, and must get the same files. Attacks and answers:
+//! including commands. The tools do run it, and must get the same files. Threats and mitigations:
 //! - *Settings that contradict each other*, among which git has its own rules to choose: refused.
-//! - *Attributes that change the text of `.gitmodules`*: as in git, the file that was written counts.
+//! - *Attributes that change the text of `.gitmodules`*: as in git, the file that was written
+//!   counts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use crate::diagnostic::ExitCode;
 use crate::git::command::{CommandKind, GitInput};
+use crate::git::error::GitError;
 use crate::git::repository::{GitRepository, require_utf8};
-use crate::module::ModuleFetchError;
 
 /// All values that `.gitmodules` has for one name.
 #[derive(Default)]
@@ -21,12 +22,12 @@ struct SubmoduleSection<'t> {
     updates: BTreeSet<&'t str>,
 }
 
-/// What git does for a submodule.
+/// How git treats a submodule.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum SubmoduleAction {
     Fetch(String),
     Skip,
-    /// Git may read the settings in another way.
+    /// Git could interpret the settings differently.
     Ambiguous,
 }
 
@@ -35,7 +36,7 @@ pub(crate) struct Submodules(BTreeMap<String, SubmoduleAction>);
 
 impl GitRepository {
     /// Reads `.gitmodules` in `dir`, which has the files of a commit.
-    pub(crate) async fn read_submodules(&self, dir: &Path) -> Result<Submodules, ModuleFetchError> {
+    pub(crate) async fn read_submodules(&self, dir: &Path) -> Result<Submodules, GitError> {
         // Git writes no link with this name.
         let file = std::path::absolute(dir.join(".gitmodules")).unwrap_or_default();
         let file = format!("--file={}", file.display());
@@ -79,7 +80,7 @@ impl Submodules {
     }
 
     /// The URL of the submodule at `path`, unless git skips it.
-    pub(crate) fn url(&self, path: &str) -> Result<Option<&str>, ModuleFetchError> {
+    pub(crate) fn url(&self, path: &str) -> Result<Option<&str>, GitError> {
         match self.0.get(path) {
             Some(SubmoduleAction::Fetch(url)) => Ok(Some(url)),
             Some(SubmoduleAction::Skip) | None => Ok(None),

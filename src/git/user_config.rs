@@ -1,75 +1,33 @@
-//! The user's git settings, as git lists them once per run.
+//! The user's git settings, loaded once per run with `git config --list`.
 //!
-//! Git reads them itself when it fetches. The list serves the cases in which it would not, and shows
-//! which passwords to mask in its messages.
+//! Git reads them itself when it fetches. This copy supplies the settings that git would miss in a
+//! private or anonymous workspace, and the passwords to redact from its messages.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use url::Url;
 
 use crate::address::unescape;
-use crate::fs;
-use crate::git::command::{CommandKind, GitClient, GitInput};
-use crate::module::ModuleFetchError;
 use crate::secret::{Secret, looks_like_token};
-
-const LIST_ARGUMENTS: [&str; 3] = ["config", "--null", "--list"];
 
 /// The last parts of the `http.*` settings for trusted certificates, in lower case.
 const TLS_TRUST_KEYS: [&str; 4] = ["sslbackend", "sslcainfo", "sslcapath", "sslverify"];
 
 /// A key in lower case except for its middle part, and the value.
-type ConfigEntry = (String, Secret);
+pub(super) type ConfigEntry = (String, Secret);
 
 #[derive(Debug, Default)]
 pub struct GitUserConfig {
     /// All that apply in the user's working directory.
-    all: Vec<ConfigEntry>,
+    pub(super) all: Vec<ConfigEntry>,
     /// Those among them that `includeIf "gitdir:…"` adds there.
-    checkout_only: Vec<ConfigEntry>,
+    pub(super) checkout_only: Vec<ConfigEntry>,
 }
 
-impl GitClient {
-    pub(crate) async fn user_config(&self) -> Result<&GitUserConfig, ModuleFetchError> {
-        self.user_config.get_or_try_init(|| self.load_user_config()).await
-    }
-
-    async fn load_user_config(&self) -> Result<GitUserConfig, ModuleFetchError> {
-        let workspace = self.create_empty_workspace().await?;
-        let all = parse(
-            &workspace.git_in_working_dir(&LIST_ARGUMENTS, workspace.git_dir().unchecked()).await?,
-        );
-        if !all.iter().any(|(key, _)| key.starts_with("includeif.gitdir")) {
-            return Ok(GitUserConfig { all, checkout_only: Vec::new() });
-        }
-        // The tools clone into the checkout. Git also matches the condition against the unresolved
-        // text of `GIT_DIR`, so it can name the private repository by way of the checkout.
-        workspace
-            .git(CommandKind::Local, &["init", "--quiet", "--template="], GitInput::Nothing)
-            .await?;
-        let repository = workspace.git_dir();
-        let outside_checkout =
-            parse(&workspace.git_in_working_dir(&LIST_ARGUMENTS, repository.unchecked()).await?);
-        let in_checkout = path_through(&self.working_dir, repository.unchecked());
-        let all = parse(&workspace.git_in_working_dir(&LIST_ARGUMENTS, &in_checkout).await?);
-        let is_added =
-            |it: &&ConfigEntry| !outside_checkout.contains(it) && !it.0.starts_with("include");
-        let checkout_only = all.iter().filter(is_added).cloned().collect();
-        Ok(GitUserConfig { all, checkout_only })
-    }
-}
-
-/// A path to the absolute `target` that starts with `dir`.
-fn path_through(dir: &Path, target: &Path) -> PathBuf {
-    let dir = fs::real_path(dir).unwrap_or_else(|_| dir.to_owned());
-    let is_name = |it: &Component<'_>| matches!(it, Component::Normal(_) | Component::ParentDir);
-    let up = dir.components().filter(is_name).map(|_| Component::ParentDir);
-    dir.components().chain(up).chain(target.components().filter(is_name)).collect()
-}
-
-fn parse(output: &[u8]) -> Vec<ConfigEntry> {
+/// Parses the output of `git config --null --list`.
+pub(super) fn parse_config_list(output: &[u8]) -> Vec<ConfigEntry> {
     let output = String::from_utf8_lossy(output);
     // A key without a value is true.
     let entries =
@@ -145,7 +103,8 @@ fn secrets_in_header(header: &str) -> impl Iterator<Item = Secret> {
     word.map(Secret::new).into_iter().chain(password)
 }
 
-/// What git or a server may print of the login in `address`, which need not be a valid URL.
+/// The forms of the credentials in `address` that git or a server may print. The address need not
+/// be a valid URL.
 pub(crate) fn secrets_in_address(address: &str) -> Vec<Secret> {
     let rest = address.split_once("://").map_or(address, |(_, rest)| rest);
     let (credentials, _) = rest.rsplit_once('@').unwrap_or_default();
@@ -181,7 +140,8 @@ mod tests {
     fn anonymous_git_gets_only_the_network_config() {
         let output = "http.proxy\nhttp://p:1\0http.extraheader\nX: y\0http.sslcert\nme.pem\0\
             http.https://a.b/.sslcainfo\n~/a \"b\".pem\0credential.helper\nstore\0";
-        let config = GitUserConfig { all: parse(output.as_bytes()), checkout_only: Vec::new() };
+        let config =
+            GitUserConfig { all: parse_config_list(output.as_bytes()), checkout_only: Vec::new() };
         let expected = "[http]\n\tproxy = \"http://p:1\"\n\
             [http \"https://a.b/\"]\n\tsslcainfo = \"/me/a \\\"b\\\".pem\"\n";
         assert_eq!(config.render_network_config(Some(Path::new("/me/"))), expected);
@@ -189,7 +149,7 @@ mod tests {
 
     #[test]
     fn instead_of_matches_only_its_own_origin() {
-        let all = parse(b"url.http://cache.insteadof\nhttps://github.com\0");
+        let all = parse_config_list(b"url.http://cache.insteadof\nhttps://github.com\0");
         let config = GitUserConfig { all, checkout_only: Vec::new() };
         for (url, expected) in [
             ("http://cache/a", true),

@@ -1,4 +1,5 @@
 //! SHA-256 digests.
+
 use std::fmt::{self, Write};
 use std::str::FromStr;
 
@@ -12,6 +13,7 @@ use crate::diagnostic::{Classification, Classify, ExitCode};
 pub struct Sha256Digest(pub [u8; 32]);
 
 impl Sha256Digest {
+    /// Hashes `bytes`.
     pub fn compute(bytes: &[u8]) -> Self {
         Self(Sha256::digest(bytes).into())
     }

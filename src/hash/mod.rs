@@ -1,12 +1,16 @@
-//! Package hashes (`h1:` and `zh:`) and SHA-256 digests, as values (facts/providers 4.1 to 4.3).
+//! Hashes as values: [`PackageHash`] for the `h1:` and `zh:` hashes of providers (facts/providers
+//! 4.1 to 4.3), [`ModuleHash`] for modules, [`Sha256Digest`], and commit ids.
 //!
-//! Floor 0. This module does not read files.
+//! This module does not read files. `archive` computes the hash of a provider in `h1.rs`, and that
+//! of a module in `module/hash.rs`; `fs` computes the digests of files.
 
 mod digest;
+mod module_hash;
 mod package_hash;
 mod package_identity;
 
 pub use digest::Sha256Digest;
+pub use module_hash::ModuleHash;
 pub use package_hash::{HashScheme, PackageHash};
 pub use package_identity::PackageIdentity;
 pub(crate) use package_identity::{CommitId, CommitIdError};

@@ -10,9 +10,9 @@ use base64::engine::general_purpose::STANDARD;
 use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::hash::digest::Sha256Digest;
 
-/// `SCHEME:VALUE`. The value is not checked, and hashes are compared as text. They are ordered
-/// bytewise, as in lock files. `Display` prints exactly the text that was parsed. Clones share the
-/// text, since many root modules have the same hashes.
+/// A package hash: `SCHEME:VALUE`. The value is not checked, and hashes are compared as text. They
+/// are ordered bytewise, as in lock files. `Display` prints exactly the text that was parsed.
+/// Clones share the text, since many root modules have the same hashes.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct PackageHash(Arc<str>);
 

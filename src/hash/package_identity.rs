@@ -10,7 +10,8 @@ use crate::hash::digest::Sha256Digest;
 pub enum PackageIdentity {
     /// A git repository at this commit.
     Commit(CommitId),
-    /// An archive with this SHA-256 digest, or a directory in a bucket with this digest in its `h1:` hash.
+    /// An archive with this SHA-256 digest, or a directory in a bucket with this digest in its
+    /// `h1:` hash.
     Archive(Sha256Digest),
     /// A directory on this machine, which has no history.
     Directory,
@@ -20,6 +21,7 @@ pub enum PackageIdentity {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CommitId(String);
 
+/// A text that is not a full commit id.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{0}` is not a commit id; expected 40 or 64 hexadecimal digits")]
 pub struct CommitIdError(pub String);

@@ -1,6 +1,6 @@
 //! Reads an HCL file with constant values, such as a lock file, and lists all of its problems.
 //!
-//! The text comes from a repository that may be untrusted. Known attacks, and the answer to each:
+//! The text comes from a repository that may be untrusted. Attacks and their defences:
 //!
 //! - *Nesting that exhausts the stack*: refused by the parser beyond a fixed depth, and the parser
 //!   runs on a large stack.
@@ -21,8 +21,8 @@ use crate::hcl::large_stack::with_large_stack;
 use crate::hcl::lexer::SyntaxError;
 use crate::hcl::structure::{Attribute, Body};
 
-/// The file cannot be used at all, like a lock file with any problem (facts/providers 5.7). Contains
-/// all problems, in the order of the file.
+/// The file cannot be used at all, like a lock file with any problem (facts/providers 5.7).
+/// Contains all problems, in the order of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HclFileError {
     /// At least one.
@@ -36,8 +36,8 @@ impl HclFileError {
         Self { problems, messages }
     }
 
-    /// The same error without lines of the file, if that `is_link`. A link may lead to a file of
-    /// another kind, such as one with the values of variables (promise 5).
+    /// Removes the source snippets if the file is a symlink, which may lead to a file with secrets
+    /// (promise 5).
     #[must_use]
     pub fn unquoted_if(self, is_link: bool) -> Self {
         let unquoted = |problem| HclProblem { snippet: None, ..problem };
@@ -45,6 +45,7 @@ impl HclFileError {
     }
 }
 
+/// One error in a file. Displays as `line L, column C: MESSAGE`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HclProblem {
     pub position: Position,
@@ -53,7 +54,7 @@ pub struct HclProblem {
     snippet: Option<Snippet>,
 }
 
-/// What is wrong, and what to do about it.
+/// The text of a problem, with its hints.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HclMessage {
     pub text: String,
@@ -76,8 +77,9 @@ impl<T: Into<String>> From<T> for HclMessage {
     }
 }
 
-/// Reads `text` with `read`, which gets the content of the file and returns what it has read.
-/// Accepts a byte order mark, both kinds of line ends and comments.
+/// Scans `text` and decodes its body with `read`. Fails on a syntax error, or if `read` adds a
+/// problem. `conflict_hint` is shown for an unresolved merge conflict. Accepts a byte order mark,
+/// both kinds of line ends and comments.
 pub(crate) fn read_hcl_file<T: Send>(
     text: &str,
     conflict_hint: Hint,
@@ -122,10 +124,11 @@ fn syntax_message(problem: &str) -> HclMessage {
     format!("syntax error: {problem}").into()
 }
 
-/// How many problems are reported. A stranger's file can have any number.
+/// The maximum number of reported problems. An untrusted file can have any number.
 const MAX_PROBLEMS: usize = 100;
 
-/// The problems found so far in a text.
+/// Collects the problems in a text. The `parse_*` and `decode_*` methods add a problem for each
+/// value that they reject. Offsets are in bytes.
 pub(crate) struct HclProblems {
     source: SourceText,
     problems: Vec<HclProblem>,
@@ -149,7 +152,7 @@ impl HclProblems {
         self.source.position(offset).line
     }
 
-    /// The value of an argument; `None` if it is refused.
+    /// Parses the expression of an argument.
     pub(crate) fn parse_expression(&mut self, argument: &Attribute<'_>) -> Option<Expression> {
         let report = |error: SyntaxError| {
             self.add(argument.expression_offset + error.offset, syntax_message(error.message));
@@ -157,7 +160,7 @@ impl HclProblems {
         hcl::parse_expression(argument.expression).map_err(report).ok()
     }
 
-    /// The text that is the value at `offset`, in `argument`; `None` if it is refused.
+    /// Converts the constant `value` at `offset` to a string. `argument` is its name, for messages.
     pub(crate) fn decode_string(
         &mut self,
         argument: &str,
@@ -178,7 +181,7 @@ impl HclProblems {
         text
     }
 
-    /// The value of an argument that `read` accepts as text; `None` if it is refused.
+    /// Converts an argument to a string, and parses that with `read`.
     pub(crate) fn decode_value<T, R: Into<HclMessage>>(
         &mut self,
         argument: &Attribute<'_>,
@@ -189,7 +192,7 @@ impl HclProblems {
         read(&text).map_err(|message| self.add(argument.expression_offset, message)).ok()
     }
 
-    /// The items of an argument that `read` accepts as texts, without those that are refused.
+    /// Like [`Self::decode_value`] for each item of a list. Invalid items are left out.
     pub(crate) fn decode_values<T, R: Into<HclMessage>>(
         &mut self,
         argument: &Attribute<'_>,
@@ -204,7 +207,7 @@ impl HclProblems {
         values
     }
 
-    /// The items of an argument that is a list, with their offsets; `None` if it is refused.
+    /// The items of an argument that must be a list, with their offsets.
     pub(crate) fn decode_list(
         &mut self,
         argument: &Attribute<'_>,

@@ -1,5 +1,6 @@
-//! Expressions of the native syntax, as needed for evaluation.
+//! The syntax tree of expressions.
 
+/// A parsed expression. Parentheses and source positions are not kept.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Expression {
     Null,
@@ -16,11 +17,11 @@ pub enum Expression {
     For(Box<ForExpression>),
     /// A bare name, e.g. `var` in `var.region`.
     Name(Box<str>),
-    /// `of.name` or `of.0`.
+    /// `operand.name` or `operand.0`.
     Attribute(Box<Expression>, Box<str>),
-    /// `of[key]`.
+    /// `operand[key]`.
     Index(Box<Expression>, Box<Expression>),
-    /// `of[*]` or `of.*`, with the rest applied to each element.
+    /// `operand[*]` or `operand.*`, with the rest applied to each element.
     Splat(Box<Splat>),
     /// `name(arguments)`.
     Call(FunctionCall),
@@ -53,6 +54,7 @@ pub enum TemplatePart {
     },
 }
 
+/// `[for k, v in collection : value if condition]`, or the same in braces with `key => value`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ForExpression {
     /// The name of each key or index.
@@ -77,6 +79,7 @@ pub struct Splat {
     pub each: Expression,
 }
 
+/// `name(arguments)`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FunctionCall {
     /// The name, which may have a namespace, e.g. `core::upper_bound`.

@@ -17,7 +17,7 @@ thread_local! {
 }
 
 /// Runs `work` on a thread with a large stack and waits for it. Uses the current thread if its
-/// stack is large enough. Panics are propagated.
+/// stack is large enough. Panics are propagated. Fails if the thread cannot be started.
 pub fn with_large_stack<T: Send>(work: impl FnOnce() -> T + Send) -> io::Result<T> {
     if HAS_LARGE_STACK.get() {
         return Ok(work());

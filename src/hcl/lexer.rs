@@ -1,6 +1,6 @@
 //! The tokens of the native syntax.
 //!
-//! The text may be untrusted. Known attacks, and the answer to each:
+//! The text may be untrusted. Attacks and their defences:
 //! - *Brackets and templates nested so deeply that a reader runs out of stack*: refused beyond
 //!   [`MAX_DEPTH`].
 //! - *Text that is read again and again*: each byte is read once, except for the lines of heredocs,
@@ -82,7 +82,7 @@ enum OpenDelimiter<'t> {
     Bare,
 }
 
-/// The text of a file. Like the tools, this accepts other encodings than UTF-8 in comments.
+/// Decodes a file as UTF-8. Like the tools, accepts invalid bytes in comments only.
 pub(crate) fn decode(bytes: Vec<u8>) -> Option<String> {
     let text = match String::from_utf8(bytes) {
         Ok(text) => return Some(text),
@@ -168,11 +168,11 @@ impl<'t> Lexer<'t> {
         Err(SyntaxError { offset: self.offset, message })
     }
 
-    fn push_open(&mut self, push_open: OpenDelimiter<'t>) -> Result<(), SyntaxError> {
+    fn push_open(&mut self, delimiter: OpenDelimiter<'t>) -> Result<(), SyntaxError> {
         if self.open.len() == MAX_DEPTH {
             return self.error("this is nested too deeply");
         }
-        self.open.push((push_open, self.offset));
+        self.open.push((delimiter, self.offset));
         Ok(())
     }
 

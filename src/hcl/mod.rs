@@ -1,7 +1,11 @@
 //! HCL's native syntax, as `terraform` and `tofu` read it.
 //!
 //! [`scan`] finds the arguments and blocks of a file. [`parse_expression`] parses the few
-//! expressions that are needed.
+//! expressions that are needed. `constant` evaluates constant expressions, and `constant_file`
+//! reads files that have only those, such as lock files. Full evaluation is in
+//! `configuration::eval`.
+//!
+//! [`v1`] is a separate parser for HCL 1, the language of the CLI configuration.
 
 mod constant;
 mod constant_file;
@@ -29,7 +33,6 @@ pub(crate) use number::{Number, may_be_number};
 pub use parser::{parse_expression, parse_template};
 pub use structure::scan;
 pub(crate) use structure::{Attribute, Block, list_item_offsets};
-pub(crate) use v1::{Item, Key, Value, ValueKind};
 
 /// The maximum size of an HCL file in bytes. Parsing may take about 50 times as much memory. Files
 /// written by people stay below 1 MB.

@@ -1,4 +1,4 @@
-//! Numbers whose value does not depend on the precision.
+//! Fixed-point numbers, with arithmetic only where the result is the same in all tools.
 //!
 //! The tools compute with binary numbers of 53, 64 or 512 bits, depending on where a number comes
 //! from. This module therefore only computes with numbers that fit into 53 bits, and only if the
@@ -16,7 +16,8 @@ const MAX_MAGNITUDE: u128 = 10_u128.pow(37);
 /// The maximum length of a number's text.
 const MAX_LEN: usize = 100;
 
-/// A fixed-point number, stored as a multiple of its last decimal place.
+/// A fixed-point number, stored as a multiple of its last decimal place. The `checked_*` methods
+/// return `None` if the result in the tools may be rounded or negative zero.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Number(i128);
 

@@ -1,6 +1,6 @@
 //! Parses expressions of the native syntax.
 //!
-//! The text may be untrusted. Known attacks, and the answer to each:
+//! The text may be untrusted. Attacks and their defences:
 //! - *Nesting and chains of operators that exhaust the stack*, here or where the tree is used:
 //!   refused beyond [`MAX_DEPTH`], which also limits the depth of the tree.
 
@@ -57,7 +57,7 @@ const OPERATORS: [(&str, u8, BinaryOperator); 13] = [
 
 pub(super) struct Parser<'t> {
     lexer: Lexer<'t>,
-    /// The next token, or the error in its place.
+    /// The next token, or the lexer's error.
     next: Result<Token<'t>, SyntaxError>,
     newlines: NewlineMode,
     /// The number of nested expressions that are being parsed.
@@ -342,7 +342,7 @@ impl<'t> Parser<'t> {
         Ok(Expression::Attribute(Box::new(operand), token.text.into()))
     }
 
-    /// Parses the attributes after `of.*`.
+    /// Parses the attributes after `operand.*`.
     fn attribute_splat(&mut self, operand: Expression) -> ParseResult {
         let mut each = splat_element();
         while self.eat(".") {

@@ -44,6 +44,8 @@ pub struct Block<'t> {
     pub text: &'t str,
 }
 
+/// Parses the structure of a file, and stops at the first syntax error. Expressions are only
+/// tokenised, so an invalid one is not always an error.
 pub fn scan(text: &str) -> Result<Body<'_>, SyntaxError> {
     let lexer = Lexer::new(text);
     Scanner { lexer }.body()

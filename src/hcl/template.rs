@@ -191,8 +191,8 @@ fn join_literals(raw: Vec<RawPart>) -> Vec<RawPart> {
     joined
 }
 
-/// Whether the tools may take the character after the indentation of a line for a part of it, as they do with
-/// accents.
+/// Whether the tools may count the first character after the indentation as part of it, as they do
+/// with combining accents.
 fn has_ambiguous_indentation(line: &str) -> bool {
     let rest = line.trim_start();
     rest.len() < line.len() && rest.starts_with(|c: char| !c.is_ascii())

@@ -28,9 +28,10 @@ use url::Url;
 
 use crate::address::unescape;
 
-/// What a request may use. Each value includes the ones before it.
+/// The networks and credentials that a request may use. Each value includes the ones before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AccessLevel {
+    /// Public addresses only, without credentials.
     PublicNetwork,
     /// Private networks, too.
     PrivateNetwork,
@@ -40,7 +41,7 @@ pub enum AccessLevel {
     Full,
 }
 
-/// Who chose a URL.
+/// Who chose a URL: the user or a third party.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum SpecifiedBy {
     #[default]
@@ -99,7 +100,8 @@ impl AllowedHost {
     }
 }
 
-/// The decoded segments of a path in lower case, without `.git`. `None` if a server may take one for `..`.
+/// The decoded segments of a path in lower case, without `.git`. `None` if a server may take one
+/// for `..`.
 fn segments(url: &Url) -> Option<Vec<String>> {
     let path = String::from_utf8(unescape(url.path())?).ok()?.to_lowercase();
     let segments = path.split(['/', '\\']).filter(|segment| !segment.is_empty());
@@ -118,21 +120,25 @@ impl FromIterator<AllowedHost> for AllowedHosts {
 }
 
 impl AllowedHosts {
+    /// Whether any entry covers the host, port and path of `url`.
     pub fn contains(&self, url: &Url) -> bool {
         self.0.iter().any(|allowed| allowed.contains(url))
     }
 }
 
+/// Decides the [`AccessLevel`] of each request (promise 6). Records during the run who named which
+/// server.
 #[derive(Debug, Default)]
 pub struct AccessRules {
     purpose: DownloadPurpose,
     allowed: AllowedHosts,
     /// The servers for which the user has a token, as `HOST` for the default port or `HOST:PORT`.
     hosts_with_token: BTreeSet<String>,
-    /// The servers that the user has named, with their schemes. Only a certificate proves that a name
-    /// still leads to the server that the user meant, and ssh on a host says nothing about its web server.
+    /// The servers that the user has named, with their schemes. Only a certificate shows that a
+    /// name still leads to the server that the user meant, and ssh on a host says nothing about its
+    /// web server.
     user_origins: Mutex<BTreeSet<String>>,
-    /// The registries that only modules of others need, in the same form.
+    /// The registries that only third-party modules need, in the same form.
     third_party_registries: Mutex<BTreeSet<String>>,
 }
 
@@ -163,13 +169,13 @@ impl AccessRules {
         }
     }
 
-    /// Remembers that a module of others needs the registry at `url`.
+    /// Remembers that a third-party module needs the registry at `url`.
     pub fn add_third_party_registry(&self, url: &Url) {
         insert_origin(&self.third_party_registries, url);
     }
 
-    /// Who chose the registry at `url`. Unless files are published, this is the user, except if only
-    /// modules of others need it.
+    /// Who chose the registry at `url`. Unless files are published, this is the user, except if
+    /// only third-party modules need it.
     pub fn registry_specified_by(&self, url: &Url) -> SpecifiedBy {
         let is_third_party = self.purpose != DownloadPurpose::LocalUse
             || contains_origin(&self.third_party_registries, url);
@@ -180,6 +186,7 @@ impl AccessRules {
         }
     }
 
+    /// The access level of a request for `url`, by the table in the module's documentation.
     pub fn access(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
         match (specified_by, self.purpose) {
             (_, _) if self.allowed.contains(url) => AccessLevel::Full,
@@ -198,8 +205,8 @@ impl AccessRules {
         }
     }
 
-    /// Whether git gets the user's settings and credentials for the repository at `url`. A token for
-    /// its host does not count: many organisations share a git server.
+    /// Whether git gets the user's settings and credentials for the repository at `url`. A token
+    /// for its host does not count: many organisations share a git server.
     pub fn allows_git_credentials(&self, specified_by: SpecifiedBy, url: &Url) -> bool {
         match self.purpose {
             DownloadPurpose::LocalUse => true,
@@ -210,7 +217,8 @@ impl AccessRules {
         }
     }
 
-    /// Like [`Self::access`]. The user's cloud credentials are not for every bucket on a server that they name.
+    /// Like [`Self::access`]. Naming a server does not grant the user's cloud credentials to every
+    /// bucket on it.
     pub fn access_to_bucket(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
         let max_access = match self.purpose {
             _ if specified_by == SpecifiedBy::User || self.allowed.contains(url) => {
@@ -222,8 +230,8 @@ impl AccessRules {
         self.access(specified_by, url).min(max_access)
     }
 
-    /// What a request may use if another server gets the answer, as with the token server of an OCI
-    /// registry. `receiver` is what requests to that server may use.
+    /// The access level of a request whose response goes to another server, as with the token
+    /// server of an OCI registry. `receiver` is the level of that other server.
     pub fn access_on_behalf_of(&self, receiver: AccessLevel, url: &Url) -> AccessLevel {
         match (receiver == AccessLevel::Full, self.allowed.contains(url)) {
             (true, true) => AccessLevel::Full,

@@ -30,7 +30,7 @@ pub(crate) struct OutgoingRequest<'a> {
     pub(crate) max_redirects: usize,
 }
 
-/// Slower connections need too long for large packages.
+/// The slowest upload rate that the timeouts allow for.
 pub(crate) const MIN_UPLOAD_BYTES_PER_SEC: u64 = 32 << 10;
 
 impl<'a> OutgoingRequest<'a> {
@@ -124,7 +124,7 @@ pub(crate) enum AttemptError {
 }
 
 impl AttemptError {
-    /// The error that an answer with `status` and this `Retry-After` is.
+    /// The error for a response with `status` and this `Retry-After` header.
     pub(crate) fn from_status(url: &Url, status: u16, retry_after_header: Option<&str>) -> Self {
         let retry_after = parse_retry_after(status, retry_after_header, SystemTime::now());
         Self::Status { url: RedactedUrl::new(url), status, retry_after }
@@ -145,7 +145,7 @@ impl AttemptError {
         }
     }
 
-    /// Whether the host has too many requests, and not another problem.
+    /// Whether the host reported a rate limit.
     pub(crate) fn is_rate_limit(&self) -> bool {
         match self {
             Self::Status { status, retry_after, .. } => *status == 429 || retry_after.is_some(),
@@ -188,7 +188,7 @@ impl<E: Into<HttpError>> From<E> for AttemptError {
     }
 }
 
-/// Sends `request` and follows redirects according to the rules in the module's documentation.
+/// Sends `request` and follows redirects by the rules in the documentation of `http`.
 pub(crate) async fn send_following_redirects(
     client: &Client,
     pool: &Pool,
@@ -228,8 +228,8 @@ pub(crate) async fn send_following_redirects(
     }
 }
 
-/// The target of a redirect. A redirect without `Location` is treated like any other response, and so is
-/// one that would turn another method into GET.
+/// The target of a redirect. A redirect without `Location` is treated like any other response, and
+/// so is one that would turn another method into GET.
 fn redirect_location(
     response: &reqwest::Response,
     url: &Url,
@@ -287,7 +287,8 @@ fn bearer_header(token: &Secret) -> Result<HeaderValue, HttpError> {
     Ok(value)
 }
 
-/// Waits for the next part of a response, for at most `limit`.
+/// Waits for the next part of a response, for at most `timeout`. An elapsed timeout is an error of
+/// this `kind`.
 pub(crate) async fn receive_with_timeout<T>(
     part: impl Future<Output = Result<T, reqwest::Error>>,
     url: &Url,

@@ -1,17 +1,17 @@
-//! Requests by code that blocks.
+//! A Tokio runtime for sending requests from synchronous code.
 
 use std::io;
 use std::sync::OnceLock;
 
 use tokio::runtime::{Builder, Runtime};
 
-/// Drives requests on the thread that needs their answers.
+/// Runs a request to completion on the calling thread.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct BlockingRuntime(&'static Runtime);
 
 impl BlockingRuntime {
-    /// Requests have a runtime of their own, so that those in progress can end while the main one shuts
-    /// down.
+    /// Requests have a runtime of their own, so that those in progress can end while the main one
+    /// shuts down.
     pub(crate) fn new() -> io::Result<Self> {
         static RUNTIME: OnceLock<Runtime> = OnceLock::new();
         if let Some(runtime) = RUNTIME.get() {

@@ -13,13 +13,17 @@ use crate::http::access::{AccessLevel, AccessRules, SpecifiedBy, host_and_port};
 use crate::http::disk_reservation::DiskReservations;
 use crate::http::error::HttpError;
 use crate::http::options::{BasicCredentials, ClientOptions};
+use crate::http::origin;
 use crate::http::private_network::{PublicResolver, is_private_ip, resolve_host};
 use crate::http::proxy::ProxyUrl;
 use crate::http::rate_limiter::{HostRateLimiters, RateLimiter};
 use crate::http::tls_config::{LazyTlsConfigs, TlsConfigs};
 use crate::http::transport_error::TransportError;
-use crate::http::{origin, range_download};
 use crate::secret::RedactedUrl;
+
+/// Limits the memory of downloads. Each takes one permit, and a range download takes several more,
+/// so none starts while many downloads are running.
+const MEMORY_PERMITS: usize = 16;
 
 /// Sends requests to registries, mirrors and file servers. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -27,7 +31,7 @@ pub struct Client {
     inner: Arc<Inner>,
     /// Who chose the URLs of the requests.
     specified_by: SpecifiedBy,
-    /// The server that gets what the requests return.
+    /// The server to which the responses are passed on, if any.
     receiver: Option<Arc<Url>>,
     /// Whether downloads use [`ClientOptions::netrc_credentials`].
     uses_netrc: bool,
@@ -39,7 +43,7 @@ struct Inner {
     package_pool: Pool,
     rate_limiters: HostRateLimiters,
     reservations: DiskReservations,
-    /// The shares of running downloads in the memory for all.
+    /// See [`MEMORY_PERMITS`].
     memory_permits: Arc<Semaphore>,
     options: ClientOptions,
 }
@@ -126,6 +130,7 @@ pub(crate) struct AttemptTimeouts {
 }
 
 impl Client {
+    /// Fails if a CA file, the client certificate or the user agent suffix is invalid.
     pub fn new(options: ClientOptions) -> Result<Self, HttpError> {
         let certificates = Arc::default();
         let inner = Inner {
@@ -133,7 +138,7 @@ impl Client {
             package_pool: Pool::new(Protocol::Http1Only, &certificates),
             rate_limiters: HostRateLimiters::default(),
             reservations: DiskReservations::default(),
-            memory_permits: Arc::new(Semaphore::new(range_download::MEMORY_PERMITS)),
+            memory_permits: Arc::new(Semaphore::new(MEMORY_PERMITS)),
             options,
         };
         if inner.options.has_custom_settings() {
@@ -155,7 +160,8 @@ impl Client {
         Self { specified_by, ..self.clone() }
     }
 
-    /// The same client for URLs that the server at `receiver` names, and whose answers it gets.
+    /// The same client for URLs that the server at `receiver` names, and whose responses are passed
+    /// on to it.
     #[must_use]
     pub fn on_behalf_of(&self, receiver: Url) -> Self {
         Self { receiver: Some(Arc::new(receiver)), ..self.clone() }
@@ -172,13 +178,14 @@ impl Client {
         self.specified_by
     }
 
-    /// What requests may use, depending on who chose their URL.
+    /// The rules for the credentials and networks that requests may use.
     pub fn access_rules(&self) -> &AccessRules {
         &self.inner.options.access
     }
 
-    /// What a request for `url` may use if `specified_by` chose the URL. If that is only the public network,
-    /// also returns the addresses of the host, as far as this machine can resolve them.
+    /// The access level of a request for `url` if `specified_by` chose the URL. If that is only the
+    /// public network, also returns the addresses of the host, as far as this machine can resolve
+    /// them. Fails if one of them is private, or if there is neither an address nor a proxy.
     pub async fn check_access(
         &self,
         url: &Url,
@@ -211,7 +218,8 @@ impl Client {
         Ok((access, ips))
     }
 
-    /// The client for a request to `url`, which `specified_by` chose. Every request gets its client here.
+    /// The client for a request to `url`, which `specified_by` chose. Every request gets its client
+    /// here.
     pub(crate) async fn client_for(
         &self,
         pool: &Pool,
@@ -247,7 +255,7 @@ impl Client {
         &self.inner.reservations
     }
 
-    /// Takes `count` shares in the memory for downloads, if there are so many left.
+    /// Takes `count` memory permits, if that many are available.
     pub(crate) fn try_acquire_memory(&self, count: u32) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.inner.memory_permits).try_acquire_many_owned(count).ok()
     }

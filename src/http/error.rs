@@ -1,4 +1,4 @@
-//! The error type of this module, with exit codes and hints.
+//! [`HttpError`], with exit codes and hints.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -9,6 +9,7 @@ use crate::fs::DiskError;
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 use crate::secret::RedactedUrl;
 
+/// A failed request, or invalid client settings. All URLs in it are redacted.
 #[derive(Debug, thiserror::Error)]
 pub enum HttpError {
     /// No attempt got a complete response.
@@ -65,7 +66,7 @@ pub enum HttpError {
         /// The host, with the port if it is not the default.
         host: String,
     },
-    /// A setting such as `AWS_ENDPOINT_URL` has such an URL.
+    /// A setting such as `AWS_ENDPOINT_URL` has an http URL.
     #[error("`{url}` is a bucket's address without TLS")]
     InsecureBucketUrl { url: RedactedUrl },
     /// Requests are signed for one address and region, so redirects are not followed.
@@ -74,7 +75,7 @@ pub enum HttpError {
         /// Where the bucket is, if the server says so.
         region: Option<String>,
     },
-    /// Neither the environment nor a server beside this machine has credentials for a bucket.
+    /// Neither the environment nor a metadata endpoint has credentials for a bucket.
     #[error("there are no credentials for the bucket")]
     NoBucketCredentials,
     #[error("`{url}` is neither an http nor an https URL")]
@@ -110,7 +111,7 @@ impl HttpError {
 }
 
 fn attempts_suffix(attempts: u32) -> String {
-    if attempts > 1 { format!(" after {attempts} tries") } else { String::new() }
+    if attempts > 1 { format!(" after {attempts} attempts") } else { String::new() }
 }
 
 fn region_suffix(region: Option<&str>) -> String {
@@ -164,7 +165,7 @@ impl Classify for HttpError {
     }
 }
 
-/// The hint on how to allow requests to a host that others have chosen.
+/// The hint on how to allow requests to a host that a third party chose.
 pub(crate) fn allow_host_hint(host: &str) -> String {
     format!(
         "if you trust it, pass `--allow-host {host}` (with `mirror`, all its users can then read what comes from there)"
@@ -219,9 +220,7 @@ fn status_hint(status: u16) -> &'static str {
         }
         429 => "the server limits requests: try again later, or use fewer `--jobs`",
         500..=599 => "the server has a problem; try again later",
-        100..=399 => {
-            "the server responded with a status that makes no sense here; contact its operator"
-        }
+        100..=399 => "the server responded with an unexpected status; contact its operator",
         _ => "the server refuses a file that the source refers to; contact their operators",
     }
 }

@@ -33,6 +33,7 @@ pub enum OverflowPolicy {
     Truncate,
 }
 
+/// A request for a document: a response that is small enough to read into memory.
 #[derive(Debug, Clone)]
 pub struct GetRequest<'a> {
     /// User information in the URL is sent as basic authentication, unless there is a token.
@@ -93,7 +94,7 @@ impl Client {
         self.send(Method::GET, RequestBody::Empty, request).await
     }
 
-    /// Like [`Self::get`], with another method and a body. Repeating the request must do no harm.
+    /// Like [`Self::get`], with another method and a body. The request must be idempotent.
     pub async fn send(
         &self,
         method: Method,

@@ -1,13 +1,16 @@
-//! The HTTP client: gets documents into memory and packages to disk, with retries, redirects and
-//! resuming.
+//! The HTTP client, with retries, redirects and resumable downloads.
 //!
-//! Floor 2, and the only module that creates clients of the HTTP library. It interprets statuses
-//! only to decide on retries: the protocol clients on the floors above know what a 404 means. It
-//! follows the facts on discovery (1.5 to 1.9), registries (2.6, 2.7) and mirrors (8.4).
+//! [`Client`] reads small responses into memory (`get`, `post`) and streams packages to disk
+//! (`download`, `transfer`). `attempt` sends a request and follows its redirects. `access` decides
+//! which credentials and networks it may use. See also `retry`, `proxy` and `tls_config`.
+//!
+//! Only this module creates `reqwest` clients. It interprets statuses only to decide on retries:
+//! the protocol clients know what a 404 means. It follows facts/providers on discovery (1.5 to
+//! 1.9), registries (2.6, 2.7) and mirrors (8.4).
 //!
 //! Every server, and everyone on the network path to it, may be hostile:
 //!
-//! | attack | answer |
+//! | attack | defence |
 //! |---|---|
 //! | a redirect carries the token to another host | the token is dropped when scheme, host or port changes, and stays dropped |
 //! | a response contains a URL that only this machine can reach, or that needs this machine's login | what a request may use depends on who chose its URL (see `access`) |
@@ -19,21 +22,24 @@
 //! | a body that trickles or never ends | timeouts for connecting, for silence, and for whole documents |
 //! | an incomplete body is taken for a complete one | the announced length and the expected size of a package are checked |
 //! | a resumed package combines parts of two different files | resuming requires the exact range and a strong validator with `If-Range`; a partial file from an earlier run is only resumed if the digest is known, and downloaded again if the result does not match it |
-//! | a rate limit of one host delays everything | only requests to this host wait (see `host_budget`) |
+//! | a rate limit of one host delays everything | only requests to this host wait (see `rate_limiter`) |
 //! | `Retry-After` makes the program wait for a year | the wait is limited |
 //! | a URL in a message or log exposes a signed query | only [`RedactedUrl`](crate::secret::RedactedUrl) is printed |
 
 mod access;
-mod algorithms;
 mod attempt;
 mod basic_auth;
 mod blocking_runtime;
 mod client;
 mod disk_reservation;
 mod download;
+mod download_request;
 mod encoding;
 mod error;
 mod get;
+mod hashing_writer;
+mod head;
+mod loopback;
 mod no_proxy;
 mod options;
 mod origin;
@@ -48,16 +54,15 @@ mod resume;
 mod retry;
 mod retry_loop;
 mod single_flight_cache;
-mod sink;
-mod size;
 mod speed_monitor;
 #[cfg(test)]
 mod tests;
+mod tls_algorithms;
 mod tls_config;
+mod tls_verifier;
 mod transfer;
 mod transport_error;
 mod trust_store;
-mod verifier;
 
 pub(crate) use access::{
     AccessLevel, AccessRules, AllowedHost, AllowedHosts, DownloadPurpose, SpecifiedBy,
@@ -67,10 +72,11 @@ pub(crate) use attempt::{AttemptError, MIN_UPLOAD_BYTES_PER_SEC, receive_with_ti
 pub(crate) use basic_auth::set_userinfo;
 pub(crate) use blocking_runtime::BlockingRuntime;
 pub use client::Client;
-pub(crate) use download::{DownloadProgress, DownloadedFile};
-pub use download::{DownloadRequest, NoProgress};
+pub(crate) use download_request::{DownloadProgress, DownloadedFile};
+pub use download_request::{DownloadRequest, NoProgress};
 pub(crate) use error::{HttpError, allow_host_hint};
 pub use get::{GetRequest, OverflowPolicy};
+pub(crate) use loopback::is_https_or_loopback;
 pub(crate) use no_proxy::NoProxy;
 pub use options::ClientOptions;
 pub(crate) use options::{BasicCredentials, ClientIdentity};

@@ -18,6 +18,7 @@ pub struct ClientIdentity {
     pub key: PathBuf,
 }
 
+/// A login for basic authentication, from `.netrc`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BasicCredentials {
     /// `HOST` or `HOST:PORT` as in URLs; `None` for every host.
@@ -26,6 +27,7 @@ pub struct BasicCredentials {
     pub password: Secret,
 }
 
+/// The TLS, proxy, timeout and access settings of a client.
 #[derive(Debug, Clone)]
 pub struct ClientOptions {
     pub trust_store: TrustStore,
@@ -40,7 +42,8 @@ pub struct ClientOptions {
     pub connect_timeout: Duration,
     /// How long a server may send nothing.
     pub stall_timeout: Duration,
-    /// If the rest of a package would take longer than this, it is fetched over several connections.
+    /// If the rest of a package would take longer than this, it is fetched over several
+    /// connections.
     pub parallel_threshold: Duration,
     /// The timeout for one attempt to get a document, from connecting to the last byte. Packages
     /// have no such limit. Set by `TF_REGISTRY_CLIENT_TIMEOUT`.
@@ -48,7 +51,7 @@ pub struct ClientOptions {
     /// Appended to `provender/VERSION` in the `User-Agent` header, after a space.
     pub user_agent_suffix: Option<String>,
     pub proxies: Proxies,
-    /// What requests may use, depending on who chose their URL.
+    /// The rules for the credentials and networks that requests may use.
     pub access: Arc<AccessRules>,
     /// Makes every request fail without sending it (`--offline`).
     pub is_offline: bool,

@@ -15,7 +15,7 @@ use crate::secret::RedactedUrl;
 /// A form for the token endpoint of `login.v1`.
 ///
 /// The fields contain the authorization code and its verifier, so they are never logged or sent
-/// elsewhere. Redirects are returned as responses for the caller to interpret (facts on login, 3).
+/// elsewhere. Redirects are returned as responses for the caller to interpret (facts/login 3).
 #[derive(Clone)]
 pub struct PostRequest<'a> {
     /// The URL, including its query.

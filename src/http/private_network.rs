@@ -103,13 +103,14 @@ fn local_address_for(address: IpAddr) -> std::io::Result<IpAddr> {
     Ok(socket.local_addr()?.ip())
 }
 
-/// Whether `address` is this machine, which has the address `local`, or is in the same small network.
+/// Whether `address` is this machine, which has the address `local`, or is in the same small
+/// network.
 fn is_same_subnet(local: IpAddr, address: IpAddr) -> bool {
     IpNet::new_assert(local, if local.is_ipv4() { 24 } else { 64 }).contains(&address)
 }
 
-/// Resolves names, but fails if any address is not public. This way, a name cannot resolve to
-/// another address after it was checked.
+/// Resolves names, but fails if any address is not public. So a name cannot resolve to another
+/// address after it was checked.
 #[derive(Debug)]
 pub(crate) struct PublicResolver;
 

@@ -3,8 +3,8 @@
 use url::Url;
 
 use crate::address::{escape_component, unescape};
+use crate::http::loopback::is_loopback;
 use crate::http::no_proxy::NoProxy;
-use crate::registry::is_loopback;
 use crate::secret::Secret;
 
 /// The proxies by the scheme of a request. The default is none.

@@ -1,19 +1,19 @@
-//! Fetches the rest of a large package over several connections if one is slow.
+//! Downloads the rest of a large package with parallel range requests if one connection is slow.
 //!
-//! The first connection delivers the beginning as always. Meanwhile, others fetch the pieces that
-//! come a little later. The first connection ends only when it reaches pieces that have all arrived,
-//! so a server that ignores ranges, answers them wrongly or allows fewer connections costs no time.
-//! After a failure, one connection fetches the rest, and no other package from this host is fetched
-//! in pieces.
+//! The first connection delivers the beginning as always. Meanwhile, others fetch the ranges that
+//! come a little later. The first connection ends only when it reaches ranges that have all
+//! arrived, so a server that ignores ranges, serves them wrongly or allows fewer connections costs
+//! no time. After a failure, one connection fetches the rest, and no other package from this host
+//! is fetched in ranges.
 //!
-//! A piece waits in memory for its turn. The file therefore grows from the front, and a later run
-//! can continue it.
+//! A range stays in memory until those before it are written. The file therefore grows from the
+//! front, and a later run can continue it.
 //!
-//! | attack | answer |
+//! | attack | defence |
 //! |---|---|
-//! | pieces of different files | each piece needs the exact range and the validator of the beginning; only packages with a known digest are fetched in pieces, and downloaded again over one connection if the result does not match it |
-//! | pieces lead to another server | they come from the server that sent the beginning, with what it was allowed to get; redirects are refused |
-//! | pieces that fill the memory or never end | their size and number are limited, and so is the time, as for a single response |
+//! | ranges of different files | each response needs the exact `Content-Range` and the validator of the beginning; only packages with a known digest are fetched in ranges, and downloaded again over one connection if the result does not match it |
+//! | ranges lead to another server | they come from the server that sent the beginning, with the same credentials; redirects are refused |
+//! | ranges that fill the memory or never end | their size and number are limited, and so is the time, as for a single response |
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -43,9 +43,7 @@ pub(crate) const RANGE_SIZE: u64 = 2 << 20;
 
 const CONNECTIONS: usize = 4;
 
-/// The memory for downloads is divided into shares: one for each download, and several more for one
-/// in pieces. While many packages are on their way, none is fetched in pieces.
-pub(crate) const MEMORY_PERMITS: usize = 16;
+/// The memory permits that a range download takes in addition to its own.
 const RANGE_DOWNLOAD_PERMITS: u32 = 8;
 
 /// Bytes are passed on in parts of this size, because their receiver limits their number.
@@ -62,7 +60,7 @@ pub struct RangeSource {
 }
 
 impl RangeSource {
-    /// The server that sent `stream`, and nothing that it was not allowed to get.
+    /// The server that sent `stream`. It gets the token only if that request carried it.
     pub(crate) fn new(
         client: &Client,
         stream: &ResponseStream,
@@ -91,7 +89,11 @@ impl RangeSource {
         }
         let tail = self.fetch(self.total.saturating_sub(count)..self.total).await;
         let tail = tail.inspect_err(|error| {
-            tracing::info!("no end of `{}`: {}", RedactedUrl::new(&self.url), error.reason());
+            tracing::info!(
+                "cannot fetch the end of `{}`: {}",
+                RedactedUrl::new(&self.url),
+                error.reason()
+            );
             self.rate_limiter().disable_ranges();
         });
         tail.ok()
@@ -152,7 +154,7 @@ impl RangeSource {
     }
 }
 
-/// A request for a piece. Dropping it ends the request.
+/// A request for a range. Dropping it ends the request.
 struct RangeRequest {
     task: JoinHandle<Result<Bytes, AttemptError>>,
     is_complete: Arc<AtomicBool>,
@@ -177,21 +179,21 @@ impl Drop for RangeRequest {
     }
 }
 
-/// The pieces of a package from a certain offset on.
+/// The ranges of a package from a certain offset on.
 pub(crate) struct RangeDownload {
     source: Arc<RangeSource>,
     start: u64,
-    /// Where the next piece to request starts.
+    /// Where the next range to request starts.
     end: u64,
     queue: VecDeque<RangeRequest>,
-    /// The rest of the piece whose turn it is.
+    /// The unread rest of the current range.
     current: Bytes,
     _memory_permit: OwnedSemaphorePermit,
 }
 
 impl RangeDownload {
-    /// Requests the first pieces, while another connection continues at `offset`. Returns `None` if
-    /// the rest is short, the host has failed to send pieces, or many other downloads are running.
+    /// Requests the first ranges, while another connection continues at `offset`. Returns `None` if
+    /// the rest is short, the host has failed to send ranges, or many other downloads are running.
     pub(crate) fn try_start(source: RangeSource, offset: u64) -> Option<Self> {
         let start = offset + 2 * RANGE_SIZE;
         if start + CONNECTIONS as u64 * RANGE_SIZE > source.total
@@ -221,17 +223,17 @@ impl RangeDownload {
         usize::try_from(self.start.saturating_sub(offset)).unwrap_or(usize::MAX)
     }
 
-    /// Whether all requested pieces have arrived.
+    /// Whether all requested ranges have arrived.
     pub(crate) fn is_ready(&self) -> bool {
         self.queue.iter().all(|request| request.is_complete.load(Ordering::Relaxed))
     }
 
-    /// Leaves the first piece to the first connection, which was faster.
+    /// Leaves the first range to the first connection, which was faster.
     pub(crate) fn skip_first(mut self) -> Option<Self> {
         self.queue.pop_front();
         self.start += RANGE_SIZE;
         if self.queue.is_empty() {
-            self.abandon("the others are not faster");
+            self.abandon("more connections are not faster");
             return None;
         }
         Some(self)
@@ -249,7 +251,7 @@ impl RangeDownload {
         Ok(Some(self.current.split_to(CHUNK_SIZE.min(self.current.len()))))
     }
 
-    /// Fetches no more pieces from this host.
+    /// Fetches no more ranges from this host.
     pub(crate) fn abandon(self, reason: &str) {
         let url = RedactedUrl::new(&self.source.url);
         tracing::info!("continuing `{url}` over one connection: {reason}");

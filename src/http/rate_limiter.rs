@@ -4,7 +4,7 @@
 //! At first, a host has no limit. When it reports too many requests, its requests wait as long as
 //! it asks, and only half as many may run at the same time from then on. Successful responses raise
 //! the limit again by one: at first a single response is enough, and each further report doubles
-//! that number. This way, a host with a fixed rate limit is not overloaded again and again.
+//! that number. So a host with a fixed rate limit is not overloaded again and again.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ pub(crate) struct HostRateLimiters {
 }
 
 impl HostRateLimiters {
-    /// The budget for the host and port of `url`.
+    /// The rate limiter for the host and port of `url`.
     pub(crate) fn for_url(&self, url: &Url) -> Arc<RateLimiter> {
         let port = url.port_or_known_default().unwrap_or_default();
         let host = format!("{}:{port}", url.host_str().unwrap_or_default());
@@ -44,10 +44,11 @@ struct State {
     max_in_flight: usize,
     in_flight: usize,
     not_before: Option<Instant>,
-    /// Successful responses since `max_in_flight` last changed, and how many are needed to raise it.
+    /// Successful responses since `max_in_flight` last changed, and how many are needed to raise
+    /// it.
     successes: usize,
     threshold: usize,
-    /// Whether packages may be fetched in pieces.
+    /// Whether packages may be fetched in ranges.
     supports_ranges: bool,
 }
 
@@ -106,7 +107,7 @@ impl RateLimiter {
         self.changed.notify_waiters();
     }
 
-    /// Whether packages may be fetched in pieces: no piece has failed so far.
+    /// Whether packages may be fetched in ranges: no range request has failed so far.
     pub(crate) fn supports_ranges(&self) -> bool {
         self.state().supports_ranges
     }

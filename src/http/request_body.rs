@@ -10,10 +10,10 @@ use reqwest::Body;
 use tokio::fs::File;
 use tokio::io::{AsyncReadExt, AsyncSeekExt};
 
-/// How much of a file is in memory.
+/// How many bytes of a file are read at once.
 const CHUNK_SIZE: u64 = 256 << 10;
 
-/// What a request sends. Each try sends it from the start.
+/// The body of a request. Each attempt sends it from the start.
 #[derive(Debug, Clone, Default)]
 pub enum RequestBody {
     #[default]
@@ -26,6 +26,7 @@ pub enum RequestBody {
 }
 
 impl RequestBody {
+    /// In bytes.
     pub fn size(&self) -> u64 {
         match self {
             Self::Empty => 0,

@@ -24,6 +24,7 @@ pub struct Response {
     pub body: Vec<u8>,
     /// Whether the token was sent to the final URL.
     pub token_sent: bool,
+    /// The number of attempts, including the first.
     pub attempts: u32,
 }
 

@@ -8,6 +8,7 @@ use url::Url;
 
 use crate::secret::RedactedUrl;
 
+/// How often to retry after a transient failure, with exponential backoff.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RetryPolicy {
     /// The number of attempts after the first.
@@ -73,8 +74,8 @@ impl RetryPolicy {
         delay
     }
 
-    /// The wait after `attempts` failed attempts. Unless the server asks for a wait, up to half of it
-    /// is random, so that clients that failed together do not retry together.
+    /// The wait after `attempts` failed attempts. Unless the server asks for a wait, up to half of
+    /// it is random, so that clients that failed together do not retry together.
     fn delay(&self, attempts: u32, retry_after: Option<Duration>, random: u32) -> Duration {
         if let Some(retry_after) = retry_after {
             return retry_after;

@@ -1,4 +1,4 @@
-//! The tries of one request: when the next may begin, and whether there is one.
+//! Counts the attempts of one request, and decides whether and when to retry.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,9 +14,9 @@ pub(crate) struct Attempts<'a> {
     url: &'a Url,
     retry: RetryPolicy,
     rate_limiter: Arc<RateLimiter>,
-    /// The number of this try.
+    /// The number of this attempt.
     pub(crate) count: u32,
-    /// How many failed tries count against the retries.
+    /// How many failed attempts count against the retries.
     failures: u32,
 }
 
@@ -25,7 +25,7 @@ impl<'a> Attempts<'a> {
         Self { url, retry, rate_limiter: client.rate_limiter(url), count: 1, failures: 0 }
     }
 
-    /// Waits until the host takes one more request.
+    /// Waits until the host accepts another request.
     pub(crate) fn acquire_permit(&self) -> impl Future<Output = Permit> + Send + use<> {
         Arc::clone(&self.rate_limiter).acquire()
     }
@@ -34,12 +34,12 @@ impl<'a> Attempts<'a> {
         self.rate_limiter.record_success();
     }
 
-    /// Counts only `failures` of the tries so far, as later ones made progress.
+    /// Sets the number of failures that count, after an attempt that made progress.
     pub(crate) fn reset_failures(&mut self, failures: u32) {
         self.failures = failures;
     }
 
-    /// How long to wait after `error` before the next try; `None` if another try is useless.
+    /// How long to wait after `error` before the next attempt; `None` if there is none.
     pub(crate) fn record_failure(&mut self, error: &AttemptError) -> Option<Duration> {
         self.failures += 1;
         let retry_after = error.retry_after();

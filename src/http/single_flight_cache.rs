@@ -1,4 +1,4 @@
-//! Remembers answers, so that a question is not asked again, even by simultaneous tasks.
+//! An in-memory cache that computes each value once, even if several tasks request it at once.
 
 use std::collections::HashMap;
 use std::convert::Infallible;
@@ -9,13 +9,13 @@ use std::sync::Arc;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::OnceCell;
 
-/// How many answers are kept. A mirror can have any number of packages, and each is asked about for
-/// a short time only.
+/// The cache is cleared at this size. A mirror can have any number of packages, and each is needed
+/// for a short time only.
 const MAX_ENTRIES: usize = 1000;
 
 type Cell<V> = Arc<OnceCell<Arc<V>>>;
 
-/// Remembers one answer for each key. Only [`answer`](SingleFlightCache::get_or_init) also remembers errors.
+/// Caches one value per key, and is cleared when it exceeds 1000 keys.
 #[derive(Debug)]
 pub struct SingleFlightCache<K, V> {
     cells: Mutex<HashMap<K, Cell<V>>>,
@@ -28,14 +28,13 @@ impl<K, V> Default for SingleFlightCache<K, V> {
 }
 
 impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
-    /// The answer for `key`. Calls `init` if there is none yet. If another task is already asking,
-    /// waits for its answer, and asks again if that was an error.
+    /// The value for `key`. Calls `init` if there is none yet. If another task is computing it,
+    /// waits for that task, and calls `init` if it failed. Errors are not cached.
     pub async fn get_or_try_init<E, F>(&self, key: K, init: impl FnOnce() -> F) -> Result<Arc<V>, E>
     where
         F: Future<Output = Result<V, E>>,
     {
         let cell = {
-            // The map is still valid if a thread has panicked while it held the lock.
             let mut cells = self.cells();
             if cells.len() >= MAX_ENTRIES && !cells.contains_key(&key) {
                 cells.clear();
@@ -49,12 +48,12 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
         self.cells.lock()
     }
 
-    /// Forgets all answers.
     pub fn clear(&self) {
         self.cells().clear();
     }
 
-    /// Like [`Self::get_or_try_init`], but also remembers failures.
+    /// Like [`Self::get_or_try_init`], but caches whatever `init` returns, even a `Result` with an
+    /// error.
     pub async fn get_or_init<F: Future<Output = V>>(
         &self,
         key: K,

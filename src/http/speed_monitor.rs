@@ -13,9 +13,10 @@ pub(crate) struct SpeedMonitor {
 
 impl SpeedMonitor {
     const MIN_BYTES_PER_PERIOD: u64 = 64 << 10;
-    /// How many bytes show the speed of a connection.
+    /// The number of bytes needed to estimate the speed.
     const MIN_SAMPLE_BYTES: u64 = 1 << 20;
 
+    /// Starts measuring at byte `offset` of the file.
     pub(crate) fn start(offset: u64) -> Self {
         let now = Instant::now();
         Self { started_at: now, start_offset: offset, period_start: now, period_offset: offset }
@@ -31,7 +32,8 @@ impl SpeedMonitor {
             && needed > limit.as_nanos().saturating_mul(received.into())
     }
 
-    /// Whether less has come in the last `period` than from any honest server.
+    /// Whether a `period` has ended in which fewer than 64 KiB arrived. Starts the next period if
+    /// one has ended.
     pub(crate) fn is_too_slow(&mut self, offset: u64, period: Duration) -> bool {
         if self.period_start.elapsed() < period {
             return false;

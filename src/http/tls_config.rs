@@ -10,13 +10,14 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 
 use crate::fs::read_capped;
-use crate::http::algorithms::crypto_provider;
 use crate::http::error::HttpError;
 use crate::http::options::{ClientIdentity, ClientOptions};
+use crate::http::tls_algorithms::crypto_provider;
+use crate::http::tls_verifier::CertificateVerifier;
 use crate::http::trust_store::MAX_CA_FILE_SIZE;
-use crate::http::verifier::CertificateVerifier;
 
-/// The certificates, loaded for the first request. That takes longer than a whole run without one.
+/// Loads the certificates at the first request, since that takes longer than a whole run without
+/// requests.
 #[derive(Debug, Default)]
 pub(crate) struct LazyTlsConfigs(Mutex<Option<TlsConfigs>>);
 

@@ -1,5 +1,5 @@
-//! Downloads one package in several attempts. Resumes an interrupted attempt if the server can
-//! prove that the file is the same, and otherwise starts over.
+//! Downloads one package in several attempts. Resumes an interrupted attempt if a validator shows
+//! that the file is the same, and otherwise starts over.
 
 use bytes::Bytes;
 use futures_util::FutureExt;
@@ -13,21 +13,21 @@ use crate::http::attempt::{
 };
 use crate::http::client::Client;
 use crate::http::disk_reservation::DiskReservation;
-use crate::http::download::{DownloadProgress, DownloadRequest, DownloadedFile};
+use crate::http::download_request::{DownloadProgress, DownloadRequest, DownloadedFile};
 use crate::http::error::HttpError;
+use crate::http::hashing_writer::HashingWriter;
 use crate::http::range_download::{RangeDownload, RangeSource};
 use crate::http::rate_limiter::Permit;
 use crate::http::response::header_str;
 use crate::http::resume::{ContentRange, Validator, request_from_offset};
 use crate::http::retry_loop::Attempts;
-use crate::http::sink::HashingWriter;
 use crate::http::speed_monitor::SpeedMonitor;
 use crate::http::transport_error::TransportError;
 use crate::secret::RedactedUrl;
 
-/// An attempt that gets this many bytes further does not count as a retry. This way, a large
-/// package arrives even over a bad connection, but a server that sends one byte at a time cannot
-/// keep the program busy forever.
+/// An attempt that gets this many bytes further does not count as a retry. So a large package
+/// arrives even over a bad connection, but a server that sends one byte at a time cannot keep the
+/// program busy forever.
 const MIN_PROGRESS_BYTES: u64 = 1 << 20;
 
 pub(crate) struct Transfer<'a> {
@@ -35,7 +35,7 @@ pub(crate) struct Transfer<'a> {
     request: &'a DownloadRequest,
     progress: &'a dyn DownloadProgress,
     sink: HashingWriter,
-    /// `None` if there are more downloads than shares.
+    /// `None` if there are more downloads than memory permits.
     _memory_permit: Option<OwnedSemaphorePermit>,
     /// The disk space for the remaining bytes, once their number is known.
     reservation: Option<DiskReservation>,
@@ -50,7 +50,7 @@ pub(crate) struct Transfer<'a> {
     /// Whether the existing bytes are from an earlier run. The digest will show whether they belong
     /// to the same file.
     is_from_earlier_run: bool,
-    /// Whether the file may be fetched in pieces. The digest has to show whether they fit together.
+    /// Whether the file may be fetched in ranges. The digest has to show whether they fit together.
     allows_ranges: bool,
     /// Whether the file combines several responses.
     is_multipart: bool,
@@ -176,7 +176,7 @@ impl<'a> Transfer<'a> {
         Ok(self.request.digest == Some(digest))
     }
 
-    /// Downloads the package or the rest of it, in pieces if one connection is slow.
+    /// Downloads the package or the rest of it, in ranges if one connection is slow.
     async fn attempt(&mut self) -> Result<(), AttemptError> {
         loop {
             let stream = self.send_request().await?;
@@ -302,7 +302,7 @@ impl<'a> Transfer<'a> {
         }
     }
 
-    /// Writes the body to the sink, up to its end or to pieces that have already arrived.
+    /// Writes the body to the sink, up to its end or to ranges that have already arrived.
     async fn write_body(
         &mut self,
         mut stream: ResponseStream,
@@ -338,7 +338,7 @@ impl<'a> Transfer<'a> {
         Err(AttemptError::Transport { url, source: TransportError::too_slow() })
     }
 
-    /// Requests the pieces that come next if the connection is slow.
+    /// Requests the ranges that come next if the connection is slow.
     fn start_ranges_if_slow(
         &self,
         stream: &ResponseStream,
@@ -361,7 +361,7 @@ impl<'a> Transfer<'a> {
         self.allows_ranges.then(|| RangeSource::new(self.client, stream, bearer, validator, total))
     }
 
-    /// Writes `pieces` to the sink. Returns whether they were all there.
+    /// Writes the ranges to the sink. Returns whether all of them arrived.
     async fn write_ranges(&mut self, mut ranges: RangeDownload) -> Result<bool, AttemptError> {
         self.is_multipart = true;
         let mut monitor = SpeedMonitor::start(self.offset);
@@ -371,8 +371,8 @@ impl<'a> Transfer<'a> {
                 Ok(None) => return Ok(true),
                 Err(error) => {
                     ranges.abandon(&error.reason());
-                    // This does not count as a try, so it must not happen again, even if the next
-                    // request leads to another host.
+                    // This does not count as an attempt, so it must not happen again, even if the
+                    // next request leads to another host.
                     self.allows_ranges = false;
                     return Ok(false);
                 }

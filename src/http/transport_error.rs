@@ -1,4 +1,4 @@
-//! Why a request got no response: sorts the errors of the HTTP library and removes repetition.
+//! Classifies the network errors of `reqwest`, and reduces their causes to the most specific one.
 
 use std::error::Error;
 use std::time::Duration;

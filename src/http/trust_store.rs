@@ -29,6 +29,8 @@ const DIRS: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 
 const PEM_HEADER: &str = "-----BEGIN CERTIFICATE-----";
 
+/// The files and directories with the system's CA certificates. macOS and Windows use their native
+/// store instead.
 #[derive(Debug, Clone)]
 pub struct TrustStore {
     bundles: Vec<PathBuf>,

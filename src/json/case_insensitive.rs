@@ -48,7 +48,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for CaseInsensitive<D> {
         self.inner.deserialize_ignored_any(visitor)
     }
 
-    /// Unlike `serde_json`, refuses an array in place of an object.
+    /// Unlike `serde_json`, refuses an array where an object is expected.
     fn deserialize_struct<V: Visitor<'de>>(
         self,
         _: &'static str,

@@ -6,6 +6,9 @@
 //!   error, because the tools would merge the values or take the last one.
 //! - Unknown fields are skipped without recursion. The parser limits the depth of all others.
 //! - An error names the field. It does not quote a value of the wrong type, which may be a secret.
+//!
+//! `case_insensitive` matches the keys. `tree` is an untyped document that keeps numbers as they
+//! are written.
 
 mod case_insensitive;
 mod tree;
@@ -67,7 +70,8 @@ fn redact_value(message: &str) -> String {
     format!("found {kind}, expected {expected}")
 }
 
-/// Errors quote keys and values, and a run may keep an error for each file of a mirror.
+/// Limits a text to 300 characters. Errors quote keys and values, and a run may keep an error for
+/// each file of a mirror.
 pub(super) fn truncate(text: &impl ToString) -> String {
     text.to_string().chars().take(300).collect()
 }

@@ -1,8 +1,7 @@
-//! A JSON document that can be rewritten by terraform's rules: keys are sorted, and numbers are
-//! kept exactly.
+//! An untyped JSON document, for rewriting files as Terraform does and for evaluating JSON values.
+//! Keys are sorted, and numbers are kept as they are written.
 //!
-//! The file belongs to the user, but other programs write to it. Nesting that would exhaust the
-//! stack is refused.
+//! Nesting that would exhaust the stack is refused.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -27,6 +26,7 @@ pub(crate) enum JsonTree {
     Object(BTreeMap<String, JsonTree>),
 }
 
+/// Why a text cannot be parsed into a tree.
 #[derive(Debug, thiserror::Error)]
 pub enum JsonTreeError {
     /// The text is not JSON, or there is more text after the first value.
@@ -83,7 +83,7 @@ impl JsonTree {
                 let members = members.into_iter().map(member);
                 let members: BTreeMap<_, _> = members.collect::<Result<_, _>>()?;
                 if duplicates == DuplicateKeys::Reject && members.len() < count {
-                    return Err(serde_json::Error::custom("an object has a name twice").into());
+                    return Err(serde_json::Error::custom("an object has a duplicate key").into());
                 }
                 Ok(Self::Object(members))
             }

@@ -1,4 +1,4 @@
-//! Reads lock files, which a repository can replace with links.
+//! Reads lock files from disk. In an untrusted repository, they may be symlinks to other files.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use crate::lockfile::providers::LOCK_FILE_NAME;
 /// Why a lock file of either kind cannot be used.
 #[derive(Debug)]
 pub(crate) enum LockFileError {
-    /// It cannot be parsed. `name` is what messages call this kind of file.
+    /// It cannot be parsed. `name` is the kind of lock file, for messages.
     Invalid {
         name: &'static str,
         path: PathBuf,
@@ -51,9 +51,9 @@ pub(crate) fn no_lock_file(path: &Path) -> Diagnostic {
 
 /// The text of a lock file of either kind.
 pub(crate) struct LockFileText {
-    /// Its lines end with `\n`, whatever the checkout has.
+    /// The text, with `\r\n` replaced by `\n`.
     pub(crate) text: String,
-    /// Why the file is not part of the repository.
+    /// Set if a symlink leads to a file that is not part of the repository.
     pub(crate) outside_error: Option<ReadRootError>,
 }
 

@@ -30,6 +30,7 @@ pub(crate) enum BrowserMode {
     Manual,
 }
 
+/// The inputs of one login in the browser.
 pub(crate) struct BrowserLogin<'a> {
     pub(crate) host: &'a Hostname,
     pub(crate) service: &'a LoginService,
@@ -48,8 +49,8 @@ impl BrowserLogin<'_> {
     }
 }
 
-/// An authorization code, what proves that it is ours, and the browser that waits for a page, if
-/// the code came from one.
+/// The authorization code or the server's refusal, the PKCE verifier, and the browser's pending
+/// request unless the user pasted the URL.
 pub(crate) struct AuthorizationResponse {
     pub(crate) code: Result<Secret, Diagnostic>,
     pub(crate) callback_request: Option<PendingCallback>,
@@ -96,7 +97,7 @@ pub(crate) async fn authorize(
             let unknown_issuer = issuers.into_iter().find(|issuer| !login.is_known_issuer(issuer));
             unknown_issuer.map_or(Ok(code), |issuer| {
                 let host = login.host;
-                let error = format!("the login to `{host}` was answered by `{issuer}`, which `{host}` does not list for its logins");
+                let error = format!("the login response comes from the issuer `{issuer}`, which `{host}` does not list for its logins");
                 Err(ExitCode::Authentication.error(error).hint(manual_token_hint(host)))
             })
         }

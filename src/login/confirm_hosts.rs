@@ -3,7 +3,7 @@
 //! A host itself decides where its users log in, and who receives the result. So any host can send
 //! the user to the login page of another one, where the user has an account, and take the token for
 //! that account. Many honest hosts also leave logins to an identity provider. Only the user can
-//! tell the two apart: unless all URLs have the same origin, the user has to type the other host's
+//! distinguish the two: unless all URLs have the same origin, the user has to type the other host's
 //! name.
 
 use std::sync::Arc;
@@ -13,9 +13,8 @@ use url::{Position, Url};
 use crate::address::Hostname;
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::login::confirmed_hosts::{ConfirmedHosts, LoginOrigins};
-use crate::login::dialog::{LoginDialog, spawn_prompt};
+use crate::login::dialog::{LoginDialog, input_error, spawn_prompt};
 use crate::login::method::{LoginMethod, manual_token_hint};
-use crate::login::token::input_error;
 
 impl LoginMethod {
     /// The URLs that the login uses.
@@ -25,7 +24,7 @@ impl LoginMethod {
                 vec![("login page", authz), ("token endpoint", token)]
             }
             Self::Password { token, .. } => vec![("token endpoint", token)],
-            Self::PasteToken { tfe } => vec![("page for tokens", tfe)],
+            Self::PasteToken { tfe } => vec![("token page", tfe)],
         }
     }
 }
@@ -76,7 +75,7 @@ pub(crate) async fn confirm_hosts(
         }
     }
     if let Some(Err(error)) = confirmed.map(|known| known.insert(host, origins)) {
-        tracing::warn!("cannot save your answer, so you will be asked again: {error}");
+        tracing::warn!("cannot save your confirmation, so you will be asked again: {error}");
     }
     Ok(())
 }

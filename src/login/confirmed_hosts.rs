@@ -9,7 +9,7 @@ use crate::fs;
 use crate::fs::{DiskError, RootedPath};
 
 /// Far larger than any real file.
-const FILE_CAP: u64 = 1 << 20;
+const MAX_FILE_SIZE: u64 = 1 << 20;
 
 /// The parts of a login, such as `login page`, with the origin of each.
 pub(crate) type LoginOrigins = BTreeMap<String, String>;
@@ -43,7 +43,7 @@ impl ConfirmedHosts {
 
     /// If the file cannot be read, nothing is confirmed, and the user is asked again.
     fn read(&self) -> BTreeMap<String, LoginOrigins> {
-        let bytes = fs::read_capped(&self.path, FILE_CAP).unwrap_or_default();
+        let bytes = fs::read_capped(&self.path, MAX_FILE_SIZE).unwrap_or_default();
         serde_json::from_slice(&bytes).unwrap_or_default()
     }
 }

@@ -1,4 +1,4 @@
-//! How a login communicates with the user, whatever displays it.
+//! The prompts and messages of a login, as a trait that the command line implements.
 
 use std::io;
 use std::sync::Arc;
@@ -6,15 +6,16 @@ use std::sync::Arc;
 use tokio::sync::mpsc;
 use url::Url;
 
+use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::secret::Secret;
 
 /// Prints messages and asks questions. Questions block, so each runs on its own thread.
 pub(crate) trait LoginDialog: Send + Sync {
-    /// For messages that are worth a line in a normal run.
+    /// Prints a status message at the default verbosity.
     fn note(&self, text: &str);
     /// Prints a URL to open, alone on its line so that people and scripts can copy it. It is shown
     /// in any case.
-    fn show_url(&self, show_url: &Url);
+    fn show_url(&self, url: &Url);
     /// Whether a person answers the questions, not a script.
     fn is_interactive(&self) -> bool;
     /// Asks for a line that is shown while it is typed.
@@ -37,4 +38,12 @@ pub(crate) async fn spawn_prompt<T: Send + 'static>(
         let _ = sender.send(question(dialog.as_ref()));
     });
     receiver.await.unwrap_or_else(|_| Err(io::ErrorKind::UnexpectedEof.into()))
+}
+
+/// The error for a prompt that failed or that the user interrupted.
+pub(crate) fn input_error(error: &io::Error) -> Diagnostic {
+    if error.kind() == io::ErrorKind::Interrupted {
+        return ExitCode::Interrupted.error("interrupted");
+    }
+    ExitCode::Local.error("cannot read the input").caused_by(error)
 }

@@ -9,27 +9,28 @@ use url::Url;
 use crate::address::Hostname;
 use crate::credentials::{CredentialsHelper, EditOutcome, TokenStorage, token_variable_name};
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::http::Client;
 use crate::login::authorization_code::{
     BrowserLogin, BrowserMode, authorize, exchange_code, no_response_error,
 };
 use crate::login::callback::ResultPage;
 use crate::login::confirm_hosts::confirm_hosts;
 use crate::login::confirmed_hosts::ConfirmedHosts;
+use crate::login::context::LoginContext;
 use crate::login::dialog::LoginDialog;
 use crate::login::method::{LoginMethod, TFE_V2, discovery_error, select_login_method};
 use crate::login::oauth::TokenResponse;
 use crate::login::token::{password_grant, prompt_for_token, read_token, validate_token};
-use crate::registry::DiscoveryClient;
 use crate::secret::Secret;
 use crate::settings::{CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir};
 
+/// The arguments of `provender login`.
 #[derive(Debug, Clone)]
 pub(crate) struct LoginRequest {
     pub host: Hostname,
     pub token_source: TokenSource,
 }
 
+/// Where a login gets its token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum TokenSource {
     /// From the login that the host supports.
@@ -42,22 +43,7 @@ pub(crate) enum TokenSource {
     StandardInput,
 }
 
-/// The clients and settings that a login uses.
-pub(crate) struct LoginContext<'a> {
-    /// For requests to token endpoints and account APIs.
-    pub http: &'a Client,
-    /// Finds the services. Does not send the host's old token, which may have expired.
-    pub discovery: &'a DiscoveryClient,
-    pub config: &'a CliConfig,
-    pub environment: &'a Environment,
-    /// The tool's credentials file.
-    pub credentials_file: Option<PathBuf>,
-    /// `false` under `--offline`.
-    pub is_online: bool,
-    /// The directory for this program's own data.
-    pub data_dir: Option<PathBuf>,
-}
-
+/// The result of a successful login, without the token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LoginOutcome {
     pub host: Hostname,
@@ -69,7 +55,8 @@ pub struct LoginOutcome {
     pub expires_in: Option<u64>,
 }
 
-/// Logs in and stores the token.
+/// Logs in and stores the token. Checks first that the storage works, so that no token is lost.
+/// `helper` is the result of looking for the configured credentials helper, if there is one.
 pub(crate) async fn log_in(
     request: &LoginRequest,
     context: &LoginContext<'_>,

@@ -6,9 +6,10 @@ use std::collections::BTreeSet;
 use crate::address::Hostname;
 use crate::credentials::{Credentials, CredentialsHelper, CredentialsSource, TokenStorage};
 use crate::diagnostic::Diagnostic;
-use crate::login::flow::LoginContext;
+use crate::login::context::LoginContext;
 use crate::login::status::auth_status;
 
+/// Where a token was deleted, and whether the host still has another one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogoutOutcome {
     pub host: Hostname,
@@ -18,8 +19,8 @@ pub struct LogoutOutcome {
     pub remaining: Option<CredentialsSource>,
 }
 
-/// `reload_credentials` returns the credentials that the next command will find. The deleted token may have hidden
-/// another one.
+/// Deletes the stored token of `host`. `reload_credentials` then reads all sources again, since the
+/// deleted token may have hidden another one.
 pub(crate) async fn log_out(
     host: &Hostname,
     context: &LoginContext<'_>,

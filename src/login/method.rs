@@ -7,6 +7,7 @@ use crate::credentials::token_variable_name;
 use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use crate::registry::{Grant, LoginService, LoginServiceError, ServiceId, Services};
 
+/// How the user gets a token from a host, with the endpoints for it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum LoginMethod {
     /// In the browser, with an authorization code.

@@ -1,9 +1,19 @@
-//! Logs in to a host with OAuth, a password or a token, and logs out.
+//! Logs in to a host with OAuth, a password or a pasted token, and logs out (facts/login 2, 5).
+//!
+//! - `flow`, `logout`, `status`: the entry points `log_in`, `log_out` and `auth_status`.
+//! - `method`: selects the login method from the host's services.
+//! - `authorization_code`: the login in the browser; `callback` is its local server.
+//! - `token`: pasted tokens and the password grant.
+//! - `oauth`: the protocol messages, the state and the PKCE verifier.
+//! - `confirm_hosts`: asks before a login uses another host.
+//!
+//! The `credentials` module stores the token.
 
 mod authorization_code;
 mod callback;
 mod confirm_hosts;
 mod confirmed_hosts;
+mod context;
 mod dialog;
 mod flow;
 mod logout;
@@ -14,10 +24,10 @@ mod status;
 mod token;
 
 pub(crate) use authorization_code::BrowserMode;
+pub(crate) use context::LoginContext;
 pub(crate) use dialog::LoginDialog;
-pub(crate) use flow::{LoginContext, LoginOutcome, LoginRequest, TokenSource, log_in};
+pub(crate) use flow::{LoginOutcome, LoginRequest, TokenSource, log_in};
 pub(crate) use logout::{LogoutOutcome, log_out};
-pub(crate) use oauth::sanitize_server_text;
 pub use oauth::{
     AuthorizationRequest, Callback, OAuthState, PkceVerifier, TokenResponse, TokenResponseError,
     authorization_code_form, encode_random_bytes, password_form, redirect_uri,

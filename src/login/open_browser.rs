@@ -16,8 +16,8 @@ const TERMINAL_BROWSERS: [&str; 7] =
     ["w3m", "lynx", "links", "links2", "elinks", "browsh", "www-browser"];
 
 impl Browser {
-    /// The command for `url`: `BROWSER` with its arguments, otherwise the system's launcher. Returns
-    /// `None` if no window can open, as over SSH, or if `url` is not a web page.
+    /// The command for `url`: `BROWSER` with its arguments, otherwise the system's launcher.
+    /// Returns `None` if no window can open, as over SSH, or if `url` is not a web page.
     pub(crate) fn find(environment: &Environment, url: &Url) -> Option<Self> {
         // Other schemes could start another program (promise 1).
         if !matches!(url.scheme(), "http" | "https") {

@@ -20,7 +20,7 @@ pub struct HostStatus {
     pub failure: Option<Diagnostic>,
 }
 
-/// The status of `hosts`. Without hosts, it covers all hosts in variables and files, and those
+/// The status of `hosts`. Without hosts, it covers all hosts in variables and files, and those in
 /// `in_keyring`.
 pub(crate) async fn auth_status(
     hosts: &[Hostname],
@@ -57,6 +57,7 @@ async fn host_status(host: Hostname, credentials: &Credentials) -> HostStatus {
     }
 }
 
+/// The token that requests to `host` would use. Fails if there is none, or if the helper fails.
 pub(crate) async fn auth_token(
     host: &Hostname,
     credentials: &Credentials,

@@ -12,14 +12,14 @@ use crate::credentials::sanitize_token;
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use crate::http::{Client, GetRequest};
 use crate::login::authorization_code::BrowserMode;
-use crate::login::dialog::{LoginDialog, spawn_prompt};
-use crate::login::flow::LoginContext;
-use crate::login::oauth::{TokenResponse, password_form, request_token, sanitize_server_text};
+use crate::login::context::LoginContext;
+use crate::login::dialog::{LoginDialog, input_error, spawn_prompt};
+use crate::login::oauth::{TokenResponse, password_form, request_token};
 use crate::login::open_browser::Browser;
 use crate::registry::LoginService;
-use crate::secret::Secret;
+use crate::secret::{Secret, sanitize_server_text};
 
-/// No account document is larger.
+/// Far larger than any real account document.
 const MAX_ACCOUNT_BYTES: u64 = 1 << 20;
 
 /// The page where users of this API create tokens. Unlike the tools, this keeps the port.
@@ -87,14 +87,7 @@ fn invalid_token_error(host: &Hostname) -> Diagnostic {
     error.hint("enter only the token, on one line")
 }
 
-pub(crate) fn input_error(error: &io::Error) -> Diagnostic {
-    if error.kind() == io::ErrorKind::Interrupted {
-        return ExitCode::Interrupted.error("interrupted");
-    }
-    ExitCode::Local.error("cannot read the answer").caused_by(error)
-}
-
-/// Checks the token with the API. Returns the user name, if the answer contains one.
+/// Checks the token with the API. Returns the user name, if the response contains one.
 pub(crate) async fn validate_token(
     host: &Hostname,
     tfe: &Url,

@@ -10,7 +10,7 @@ use std::time::SystemTime;
 
 use futures_util::future::{BoxFuture, FutureExt};
 
-use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::address::{PackageId, ProviderAddr};
 use crate::archive::hash_directory;
 use crate::diagnostic::{ExitCode, hint, with_causes};
 use crate::fs;
@@ -28,7 +28,7 @@ use crate::provider::{
 };
 use crate::registry::{AvailableVersion, AvailableVersions};
 use crate::settings::{BlockReason, BlockedRelease};
-use crate::signature::{Shasums, SigningPolicy, VerifiedChecksums};
+use crate::signature::{Shasums, SigningPolicy, Verdict, VerifiedChecksums};
 use crate::version::Version;
 
 const NO_SIGNATURE: &str =
@@ -135,7 +135,7 @@ impl VerifiedMirrorSource {
             return Err(SourceError::NotFound(error.hint(hint)));
         }
         let meta = self.inner.package_meta(id).await?;
-        let unverified = |reason: String| SourceError::unproved(id, reason);
+        let unverified = |reason: String| SourceError::no_valid_record(id, reason);
         let proofs = self.proofs(&id.addr).await.map_err(|error| {
             if let MirrorError::Disk(error) = error {
                 error.into()

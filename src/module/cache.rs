@@ -1,8 +1,8 @@
-//! Module packages in the package cache.
+//! Restores module packages from the package cache, and adds downloaded ones to it.
 //!
-//! The cache is only used if it is known which package is wanted: because the caller knows it,
-//! because the source names it (a full commit, a checksum), because the server of a repository says
-//! that the ref still points there, or because no server can be asked under `--offline`.
+//! A cached package is only used if its identity is known: the caller has it from the module lock,
+//! the source pins it (a full commit id, a checksum), or the git server confirms that the ref still
+//! points to it. Under `--offline`, the latest cached package is used.
 
 use std::path::Path;
 
@@ -11,14 +11,14 @@ use crate::archive::ChecksumSource;
 use crate::cache::{CacheError, ModuleCache, ModuleCacheKey, PackageCache};
 use crate::fs;
 use crate::fs::{RootedPath, run_blocking};
-use crate::git::GitSource;
+use crate::git::{GitError, GitSource};
 use crate::hash::PackageIdentity;
-use crate::module::cached_fetcher::ModulePackageSource;
-use crate::module::getter::{ModuleFetchError, ModuleFetcher};
+use crate::module::getter::ModuleFetcher;
+use crate::module::package_source::ModulePackageSource;
 use crate::provider::tolerate_cache_error;
 use crate::registry::SpecifiedModule;
-use crate::secret::{RedactedUrl, redact_known_secrets};
 
+/// An async wrapper around the optional module cache. Cache errors never fail a run.
 pub(crate) struct ModuleCacheClient {
     cache: Option<ModuleCache>,
 }
@@ -103,8 +103,8 @@ fn log_error(error: CacheError) {
     tracing::info!("{error}");
 }
 
-/// The package that is wanted, if that is known without fetching it. `latest` is what the source
-/// pointed to when it was last fetched.
+/// The identity of the source's current package, if that is known without fetching it. `latest` is
+/// the identity at the last fetch.
 async fn current_identity(
     origin: &ModulePackageSource,
     latest: PackageIdentity,
@@ -136,7 +136,7 @@ async fn git_commit(module: &SpecifiedModule, getter: &ModuleFetcher) -> Option<
             None => getter.git.current_commit(&source).await,
         }
     };
-    let commit: Result<_, ModuleFetchError> = commit.await;
+    let commit: Result<_, GitError> = commit.await;
     match commit {
         Ok(commit) => commit.map(PackageIdentity::Commit),
         Err(error) => {
@@ -172,34 +172,6 @@ fn copy_from_cache(
         return restored.map(|_| None);
     }
     Ok(Some(identity))
-}
-
-impl ModulePackageSource {
-    /// The key of its packages in the cache.
-    pub(crate) fn cache_key(&self) -> ModuleCacheKey {
-        match self {
-            Self::Cached { key, .. } => *key,
-            Self::Source(_) | Self::Direct(_) => ModuleCacheKey::from_source(&self.key()),
-        }
-    }
-
-    /// The source without secrets, for messages.
-    pub(crate) fn redacted(&self) -> String {
-        match self {
-            Self::Source(module) => redact_known_secrets(&module.module.redacted()),
-            Self::Direct(archive) => RedactedUrl::new(&archive.url).to_string(),
-            Self::Cached { source, .. } => source.clone(),
-        }
-    }
-
-    /// What is on a local disk is not copied to the cache, except for git clones.
-    fn is_cacheable(&self) -> bool {
-        match self {
-            Self::Source(module) => module.module.getter() != "file",
-            Self::Direct(_) => true,
-            Self::Cached { .. } => false,
-        }
-    }
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! Module packages on their way to where they are read. Each is fetched once per run or taken from
-//! the package cache; further uses are copies (facts/modules 3.3).
+//! Obtains module packages through the package cache. Each is downloaded or restored once per run;
+//! further uses are copies (facts/modules 3.3).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use tokio::sync::Mutex;
 
 use crate::address::{ModuleAddr, PackageDir};
 use crate::archive::check_installable;
-use crate::cache::{ModuleCacheKey, ModuleReleaseIndex, PackageCache};
+use crate::cache::{ModuleReleaseIndex, PackageCache};
 use crate::fs;
 use crate::fs::{RootedPath, TempDir, run_blocking};
 use crate::hash::PackageIdentity;
@@ -17,50 +17,27 @@ use crate::lockfile::LockedModule;
 use crate::module::cache::ModuleCacheClient;
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::{FetchedModule, Subdir};
-use crate::module::mismatch::{DownloadedModule, check_directory, check_package};
+use crate::module::job::{ModulePackage, ResolvedModuleJob};
+use crate::module::package_source::ModulePackageSource;
 use crate::module::persist::{copy_package, persist_package};
 use crate::module::releases::{OfflineVersions, lookup_release, record_release};
-use crate::module::resolver::{ModulePackage, ModuleResolver};
-use crate::module::visitor::ResolvedModuleJob;
-use crate::registry::{DirectArchive, SpecifiedModule};
+use crate::module::resolver::ModuleResolver;
+use crate::module::verify::{DownloadedModule, check_directory, check_package};
 use crate::version::ModuleVersion;
 
-/// Where a package is.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ModulePackageSource {
-    /// Fetched by a getter.
-    Source(SpecifiedModule),
-    /// An archive that the registry itself serves.
-    Direct(DirectArchive),
-    /// The package cache, which had the package when it was checked: a locked package, or any
-    /// package under `--offline`. `source` is the text for messages.
-    Cached { key: ModuleCacheKey, source: String },
-}
-
-impl ModulePackageSource {
-    /// Identifies uses of the same package by their exact text, as the tools do (facts 1.6).
-    pub(crate) fn key(&self) -> String {
-        match self {
-            Self::Source(module) => module.module.package().to_owned(),
-            Self::Direct(archive) => archive.url.to_string(),
-            Self::Cached { key, .. } => format!("cached {}", key.digest()),
-        }
-    }
-}
-
-/// A package that was put somewhere in this run.
+/// A copy of a package that this run has written.
 #[derive(Debug, Clone)]
 struct PackageCopy {
     dir: RootedPath,
     downloaded: DownloadedModule,
-    /// Whether the source points to this package now, as far as it was asked.
+    /// Whether this is the source's current package, rather than a locked one from the cache.
     is_current: bool,
 }
 
 /// The uses of a package. Locked while the package is fetched.
 type PackageCopies = Arc<Mutex<Vec<PackageCopy>>>;
 
-/// A package that is only read.
+/// A package that was fetched to be read, and not yet compared with the module lock.
 pub(crate) struct FetchedModulePackage {
     pub(crate) downloaded: DownloadedModule,
     /// The module's directory in it, according to its call and the registry.
@@ -69,13 +46,13 @@ pub(crate) struct FetchedModulePackage {
 
 /// Obtains module packages for all commands that use them on this machine. A locked package comes
 /// from an earlier use in this run or from the cache, without any request. Otherwise the source is
-/// asked what it points to, and that package comes from an earlier use, from the cache, or from a
-/// download, which is added to the cache.
+/// resolved to its current package, and that package comes from an earlier use, from the cache, or
+/// from a download, which is added to the cache.
 pub(crate) struct CachedModuleFetcher<'g> {
     resolver: &'g ModuleResolver,
     releases: Option<ModuleReleaseIndex>,
     cache: ModuleCacheClient,
-    /// The first use in each modules directory, by name.
+    /// The first copy in each modules directory, by `ModulePackageSource::key`.
     copies: SyncMutex<BTreeMap<String, PackageCopies>>,
 }
 
@@ -93,6 +70,7 @@ impl<'g> CachedModuleFetcher<'g> {
         self.resolver
     }
 
+    /// The versions in the cache, for selecting one under `--offline`.
     pub(crate) fn offline_versions(&self) -> OfflineVersions<'_> {
         OfflineVersions::Cache(self.releases.as_ref())
     }
@@ -138,8 +116,8 @@ impl<'g> CachedModuleFetcher<'g> {
         Ok(FetchedModulePackage { downloaded: existing.downloaded, subdir })
     }
 
-    /// Where the package is, and the module's directory in it. The registry is only asked if the
-    /// cache is not enough.
+    /// The location of the package, and the module's directory in it. Queries the registry only if
+    /// the cache cannot supply the package.
     async fn locate(
         &self,
         ResolvedModuleJob { job, package, subdir }: &ResolvedModuleJob,
@@ -182,7 +160,8 @@ impl<'g> CachedModuleFetcher<'g> {
         Arc::clone(copies.entry(origin.key()).or_default())
     }
 
-    /// An earlier use of the package, or a new one in `target` if the package is the `required` one.
+    /// An earlier use of the package, or a new one in `target` if the package is the `required`
+    /// one.
     async fn find_or_fetch(
         &self,
         resolved: &ResolvedModuleJob,

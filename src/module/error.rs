@@ -1,12 +1,12 @@
-//! The failures of a module that decide what happens to other calls.
+//! The errors of a module call. The variant decides whether other calls of the same package fail
+//! too.
 
-use crate::archive::{DirectoryHashError, ModuleFilesError};
-use crate::configuration::UnresolvedCall;
-use crate::diagnostic::{Citation, Classification, Classify, Diagnostic, ExitCode};
+use crate::archive::{ModuleFilesError, ModuleHashError};
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
 use crate::fs::DiskError;
+use crate::git::GitError;
 use crate::module::getter::ModuleFetchError;
 use crate::module::mismatch::ModuleMismatch;
-use crate::module::resolver::ModuleResolver;
 use crate::settings::BlockedRelease;
 
 /// Why a module could not be installed or mirrored.
@@ -19,27 +19,12 @@ pub(crate) enum ModuleInstallError {
     /// A failure of one call, which other calls of the same package need not have.
     #[error(transparent)]
     Call(Diagnostic),
+    /// Any other failure. It applies to all calls of the package.
     #[error(transparent)]
-    Outdated(#[from] Diagnostic),
+    Other(#[from] Diagnostic),
 }
 
 impl ModuleInstallError {
-    /// The error of a command for the call.
-    pub(crate) fn of_call(
-        self,
-        verb: &'static str,
-        call: &UnresolvedCall,
-        origins: &ModuleResolver,
-    ) -> Diagnostic {
-        let mut error = Diagnostic::from(self);
-        if origins.is_behind_mirror && error.exit_code() == ExitCode::Remote {
-            error =
-                error.hint_first("modules of a mirror need its web server; see `docs/air-gap.md`");
-        }
-        let error = error.context(format!("cannot {verb} module `{}`", call.key));
-        error.citing(&call.location, Citation::Parentheses)
-    }
-
     /// Whether the only cause is `--offline`.
     pub(crate) fn is_offline(&self) -> bool {
         matches!(self, Self::Fetch(ModuleFetchError::Offline))
@@ -51,7 +36,7 @@ impl ModuleInstallError {
         match self {
             Self::Fetch(source) => !(self.is_offline() || source.is_subdir_error()),
             Self::LockMismatch(_) | Self::Call(_) => false,
-            Self::Outdated(_) => true,
+            Self::Other(_) => true,
         }
     }
 
@@ -61,15 +46,21 @@ impl ModuleInstallError {
     }
 }
 
+impl From<GitError> for ModuleInstallError {
+    fn from(error: GitError) -> Self {
+        Self::Fetch(error.into())
+    }
+}
+
 impl From<DiskError> for ModuleInstallError {
     fn from(error: DiskError) -> Self {
-        Self::Outdated(error.into())
+        Self::Other(error.into())
     }
 }
 
 impl From<ModuleFilesError> for ModuleInstallError {
     fn from(error: ModuleFilesError) -> Self {
-        Self::Outdated(error.into())
+        Self::Other(error.into())
     }
 }
 
@@ -79,8 +70,8 @@ impl From<Box<BlockedRelease>> for ModuleInstallError {
     }
 }
 
-impl From<DirectoryHashError> for ModuleInstallError {
-    fn from(error: DirectoryHashError) -> Self {
+impl From<ModuleHashError> for ModuleInstallError {
+    fn from(error: ModuleHashError) -> Self {
         Self::Call(Diagnostic::from(error).context("cannot compare its files with the module lock"))
     }
 }
@@ -90,7 +81,7 @@ impl Classify for ModuleInstallError {
         match self {
             Self::Fetch(error) => error.classify(),
             Self::LockMismatch(mismatch) => ExitCode::Verification.hint(mismatch.hint()),
-            Self::Call(error) | Self::Outdated(error) => error.classify(),
+            Self::Call(error) | Self::Other(error) => error.classify(),
         }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Follows the calls, and installs the modules that are missing or differ from the module lock. The
 //! module manifest is written at the end, without the calls that failed, as the tools do. If there
-//! is a module lock, locked calls get exactly the locked packages; see `binding`.
+//! is a module lock, locked calls get exactly the locked packages; see `lock_check`.
 
 use futures_util::{StreamExt, stream};
 use std::collections::BTreeMap;
@@ -14,14 +14,13 @@ use crate::configuration::{ModuleWalk, RootModule, UnresolvedCall};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::error::ModuleInstallError;
+use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::lock_check::ModuleLockCheck;
 use crate::module::manifest::{ModuleRecord, ModulesManifest};
-use crate::module::mismatch::check_installed_files;
 use crate::module::modules_dir::ModulesDir;
 use crate::module::resolver::ModuleResolver;
-use crate::module::visitor::{
-    ModuleJob, ModuleVisitor, ResolvedModuleJob, fetch_each, visit_modules,
-};
+use crate::module::verify::check_installed_files;
+use crate::module::visitor::{ModuleVisitor, fetch_each, visit_modules};
 use crate::provider::{LockMode, ProviderFetcher};
 use crate::report::{Action, ModuleOutcome, Reporter, module_span};
 
@@ -47,16 +46,16 @@ struct RootModuleInstaller<'s, 'i> {
     walk: ModuleWalk,
     manifest: ModulesManifest,
     lock_check: ModuleLockCheck,
-    /// What was there for the calls whose modules are being installed.
+    /// The state before this run, for the calls whose modules are being installed.
     previous_states: BTreeMap<CallKey, InstallState>,
     outcomes: Vec<ModuleOutcome>,
 }
 
-/// What is installed for a call.
+/// How the installed module of a call compares with the call and its lock entry.
 enum InstallState {
-    /// Its module, and the directory of the package if that is known.
+    /// It matches. Holds the directory of the package if that is known.
     UpToDate(ModuleRecord, Option<PathBuf>),
-    /// Its module, with other files than the locked ones.
+    /// Its files differ from the locked ones.
     Modified(ModuleInstallError),
     /// Another module, or another version.
     Outdated,
@@ -79,7 +78,8 @@ impl<'i> ModuleInstaller<'i> {
 
     /// Installs the modules of `root`. Failures of single modules are in the outcomes.
     ///
-    /// `data_dir_owner` is the root module whose modules this run has installed in the same directory.
+    /// `data_dir_owner` is the root module whose modules this run has installed in the same
+    /// directory.
     pub(crate) async fn install(
         &self,
         root: &RootModule,
@@ -149,7 +149,7 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
             (self.check_installed(&call).instrument(module_span(&call)).await, call)
         });
         let checked: Vec<_> = stream::iter(checks).buffered(self.installer.jobs).collect().await;
-        let mut job = Vec::new();
+        let mut level = Vec::new();
         for (installed, call) in checked {
             match installed {
                 InstallState::UpToDate(record, package) => {
@@ -163,11 +163,11 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
                     self.previous_states.insert(call.key.clone(), other);
                     let locked = self.lock_check.lock_entry(&call).cloned();
                     let previous = self.lock_check.locked_version(&call);
-                    job.push(ModuleJob { previous, ..ModuleJob::new(call, locked) });
+                    level.push(ModuleJob { previous, ..ModuleJob::new(call, locked) });
                 }
             }
         }
-        Some(job)
+        Some(level)
     }
 
     async fn fetch(
@@ -211,7 +211,7 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
             }
             Err(error) => {
                 self.walk.skip_call(&call.key);
-                let error = error.of_call("install", &call, self.installer.resolver());
+                let error = self.installer.resolver().call_error("install", &call, error);
                 self.outcomes.push(outcome.failed(error));
             }
         }
@@ -219,7 +219,7 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
 }
 
 impl RootModuleInstaller<'_, '_> {
-    /// Compares what is installed for a call with the call and its lock entry.
+    /// Compares the installed module with the call and its lock entry.
     async fn check_installed(&self, call: &UnresolvedCall) -> InstallState {
         let (key, modules_dir) = (&call.key, &self.modules_dir);
         let Some(record) = modules_dir.installed_record(&self.manifest, call).cloned() else {

@@ -12,12 +12,13 @@ use crate::fs::{DiskError, RootedPath, TempDir, run_blocking};
 use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::ModuleFetchError;
+use crate::module::job::ModuleJob;
 use crate::module::resolver::ModuleResolver;
-use crate::module::visitor::ModuleJob;
 use crate::provider::ProviderFetcher;
 use crate::report::{Action, ModuleOutcome, Summary, labelled_span};
 use crate::version::{ModuleConstraints, ModuleVersion};
 
+/// The arguments of `install ADDRESS --dir DIR` for a registry module.
 #[derive(Debug, Clone)]
 pub(crate) struct InstallModuleRequest {
     /// The module, with its directory in the package.

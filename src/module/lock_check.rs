@@ -1,4 +1,4 @@
-//! How the module lock of a root module restricts its calls during an installation.
+//! Reads the module lock, and matches the calls of a root module with its entries.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -67,6 +67,8 @@ pub(crate) fn read_module_lock(root: &RootModule) -> Result<Option<ModuleLock>, 
     read_module_lock_in(&root.dir, Some(&root.repository))
 }
 
+/// Like `read_module_lock`, for the directory `dir`. With a `read_root`, the file must be inside
+/// it.
 pub(crate) fn read_module_lock_in(
     dir: &Path,
     read_root: Option<&ReadRoot>,
@@ -111,7 +113,7 @@ pub(crate) fn pins_package(locked: &LockedModule, source: &ModuleSource) -> bool
     }
 }
 
-/// What the module lock lacks for a call; `None` if the call is locked.
+/// Why the module lock does not cover a call; `None` if the call is locked.
 pub(crate) fn find_lock_gap(lock: &ModuleLock, call: &UnresolvedCall) -> Option<ModuleLockGap> {
     match (find_lock_entry(lock, call), lock.calls.get(&call.key)) {
         (Some(locked), _) if pins_package(locked, &call.source) => None,
@@ -140,8 +142,8 @@ impl ModuleLockCheck {
         })
     }
 
-    /// The lock entry that the call's package has to match. It also holds with `--upgrade` (promise 4),
-    /// because only `lock` writes the module lock.
+    /// The lock entry that the call's package has to match. It also holds with `--upgrade` (promise
+    /// 4), because only `lock` writes the module lock.
     pub(crate) fn lock_entry(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
         let lock = self.lock.as_ref()?;
         find_lock_entry(lock, call).filter(|locked| pins_package(locked, &call.source))
@@ -152,8 +154,8 @@ impl ModuleLockCheck {
         find_lock_entry(self.lock.as_ref()?, call)?.version.clone()
     }
 
-    /// Separates the calls that must not be followed, with the reason: under `--locked`, those that
-    /// are not locked.
+    /// Splits the calls into allowed and rejected ones. Under `--locked`, calls that are not locked
+    /// are rejected.
     pub(crate) fn partition_calls(
         &mut self,
         open: Vec<UnresolvedCall>,
@@ -177,7 +179,7 @@ impl ModuleLockCheck {
         (allowed, rejected)
     }
 
-    /// Tells the user what is left for `provender lock` to do.
+    /// Prints a note if the user should run `provender lock`.
     pub(crate) fn report(&self, reporter: &dyn Reporter) {
         if self.lock.is_none() || self.seen.is_empty() {
             return;
@@ -238,7 +240,7 @@ fn may_be_directory(module: &RemoteModule) -> bool {
     let pairs = query_pairs(query).unwrap_or_default();
     let archive = pairs.iter().find(|(key, _)| key == "archive");
     let archive = archive.map(|(_, value)| value.as_str());
-    // What is an archive for one tool can be a directory for the other.
+    // The tools know different archive extensions.
     [Tool::Terraform, Tool::Tofu]
         .iter()
         .any(|tool| UrlFormat::detect(path, archive, *tool) == UrlFormat::None)

@@ -21,7 +21,7 @@ use crate::version::{ModuleConstraints, ModuleVersion, ModuleVersionError};
 /// The name of the manifest in the directory of installed modules.
 pub(crate) const MODULES_MANIFEST_NAME: &str = "modules.json";
 
-/// All records in the order in which they are written, which is bytewise by key.
+/// The contents of `.terraform/modules/modules.json`. Records are written in bytewise key order.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ModulesManifest {
     /// By key. The root module's key is empty.
@@ -44,9 +44,7 @@ impl ModuleRecord {
     pub fn root() -> Self {
         Self { source: String::new(), version: None, dir: ".".to_owned() }
     }
-}
 
-impl ModuleRecord {
     /// Whether the module in this record satisfies a call of `source` with these constraints (facts
     /// 3.3).
     pub fn satisfies(
@@ -156,6 +154,7 @@ fn parse_record(raw: RawRecord, tool: Tool) -> Result<ModuleRecord, ModulesManif
     })
 }
 
+/// Why `modules.json` cannot be parsed.
 #[derive(Debug, thiserror::Error)]
 pub enum ModulesManifestError {
     /// Invalid JSON, or a value of the wrong type.

@@ -1,4 +1,15 @@
 //! Modules: selects their versions, fetches their packages and installs them.
+//!
+//! - `install` fills `.terraform/modules` (`modules_dir`, `manifest`); `install_by_address`
+//!   installs
+//!   one module into a directory.
+//! - `visitor` follows the calls of a module tree, for `install`, `lock` and `mirror`.
+//! - `resolver` selects a version and asks the registry for the location of its package.
+//! - `cached_fetcher` takes a package from the cache, or downloads it with a `getter`.
+//! - `lock_check` matches calls with the module lock, and `verify` compares packages with it.
+//!
+//! The hash of a module is computed in `archive/module/hash.rs`, next to the code that unpacks
+//! module archives. Git sources are fetched by `crate::git`.
 
 mod cache;
 mod cached_fetcher;
@@ -6,39 +17,41 @@ mod error;
 mod getter;
 mod install;
 mod install_by_address;
+mod job;
 mod lock_check;
 mod manifest;
 mod mismatch;
 mod modules_dir;
+mod package_source;
 mod persist;
 mod releases;
 mod resolver;
 mod scratch_dir;
+mod verify;
 mod versions;
 mod visitor;
 
-pub(crate) use cached_fetcher::{CachedModuleFetcher, FetchedModulePackage, ModulePackageSource};
+pub(crate) use cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
 pub(crate) use error::ModuleInstallError;
 pub use getter::ModuleFetcher;
 pub(crate) use getter::{
-    FetchedModule, ModuleFetchError, STALL_HINT, Subdir, find_subdir, is_archive,
-    unsupported_getter, validate_redirect,
+    FetchedModule, ModuleFetchError, Subdir, find_subdir, is_archive, unsupported_getter,
+    validate_redirect,
 };
 pub(crate) use install::{InstalledModules, ModuleInstaller, start_walk};
 pub(crate) use install_by_address::{InstallModuleRequest, install_module};
+pub(crate) use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 pub(crate) use lock_check::{
     ModuleLockGap, find_lock_entry, find_lock_gap, module_lock_differs, pins_package,
     read_module_lock, read_module_lock_in,
 };
 pub use manifest::{ModuleRecord, ModulesManifest, ModulesManifestError};
-pub(crate) use mismatch::{
-    DownloadedModule, ModuleMismatch, check_directory, check_downloaded, describe_identity,
-    may_be_repacked,
-};
+pub(crate) use mismatch::{ModuleMismatch, describe_identity};
 pub(crate) use modules_dir::ModulesDir;
-pub(crate) use releases::OfflineVersions;
-pub(crate) use resolver::ModulePackage;
+pub(crate) use package_source::ModulePackageSource;
+pub(crate) use releases::{MirroredVersions, OfflineVersions};
 pub use resolver::{ModuleResolver, ModuleVersionCache};
 pub(crate) use scratch_dir::ScratchDir;
+pub(crate) use verify::{DownloadedModule, check_directory, check_downloaded, may_be_repacked};
 pub(crate) use versions::{list_module_versions, module_versions_error};
-pub(crate) use visitor::{ModuleJob, ModuleVisitor, ResolvedModuleJob, fetch_each, visit_modules};
+pub(crate) use visitor::{ModuleVisitor, fetch_each, visit_modules};

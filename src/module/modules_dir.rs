@@ -78,7 +78,7 @@ impl ModulesDir {
         }
     }
 
-    /// Where the package of a call is installed.
+    /// The directory in which the package of a call is installed.
     pub(crate) fn package_dir(&self, key: &CallKey) -> RootedPath {
         self.dir.join(key.as_str())
     }
@@ -137,8 +137,8 @@ impl ModulesDir {
     /// hostile, so outside the repository and the data directory only the directory that the source
     /// itself names is accepted.
     ///
-    /// Only the call's own package may be where `install` puts packages, and only a directory on this disk
-    /// may be linked there.
+    /// In directories where `install` puts packages, only the call's own package is accepted, and
+    /// only a directory on this disk may be linked there.
     pub(crate) fn is_trusted_dir(&self, key: &CallKey, dir: &str, source: &str) -> bool {
         let (path, package) = (self.root.join(dir), self.package_dir(key));
         let is_below = |top: &Path| ReadRoot::new(top).resolve(&path).is_ok();
@@ -191,8 +191,8 @@ impl ModulesDir {
             .with_context(|| format!("cannot parse the module manifest `{}`", path.display()))
     }
 
-    /// Creates an empty manifest if only `TF_DATA_DIR` shows that the directory is for packages. Later runs
-    /// then recognise it without that variable, even if this one fails.
+    /// Creates an empty manifest in a data directory with a custom name. Later runs then recognise
+    /// the directory without `TF_DATA_DIR`, even if this one fails.
     pub(crate) fn ensure_manifest(&self) -> Result<(), DiskError> {
         if self.manifest_prefix.starts_with(".terraform")
             || self.manifest_path().checked_exists()?

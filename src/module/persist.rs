@@ -7,7 +7,7 @@ use crate::fs::{CopyMethod, CopyOptions, RootedPath, TempDir, run_blocking};
 use crate::lockfile::LockedModule;
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::FetchedModule;
-use crate::module::mismatch::{DownloadedModule, check_package};
+use crate::module::verify::{DownloadedModule, check_package};
 
 /// Moves the package to `target`, if it is the `locked` one.
 pub(crate) async fn persist_package(
@@ -36,10 +36,9 @@ pub(crate) async fn persist_package(
     Ok(())
 }
 
-/// Copies an installed package. Copies in the same modules directory can share their files; a copy
-/// in another one is independent,
-/// and has the hidden files, because it is the first use there. If the package is a link to a local directory, which may be a
-/// whole disk, only the link is copied.
+/// Copies an installed package. Copies in the same modules directory can share their files. A copy
+/// in another one is independent and has the hidden files, because it is the first use there. If
+/// the package is a symlink to a local directory, only the symlink is copied.
 pub(crate) async fn copy_package(
     from: PathBuf,
     target: RootedPath,
@@ -57,7 +56,7 @@ pub(crate) async fn copy_package(
             fs::copy_tree_hashed(&from, &content)?;
             CopyMethod::Copy
         };
-        tracing::debug!("placed `{}` by {copy_method}", target.display());
+        tracing::debug!("installed `{}` by {copy_method}", target.display());
         // Not synced here: the module manifest is written to the same directory later, which syncs
         // both.
         fs::move_dir(&content, &target)

@@ -1,16 +1,17 @@
-//! What the package cache knows about modules from registries: locked packages, which need no
-//! request, and the versions that are available under `--offline`, which a mirror lists as well.
+//! Resolves registry modules without a registry: finds locked packages in the cache, and lists the
+//! versions in the cache or a mirror under `--offline`.
+
+use futures_util::future::BoxFuture;
 
 use crate::address::{ModuleAddr, PackageDir, Tool};
 use crate::cache::{CachedRelease, ModuleReleaseIndex};
 use crate::fs::run_blocking;
 use crate::lockfile::LockedModule;
-use crate::mirror::ModuleMirror;
-use crate::module::cached_fetcher::ModulePackageSource;
+use crate::module::package_source::ModulePackageSource;
 use crate::version::ModuleVersion;
 
 /// The package of a version, and the module's directory in it, if the cache is enough to get it:
-/// because it has the locked package, or because no registry can be asked.
+/// because it has the locked package, or because the run is offline.
 pub(crate) async fn lookup_release(
     releases: &ModuleReleaseIndex,
     (addr, version): (&ModuleAddr, &ModuleVersion),
@@ -29,15 +30,25 @@ pub(crate) async fn lookup_release(
     Some((ModulePackageSource::Cached { key, source }, subdir))
 }
 
-/// What lists the versions of modules under `--offline`.
+/// A mirror that can list the versions of a module.
+pub(crate) trait MirroredVersions: Sync {
+    /// The error is the text of a warning.
+    fn mirrored_versions(
+        &self,
+        addr: ModuleAddr,
+    ) -> BoxFuture<'_, Result<Vec<ModuleVersion>, String>>;
+}
+
+/// The source of module versions under `--offline`.
 #[derive(Clone, Copy)]
 pub(crate) enum OfflineVersions<'r> {
     /// The package cache, if it is in use.
     Cache(Option<&'r ModuleReleaseIndex>),
-    Mirror(&'r ModuleMirror),
+    Mirror(&'r dyn MirroredVersions),
 }
 
 impl OfflineVersions<'_> {
+    /// The versions of a module. An error is logged as a warning and gives an empty list.
     pub(crate) async fn list(self, addr: &ModuleAddr, tool: Tool) -> Vec<ModuleVersion> {
         let addr = addr.clone();
         let versions = match self {
@@ -47,11 +58,7 @@ impl OfflineVersions<'_> {
                 let versions = run_blocking(move || releases.versions(&addr, tool)).await;
                 versions.map_err(|error| format!("the package cache cannot be read: {error}"))
             }
-            Self::Mirror(mirror) => {
-                let mirror = mirror.clone();
-                let versions = run_blocking(move || mirror.listed_versions(&addr)).await;
-                versions.map_err(|error| error.to_string())
-            }
+            Self::Mirror(mirror) => mirror.mirrored_versions(addr).await,
         };
         versions.unwrap_or_else(|error| {
             tracing::warn!("{error}");
@@ -60,7 +67,7 @@ impl OfflineVersions<'_> {
     }
 }
 
-/// Records the registry's answer for later runs with `--offline`. A failure to write it is only
+/// Records the registry's response for later runs with `--offline`. A failure to write it is only
 /// logged.
 pub(crate) async fn record_release(
     releases: &ModuleReleaseIndex,

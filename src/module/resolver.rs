@@ -1,5 +1,5 @@
-//! Where modules come from: the version for a call, and the location of its package (facts/modules
-//! 2.3, 3.4).
+//! Selects the version for a module call, and finds the location of its package (facts/modules 2.3,
+//! 3.4).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,23 +9,23 @@ use url::Url;
 use crate::address::{Hostname, ModuleAddr, ModuleSource, PackageDir, RegistryModule, Tool};
 use crate::archive::ModuleLimits;
 use crate::configuration::UnresolvedCall;
-use crate::diagnostic::{ExitCode, hint};
+use crate::diagnostic::{Citation, Diagnostic, ExitCode, hint};
 use crate::fs::RootedPath;
 use crate::git::GitClient;
 use crate::http::{RetryPolicy, SingleFlightCache, SpecifiedBy};
-use crate::module::cached_fetcher::ModulePackageSource;
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::{FetchedModule, ModuleFetchError, ModuleFetcher, Subdir};
+use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
+use crate::module::package_source::ModulePackageSource;
 use crate::module::releases::OfflineVersions;
-use crate::module::visitor::{ModuleJob, ResolvedModuleJob};
-use crate::provider::{ReleasePolicy, VersionSelection, select_latest, without_date};
+use crate::provider::{ReleasePolicy, VersionSelection, select_latest, with_min_age_hint};
 use crate::registry::{ModuleLocation, ModuleRegistryClient, SpecifiedModule};
 use crate::settings::{BlockedRelease, Environment};
 use crate::version::{
     LatestVersions, ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases,
 };
 
-/// The clients that modules are fetched with.
+/// Resolves module calls to packages. Holds the clients and the release policy of a run.
 #[derive(Debug)]
 pub struct ModuleResolver {
     /// `None` under `--offline`.
@@ -33,36 +33,18 @@ pub struct ModuleResolver {
     pub getter: ModuleFetcher,
     /// Which releases may be chosen.
     pub policy: Arc<ReleasePolicy>,
-    /// Whether all providers come from mirrors, as on the far side of an air gap.
+    /// Whether all providers come from mirrors, as on an air-gapped machine.
     pub is_behind_mirror: bool,
     pub version_cache: ModuleVersionCache,
 }
 
-/// The versions of each module that a run can choose from, newest first. Of several equal ones, the first
-/// is chosen.
+/// The versions of each module that a run can choose from, newest first. Of several equal ones, the
+/// first is chosen.
 pub type ModuleVersionCache = SingleFlightCache<ModuleAddr, Vec<ModuleVersion>>;
 
-/// The maximum number of versions of a module that are compared with the constraints of each call. No
-/// module has that many.
+/// The maximum number of versions of a module that are compared with the constraints of each call.
+/// No module has that many.
 const MAX_VERSIONS: usize = 100_000;
-
-/// A module package, as calls name it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ModulePackage {
-    /// A version of a module in a registry.
-    Release(ModuleAddr, ModuleVersion),
-    Remote(SpecifiedModule),
-}
-
-impl ModulePackage {
-    /// Identifies the package among all others.
-    pub(crate) fn key(&self) -> String {
-        match self {
-            Self::Release(addr, version) => format!("{addr} {version}"),
-            Self::Remote(module) => module.module.package().to_owned(),
-        }
-    }
-}
 
 impl ModuleResolver {
     /// Makes no requests; only local directories and archives can be used.
@@ -143,7 +125,7 @@ impl ModuleResolver {
         }
     }
 
-    /// Records the hosts of registries that the user named.
+    /// Marks the hosts of registries as named by the user, for the access rules (promise 6).
     pub fn trust_hosts<'h>(&self, hosts: impl IntoIterator<Item = &'h Hostname>) {
         if let Some(http) = &self.getter.http {
             let urls = hosts.into_iter().map(|host| host.url("/"));
@@ -151,7 +133,7 @@ impl ModuleResolver {
         }
     }
 
-    /// Records the hosts of registries that modules of others need.
+    /// Marks the hosts of registries as named by third-party modules.
     pub(crate) fn register_third_party_hosts(&self, hosts: &BTreeSet<Hostname>) {
         if let Some(http) = &self.getter.http {
             let urls = hosts.iter().map(|host| host.url("/"));
@@ -159,7 +141,7 @@ impl ModuleResolver {
         }
     }
 
-    /// Records who has chosen the source's address.
+    /// Records in the access rules whether the user or a third party named the host of a call.
     pub(crate) fn register_call_host(&self, call: &UnresolvedCall) {
         let url = match &call.source {
             ModuleSource::Registry(module) => Some(module.addr.hostname().url("/")),
@@ -221,8 +203,8 @@ impl ModuleResolver {
         self.version_cache.get_or_try_init(addr.clone(), load).await
     }
 
-    /// The newest versions among `offered` that constraints and rules allow. `locked` is the version
-    /// that a lock file has, which may have any age.
+    /// The newest versions in `available` that constraints and rules allow. `locked` is the version
+    /// that a lock file has, to which the minimum age does not apply.
     pub(crate) async fn select_latest(
         &self,
         addr: &ModuleAddr,
@@ -236,7 +218,7 @@ impl ModuleResolver {
         select_latest(matching, latest, check).await
     }
 
-    /// Why the rules do not allow a version.
+    /// The rule that blocks a version, if any.
     async fn check_release(
         &self,
         addr: &ModuleAddr,
@@ -257,7 +239,7 @@ impl ModuleResolver {
         };
         let released = released.map_err(|error| {
             let message = format!("cannot find out when version {version} was released");
-            ModuleInstallError::Call(without_date(error).context(message))
+            ModuleInstallError::Call(with_min_age_hint(error).context(message))
         })?;
         Ok(self.policy.check_age((addr, addr.hostname(), version), limit, released))
     }
@@ -279,6 +261,22 @@ impl ModuleResolver {
                 (ModulePackageSource::Direct(archive.clone()), PackageDir::root())
             }
         })
+    }
+
+    /// Turns `error` into "cannot VERB module `KEY`", with the location of the call.
+    pub(crate) fn call_error(
+        &self,
+        verb: &'static str,
+        call: &UnresolvedCall,
+        error: ModuleInstallError,
+    ) -> Diagnostic {
+        let mut error = Diagnostic::from(error);
+        if self.is_behind_mirror && error.exit_code() == ExitCode::Remote {
+            error =
+                error.hint_first("modules of a mirror need its web server; see `docs/air-gap.md`");
+        }
+        let error = error.context(format!("cannot {verb} module `{}`", call.key));
+        error.citing(&call.location, Citation::Parentheses)
     }
 
     /// Fetches a package into the empty directory `dir`.
@@ -305,7 +303,7 @@ pub(crate) fn prerelease_syntax(tool: Tool) -> PrereleaseSyntax {
     }
 }
 
-/// The error for constraints that match none of `offered`, which is sorted from newest to oldest.
+/// The error for constraints that match none of `available`, which is sorted from newest to oldest.
 pub(super) fn no_matching_module_version(
     addr: &ModuleAddr,
     constraints: &ModuleConstraints,

@@ -1,4 +1,4 @@
-//! A place for packages that are only read.
+//! A temporary directory for module packages that are read but not installed.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -9,11 +9,12 @@ use crate::configuration::ModuleWalk;
 use crate::fs;
 use crate::fs::{DiskError, RootedPath, TempDir, run_blocking};
 
-/// A temporary directory, which is created when it is first needed and exists as long as this value.
+/// A temporary directory, which is created when it is first needed and exists as long as this
+/// value.
 pub(crate) struct ScratchDir {
     parent: RootedPath,
     dir: OnceCell<TempDir>,
-    /// How many packages have a place in it.
+    /// The number of paths handed out.
     count: AtomicUsize,
 }
 
@@ -23,7 +24,7 @@ impl ScratchDir {
         Self { parent, dir: OnceCell::new(), count: AtomicUsize::new(0) }
     }
 
-    /// A path for a package. There is nothing yet.
+    /// A new path for a package. The caller creates the directory.
     pub(crate) async fn next_path(&self) -> Result<RootedPath, DiskError> {
         let parent = self.parent.clone();
         let make = || {
@@ -37,14 +38,15 @@ impl ScratchDir {
         Ok(dir.path().join(index.to_string()))
     }
 
-    /// Keeps temporary paths out of the failures of a walk. They are gone when the user reads about them.
+    /// Rewrites the temporary paths in the failures of a walk, since they are deleted before the
+    /// user reads the message.
     pub(crate) fn redact_paths(&self, walk: &mut ModuleWalk) {
         walk.failures
             .iter_mut()
             .for_each(|failure| failure.map_paths(|path| self.display_path(path)));
     }
 
-    /// The path for messages: `<package>/…` for what is here.
+    /// The path for messages: `<package>/…` if it is in this directory.
     pub(crate) fn display_path(&self, path: &Path) -> PathBuf {
         match self.dir.get().and_then(|dir| path.strip_prefix(dir.path().unchecked()).ok()) {
             Some(relative) => {

@@ -1,4 +1,4 @@
-//! `versions` for modules.
+//! Lists the versions of a registry module, for the `versions` command.
 
 use crate::address::{ModuleAddr, ModuleRequest, Tool};
 use crate::diagnostic::Diagnostic;

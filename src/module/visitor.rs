@@ -1,5 +1,5 @@
-//! The walk over trees of modules whose packages have to be obtained. All commands take it, and
-//! each decides what it does with a package.
+//! Follows the calls of module trees and fetches their packages. All commands share this loop, and
+//! each handles the packages in its own `ModuleVisitor`.
 //!
 //! Works level by level: the modules that are on disk are read, then the packages of all modules
 //! that they call are obtained at once, each only once, and so on until every call is done.
@@ -9,59 +9,22 @@ use std::collections::BTreeMap;
 use futures_util::{StreamExt, stream};
 use tracing::{Instrument, Span};
 
-use crate::configuration::UnresolvedCall;
 use crate::diagnostic::ExitCode;
 use crate::hash::PackageIdentity;
-use crate::lockfile::LockedModule;
 use crate::module::error::ModuleInstallError;
-use crate::module::getter::Subdir;
-use crate::module::lock_check::pins_package;
+use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::releases::OfflineVersions;
-use crate::module::resolver::{ModulePackage, ModuleResolver};
+use crate::module::resolver::ModuleResolver;
 use crate::report::module_span;
-use crate::version::ModuleVersion;
-
-/// A call whose module is wanted.
-pub(crate) struct ModuleJob {
-    /// The number of the tree, for commands that follow several at once.
-    pub(crate) tree_index: usize,
-    pub(crate) call: UnresolvedCall,
-    /// The lock entry that the package has to match.
-    pub(crate) locked: Option<LockedModule>,
-    /// For modules from registries. `None` until it is selected.
-    pub(crate) version: Option<ModuleVersion>,
-    /// The version in the module lock, if another one may be selected. It may have any age.
-    pub(crate) previous: Option<ModuleVersion>,
-}
-
-impl ModuleJob {
-    /// A call that keeps the version of its lock entry.
-    pub(crate) fn new(call: UnresolvedCall, locked: Option<LockedModule>) -> Self {
-        let version = locked.as_ref().and_then(|locked| locked.version.clone());
-        Self { tree_index: 0, call, locked, version, previous: None }
-    }
-
-    /// The lock entry, if it identifies a package.
-    pub(crate) fn locked_package(&self) -> Option<&LockedModule> {
-        self.locked.as_ref().filter(|locked| pins_package(locked, &self.call.source))
-    }
-}
-
-/// A call, and the package that it leads to.
-pub(crate) struct ResolvedModuleJob {
-    pub(crate) job: ModuleJob,
-    pub(crate) package: ModulePackage,
-    /// The module's directory in the package, as the call names it.
-    pub(crate) subdir: Subdir,
-}
 
 /// A command that follows the calls of modules.
 pub(crate) trait ModuleVisitor {
-    /// What is known of a module once its package is there.
+    /// The result of fetching one module.
     type Module;
     type Error: From<ModuleInstallError>;
 
-    /// Reads the modules that are on disk, and returns the calls of others. `None` ends the walk.
+    /// Reads the modules that are on disk, and returns the calls that need a package. `None` ends
+    /// the walk.
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>>;
 
     /// Obtains a package for all calls of a level that need it.
@@ -70,7 +33,7 @@ pub(crate) trait ModuleVisitor {
         calls: Vec<ResolvedModuleJob>,
     ) -> Vec<(ModuleJob, Result<Self::Module, Self::Error>)>;
 
-    /// Enters the result of a call into its tree.
+    /// Records the result of a call in its tree.
     async fn record(&mut self, job: ModuleJob, result: Result<Self::Module, Self::Error>);
 }
 
@@ -81,8 +44,8 @@ pub(crate) async fn visit_modules(
     offline: OfflineVersions<'_>,
     jobs: usize,
 ) {
-    while let Some(job) = visitor.next_calls().await {
-        let resolving = stream::iter(job).map(|job| {
+    while let Some(level) = visitor.next_calls().await {
+        let resolving = stream::iter(level).map(|job| {
             let span = module_span(&job.call);
             resolver.resolve(job, offline).instrument(span)
         });
@@ -95,7 +58,7 @@ pub(crate) async fn visit_modules(
             }
         }
         let fetching = stream::iter(packages.into_values()).map(|mut calls| {
-            // What the user names may be fetched with the user's logins.
+            // Calls that the user names go first, since they may use the user's credentials.
             calls.sort_by_key(|it| !it.job.call.is_user_named);
             let span = calls.first().map_or_else(Span::none, |it| module_span(&it.job.call));
             visitor.fetch(calls).instrument(span)

@@ -1,4 +1,5 @@
-//! Moves blobs between a registry and this machine.
+//! Downloads and uploads blobs. Downloads are verified against their digest, and large uploads
+//! resume after a failure.
 
 use bytes::Bytes;
 use url::Url;
@@ -17,16 +18,16 @@ use crate::secret::RedactedUrl;
 /// Larger files are sent in several parts, so that a broken connection costs only one.
 const CHUNK_SIZE: u64 = 16 << 20;
 
-/// For a package or module, as for those from registries.
+/// The size limit for a provider or module package.
 const MAX_BLOB_SIZE: u64 = 8 << 30;
 
-/// How often the parts of one file may fail.
+/// The number of retries for one blob.
 const MAX_FAILURES: u32 = 5;
 
 const MAX_REDIRECTS: usize = 10;
 
 impl OciClient {
-    /// The content of a small blob.
+    /// Downloads a blob of at most `size` bytes into memory, and verifies its digest.
     pub async fn pull_bytes(
         &self,
         repository: &OciRepository,
@@ -34,7 +35,7 @@ impl OciClient {
         size: u64,
     ) -> Result<Vec<u8>, OciError> {
         let request = self.request(Method::GET, repository, &blob_path(digest));
-        let response = self.send_authenticated(OciRequest { cap: size, ..request }).await?;
+        let response = self.send_authenticated(OciRequest { max_size: size, ..request }).await?;
         if response.status != 200 {
             return Err(OciError::from_response("to send a file", &response));
         }
@@ -44,7 +45,7 @@ impl OciClient {
         Ok(response.body)
     }
 
-    /// Downloads a blob.
+    /// Downloads a blob to `target`, and verifies its size and digest.
     pub async fn pull_file(
         &self,
         repository: &OciRepository,
@@ -73,7 +74,7 @@ impl OciClient {
             let url = RedactedUrl::new(&repository_url(repository, &blob_path(digest)));
             return Err(HttpError::TooLarge { url, max_size: MAX_BLOB_SIZE }.into());
         }
-        // Asks for a login if that is necessary.
+        // This request authenticates if necessary, which the download cannot do itself.
         if !self.has_blob(repository, digest).await? {
             let url = RedactedUrl::new(&repository_url(repository, &blob_path(digest)));
             return Err(HttpError::UnexpectedStatus { url, status: 404, attempts: 1 }.into());
@@ -108,7 +109,7 @@ impl OciClient {
         }
     }
 
-    /// Stores a small blob.
+    /// Uploads a small blob in one request.
     pub async fn push_bytes(
         &self,
         repository: &OciRepository,
@@ -130,8 +131,9 @@ impl OciClient {
         Ok(())
     }
 
-    /// Stores a file with this digest, unless the registry has it. `mount_from` is a repository that may have
-    /// the blob already, so that the registry need not get it again.
+    /// Uploads a file with this digest and size, unless the repository has it. `mount_from` is a
+    /// repository that may have the blob already, so that the registry can mount it without an
+    /// upload.
     pub async fn push_file(
         &self,
         repository: &OciRepository,
@@ -164,12 +166,13 @@ impl OciClient {
                     tracing::info!("a part of the upload failed: {error}");
                     failures += 1;
                     (sent, upload) = self.resume_upload(repository, upload).await?;
+                    sent = sent.min(size);
                 }
             }
         }
     }
 
-    /// Begins an upload, and returns where it goes; `None` if the registry took the blob from another
+    /// Starts an upload and returns its URL; `None` if the registry mounted the blob from another
     /// repository.
     async fn start_upload(
         &self,
@@ -206,7 +209,7 @@ impl OciClient {
                 ("content-range", range),
             ],
             content,
-            // The registry may have got a part of it.
+            // The registry may have received a part of the chunk.
             retry: RetryPolicy::none(),
             ..self.request(Method::PATCH, repository, "")
         };
@@ -217,7 +220,7 @@ impl OciClient {
         upload_location(&response)
     }
 
-    /// How much of an upload has arrived, and where it goes on.
+    /// The number of bytes that the registry has received, and the URL for the next chunk.
     async fn resume_upload(
         &self,
         repository: &OciRepository,
@@ -231,7 +234,7 @@ impl OciClient {
         let last =
             response.header("range").and_then(|range| range.rsplit('-').next()?.parse().ok());
         // Registries write `0-0` for nothing as well as for one byte.
-        let sent = last.map_or(0, |last: u64| if last == 0 { 0 } else { last + 1 });
+        let sent = last.map_or(0, |last: u64| if last == 0 { 0 } else { last.saturating_add(1) });
         Ok((sent, upload_location(&response)?))
     }
 
@@ -254,7 +257,7 @@ impl OciClient {
         let response = self.send_authenticated(request).await;
         match response {
             Ok(response) if response.is_success() => Ok(()),
-            // Its answer may have got lost.
+            // The upload may have succeeded although its response was lost.
             Err(_) if self.has_blob(repository, digest).await? => Ok(()),
             Ok(response) => Err(OciError::from_response("an upload", &response)),
             Err(error) => Err(error),
@@ -266,7 +269,7 @@ fn blob_path(digest: Sha256Digest) -> String {
     format!("blobs/sha256:{digest}")
 }
 
-/// Where an upload goes on.
+/// The URL for the next request of an upload, which must be https.
 fn upload_location(response: &Response) -> Result<Url, OciError> {
     let url = response.header("location").and_then(|it| response.final_url.join(it).ok());
     url.filter(|url| url.scheme() == "https").ok_or_else(|| {

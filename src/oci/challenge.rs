@@ -1,4 +1,5 @@
-//! What a registry asks for in `WWW-Authenticate` (RFC 9110, 11.6.1).
+//! Parses the authentication challenge in a registry's `WWW-Authenticate` header (RFC 9110,
+//! 11.6.1).
 
 use std::collections::BTreeMap;
 

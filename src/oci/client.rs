@@ -1,4 +1,5 @@
-//! Requests for tags, manifests and blobs, with the login that the registry asks for.
+//! The client for OCI registries: tags, manifests, and authentication with a password or bearer
+//! token. Its methods for blobs are in `blobs`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,19 +23,19 @@ use crate::oci::error::OciError;
 use crate::oci::manifest::{ArtifactType, MAX_MANIFEST_BYTES, OciManifest};
 use crate::secret::{RedactedUrl, Secret};
 
-/// A tag has at most 128 characters.
-const TAGS_CAP: u64 = 8 << 20;
+/// The size limit for one page of tags or repositories.
+const MAX_PAGE_SIZE: u64 = 8 << 20;
 /// Far more than any repository has.
 const MAX_LIST_ENTRIES: usize = 500_000;
 const MAX_TAG_LEN: usize = 128;
-/// No name of a repository is longer.
 const MAX_REPOSITORY_NAME_LEN: usize = 255;
-const TOKEN_CAP: u64 = 1 << 20;
+const MAX_TOKEN_RESPONSE_SIZE: u64 = 1 << 20;
 const CLIENT_ID: &str = "provender";
-/// How often a manifest is sent that collides with another one.
+/// The number of attempts to push a manifest that another process pushes at the same time.
 const MAX_ATTEMPTS: u32 = 5;
 
-/// One registry. Clones share its tokens.
+/// A client for OCI registries. It authenticates when a registry responds with 401, and caches the
+/// result for each repository. Clones share the cache.
 #[derive(Debug, Clone)]
 pub struct OciClient {
     pub(super) http: Client,
@@ -43,10 +44,10 @@ pub struct OciClient {
     auth_cache: Arc<SyncMutex<BTreeMap<OciRepository, AuthSlot>>>,
 }
 
-/// What a registry has asked for, for one repository. Locked while it is asked for anew.
+/// The cached authorization for one repository. It is locked during authentication.
 type AuthSlot = Arc<Mutex<Option<Authorization>>>;
 
-/// Proves to a registry who asks.
+/// The content of an `Authorization` header.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Authorization {
     Password { username: String, password: Secret },
@@ -60,12 +61,12 @@ pub struct PulledManifest {
     pub size: u64,
     /// `None` for images of other kinds.
     pub manifest: Option<OciManifest>,
-    /// Whether it is not valid. Other programs may read something in it.
+    /// Whether parsing failed. Other programs may still accept the manifest.
     pub is_invalid: bool,
 }
 
 impl PulledManifest {
-    /// The approximate memory that it needs.
+    /// An estimate of the memory that the manifest takes, in bytes.
     pub fn memory_size(&self) -> u64 {
         const ENTRY_SIZE: usize = 512;
         let entries = self.manifest.as_ref().map_or(0, |it| it.content.len());
@@ -81,7 +82,7 @@ pub(super) struct OciRequest<'a> {
     pub(super) url: Url,
     pub(super) headers: Vec<(&'static str, String)>,
     pub(super) content: RequestBody,
-    pub(super) cap: u64,
+    pub(super) max_size: u64,
     pub(super) retry: RetryPolicy,
 }
 
@@ -90,7 +91,8 @@ impl OciClient {
         Self { http, retry, credentials, auth_cache: Arc::default() }
     }
 
-    /// The same registry for repositories chosen by `specified_by`.
+    /// A client for repositories that `specified_by` chose. It shares cached authorizations only if
+    /// `specified_by` is unchanged.
     #[must_use]
     pub fn specified_by(&self, specified_by: SpecifiedBy) -> Self {
         let auth_cache = if specified_by == self.http.specified_by() {
@@ -113,7 +115,7 @@ impl OciClient {
                 return Ok(Some(tags));
             };
             let before = tags.len();
-            let response = self.get(repository, url.clone(), TAGS_CAP).await?;
+            let response = self.get(repository, url.clone(), MAX_PAGE_SIZE).await?;
             match response.status {
                 200 => {}
                 404 => return Ok(None),
@@ -126,7 +128,8 @@ impl OciClient {
         Err(OciError::too_large(repository))
     }
 
-    /// The names of all repositories; `None` if the registry does not list them.
+    /// The names of all repositories in the registry of `repository`; `None` if the registry has no
+    /// catalog or denies access to it.
     pub async fn list_repositories(
         &self,
         repository: &OciRepository,
@@ -135,7 +138,7 @@ impl OciClient {
         let mut next = repository_url(repository, "").join("/v2/_catalog?n=1000").ok();
         while let Some(url) = next.filter(|_| names.len() < MAX_LIST_ENTRIES) {
             let before = names.len();
-            let response = match self.get(repository, url, TAGS_CAP).await {
+            let response = match self.get(repository, url, MAX_PAGE_SIZE).await {
                 Err(OciError::Unauthorized(_) | OciError::Rejected { .. }) => return Ok(None),
                 response => response?,
             };
@@ -149,7 +152,8 @@ impl OciClient {
         Ok(Some(names))
     }
 
-    /// The manifest with this digest; `None` if it does not exist.
+    /// The manifest with this digest; `None` if it does not exist. Fails if the content has another
+    /// digest.
     pub async fn pull_manifest_by_digest(
         &self,
         repository: &OciRepository,
@@ -165,7 +169,8 @@ impl OciClient {
         }
     }
 
-    /// The manifest with this tag or digest; `None` if it does not exist.
+    /// The manifest with this tag or digest; `None` if it does not exist. The digest is not
+    /// verified.
     pub async fn pull_manifest(
         &self,
         repository: &OciRepository,
@@ -176,8 +181,9 @@ impl OciClient {
             headers: vec![("accept", accept.join(", "))],
             ..self.request(Method::GET, repository, &format!("manifests/{reference}"))
         };
-        let response =
-            self.send_authenticated(OciRequest { cap: MAX_MANIFEST_BYTES, ..oci_request }).await?;
+        let response = self
+            .send_authenticated(OciRequest { max_size: MAX_MANIFEST_BYTES, ..oci_request })
+            .await?;
         match response.status {
             200 => {}
             404 => return Ok(None),
@@ -195,7 +201,8 @@ impl OciClient {
         Ok(Some(PulledManifest { digest, size, manifest: manifest.ok().flatten(), is_invalid }))
     }
 
-    /// Stores a manifest, under a tag if there is one. What it leads to has to be there.
+    /// Stores a manifest, under a tag if there is one. The blobs and manifests that it refers to
+    /// must exist already.
     pub async fn push_manifest(
         &self,
         repository: &OciRepository,
@@ -223,7 +230,8 @@ impl OciClient {
                 "a manifest with an `artifactType`"
             };
             attempts += 1;
-            // Docker's registry says so if another process stores the same manifest at this moment.
+            // Docker's registry returns this code if another process stores the same manifest at
+            // this moment.
             let error = OciError::from_response(action, &response);
             let is_collision =
                 matches!(&error, OciError::Rejected { code, .. } if code == "DIGEST_INVALID");
@@ -235,7 +243,7 @@ impl OciClient {
         Ok(PulledManifest { digest, size, manifest, is_invalid: false })
     }
 
-    /// Deletes a manifest with all its tags.
+    /// Deletes a manifest with all its tags. A missing manifest is not an error.
     pub async fn delete_manifest(
         &self,
         repository: &OciRepository,
@@ -262,7 +270,7 @@ impl OciClient {
             url: repository_url(repository, path),
             headers: Vec::new(),
             content: RequestBody::Empty,
-            cap: 1 << 20,
+            max_size: 1 << 20,
             retry: self.retry,
         }
     }
@@ -271,11 +279,11 @@ impl OciClient {
         &self,
         repository: &OciRepository,
         url: Url,
-        cap: u64,
+        max_size: u64,
     ) -> Result<Response, OciError> {
         self.send_authenticated(OciRequest {
             url,
-            cap,
+            max_size,
             ..self.request(Method::GET, repository, "")
         })
         .await
@@ -288,7 +296,7 @@ impl OciClient {
     ) -> Result<Response, OciError> {
         let auth = self.cached_auth(oci_request.repository).await;
         let response = self.send(&oci_request, auth.as_ref()).await?;
-        // Other servers, to which the registry leads, get no login.
+        // Servers that the registry redirects to get no credentials.
         let is_registry_origin =
             is_same_origin(&repository_url(oci_request.repository, ""), &response.final_url);
         if response.status != 401 || !is_registry_origin {
@@ -318,13 +326,13 @@ impl OciClient {
             bearer,
             headers: oci_request.headers.clone(),
             retry: oci_request.retry,
-            ..GetRequest::new(url, oci_request.cap)
+            ..GetRequest::new(url, oci_request.max_size)
         };
         let http = self.http.with_specified_by(specified_by);
         let mut response =
             http.send(oci_request.method.clone(), oci_request.content.clone(), &request).await?;
         if auth.is_some() && !response.is_success() {
-            // The registry may also know what its token server got.
+            // The error may repeat the secret that was sent to the token server.
             if let Some(
                 OciCredential::Password { password: secret, .. }
                 | OciCredential::Token { refresh: Some(secret), .. },
@@ -336,7 +344,7 @@ impl OciClient {
         Ok(response)
     }
 
-    /// What the registry has asked for so far.
+    /// The authorization from earlier requests to this repository, if any.
     pub(super) async fn cached_auth(&self, repository: &OciRepository) -> Option<Authorization> {
         self.auth_slot(repository).lock().await.clone()
     }
@@ -346,14 +354,14 @@ impl OciClient {
         Arc::clone(slots.entry(repository.clone()).or_default())
     }
 
-    /// What the registry asks for in an answer to a request with the `old` key.
+    /// Gets a new authorization for the challenge in `response`, which rejected `old`.
     async fn authenticate(
         &self,
         repository: &OciRepository,
         response: &Response,
         old: Option<Authorization>,
     ) -> Result<Authorization, OciError> {
-        // Others wait, because they need the same.
+        // Concurrent requests wait for the lock and reuse the result.
         let slot = self.auth_slot(repository);
         let mut cached = slot.lock().await;
         if let Some(cached) = cached.as_ref().filter(|cached| Some(*cached) != old.as_ref()) {
@@ -381,7 +389,7 @@ impl OciClient {
         Ok(auth)
     }
 
-    /// The user's login, unless somebody else has named the registry.
+    /// The user's credentials, unless the access rules deny them to this registry (promise 6).
     async fn find_credential(
         &self,
         repository: &OciRepository,
@@ -392,7 +400,7 @@ impl OciClient {
         Ok(self.credentials.find(repository.registry(), repository.name()).await?)
     }
 
-    /// The error for a registry that wants another login.
+    /// The error for a registry that rejects the credentials, or requires missing ones.
     async fn unauthorized_error(&self, repository: &OciRepository) -> OciError {
         let registry = repository.registry();
         let log_in =
@@ -440,8 +448,9 @@ impl OciClient {
                 ("scope", &scope),
                 ("refresh_token", refresh.expose()),
             ];
-            let response =
-                http.post_form(&PostRequest { url, fields: &fields, max_size: TOKEN_CAP }).await?;
+            let response = http
+                .post_form(&PostRequest { url, fields: &fields, max_size: MAX_TOKEN_RESPONSE_SIZE })
+                .await?;
             if response.is_success() {
                 response
             } else {
@@ -452,20 +461,21 @@ impl OciClient {
             if let Some(OciCredential::Password { username, password }) = credential {
                 (url, _) = apply_auth(url, Some(&Authorization::Password { username, password }));
             }
-            let request = GetRequest { retry: self.retry, ..GetRequest::new(url, TOKEN_CAP) };
+            let request =
+                GetRequest { retry: self.retry, ..GetRequest::new(url, MAX_TOKEN_RESPONSE_SIZE) };
             http.get(&request).await?
         };
         match response.status {
             200 => {
-                // An error about its text could contain the token.
+                // The parser's error is dropped, because it could quote the token.
                 let parsed = json::from_slice::<TokenResponse>(&response.body);
                 let parsed =
-                    parsed.map_err(|_| OciError::from_response("to give a token", &response))?;
+                    parsed.map_err(|_| OciError::from_response("to issue a token", &response))?;
                 let token = parsed.token.or(parsed.access_token);
                 Ok(token.filter(|token| !token.is_empty()).map(Secret::new))
             }
             400..=403 => Ok(None),
-            _ => Err(OciError::from_response("to give a token", &response)),
+            _ => Err(OciError::from_response("to issue a token", &response)),
         }
     }
 }
@@ -505,7 +515,7 @@ struct TokenResponse {
 fn parse_json<'a, T: Deserialize<'a>>(response: &'a Response) -> Result<T, OciError> {
     json::from_slice(&response.body).map_err(|cause| {
         let url = RedactedUrl::new(&response.final_url);
-        let message = format!("the registry's answer from `{url}` is not valid");
+        let message = format!("the registry's response from `{url}` is not valid");
         ExitCode::Remote.error(message).caused_by(&cause).into()
     })
 }

@@ -9,7 +9,7 @@ use crate::http::{HttpError, Response};
 use crate::json;
 use crate::secret::RedactedUrl;
 
-/// Why a registry gave no usable answer.
+/// Why a request to an OCI registry failed.
 #[derive(Debug, thiserror::Error)]
 pub enum OciError {
     #[error(transparent)]
@@ -17,7 +17,7 @@ pub enum OciError {
     /// The registry requires a login, or does not accept the one that was sent.
     #[error(transparent)]
     Unauthorized(Diagnostic),
-    /// The registry gives a reason, or at least a status.
+    /// The registry responded with an unexpected status.
     #[error("the registry refuses {action}: {reason}")]
     Rejected {
         /// Completes "the registry refuses …".
@@ -46,7 +46,7 @@ struct ErrorDetail {
 }
 
 impl OciError {
-    /// The error that an answer describes.
+    /// The error that a response describes.
     pub(super) fn from_response(action: &'static str, response: &Response) -> Self {
         let body = json::from_slice::<ErrorResponse>(&response.body).ok();
         let first = body.and_then(|it| it.errors.into_iter().next()).unwrap_or_default();
@@ -63,10 +63,10 @@ impl OciError {
     pub(super) fn mismatch(url: &Url) -> Self {
         let url = RedactedUrl::new(url);
         let hint = hint!(
-            "the registry's copy is damaged or exchanged: delete its tag, let the registry collect its garbage, and run ",
+            "the registry's copy is damaged or was replaced: delete its tag, let the registry collect its garbage, and run ",
             again["mirror"]
         );
-        let message = format!("`{url}` sends other content than the requested one");
+        let message = format!("`{url}` sent content that differs from what was requested");
         ExitCode::Verification.error(message).hint(hint).into()
     }
 
@@ -77,7 +77,7 @@ impl OciError {
             .into()
     }
 
-    /// Whether the registry does not have what it was asked for.
+    /// Whether a blob download failed with 404.
     pub fn is_not_found(&self) -> bool {
         matches!(self, Self::Http(HttpError::UnexpectedStatus { status: 404, .. }))
     }

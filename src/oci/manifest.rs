@@ -1,12 +1,14 @@
 //! Manifests of OCI registries, as OpenTofu reads them (facts/serving 3, facts/providers 10).
 //!
-//! OpenTofu reads a provider's version from an index, which leads to one manifest for each platform, and
-//! a module from a manifest. In both, the package is the only layer of the type [`ZIP_MEDIA_TYPE`]. Other layers are
-//! ignored, so a mirror keeps its records there: copies of a tag then have them, too.
+//! OpenTofu reads a provider's version from an index, which refers to one manifest for each
+//! platform, and a module from a manifest. In both, the package is the only layer of the type
+//! [`ZIP_MEDIA_TYPE`]. Other layers are ignored, so a mirror keeps its records there: copies of a
+//! tag then have them, too.
 //!
-//! Others may be able to write to the registry. Attacks and answers:
-//! - *Members that OpenTofu reads as others*, such as `Layers` beside `layers`: refused.
-//! - *Embedded data that is not the layer, or URLs of other servers*, which other programs may use: refused.
+//! Others may be able to write to the registry. Attacks and defences:
+//! - *Keys that differ only in case*, such as `Layers` beside `layers`: refused.
+//! - *Embedded data that is not the layer, or URLs of other servers*, which other programs may use:
+//!   refused.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +32,7 @@ pub(crate) const EMPTY_CONFIG: &[u8] = b"{}";
 
 /// The file name of a layer, for programs that download it.
 const TITLE_ANNOTATION: &str = "org.opencontainers.image.title";
-/// What the whole manifest is for.
+/// The tag that the manifest was made for.
 const VERSION_ANNOTATION: &str = "org.opencontainers.image.version";
 /// The `h1:` hash of a package.
 const H1_ANNOTATION: &str = "provender.h1";
@@ -41,6 +43,7 @@ const MAX_EMBEDDED_BYTES: usize = 32 << 10;
 /// OpenTofu refuses larger manifests.
 pub(crate) const MAX_MANIFEST_BYTES: u64 = 4 << 20;
 
+/// The `artifactType` of a manifest: one of OpenTofu's three, or that of a mirror's own files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ArtifactType {
     /// An index of a version's packages.
@@ -68,6 +71,7 @@ impl ArtifactType {
         Self::ALL.into_iter().find(|it| it.name() == name)
     }
 
+    /// The media type of a manifest of this type: an image index or an image manifest.
     pub fn media_type(self) -> &'static str {
         match self {
             Self::Provider => "application/vnd.oci.image.index.v1+json",
@@ -78,7 +82,7 @@ impl ArtifactType {
     }
 }
 
-/// What a manifest leads to.
+/// A reference from a manifest to a layer or to another manifest, by digest and size in bytes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "RawDescriptor", into = "RawDescriptor")]
 pub struct Descriptor {
@@ -96,9 +100,10 @@ pub struct Descriptor {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OciManifest {
     pub artifact_type: ArtifactType,
+    /// The `manifests` of an index, or the `layers` of an image manifest.
     pub content: Vec<Descriptor>,
-    /// The tag for which it was made. Deleting a manifest deletes all its tags, so those with the same content need
-    /// manifests of their own.
+    /// The tag for which it was made. Deleting a manifest deletes all its tags, so those with the
+    /// same content need manifests of their own.
     pub tag: Option<String>,
 }
 
@@ -114,7 +119,7 @@ impl Descriptor {
         Self { annotations, ..Self::new(FILE_MEDIA_TYPE, digest, size) }
     }
 
-    /// Embeds the content, if it is small, so that readers need not ask for it.
+    /// Embeds the content, if it is small, so that readers need no further request.
     #[must_use]
     pub fn with_data(self, bytes: &[u8]) -> Self {
         let data = (bytes.len() <= MAX_EMBEDDED_BYTES).then(|| bytes.to_owned());
@@ -160,6 +165,7 @@ impl Descriptor {
             .map(String::as_str)
     }
 
+    /// The `h1:` hash of the package, if a mirror added it as an annotation. It is not verified.
     pub fn h1(&self) -> Option<&str> {
         self.annotations.get(H1_ANNOTATION).map(String::as_str)
     }
@@ -170,7 +176,7 @@ impl Descriptor {
     }
 }
 
-/// The fields that tell manifests of OpenTofu from others.
+/// The fields that distinguish OpenTofu's manifests from others.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct ManifestHeader {
@@ -240,7 +246,7 @@ impl TryFrom<RawDescriptor> for Descriptor {
         let data = raw.data.map(|text| STANDARD.decode(text).unwrap_or_default());
         if data.as_ref().is_some_and(|it| Sha256Digest::compute(it) != digest) || raw.urls.is_some()
         {
-            return Err("`data` or `urls` lead to other content than `digest`");
+            return Err("`data` or `urls` may refer to content that differs from `digest`");
         }
         // OpenTofu skips entries for one version of an operating system.
         let platform = raw.platform.filter(|it| it.os_version.is_empty());

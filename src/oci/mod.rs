@@ -1,15 +1,16 @@
 //! A client for OCI registries (the distribution protocol, version 1.1).
 //!
-//! `oci-client` and `object_store`'s relatives bring an HTTP client of their own, which would not know
-//! this program's certificates, proxies, limits and `--offline`. The protocol is small, so this module speaks it
-//! with [`http`](crate::http).
+//! `client` and `blobs` make the requests, `manifest` has OpenTofu's artifact formats, and
+//! `credentials` finds logins. The `oci-client` crate is not used because it brings its own HTTP
+//! client, which would ignore this program's certificates, proxies, limits and `--offline`.
 //!
-//! Attacks by a registry, and the answers:
-//! - *A token server or an upload address on another host, to get the login*: the login is sent only over TLS, and
-//!   to no other server than the registry and the token server that it names, as in OpenTofu. The token is sent
-//!   to the registry alone. Other servers get neither, even if they ask for a login, and no client certificate.
-//! - *Another manifest or layer than the requested one*: everything is asked for by digest is checked.
-//! - *Tags without an end*: their number is limited.
+//! Attacks and defences:
+//! - *A token server or upload URL on another host, to steal the login*: as in OpenTofu, the login
+//!   is sent only over TLS, and only to the registry and the token server that it names. The token
+//!   is sent only to the registry. Other servers get neither, and no client certificate.
+//! - *Another manifest or layer than the requested one*: content is verified against the requested
+//!   digest.
+//! - *An endless list of tags*: their number is limited.
 
 mod blobs;
 mod challenge;

@@ -5,7 +5,7 @@
 //! downloaded. `terraform` and `tofu` verify it last, so the only difference is which error appears
 //! first. The other checks keep their order.
 //!
-//! Attacks and answers:
+//! Threats and mitigations:
 //! - bytes changed in transit or on disk during the download: the digest computed while downloading
 //!   is compared, not the file's name or size;
 //! - a package of another version, platform or product passed off as this one, with its own signed
@@ -18,25 +18,25 @@
 
 use std::sync::OnceLock;
 
-use crate::address::Verdict;
 use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
-use crate::signature::ShasumsError;
+use crate::signature::{ShasumsError, Verdict};
 
 use crate::archive::ArchiveError;
 use crate::package::verified::{FetchedPackage, VerifiedPackage, get_or_compute_h1};
 use crate::signature::VerifiedChecksums;
 
-/// What the source of a package states about it.
+/// The checksums that a package must match, by the kind of its source.
 #[derive(Debug, Clone, Copy)]
 pub enum PackageExpectation<'a> {
     Registry(RegistryExpectation<'a>),
     /// The hashes that a network mirror lists, possibly none.
     Mirror(&'a [PackageHash]),
-    /// For filesystem mirrors, which state nothing.
+    /// For filesystem mirrors, which publish no checksums.
     Nothing,
 }
 
+/// A registry's checksums for one package. All of them must agree with the archive.
 #[derive(Debug, Clone, Copy)]
 pub struct RegistryExpectation<'a> {
     /// The SHA256SUMS document with its signature verified.
@@ -63,7 +63,7 @@ pub enum ReportedEntry<'a> {
     },
 }
 
-/// A contradiction between a package and what its source states about it.
+/// A package does not match the checksums of its source, or these contradict each other.
 #[derive(Debug, thiserror::Error)]
 pub enum AuthenticationError {
     #[error("`packages` in the registry's response lacks this platform")]
@@ -122,7 +122,8 @@ impl Classify for AuthenticationError {
     }
 }
 
-/// Checks a package against everything that its source states about it.
+/// Checks a package against all checksums and sizes from its source. Blocks if an `h1:` hash has to
+/// be computed.
 pub fn authenticate(
     package: FetchedPackage,
     expectation: PackageExpectation<'_>,
@@ -145,8 +146,8 @@ pub(crate) fn authenticate_with_h1(
 }
 
 impl RegistryExpectation<'_> {
-    /// The verdict for a package whose bytes match. Checks everything else that the registry
-    /// states.
+    /// Checks that the registry's metadata is consistent, and returns the verdict for an archive
+    /// that matches it. Does not need the archive.
     pub fn verdict(&self) -> Result<Verdict, AuthenticationError> {
         let announced = self.announced;
         self.reported_size()?;

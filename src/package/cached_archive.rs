@@ -1,65 +1,45 @@
-//! Archives from earlier downloads that are still on disk, and how they become verified packages
-//! again without a download.
+//! Turns a cached archive into a verified package without a download.
 //!
-//! What a cache remembers is a claim. Attacks, accidents and answers:
+//! The cache's metadata is not trusted by itself. Threats and mitigations:
 //! - the bytes no longer match the digest (a damaged disk, a program that wrote to the file): the
-//!   file's stamp must match the recorded one, otherwise the whole file is read and hashed;
-//! - the key that signed the package has been revoked or has expired since: the proof is judged by
-//!   what is known about the key today;
-//! - the verdict of one package passed off as that of another with the same bytes: a remembered
-//!   verdict counts only for the package it names, and never alone. Either the source's statement
-//!   about that package is checked again, as after a download, or the lock file must have a hash of
-//!   these bytes for it;
-//! - an archive that is valid for one provider type used for another: the known layout counts only
-//!   for that type.
+//!   file's fingerprint must match the recorded one, otherwise the whole file is hashed;
+//! - the signing key has been revoked or has expired since: the verdict is evaluated again with the
+//!   key's current state;
+//! - the verdict of one package is used for another with the same bytes: a cached verdict counts
+//!   only for the package it names, and never alone. Either the source's checksums are checked
+//!   again, as after a download, or the lock file must have a hash of these bytes;
+//! - an archive that is valid for one provider type is used for another: cached content hashes
+//!   count only for that type.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 use std::time::SystemTime;
 
-use crate::address::{PackageId, Verdict};
+use crate::address::PackageId;
 use crate::fs;
 use crate::fs::{DiskError, FileFingerprint, TempFile};
 use crate::hash::{PackageHash, Sha256Digest};
+use crate::package::content_hashes::ContentHashes;
 use crate::package::published_hashes::{PublishedHashes, TrustSource};
 
-use crate::archive::PackageContents;
 use crate::package::authenticate::{AuthenticationError, PackageExpectation, authenticate_with_h1};
 use crate::package::verified::{FetchedPackage, VerifiedPackage};
+use crate::signature::Verdict;
 
-/// What a cache claims about an archive.
+/// The cache's metadata for an archive, not yet checked against the file.
 #[derive(Debug, Clone)]
 pub struct CachedArchive {
     pub path: PathBuf,
     pub digest: Sha256Digest,
-    /// The stamp recorded together with the digest, if any.
+    /// The file's fingerprint, recorded together with the digest, if any.
     pub stamp: Option<FileFingerprint>,
     /// The hashes of the archive and its unpacked directory, for the provider type it was unpacked
     /// for.
     pub content_hashes: Option<ContentHashes>,
 }
 
-/// What unpacking an archive revealed.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ContentHashes {
-    pub ty: String,
-    pub h1_zip: PackageHash,
-    pub h1_directory: PackageHash,
-}
-
-impl ContentHashes {
-    /// The hashes of contents that are valid for a provider of type `ty`.
-    pub fn new(ty: &str, contents: &PackageContents) -> Self {
-        Self {
-            ty: ty.to_owned(),
-            h1_zip: contents.h1_zip.clone(),
-            h1_directory: contents.h1_directory.clone(),
-        }
-    }
-}
-
-/// What was proved about a package, and who vouched for it.
+/// The cached result of verifying a package.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CachedVerification {
     /// The verdict at that time.
@@ -85,14 +65,14 @@ impl CachedVerification {
         })
     }
 
-    /// Whether to store this proof instead of an `old` one. A mirror's statement never replaces a
-    /// signature.
+    /// Whether to store this result instead of `old`. A weaker trust source never replaces a
+    /// stronger one.
     pub(crate) fn replaces(&self, old: &Self) -> bool {
         !self.published.trust_source.is_weaker_than(&old.published.trust_source)
     }
 }
 
-/// A time in the format of our documents.
+/// Seconds since the Unix epoch; 0 for earlier times.
 pub(crate) fn unix_seconds(time: SystemTime) -> u64 {
     let since = time.duration_since(SystemTime::UNIX_EPOCH);
     since.map_or(0, |since| since.as_secs())
@@ -101,14 +81,13 @@ pub(crate) fn unix_seconds(time: SystemTime) -> u64 {
 /// How closely to check an archive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CheckLevel {
-    /// A matching stamp suffices; without one the bytes are read.
+    /// A matching file fingerprint suffices; without one the bytes are read.
     Metadata,
     /// The bytes are always read.
     Content,
 }
 
-/// An archive on disk that matches its recorded digest. It does not prove which package the archive
-/// is.
+/// An archive on disk that matches its recorded digest. It is not yet tied to a package.
 #[derive(Debug, Clone)]
 pub struct IntactArchive {
     path: PathBuf,
@@ -118,8 +97,8 @@ pub struct IntactArchive {
 }
 
 impl IntactArchive {
-    /// Checks a claim; `None` if the file is missing or has another digest. Blocks, and may read
-    /// the whole file.
+    /// Checks the file against the cache's metadata; `None` if the file is missing or has another
+    /// digest. Blocks, and may read the whole file.
     pub fn check(cached: CachedArchive, level: CheckLevel) -> Result<Option<Self>, DiskError> {
         if cached.path.symlink_metadata().is_err() {
             return Ok(None);
@@ -137,13 +116,13 @@ impl IntactArchive {
         }))
     }
 
-    /// The stamp of the file when it was checked.
+    /// The fingerprint of the file when it was checked.
     pub fn stamp(&self) -> FileFingerprint {
         self.stamp
     }
 
-    /// Copies the archive to a new file, for places that must not share the cache's file. Returns
-    /// `None` if `level` finds that the bytes changed since the check. Blocks.
+    /// Copies the archive to a new file, for destinations that must not share the cache's file.
+    /// Returns `None` if `level` finds that the bytes changed since the check. Blocks.
     pub fn copy_into(self, file: &TempFile, level: CheckLevel) -> Result<Option<Self>, DiskError> {
         fs::copy_into(&self.path, file)?;
         if level == CheckLevel::Content && fs::sha256_file(file.path())? != self.digest {
@@ -156,8 +135,7 @@ impl IntactArchive {
         }))
     }
 
-    /// Checks the archive against everything that the source of package `id` states about it, as
-    /// after a download.
+    /// Checks the archive against the source's checksums for package `id`, as after a download.
     pub fn authenticate(
         self,
         id: &PackageId,
@@ -168,7 +146,7 @@ impl IntactArchive {
         Ok(package.with_content_hashes(hashes))
     }
 
-    /// Adds the known contents to `package` if it has the same bytes as this archive.
+    /// Adds the cached content hashes to `package` if it has the same bytes as this archive.
     pub fn attach_content_hashes(self, package: VerifiedPackage) -> VerifiedPackage {
         let is_same = package.digest() == self.digest;
         let (_, hashes) = self.into_package(package.id());
@@ -191,7 +169,8 @@ impl IntactArchive {
         is_locked.then(|| VerifiedPackage::new(package, verdict, cell).with_content_hashes(hashes))
     }
 
-    /// The archive as package `id`, with the known contents if the provider type is the same.
+    /// The archive as package `id`, with the cached content hashes if the provider type is the
+    /// same.
     fn into_package(self, id: &PackageId) -> (FetchedPackage, Option<ContentHashes>) {
         let package = FetchedPackage {
             id: id.clone(),

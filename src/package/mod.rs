@@ -1,14 +1,15 @@
-//! Verification of provider packages: signatures, archives, hashes, and the types that record what
-//! was proved.
+//! Verification of provider packages, and the types that record its result.
 //!
-//! A package enters as a [`FetchedPackage`] and leaves [`authenticate`] as a [`VerifiedPackage`];
-//! stores accept nothing else. A package from a cache enters as an [`CachedArchive`]. All functions
-//! are synchronous and read whole packages, so call them on the blocking pool. Only this module
-//! uses the `pgp`, `zip` and `tar` crates; it exposes none of their types. Module archives,
-//! which are never signed, are unpacked by [`unpack_module`].
+//! A download is a [`FetchedPackage`], and [`authenticate()`] turns it into a `VerifiedPackage`;
+//! caches and mirrors accept nothing else. `cached_archive` does the same for an archive in the
+//! cache, and `unpacked` handles a directory in a filesystem mirror. `published_hashes` holds the
+//! hashes that may be locked with a package.
+//!
+//! All functions are synchronous and may read whole packages, so call them on the blocking pool.
 
 mod authenticate;
 mod cached_archive;
+mod content_hashes;
 mod published_hashes;
 mod unpacked;
 mod verified;
@@ -17,8 +18,9 @@ pub use authenticate::{
     AuthenticationError, PackageExpectation, RegistryExpectation, ReportedEntry, authenticate,
 };
 pub(crate) use cached_archive::{
-    CachedArchive, CachedVerification, CheckLevel, ContentHashes, IntactArchive, unix_seconds,
+    CachedArchive, CachedVerification, CheckLevel, IntactArchive, unix_seconds,
 };
+pub(crate) use content_hashes::ContentHashes;
 pub(crate) use published_hashes::{PublishedHashes, SignerIdentity, TrustSource};
 pub(crate) use unpacked::{UnpackedPackage, find_plugin};
 pub use verified::FetchedPackage;

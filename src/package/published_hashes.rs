@@ -1,4 +1,4 @@
-//! The hashes that a source published for a package, and who vouches for them.
+//! The hashes that a source publishes for a package, and what authenticates them.
 
 use crate::hash::PackageHash;
 
@@ -16,7 +16,7 @@ pub struct PublishedHashes {
     pub trusted: Vec<PackageHash>,
 }
 
-/// Who vouches for a package.
+/// What authenticates a package, from weakest to strongest.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum TrustSource {
     /// A mirror. This only counts for projects that use a mirror.
@@ -28,7 +28,7 @@ pub enum TrustSource {
     Key(SignerIdentity),
 }
 
-/// The facts that decide later whether a signature is still valid.
+/// Identifies a signing key, so that revocation and expiry can be checked later.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SignerIdentity {
     /// The fingerprint of the primary key, in upper-case hex digits.
@@ -52,8 +52,8 @@ impl TrustSource {
 }
 
 impl PublishedHashes {
-    /// The part that is valid for other projects as well. A mirror's claims about other packages
-    /// are not.
+    /// Drops the hashes that only a mirror's users trust, so that the rest can be shared with other
+    /// projects.
     #[must_use]
     pub fn for_all_projects(self) -> Self {
         let trusted = match self.trust_source {

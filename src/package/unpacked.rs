@@ -1,7 +1,7 @@
 //! Packages that a filesystem mirror stores unpacked, as a directory instead of an archive
 //! (facts/providers 6.6).
 //!
-//! Only a lock file can vouch for one, and only by its `h1:`, since no other hash of a directory
+//! Only a lock file can verify one, and only by its `h1:`, since no other hash of a directory
 //! can be computed (facts 3.12, 4.2).
 
 use std::path::{Path, PathBuf};
@@ -66,7 +66,7 @@ impl UnpackedPackage {
 }
 
 /// The plugin that the tools start from `dir`, the unpacked package of a provider of type `ty`: the
-/// first file with a fitting name (facts/providers 3.13). Blocks.
+/// first file with a matching name (facts/providers 3.13). Blocks.
 pub(crate) fn find_plugin(dir: &Path, ty: &str) -> Result<Option<PathBuf>, DiskError> {
     let names = fs::file_names(dir)?.into_iter().filter(|name| is_plugin_name(name, ty));
     Ok(names.map(|name| dir.join(name)).filter(|path| path.is_file()).min())

@@ -3,12 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use crate::address::{PackageId, Verdict};
+use crate::address::PackageId;
 use crate::fs::RootedPath;
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
 
 use crate::archive::{ArchiveError, PackageContents, StreamedContents, hash_zip, inspect, unpack};
-use crate::package::cached_archive::ContentHashes;
+use crate::package::content_hashes::ContentHashes;
+use crate::signature::Verdict;
 
 /// An unchecked archive on disk. Its digest was computed during the download.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,9 +24,8 @@ pub struct FetchedPackage {
 
 /// An archive that passed every check that its source allows.
 ///
-/// Only [`authenticate`](crate::package::authenticate::authenticate) creates one, and
-/// [`IntactArchive`](crate::package::cached_archive::IntactArchive) for bytes that were authenticated earlier. A store that
-/// takes this type therefore never gets unchecked bytes.
+/// Only `authenticate` creates one, and `IntactArchive` for bytes that were authenticated earlier.
+/// A store that takes this type therefore never gets unchecked bytes.
 #[derive(Debug, Clone)]
 pub struct VerifiedPackage {
     package: FetchedPackage,
@@ -50,7 +50,7 @@ pub enum LockMatch {
 }
 
 impl VerifiedPackage {
-    /// Only for the check in `authenticate` and for `recall`.
+    /// Only for `authenticate` and `IntactArchive`.
     pub(crate) fn new(
         package: FetchedPackage,
         verdict: Verdict,
@@ -59,24 +59,24 @@ impl VerifiedPackage {
         Self { package, verdict, h1_zip, content_hashes: None, streamed: None }
     }
 
-    /// Adds what an earlier run found when it unpacked the same bytes for the same provider type.
+    /// Attaches the cached hashes of the same bytes for the same provider type.
     pub(crate) fn with_content_hashes(self, hashes: Option<ContentHashes>) -> Self {
         Self { content_hashes: hashes, ..self }
     }
 
-    /// Adds what was read while the archive arrived at its path.
+    /// Attaches the contents that were read during the download.
     #[must_use]
     pub fn with_streamed(self, streamed: Option<StreamedContents>) -> Self {
         Self { streamed: streamed.map(Arc::new), ..self }
     }
 
-    /// What an earlier run found out about the contents.
+    /// The content hashes from the cache, if it had them.
     pub fn content_hashes(&self) -> Option<&ContentHashes> {
         self.content_hashes.as_ref()
     }
 
-    /// The hashes of an archive that [`unpack`] would accept. [`inspect`]s the archive unless an
-    /// earlier run did.
+    /// The hashes of an archive that [`unpack`] would accept. [`inspect`]s the archive unless they
+    /// are cached.
     pub fn content_hashes_or_inspect(&self) -> Result<ContentHashes, ArchiveError> {
         match &self.content_hashes {
             Some(hashes) => Ok(hashes.clone()),
@@ -116,7 +116,8 @@ impl VerifiedPackage {
         get_or_compute_h1(&self.h1_zip, self.path())
     }
 
-    /// [`inspect`]s the archive, unless that was done while it arrived, and keeps its `h1:` hash.
+    /// [`inspect`]s the archive, unless that was done during the download, and keeps its `h1:`
+    /// hash.
     pub fn inspect(&self) -> Result<PackageContents, ArchiveError> {
         let contents = match &self.streamed {
             Some(streamed) => streamed.contents().clone(),
@@ -126,8 +127,8 @@ impl VerifiedPackage {
         Ok(contents)
     }
 
-    /// [`unpack`]s the archive into an empty or missing directory, unless that was done while it arrived,
-    /// and keeps its `h1:` hash.
+    /// [`unpack`]s the archive into an empty or missing directory, unless that was done during the
+    /// download, and keeps its `h1:` hash.
     pub fn unpack(&self, dest: &RootedPath) -> Result<PackageContents, ArchiveError> {
         let streamed = self.streamed.as_ref().map(|it| it.move_to(dest)).transpose()?.flatten();
         let contents = match streamed {

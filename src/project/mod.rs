@@ -1,4 +1,7 @@
 //! Commands on root modules: `install`, `lock`, `verify`, `outdated` and `list`.
+//!
+//! Each has a module of that name. `roots` has their shared parts: the requirements of a root
+//! module, its lock file, and version selection.
 
 mod install;
 mod list;
@@ -9,7 +12,7 @@ mod verify;
 
 pub(crate) use install::{InstallDirRequest, install_into_directory};
 pub use install::{InstallRequest, install_roots};
-pub(crate) use list::{ListedMirror, ListedPackage, list_mirror, list_root};
+pub(crate) use list::{ListedPackage, list_root};
 pub(crate) use lock::{LockRequest, ModuleSelector, lock_roots};
 pub(crate) use outdated::{
     HeldBack, OutdatedModule, OutdatedProvider, OutdatedReport, find_outdated,
@@ -21,7 +24,7 @@ pub(crate) use roots::{
 };
 pub use roots::{DependencyScope, RootContext};
 pub(crate) use verify::{
-    LockFileLocation, LockFileSet, MirrorToVerify, PackageLocks, ParsedLockFile,
-    VerifyInstalledRequest, VerifyLocksRequest, VerifyPublishedRequest, comparable_hashes,
+    LockFileLocation, LockFileSet, PackageLocks, ParsedLockFile, VerifyInstalledRequest,
+    VerifyLocksRequest, VerifyPublishedRequest, VerifyResults, comparable_hashes, finding_kind,
     format_hashes, verify_installed, verify_published,
 };

@@ -1,4 +1,4 @@
-//! Access to the package cache for use cases: waits for an entry without blocking a thread, and
+//! Async access to the package cache: waits for an entry without blocking a thread, and
 //! continues without the cache if it cannot be read or written.
 
 use std::sync::Arc;
@@ -35,7 +35,7 @@ pub(crate) fn tolerate_cache_error<T>(
     match result {
         Ok(value) => Ok(Some(value)),
         Err(CacheError::Disk(error)) if error.is_access_denied() => {
-            tracing::info!("going on without the package cache: {}", with_causes(&error));
+            tracing::info!("continuing without the package cache: {}", with_causes(&error));
             Ok(None)
         }
         Err(error) if error.is_about_disk() => {
@@ -49,5 +49,5 @@ pub(crate) fn tolerate_cache_error<T>(
 /// Warns that a cache is not used for a package.
 pub(crate) fn warn_cache_unusable(cache: &str, error: &dyn std::error::Error) {
     let text = with_causes(error);
-    tracing::warn!("going on without the {cache}: {text}");
+    tracing::warn!("continuing without the {cache}: {text}");
 }

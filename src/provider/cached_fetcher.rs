@@ -17,6 +17,7 @@ use crate::provider::scheduler::WorkerSlot;
 use crate::provider::source::{PackageLocation, PackageMeta, PackageSource, SourceTrust};
 use crate::provider::streaming_unpack::UnpackMode;
 
+/// Gets verified packages of one source, from the package cache if possible.
 #[derive(Clone, Copy)]
 pub(crate) struct CachedFetcher<'a> {
     pub(crate) source: &'a dyn PackageSource,
@@ -28,32 +29,32 @@ pub(crate) struct CachedFetcher<'a> {
 pub(crate) struct AcquiredPackage {
     pub(crate) package: VerifiedPackage,
     pub(crate) published: PublishedHashes,
-    /// Unless the archive was in the cache already. Removed if the cache does not take it.
+    /// The download; `None` if the archive was already cached. Removed unless the cache takes it.
     pub(crate) file: Option<TempFile>,
     /// `None` if the cache is not used.
     pub(crate) entry: Option<Arc<CacheEntry>>,
-    pub(crate) owner: SourceTrust,
+    pub(crate) trust: SourceTrust,
 }
 
 impl AcquiredPackage {
     fn from_download(
         meta: &PackageMeta,
-        from_download: VerifiedDownload,
+        download: VerifiedDownload,
         entry: Option<Arc<CacheEntry>>,
     ) -> Self {
         Self {
-            package: from_download.package,
+            package: download.package,
             published: meta.published_hashes(),
-            file: Some(from_download.file),
+            file: Some(download.file),
             entry,
-            owner: meta.trust,
+            trust: meta.trust,
         }
     }
 }
 
 impl CachedFetcher<'_> {
-    /// Archives in the cache that may be the package. There are none without locked hashes that
-    /// could prove one.
+    /// Archives in the cache that may be the package. Empty if the package is not locked, or if the
+    /// cache is shared.
     pub(crate) async fn cached_digests(
         &self,
         id: &PackageId,
@@ -70,7 +71,8 @@ impl CachedFetcher<'_> {
         Ok(tolerate_cache_error(candidates)?.unwrap_or_default())
     }
 
-    /// The package from the cache, if the hashes in the lock file prove it.
+    /// The package from the cache, if it matches a locked hash and the source accepts its cached
+    /// verdict.
     pub(crate) async fn lookup(
         &self,
         id: &PackageId,
@@ -98,7 +100,7 @@ impl CachedFetcher<'_> {
                     published,
                     file: None,
                     entry: Some(entry),
-                    owner: SourceTrust::Trusted,
+                    trust: SourceTrust::Trusted,
                 }));
             }
         }
@@ -111,9 +113,9 @@ impl CachedFetcher<'_> {
             && self.source.accepts_cached_verdict(id, verdict, trust_source)
     }
 
-    /// Obtains the announced package from the cache or by download, and verifies it against what
-    /// the source says. Without a usable cache, and for packages from the repository, the file is a
-    /// temporary one beside `target`.
+    /// Obtains the announced package from the cache or by download, and verifies it against the
+    /// source's checksums. Without a usable cache, and for packages from the repository, the file
+    /// is a temporary one beside `target`.
     pub(crate) async fn fetch(
         &self,
         meta: &PackageMeta,
@@ -145,7 +147,7 @@ impl CachedFetcher<'_> {
                     published: meta.published_hashes(),
                     file: None,
                     entry: Some(entry),
-                    owner: meta.trust,
+                    trust: meta.trust,
                 })
             }
             Some(None) => self.fetch_into_cache(meta, target, cache, Some(entry), slot).await,
@@ -229,7 +231,7 @@ impl CachedFetcher<'_> {
 }
 
 /// The digest that the archive probably has, to find it in the cache: the announced one, or that of
-/// a local file. It proves nothing.
+/// a local file. It is only a lookup key.
 async fn expected_digest(meta: &PackageMeta) -> Result<Option<Sha256Digest>, PackageError> {
     let local = match &meta.location {
         PackageLocation::Archive(file) => file.local_path(),

@@ -1,4 +1,4 @@
-//! The failures of a provider package that decide what happens next.
+//! The errors for a provider package that callers distinguish.
 
 use crate::archive::{ArchiveError, DirectoryHashError};
 use crate::cache::CacheError;

@@ -13,6 +13,7 @@ use crate::report::package_error;
 use crate::secret::RedactedUrl;
 use crate::version::Version;
 
+/// The provider and platform to explain.
 #[derive(Debug)]
 pub(crate) struct ExplainRequest {
     /// The provider and its version constraints.
@@ -23,6 +24,7 @@ pub(crate) struct ExplainRequest {
     pub dev_override: Option<PathBuf>,
 }
 
+/// The version and the installation method that an installation would use.
 #[derive(Debug)]
 pub struct Explanation {
     pub addr: ProviderAddr,
@@ -36,7 +38,7 @@ pub struct Explanation {
     pub error: Option<Diagnostic>,
 }
 
-/// An installation method and its answer.
+/// An installation method and the result of querying it.
 #[derive(Debug)]
 pub struct ExplainedMethod {
     /// Description of the method, with file and line if it is configured.
@@ -47,7 +49,7 @@ pub struct ExplainedMethod {
     pub reason: String,
     /// `None` if the method does not apply or failed.
     pub version_count: Option<usize>,
-    /// Why the method has no answer.
+    /// Why the method lists no versions.
     pub failure: Option<String>,
     /// Location of the selected version's package, if it would come from here.
     pub package_location: Option<String>,
@@ -60,7 +62,7 @@ pub struct ExplainedMethod {
 #[derive(Debug)]
 pub struct ExplainedHost {
     pub host: Hostname,
-    /// Every URL on the way to the discovery document, including redirects; empty if no request was
+    /// Every URL requested for the discovery document, including redirects; empty if no request was
     /// made.
     pub redirect_chain: Vec<RedactedUrl>,
     /// The URL of the provider registry.
@@ -69,13 +71,13 @@ pub struct ExplainedHost {
     pub failure: Option<String>,
 }
 
-/// Asks every method that applies to the provider. Unlike in an installation, a method that fails
-/// is reported, and the rest are still asked.
+/// Queries every method that applies to the provider. Unlike in an installation, a method that
+/// fails is reported, and the rest are still queried.
 pub(crate) async fn explain(chain: &SourceChain, request: &ExplainRequest) -> Explanation {
     let addr = &request.request.addr;
     let mut methods = Vec::new();
-    for link in chain.sources() {
-        methods.push(explain_method(link, addr).await);
+    for chained in chain.sources() {
+        methods.push(explain_method(chained, addr).await);
     }
     let mut explanation = Explanation {
         addr: addr.clone(),
@@ -95,19 +97,19 @@ pub(crate) async fn explain(chain: &SourceChain, request: &ExplainRequest) -> Ex
     explanation
 }
 
-async fn explain_method(link: &ChainedSource, addr: &ProviderAddr) -> ExplainedMethod {
-    let service = link.filter.evaluate(addr).await;
+async fn explain_method(chained: &ChainedSource, addr: &ProviderAddr) -> ExplainedMethod {
+    let decision = chained.filter.evaluate(addr).await;
     let mut method = ExplainedMethod {
-        name: link.name.clone(),
-        is_applicable: service.is_served,
-        reason: service.reason,
+        name: chained.name.clone(),
+        is_applicable: decision.is_served,
+        reason: decision.reason,
         version_count: None,
         failure: None,
         package_location: None,
         fails_in_tools: false,
     };
     if method.is_applicable {
-        match link.source.available_versions(addr).await {
+        match chained.source.available_versions(addr).await {
             Ok(available) => method.version_count = Some(available.versions.len()),
             Err(error) if error.is_not_found() => method.failure = Some(error.to_string()),
             Err(error) => method.failure = Some(with_causes(&error)),
@@ -146,11 +148,11 @@ async fn find_serving_method(
         platform: request.platform.clone(),
     };
     let to_error = |source| package_error("find", &id, source);
-    for (link, method) in chain.sources().iter().zip(methods) {
+    for (chained, method) in chain.sources().iter().zip(methods) {
         if !method.is_applicable {
             continue;
         }
-        match link.source.package_meta(&id).await {
+        match chained.source.package_meta(&id).await {
             Ok(meta) => {
                 method.package_location = Some(meta.location.to_string());
                 return Ok(());
@@ -164,6 +166,7 @@ async fn find_serving_method(
     chain.package_meta(&id).await.map(drop).map_err(to_error)
 }
 
+/// Runs service discovery for `host`. A failure is part of the result.
 pub(crate) async fn explain_host(discovery: &DiscoveryClient, host: &Hostname) -> ExplainedHost {
     let mut explained = ExplainedHost {
         host: host.clone(),

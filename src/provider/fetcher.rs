@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
-use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::address::{PackageId, ProviderAddr};
 use crate::cache::{CacheError, PackageCache};
 use crate::diagnostic::{ExitCode, with_causes};
 use crate::fs::{DiskError, RootedPath, TempFile, TreeFile, poll_until_ready, run_blocking};
@@ -26,7 +26,7 @@ use crate::provider::signature_requirement::SignatureRequirement;
 use crate::provider::source::{PackageLocation, PackageMeta, SourceError};
 use crate::provider::streaming_unpack::{StreamingUnpack, UnpackMode};
 use crate::report::Reporter;
-use crate::signature::{ExpiredKeyPolicy, GpgEnforcement};
+use crate::signature::{ExpiredKeyPolicy, GpgEnforcement, Verdict};
 
 /// No provider package comes near this size. A server that sends more is hostile.
 const MAX_PACKAGE_BYTES: u64 = 8 << 30;
@@ -39,14 +39,16 @@ const MAX_REDIRECTS: usize = 10;
 /// send it.
 const POSSESSION_CHECK_BYTES: u64 = 64 << 10;
 
+/// Whether unsigned packages are accepted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SignaturePolicy {
-    /// Accepts what the source's rules accept.
+    /// The source's signing rules decide.
     SourceDefault,
     /// `--require-signature`.
     Required,
 }
 
+/// Downloads and verifies packages. One instance serves all sources of a run.
 pub struct ProviderFetcher<'r> {
     pub http: &'r Client,
     pub retry: RetryPolicy,
@@ -154,7 +156,7 @@ impl ProviderFetcher<'_> {
         streaming_unpack: &StreamingUnpack,
     ) -> Result<VerifiedPackage, PackageError> {
         let fetched = self.download(meta, file, slot, streaming_unpack).await?;
-        // The disk writes while the processor proves the contents.
+        // Flush to disk while the contents are verified.
         file.start_sync();
         let package = authenticate(fetched, meta.expectation())?;
         self.enforce_signature_policy(&package)?;
@@ -278,6 +280,7 @@ impl ProviderFetcher<'_> {
         }
     }
 
+    /// Whether a verdict meets the policies for signatures and expired keys.
     pub(crate) fn accepts(&self, verdict: &Verdict) -> bool {
         self.validate_verdict(verdict).is_ok()
     }
@@ -337,7 +340,8 @@ pub(crate) fn open_download_file(
     }
 }
 
-/// Like [`open_download_file`], but waits while another process downloads the same package to the same place.
+/// Like [`open_download_file`], but waits while another process downloads the same package to the
+/// same path.
 pub(crate) async fn claim_download_file(
     meta: &PackageMeta,
     target: &RootedPath,

@@ -1,5 +1,4 @@
-//! What a lock file has for a package, and the check that the package matches it (facts/providers
-//! 3.12).
+//! Checks a package against its hashes in the lock file (facts/providers 3.12).
 
 use crate::diagnostic::{ExitCode, hint};
 use crate::hash::{HashScheme, PackageHash};
@@ -18,7 +17,7 @@ pub enum LockMode {
     Locked,
 }
 
-/// What the lock file requires of a package.
+/// The hashes that the lock file requires of a package.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum LockedHashes<'l> {
     /// Nothing is locked; any verified package is accepted.
@@ -62,7 +61,7 @@ impl<'l> LockedHashes<'l> {
         }
         let has_known_scheme = |hash: &&PackageHash| hash.scheme() != HashScheme::Other;
         let (actual, locked) =
-            (listed(actual.iter()), listed(locked.iter().filter(has_known_scheme)));
+            (format_hashes(actual.iter()), format_hashes(locked.iter().filter(has_known_scheme)));
         let message =
             format!("the package's hashes are {actual}, but the lock file allows {locked}");
         let hint = hint!("if the publisher replaced the package, find out why before you delete its entry from the lock file")
@@ -71,7 +70,7 @@ impl<'l> LockedHashes<'l> {
     }
 }
 
-fn listed<'h>(hashes: impl Iterator<Item = &'h PackageHash>) -> String {
+fn format_hashes<'h>(hashes: impl Iterator<Item = &'h PackageHash>) -> String {
     let texts: Vec<String> = hashes.map(|hash| format!("`{hash}`")).collect();
     if texts.is_empty() { "none".to_owned() } else { texts.join(", ") }
 }

@@ -1,4 +1,11 @@
-//! Providers: their sources, version selection, download and installation.
+//! Provider packages: sources, version selection, download and storage.
+//!
+//! - `source` lists versions and package metadata, from registries and mirrors.
+//! - `version_selection` and `resolution` choose versions and packages, within `release_policy`.
+//! - `fetcher` downloads and verifies a package, `cached_fetcher` adds the package cache, and
+//!   `scheduler` runs many at once.
+//! - `providers_dir` and `plugin_cache` store unpacked packages.
+//! - `explain` and `versions` implement the commands of those names.
 
 mod cache_access;
 mod cached_fetcher;
@@ -9,7 +16,9 @@ mod hardlink_pool;
 mod locked_hashes;
 mod plugin_cache;
 mod providers_dir;
+mod providers_dir_scan;
 mod release_policy;
+mod requirement;
 mod resolution;
 mod scheduler;
 mod seen_signers;
@@ -33,7 +42,10 @@ pub(crate) use locked_hashes::LockedHashes;
 pub(crate) use plugin_cache::{PluginCache, PluginCacheLock, UnlockedEntryPolicy};
 pub(crate) use providers_dir::{ProvidersDir, StagedPackage};
 pub(crate) use release_policy::ReleasePolicy;
-pub(crate) use resolution::{MissingPlatformPolicy, PlatformChoice, Resolution, resolve};
+pub(crate) use requirement::{ProviderRequirement, VersionLimit};
+pub(crate) use resolution::{
+    MissingPlatformPolicy, PlatformChoice, Resolution, RetainedVersions, resolve,
+};
 pub(crate) use scheduler::{Prepared, WorkerSlot, run_largest_first};
 pub use seen_signers::SeenSigners;
 pub(crate) use seen_signers::{add_for_new_providers, add_signers, today};
@@ -46,6 +58,7 @@ pub use source::{
 pub(crate) use source::{ExpectedChecksums, PackageMeta, PolicySource, ReleaseChecksums};
 pub(crate) use streaming_unpack::UnpackMode;
 pub(crate) use version_selection::{
-    VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error, without_date,
+    VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error,
+    with_min_age_hint,
 };
 pub(crate) use versions::{ListedVersions, list_versions, report_registry_warnings};

@@ -1,7 +1,7 @@
 //! The plugin cache of `terraform` and `tofu` (`plugin_cache_dir`): packages in the unpacked
 //! layout, to which install directories are linked (facts/providers 6.9, 9.7, 9.8).
 //!
-//! `terraform` and `tofu` also write to it, in place. Accidents and answers:
+//! `terraform` and `tofu` also write to it, in place. Risks and mitigations:
 //! - an entry that is damaged, incomplete, planted, or of another package: the caller uses it only
 //!   if a lock file has the hash of its files, or if the user accepts any entry;
 //! - a tool writes to the files of an entry: they are copies, so neither the package cache nor
@@ -43,7 +43,8 @@ pub struct PluginCache {
 /// The lock of an entry.
 #[derive(Debug)]
 pub struct PluginCacheLock {
-    /// `None` for `terraform`, which does not lock entries, and if this user cannot write the lock file.
+    /// `None` for `terraform`, which does not lock entries, and if this user cannot write the lock
+    /// file.
     _lock: Option<FcntlLock>,
 }
 
@@ -57,7 +58,7 @@ impl PluginCache {
         self.entries.root().unchecked()
     }
 
-    /// How to treat an entry that no locked hash can vouch for.
+    /// How to treat an entry if the lock file has no hash for it.
     pub fn unlocked_policy(&self) -> UnlockedEntryPolicy {
         self.unlocked_policy
     }
@@ -118,15 +119,16 @@ impl PluginCache {
         Ok(())
     }
 
-    /// Creates a link to the entry of package `id` in `store`, or a copy if links are not possible.
-    /// Replaces what is there, unless it already is such a link. `h1` is the hash of the entry.
+    /// Creates a link to the entry of package `id` in `providers_dir`, or a copy if links are not
+    /// possible. Replaces the installed package, unless it already is such a link. `h1` is the hash
+    /// of the entry.
     pub fn link(
         &self,
         id: &PackageId,
         h1: &PackageHash,
-        store: &ProvidersDir,
+        providers_dir: &ProvidersDir,
     ) -> Result<(), CacheError> {
-        let (entry, target) = (self.entries.dir(id), store.dir(id));
+        let (entry, target) = (self.entries.dir(id), providers_dir.dir(id));
         // After a failure, `ProvidersDir::make_executable` replaces the link with a copy.
         if let Some(plugin) = self.entries.non_executable_plugin(id)
             && let Err(error) = crate::fs::make_executable(&plugin)
@@ -139,7 +141,7 @@ impl PluginCache {
         if let Err(error) = crate::fs::link_dir(entry.unchecked(), &target) {
             let cause = &error.source;
             tracing::info!("{error} ({cause}): copying {id} instead");
-            let staged = store.create_staging_dir(id)?;
+            let staged = providers_dir.create_staging_dir(id)?;
             copy_verified(entry.unchecked(), h1, &staged)?;
             staged.persist(&target)?;
         }

@@ -1,7 +1,7 @@
 //! A directory of unpacked packages: `.terraform/providers` of a root module, or a filesystem
 //! mirror in the unpacked layout (facts/providers 6.1, 6.9).
 
-use std::io::ErrorKind;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -11,9 +11,9 @@ use crate::cache::{CacheEntry, CacheError, CachedPackage, PackageCache};
 use crate::fs;
 use crate::fs::{CopyOptions, DiskError, RootedPath, TempDir};
 use crate::hash::PackageHash;
-use crate::mirror::MirrorInventory;
 use crate::package::{UnpackedPackage, VerifiedPackage, find_plugin};
 use crate::provider::hardlink_pool::HardlinkPool;
+use crate::provider::providers_dir_scan::ProvidersDirScan;
 
 /// Stores packages as `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`.
 #[derive(Debug, Clone)]
@@ -26,23 +26,23 @@ pub struct ProvidersDir {
 /// Whether packages may be links to the unpacked packages of a filesystem mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum SymlinkPolicy {
-    /// Yes, as in `terraform` and `tofu`, because a lock file vouches for the packages.
+    /// Yes, as in `terraform` and `tofu`, because a lock file verifies the packages.
     Allow,
     /// No, each package is copied.
     Copy,
 }
 
-/// A package that can be placed. If it is dropped before [`StagedPackage::install`], nothing
-/// remains.
+/// A package that is ready to be moved into its providers directory. If it is dropped before
+/// [`StagedPackage::install`], nothing remains.
 #[derive(Debug)]
 pub struct StagedPackage {
-    store: ProvidersDir,
+    providers_dir: ProvidersDir,
     id: PackageId,
     h1: PackageHash,
     content: StagedContent,
 }
 
-/// What becomes the package's directory.
+/// The files of a staged package.
 #[derive(Debug)]
 enum StagedContent {
     /// A temporary directory next to it.
@@ -57,7 +57,7 @@ enum StagedContent {
 const STAGED_LINK_NAME: &str = "link";
 
 impl ProvidersDir {
-    /// Creates a store in `root` whose packages are checked with a lock file. `root` need not
+    /// A providers directory whose packages are checked with a lock file. `root` need not
     /// exist.
     pub fn new(root: RootedPath) -> Self {
         Self { root, symlinks: SymlinkPolicy::Allow, hardlink_pool: None }
@@ -68,7 +68,7 @@ impl ProvidersDir {
         Self { root, symlinks: SymlinkPolicy::Copy, hardlink_pool: None }
     }
 
-    /// The same store, whose packages share their files with those of other root modules.
+    /// Hard-links the files of packages to those of other root modules.
     #[must_use]
     pub fn with_hardlink_pool(self, hardlink_pool: HardlinkPool) -> Self {
         Self { hardlink_pool: Some(hardlink_pool), ..self }
@@ -78,6 +78,7 @@ impl ProvidersDir {
         &self.root
     }
 
+    /// The directory of package `id`, which need not exist.
     pub fn dir(&self, id: &PackageId) -> RootedPath {
         self.provider_dir(&id.addr).join(id.version.to_string()).join(id.platform.to_string())
     }
@@ -86,26 +87,37 @@ impl ProvidersDir {
         self.root.join(addr.hostname().for_display()).join(addr.namespace()).join(addr.ty())
     }
 
+    /// The providers that have a directory here, even an empty one. Blocks.
+    pub(crate) fn providers(&self) -> Result<BTreeSet<ProviderAddr>, DiskError> {
+        if !self.root.checked_exists()? {
+            return Ok(BTreeSet::new());
+        }
+        Ok(ProvidersDirScan::read(&self.root)?.providers)
+    }
+
     /// Whether any package of the provider may be installed.
     pub fn may_contain(&self, addr: &ProviderAddr) -> bool {
         self.provider_dir(addr).checked_exists().unwrap_or(true)
     }
 
-    /// Additional directories from which `terraform` and `tofu` may run a package: those with equivalent
-    /// names, and without a package those with invalid ones. For Terraform, `XN--a-` is `a`. Blocks.
+    /// Other paths from which `terraform` and `tofu` may run a package: those with an equivalent
+    /// name, each with its package, and those with an invalid name, without one. For Terraform,
+    /// `XN--a-` is `a`. Blocks.
     pub fn find_ambiguous_dirs(&self) -> Result<Vec<(Option<PackageId>, RootedPath)>, DiskError> {
         if !self.root.unchecked().is_dir() {
             return Ok(Vec::new());
         }
-        let (inventory, failures) = MirrorInventory::read_partial(&self.root)?;
-        // Other processes may be moving packages into place.
-        let is_not_found = |error: &DiskError| error.source.kind() == ErrorKind::NotFound;
-        if let Some(error) = failures.into_iter().find(|error| !is_not_found(error)) {
-            return Err(error);
-        }
-        let ambiguous = inventory.nonstandard_paths().into_iter().map(|(id, dir)| (Some(id), dir));
-        let ambiguous = ambiguous.chain(inventory.unparsed.into_iter().map(|dir| (None, dir)));
-        Ok(ambiguous.map(|(id, dir)| (id, self.root.join(dir))).collect())
+        let ProvidersDirScan { packages, invalid_dirs, .. } = ProvidersDirScan::read(&self.root)?;
+        let packages = packages.into_iter().map(|(id, path)| (id, self.root.join(path)));
+        let aliases = packages.filter(|(id, path)| !self.is_canonical_path(id, path));
+        let invalid = invalid_dirs.into_iter().map(|dir| (None, self.root.join(dir)));
+        Ok(aliases.map(|(id, path)| (Some(id), path)).chain(invalid).collect())
+    }
+
+    /// Whether `path` is the normalized spelling of the directory or the archive of `id`.
+    fn is_canonical_path(&self, id: &PackageId, path: &RootedPath) -> bool {
+        let (dir, name) = (self.dir(id), id.archive_name());
+        [self.provider_dir(&id.addr).join(&name), dir.with_file_name(name), dir].contains(path)
     }
 
     /// Removes the directories that [`Self::find_ambiguous_dirs`] finds. Blocks.
@@ -119,8 +131,8 @@ impl ProvidersDir {
         self.dir(id).unchecked().is_dir()
     }
 
-    /// The plugin of package `id`, if it has no executable bit. Hashes do not cover that bit, and CI
-    /// caches often lose it. Blocks.
+    /// The plugin of package `id`, if it has no executable bit. Hashes do not cover that bit, and
+    /// CI caches often lose it. Blocks.
     pub fn non_executable_plugin(&self, id: &PackageId) -> Option<RootedPath> {
         let dir = self.dir(id);
         let plugin = find_plugin(dir.unchecked(), id.addr.ty()).ok()??;
@@ -128,8 +140,8 @@ impl ProvidersDir {
         (lacks_bit && id.platform.os() != "windows").then(|| dir.join_descendant(&plugin))
     }
 
-    /// Gives the plugin of package `id` its executable bit. If it belongs to another user or is behind
-    /// a link (promise 2), a copy replaces the package. Blocks.
+    /// Gives the plugin of package `id` its executable bit. If it belongs to another user or is
+    /// behind a link (promise 2), a copy replaces the package. Blocks.
     pub fn make_executable(&self, id: &PackageId) -> Result<(), CacheError> {
         let Some(plugin) = self.non_executable_plugin(id) else {
             return Ok(());
@@ -159,16 +171,17 @@ impl ProvidersDir {
         Ok(Some(cached_hash.map_or_else(|| hash_directory(dir.unchecked()), Ok)?))
     }
 
-    /// Unpacks a verified package next to its final place. Blocks, so call it on the blocking pool.
+    /// Unpacks a verified package next to its destination. Blocks, so call it on the blocking pool.
     pub fn stage(&self, package: &VerifiedPackage) -> Result<StagedPackage, CacheError> {
         let staged = self.create_staging_dir(package.id())?;
         let h1 = package.unpack(staged.path())?.h1_directory;
         Ok(self.staged_package(package.id(), h1, StagedContent::Staged(staged)))
     }
 
-    /// Prepares an unpacked package from a filesystem mirror. If a lock file vouches for installed
+    /// Prepares an unpacked package from a filesystem mirror. If a lock file verifies installed
     /// packages, this creates a link to its directory, as `terraform` and `tofu` do
-    /// (facts/providers 6.6). Otherwise, or if links are not possible, it copies the package. Blocks.
+    /// (facts/providers 6.6). Otherwise, or if links are not possible, it copies the package.
+    /// Blocks.
     pub fn stage_unpacked(&self, package: &UnpackedPackage) -> Result<StagedPackage, CacheError> {
         let staged = self.create_staging_dir(package.id())?;
         let h1 = package.h1().clone();
@@ -208,10 +221,10 @@ impl ProvidersDir {
         h1: PackageHash,
         content: StagedContent,
     ) -> StagedPackage {
-        StagedPackage { store: self.clone(), id: id.clone(), h1, content }
+        StagedPackage { providers_dir: self.clone(), id: id.clone(), h1, content }
     }
 
-    /// Creates an empty directory next to the place of package `id`.
+    /// Creates an empty directory next to the destination of package `id`.
     pub(crate) fn create_staging_dir(&self, id: &PackageId) -> Result<TempDir, CacheError> {
         let target = self.dir(id);
         let staged = TempDir::create_beside(&target)?;
@@ -231,7 +244,7 @@ impl StagedPackage {
             StagedContent::Cached { files, .. } => files,
         };
         let copy_method = fs::copy_tree(files, to, CopyOptions::REFLINKED)?;
-        tracing::info!("placed the files of {} by {copy_method}", self.id);
+        tracing::info!("installed the files of {} by {copy_method}", self.id);
         Ok(())
     }
 
@@ -242,7 +255,7 @@ impl StagedPackage {
     /// Installs the package, in place of an older one. A link is replaced, never followed, since it
     /// may point to a cache that other root modules use. Blocks.
     pub fn install(self) -> Result<(), CacheError> {
-        let target = self.store.dir(&self.id);
+        let target = self.providers_dir.dir(&self.id);
         let staged = match self.content {
             StagedContent::Cached { .. } => self.stage_from_cache()?,
             StagedContent::Staged(dir) => dir,
@@ -253,7 +266,7 @@ impl StagedPackage {
         };
         remove_symlink(&target)?;
         staged.persist(&target)?;
-        if let Some(hardlink_pool) = self.store.hardlink_pool {
+        if let Some(hardlink_pool) = self.providers_dir.hardlink_pool {
             hardlink_pool.insert(self.id, self.h1, target.unchecked().to_owned());
         }
         Ok(())
@@ -261,15 +274,15 @@ impl StagedPackage {
 
     fn stage_from_cache(&self) -> Result<TempDir, CacheError> {
         let link_source =
-            self.store.hardlink_pool.as_ref().and_then(|it| it.find(&self.id, &self.h1));
+            self.providers_dir.hardlink_pool.as_ref().and_then(|it| it.find(&self.id, &self.h1));
         if let Some(link_source) = link_source {
-            let staged = self.store.create_staging_dir(&self.id)?;
+            let staged = self.providers_dir.create_staging_dir(&self.id)?;
             if fs::copy_tree(&link_source, staged.path(), CopyOptions::HARD_LINKED).is_ok() {
                 tracing::info!("linked {} to its files in another root module", self.id);
                 return Ok(staged);
             }
         }
-        let staged = self.store.create_staging_dir(&self.id)?;
+        let staged = self.providers_dir.create_staging_dir(&self.id)?;
         self.copy_to(staged.path())?;
         Ok(staged)
     }
@@ -296,14 +309,14 @@ mod tests {
     #[test]
     fn ambiguous_provider_directories_are_removed() {
         let root = tempfile::tempdir().unwrap();
-        let store = ProvidersDir::new(RootedPath::new(root.path()));
+        let providers_dir = ProvidersDir::new(RootedPath::new(root.path()));
         let names =
             ["h.io/a/b", "XN--h-.io/a/b", "h.io/Xn－－a-/b", "h.io/A/xn－－b-", "h.io./a/b_"];
         let dirs = names.map(|name| root.path().join(name).join("1.0.0/linux_amd64"));
         for dir in &dirs {
             std::fs::create_dir_all(dir).unwrap();
         }
-        store.remove_ambiguous_dirs().unwrap();
+        providers_dir.remove_ambiguous_dirs().unwrap();
         assert_eq!(dirs.map(|dir| dir.exists()), [true, false, false, false, false]);
     }
 
@@ -321,14 +334,14 @@ mod tests {
         let package = UnpackedPackage::open(id.clone(), mirror.clone()).unwrap();
         let locked = ProvidersDir::new(RootedPath::new(root.path()).join("a"));
         let copied = ProvidersDir::for_mirror(RootedPath::new(root.path()).join("b"));
-        for store in [&locked, &copied] {
+        for providers_dir in [&locked, &copied] {
             // Over nothing, over a directory or link, and over itself.
             for _ in 0..2 {
-                store.stage_unpacked(&package).unwrap().install().unwrap();
-                let hash = store.hash(&id, None).unwrap();
+                providers_dir.stage_unpacked(&package).unwrap().install().unwrap();
+                let hash = providers_dir.hash(&id, None).unwrap();
                 assert_eq!(hash.as_ref(), Some(package.h1()));
             }
-            let parent = store.dir(&id).unchecked().parent().unwrap().to_owned();
+            let parent = providers_dir.dir(&id).unchecked().parent().unwrap().to_owned();
             let names = fs::file_names(&parent).unwrap();
             assert!(!names.iter().any(|name| name.contains("tmp")), "{names:?}");
         }

@@ -1,4 +1,4 @@
-//! Decides which releases a run may choose.
+//! Applies the rules for releases: denied versions, minimum age and cut-off date.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -13,7 +13,7 @@ use crate::provider::source::{PackageMeta, SourceError};
 use crate::settings::{AgeLimit, BlockedRelease, ReleaseRules};
 use crate::version::Version;
 
-/// The rules for releases, and for which hosts their age could not be checked.
+/// The rules for releases, and a record of the decisions made with them in this run.
 #[derive(Debug, Default)]
 pub struct ReleasePolicy {
     pub rules: ReleaseRules,
@@ -59,8 +59,8 @@ impl ReleasePolicy {
         Some(rejected)
     }
 
-    /// Like [`Self::refusal`], for a version of a provider. If it passes, each of its packages has to pass
-    /// as well.
+    /// Like [`Self::check_age`], for a version of a provider. If it passes, each of its packages
+    /// has to pass as well.
     pub fn check_provider_age(
         &self,
         addr: &ProviderAddr,
@@ -75,7 +75,7 @@ impl ReleasePolicy {
         rejected
     }
 
-    /// Notes the hashes that a lock file has for a version.
+    /// Records the hashes that a lock file has for a version.
     pub fn record_locked(&self, addr: &ProviderAddr, version: &Version, hashes: &[PackageHash]) {
         let mut locked = self.locked.lock();
         for hash in hashes {
@@ -83,8 +83,8 @@ impl ReleasePolicy {
         }
     }
 
-    /// Fails if a package is too new, although its version is old enough or locked. `h1_hashes` are its
-    /// `h1:` hashes, or empty before it is fetched. They decide if lock files name no archives.
+    /// Fails if a package is too new, although its version is old enough or locked. `h1_hashes` are
+    /// its `h1:` hashes, or empty before it is fetched. They decide if lock files name no archives.
     pub fn check_package(
         &self,
         meta: &PackageMeta,
@@ -120,7 +120,7 @@ impl ReleasePolicy {
         self.accepted.lock()
     }
 
-    /// Notes which of the versions that a registry has are denied, so that a mirror remembers it.
+    /// Records denied versions that a registry offers, so that a mirror can store their status.
     pub fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
         denied.for_each(|denied| self.record_rejected(&denied));
     }
@@ -142,7 +142,7 @@ impl ReleasePolicy {
         self.rejected.lock().clone()
     }
 
-    /// Says for which hosts the age of releases was not checked.
+    /// A warning that names the hosts whose releases had no date, if there are any.
     pub fn undated_warning(&self) -> Option<String> {
         let undated_hosts = self.undated_hosts.lock();
         let hosts: Vec<String> = undated_hosts.iter().map(|host| format!("`{host}`")).collect();

@@ -1,4 +1,4 @@
-//! Plans a mirror run: which packages to fetch and which to keep, before anything changes.
+//! Resolves provider requirements to exact packages, before anything is downloaded.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use tracing::Instrument;
 
 use crate::address::{PackageId, Platform, ProviderAddr};
 use crate::diagnostic::{Classify, Diagnostic, ExitCode, hint};
-use crate::mirror::{MirrorRequirement, RetainedVersions};
+use crate::provider::requirement::ProviderRequirement;
 use crate::provider::source::PackageSource;
 use crate::provider::version_selection::{
     ChoiceError, VersionCandidates, VersionChoice, versions_error,
@@ -20,6 +20,10 @@ use crate::report::{NAME_PLATFORMS_HINT, provider_span};
 use crate::settings::BlockedRelease;
 use crate::version::{Prereleases, Version};
 
+/// Versions by provider.
+pub(crate) type RetainedVersions = BTreeMap<ProviderAddr, BTreeSet<Version>>;
+
+/// The platforms for which to select packages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum PlatformChoice {
     Listed(BTreeSet<Platform>),
@@ -27,6 +31,7 @@ pub(crate) enum PlatformChoice {
     All,
 }
 
+/// How to treat a version that is not published for a requested platform.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MissingPlatformPolicy {
     /// Reports a failure.
@@ -35,13 +40,13 @@ pub(crate) enum MissingPlatformPolicy {
     Skip,
 }
 
-/// The requested packages, and what could not be planned.
+/// The selected packages, and the requirements that could not be resolved.
 #[derive(Debug, Default)]
 pub(crate) struct Resolution {
     pub(crate) packages: BTreeSet<PackageId>,
-    /// What registries have of the providers.
+    /// All versions of the providers whose registry was queried.
     pub(crate) offered: BTreeMap<ProviderAddr, BTreeSet<Version>>,
-    /// The versions by what needs them.
+    /// The selected versions, by the root module or file that requires them.
     pub(crate) by: BTreeMap<String, RetainedVersions>,
     /// Packages that do not exist according to the registry's own list.
     pub(crate) unlisted: BTreeSet<PackageId>,
@@ -49,15 +54,16 @@ pub(crate) struct Resolution {
     pub(crate) failures: Vec<Diagnostic>,
 }
 
-/// Asks the source about everything that the wishes leave open, for up to `jobs` providers at once.
+/// Selects the packages for `requirements`, for up to `jobs` providers at once. Exact versions for
+/// listed platforms need no request.
 pub(crate) async fn resolve(
     source: &dyn PackageSource,
-    requirements: &[MirrorRequirement],
+    requirements: &[ProviderRequirement],
     platforms: &PlatformChoice,
     prereleases: Prereleases,
     jobs: usize,
 ) -> Resolution {
-    let mut by_addr: BTreeMap<&ProviderAddr, Vec<&MirrorRequirement>> = BTreeMap::new();
+    let mut by_addr: BTreeMap<&ProviderAddr, Vec<&ProviderRequirement>> = BTreeMap::new();
     for requirement in requirements {
         by_addr.entry(&requirement.addr).or_default().push(requirement);
     }
@@ -86,7 +92,7 @@ pub(crate) async fn resolve(
 async fn resolve_provider(
     source: &dyn PackageSource,
     addr: &ProviderAddr,
-    requirements: &[&MirrorRequirement],
+    requirements: &[&ProviderRequirement],
     platforms: &PlatformChoice,
     prereleases: Prereleases,
 ) -> Resolution {
@@ -96,8 +102,9 @@ async fn resolve_provider(
             source.policy().record_locked(addr, version, &requirement.locked);
         }
     }
-    let exact =
-        |requirement: &&MirrorRequirement| matches!(requirement.choice, VersionChoice::Exactly(_));
+    let exact = |requirement: &&ProviderRequirement| {
+        matches!(requirement.choice, VersionChoice::Exactly(_))
+    };
     // Exact versions for given platforms need no list, so a second run makes no requests.
     let needs_list = *platforms == PlatformChoice::All || !requirements.iter().all(exact);
     let response = if needs_list {
@@ -129,8 +136,8 @@ async fn resolve_provider(
         match candidates.select(&requirement.constraints, &requirement.choice, prereleases).await {
             Ok(versions) => {
                 if let Some(name) = &requirement.by {
-                    let of_name = resolution.by.entry(name.clone()).or_default();
-                    of_name.entry(addr.clone()).or_default().extend(versions.iter().cloned());
+                    let retained = resolution.by.entry(name.clone()).or_default();
+                    retained.entry(addr.clone()).or_default().extend(versions.iter().cloned());
                 }
                 resolution.add(addr, versions, platforms, &response);
             }
@@ -145,8 +152,8 @@ async fn resolve_provider(
 }
 
 impl Resolution {
-    /// Reports a refused version once, with all that need it. `earlier` has the refusals so far, each
-    /// with the index of its failure.
+    /// Reports a refused version once, with all that need it. `earlier` has the refusals so far,
+    /// each with the index of its failure.
     fn refuse(&mut self, earlier: &mut Vec<(usize, BlockedRelease)>, mut refused: BlockedRelease) {
         if let Some((index, known)) = earlier.iter_mut().find(|(_, it)| it.is_same(&refused)) {
             known.needed_by.append(&mut refused.needed_by);
@@ -157,7 +164,7 @@ impl Resolution {
         }
     }
 
-    /// What needs a version.
+    /// The root modules and files that require a version.
     pub(crate) fn required_by(&self, addr: &ProviderAddr, version: &Version) -> BTreeSet<String> {
         let needs = |versions: &RetainedVersions| {
             versions.get(addr).is_some_and(|versions| versions.contains(version))
@@ -173,16 +180,16 @@ impl Resolution {
         response: &AvailableVersions,
     ) {
         for version in versions {
-            let offer = response.get(&version);
-            let listed = offer.map(|offer| offer.platforms.as_slice()).unwrap_or_default();
-            let resolution: Vec<Platform> = match platforms {
+            let entry = response.get(&version);
+            let listed = entry.map(|entry| entry.platforms.as_slice()).unwrap_or_default();
+            let selected: Vec<Platform> = match platforms {
                 PlatformChoice::Listed(platforms) => platforms.iter().cloned().collect(),
                 PlatformChoice::All => listed.to_vec(),
             };
-            if resolution.is_empty() {
-                self.failures.push(no_platforms(addr, &version, offer));
+            if selected.is_empty() {
+                self.failures.push(no_platforms(addr, &version, entry));
             }
-            for platform in resolution {
+            for platform in selected {
                 let unlisted = !listed.is_empty() && !listed.contains(&platform);
                 let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
                 if unlisted {
@@ -197,9 +204,9 @@ impl Resolution {
 fn no_platforms(
     addr: &ProviderAddr,
     version: &Version,
-    offer: Option<&AvailableVersion>,
+    entry: Option<&AvailableVersion>,
 ) -> Diagnostic {
-    let hint = match offer {
+    let hint = match entry {
         Some(_) => NAME_PLATFORMS_HINT.into(),
         None => hint!("run ", ["versions", addr], " to list the available versions"),
     };

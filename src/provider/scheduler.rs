@@ -17,6 +17,7 @@ use tracing::{Instrument, Span};
 /// How many items are prepared before a worker is free for them.
 const MAX_PREFETCH: usize = 64;
 
+/// The result of preparing an item: its outcome, or work that needs a slot.
 pub(crate) enum Prepared<W, O> {
     /// No work is needed.
     Done(O),
@@ -121,7 +122,7 @@ impl<W> ReadyQueue<W> {
         self.0.push((size, work));
     }
 
-    /// Takes the heaviest work; of several, the one that has waited longest.
+    /// Takes the largest work; of several, the one that has waited longest.
     fn pop_largest(&mut self) -> Option<W> {
         let sizes = self.0.iter().enumerate().rev();
         let (index, _) = sizes.max_by_key(|(_, (size, _))| *size)?;
@@ -181,7 +182,7 @@ mod tests {
         let wake = RefCell::new(Some(wake));
         let (woken, wake) = (&woken, &wake);
         let prepare = |item: u64| ready(Prepared::Work { work: item, size: item });
-        // The heavier task rests until the other one is done. With one slot, the other one needs
+        // The larger task waits until the other one is done. With one slot, the other one needs
         // that slot.
         let work = |item, slot: WorkerSlot| async move {
             if item == 2 {

@@ -1,4 +1,4 @@
-//! The signers that a run has seen, and how they are saved.
+//! Collects the keys that signed packages in this run, and saves them as known signers.
 
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -42,7 +42,7 @@ impl SeenSigners {
     }
 }
 
-/// Like [`add`], but only for providers that the file does not have yet.
+/// Like [`add_signers`], but only for providers that the file does not have yet.
 pub(crate) async fn add_for_new_providers(
     file: &KnownSignersFile,
     mut new: KnownSigners,
@@ -63,7 +63,7 @@ pub(crate) async fn add_signers(
     fs::poll_until_ready(try_add, || {}).await
 }
 
-/// For example `17 Dec 2026`.
+/// The current date in UTC, e.g. `17 Dec 2026`.
 pub(crate) fn today() -> String {
     let date = httpdate::fmt_http_date(SystemTime::now());
     date.get(5..16).unwrap_or_default().to_owned()

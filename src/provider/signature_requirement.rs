@@ -4,14 +4,15 @@ use std::fmt;
 
 use crate::version::Version;
 
+/// The reason for rejecting an unsigned package, which selects the message and the hint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SignatureRequirement {
     /// `--require-signature`.
     Flag,
-    /// The provider is known to be signed, according to `--keys` or this machine, or OpenTofu's setting
-    /// requires a signature.
+    /// The provider is known to be signed, according to `--keys` or this machine, or OpenTofu's
+    /// setting requires a signature.
     KnownSigned,
-    /// Only the signature of this version in the mirror says so, and a stranger may have made it.
+    /// This version in the mirror is signed. That signature may not be the publisher's.
     SignedInMirror(Version),
 }
 

@@ -1,5 +1,4 @@
-//! Reads a package while it arrives, so that a run does not first wait for the network and then for
-//! the processor.
+//! Unpacks or hashes a package during its download, so that network and CPU work overlap.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -20,17 +19,17 @@ const MIN_STREAMING_BYTES: u64 = 4 << 20;
 /// Enough for the list of files in any provider.
 const TAIL_BYTES: u64 = 64 << 10;
 
-/// How many packages are read while they arrive. Each needs about 600 KiB of memory.
+/// How many packages are read during their download at once. Each needs about 600 KiB of memory.
 static READER_PERMITS: Semaphore = Semaphore::const_new(24);
 
-/// What a caller needs of the contents of a package.
+/// Whether the caller needs the files of a package, or only their hashes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum UnpackMode {
     Files,
     HashesOnly,
 }
 
-/// Reads one package ahead of its proof.
+/// Reads one package during its download, before it is verified.
 pub(crate) struct StreamingUnpack {
     path: PathBuf,
     /// The type of the provider.
@@ -58,7 +57,7 @@ impl StreamingUnpack {
         Self { path, ty: ty.to_owned(), unpack_mode, unpack_task: Mutex::default() }
     }
 
-    /// Begins if the file has `offset` bytes and enough is to come from `range_source`.
+    /// Starts reading, unless too little remains to be downloaded after `offset` bytes.
     pub(crate) fn start(&self, range_source: RangeSource, offset: u64) {
         let mut unpack_task = self.unpack_task.lock();
         if unpack_task.is_some()
@@ -85,7 +84,7 @@ impl StreamingUnpack {
         *unpack_task = Some(UnpackTask { progress, has_started, task });
     }
 
-    /// The download starts over.
+    /// Stops reading, because the download starts over.
     pub(crate) fn cancel(&self) {
         drop(self.take_task());
     }
@@ -114,5 +113,12 @@ fn unpack(
         UnpackMode::HashesOnly => None,
     };
     let result = archive.read(ty, dir);
-    result.inspect_err(|error| tracing::info!("`{}` is read again: {error}", path.display())).ok()
+    result
+        .inspect_err(|error| {
+            tracing::info!(
+                "cannot read `{}` during the download, so it is read afterwards: {error}",
+                path.display()
+            )
+        })
+        .ok()
 }

@@ -69,9 +69,9 @@ const MAX_REJECTED: usize = 1000;
 /// How many of them may be too new. A registry has to be asked for the date of each.
 const MAX_HELD_BACK: usize = 100;
 
-/// Chooses among `candidates`, which are sorted from newest to oldest. `refusal` says why the rules
-/// do not allow a release. It is only called as long as more versions are needed, because it may
-/// have to ask for a date.
+/// Chooses among `candidates`, which are sorted from newest to oldest. `check_release` says why the
+/// rules do not allow a release. It is only called as long as more versions are needed, because it
+/// may have to request a date.
 pub(crate) async fn select_latest<'v, V, E>(
     candidates: impl IntoIterator<Item = &'v V>,
     latest: LatestVersions,
@@ -136,7 +136,7 @@ impl<V> VersionSelection<V> {
 }
 
 impl<'a> VersionCandidates<'a> {
-    /// What `source` has, with its rules.
+    /// The `available` versions, under the release policy of `source`.
     pub(crate) fn new(
         source: &'a dyn PackageSource,
         addr: &'a ProviderAddr,
@@ -210,7 +210,7 @@ impl<'a> VersionCandidates<'a> {
         };
         let released = self.source.release_date(addr, version).await;
         let released = released.map_err(|error| {
-            without_date(error)
+            with_min_age_hint(error)
                 .context(format!("cannot find out when `{addr}` {version} was released"))
         })?;
         Ok(self.policy.check_provider_age(addr, version, limit, released))
@@ -223,14 +223,15 @@ pub(crate) fn versions_error(addr: &ProviderAddr, cause: SourceError) -> Diagnos
 }
 
 /// Adds the hint for a release whose date is needed for the minimum age, but cannot be found.
-pub(crate) fn without_date(error: impl Into<Diagnostic>) -> Diagnostic {
+pub(crate) fn with_min_age_hint(error: impl Into<Diagnostic>) -> Diagnostic {
     let error = error.into();
     if error.exit_code() == ExitCode::Verification {
         return error;
     }
-    error.hint("to choose releases whatever their age, pass `--min-age 0d`")
+    error.hint("to select releases of any age, pass `--min-age 0d`")
 }
 
+/// The error for constraints that match no available version, with hints for the likely cause.
 pub(crate) fn no_matching_version(
     addr: &ProviderAddr,
     constraints: &VersionConstraints,
@@ -249,7 +250,7 @@ pub(crate) fn no_matching_version(
     };
     if !available.shadowed_by.is_empty() {
         let dirs = available.shadowed_by.join(" or ");
-        let hint = "the registry is not asked for providers in an implied local mirror; delete this one there to use the registry";
+        let hint = "an implied local mirror hides the registry's versions; delete the provider from that directory to use the registry";
         return error(format!("no version of `{addr}` in {dirs} matches `{constraints}`"))
             .hint(hint);
     }

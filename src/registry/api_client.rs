@@ -35,11 +35,11 @@ pub(crate) struct ApiRequest<'a> {
     pub(crate) path: String,
     /// A description of the requested document, for messages.
     pub(crate) description: String,
-    /// The maximum size of the answer in bytes.
-    pub(crate) cap: u64,
+    /// The maximum size of the response in bytes.
+    pub(crate) max_size: u64,
 }
 
-/// An answer, with the context that error messages about it need.
+/// A response, with the context that error messages about it need.
 #[derive(Debug)]
 pub(crate) struct ApiResponse {
     /// The URL of the request, before redirects.
@@ -62,14 +62,14 @@ fn join_service_url(service: &Url, path: &str) -> Url {
 }
 
 impl ApiClient {
-    /// Makes a call. Any HTTP status counts as an answer.
+    /// Sends a `GET` request with the host's token. The caller checks the status.
     pub(crate) fn send<'a>(
         &'a self,
-        send: ApiRequest<'a>,
+        request: ApiRequest<'a>,
     ) -> BoxFuture<'a, Result<ApiResponse, Diagnostic>> {
         // Boxed, because the nested futures would otherwise exceed the compiler's limit for type
         // depth.
-        self.send_unboxed(send).boxed()
+        self.send_unboxed(request).boxed()
     }
 
     async fn send_unboxed(&self, api_request: ApiRequest<'_>) -> Result<ApiResponse, Diagnostic> {
@@ -87,7 +87,7 @@ impl ApiClient {
         let request = GetRequest {
             accept: Some("application/json"),
             bearer: token.as_ref(),
-            ..GetRequest::new(request_url.clone(), api_request.cap)
+            ..GetRequest::new(request_url.clone(), api_request.max_size)
         };
         let response = self.get(request, specified_by, &api_request.description).await?;
         Ok(ApiResponse {
@@ -99,15 +99,15 @@ impl ApiClient {
         })
     }
 
-    /// The document at `url`, which comes from an answer. It is not part of the API, so no token is
-    /// sent.
+    /// The document at `url`, which comes from a response. It is not part of the API, so no token
+    /// is sent.
     pub(crate) async fn fetch_document(
         &self,
         url: &Url,
         description: &str,
-        cap: u64,
+        max_size: u64,
     ) -> Result<Vec<u8>, Diagnostic> {
-        let request = GetRequest::new(url.clone(), cap);
+        let request = GetRequest::new(url.clone(), max_size);
         let response = self.get(request, SpecifiedBy::ThirdParty, description).await?;
         match response.status {
             200 => Ok(response.body),
@@ -147,17 +147,16 @@ impl ApiClient {
 }
 
 impl ApiResponse {
-    /// Whether the answer is 404.
     pub(crate) fn is_not_found(&self) -> bool {
         self.response.status == 404
     }
 
-    /// The URL that answered, after redirects.
+    /// The final URL, after redirects.
     pub(crate) fn url(&self) -> RedactedUrl {
         RedactedUrl::new(&self.response.final_url)
     }
 
-    /// Refuses all other statuses.
+    /// Fails unless the status is one of `expected`. 401 and 403 are authentication errors.
     pub(crate) fn expect_status(&self, expected: &'static [u16]) -> Result<(), Diagnostic> {
         match self.response.status {
             status if expected.contains(&status) => Ok(()),
@@ -191,7 +190,7 @@ impl ApiResponse {
     pub(crate) fn malformed_error(&self, cause: &JsonError) -> Diagnostic {
         let (description, url) = (&self.description, self.url());
         protocol_violation(format!(
-            "the registry's answer for {description} (`{url}`) is malformed"
+            "the registry's response for {description} (`{url}`) is malformed"
         ))
         .caused_by(cause)
     }
@@ -201,8 +200,9 @@ impl ApiResponse {
 fn unexpected_status(response: &Response, description: &str, expected: &[u16]) -> Diagnostic {
     let (status, url) = (response.status, RedactedUrl::new(&response.final_url));
     let expected = expected.iter().map(ToString::to_string).collect::<Vec<_>>().join(" or ");
-    let message =
-        format!("the registry answered {status} for {description} (`{url}`), expected {expected}");
+    let message = format!(
+        "the registry responded with status {status} for {description} (`{url}`), expected {expected}"
+    );
     ExitCode::Remote.error(message).hint(match status {
         429 => "the registry limits requests; try again later or with a lower `--jobs`",
         300..=499 => "check the registry's URL, and that the address exists there",

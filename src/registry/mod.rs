@@ -1,5 +1,12 @@
-//! Clients for the registry protocols: service discovery, provider and module registries, network
-//! mirrors, OCI registries.
+//! Clients and documents of the Terraform registry protocols.
+//!
+//! - `discovery`: [`DiscoveryClient`] finds the services of a host.
+//! - `providers`: [`ProviderRegistryClient`], for `providers.v1`.
+//! - `modules`: [`ModuleRegistryClient`], for `modules.v1`.
+//! - `network_mirror`: [`NetworkMirrorClient`], for provider network mirrors.
+//! - `api_client`: the requests and errors that both kinds of registry share.
+//!
+//! OCI registries are in the `oci` module.
 
 mod api_client;
 mod discovery;
@@ -9,10 +16,10 @@ mod providers;
 mod published_at;
 mod specified_module;
 
+pub(crate) use discovery::Grant;
 pub use discovery::{
     DiscoveryClient, LoginService, LoginServiceError, ServiceId, ServiceUrlError, Services,
 };
-pub(crate) use discovery::{Grant, is_https_or_loopback, is_loopback};
 pub use modules::{AvailableModuleVersions, ModuleDownloadResponse, ModuleRegistryClient};
 pub(crate) use modules::{DirectArchive, ModuleLocation};
 pub(crate) use network_mirror::mirror_host;

@@ -10,7 +10,7 @@ use crate::diagnostic::Diagnostic;
 use crate::json;
 use crate::registry::api_client::{ApiClient, ApiRequest};
 
-/// The answer contains texts from the documentation of the release.
+/// The response contains texts from the documentation of the release.
 const MAX_RESPONSE_SIZE: u64 = 16 << 20;
 
 #[derive(Deserialize)]
@@ -19,7 +19,8 @@ struct ReleaseResponse {
 }
 
 impl ApiClient {
-    /// When the release at `path` was published; `None` if the registry of `host` does not say.
+    /// When the release at `path` was published; `None` if the registry of `host` does not report
+    /// it.
     pub(crate) async fn published_at(
         &self,
         host: &Hostname,
@@ -31,11 +32,11 @@ impl ApiClient {
         }
         let description = format!("the publication date of {release}");
         let response =
-            self.send(ApiRequest { host, path, description, cap: MAX_RESPONSE_SIZE }).await?;
+            self.send(ApiRequest { host, path, description, max_size: MAX_RESPONSE_SIZE }).await?;
         let time = json::from_first_value(&response.response.body)
             .map(|it: ReleaseResponse| it.published_at);
-        // A `host` block may name a mirror that has nothing but the protocol. A web server then answers
-        // with a page, or refuses to list a directory.
+        // A `host` block may name a mirror that has nothing but the protocol. A web server then
+        // responds with a page, or refuses to list a directory.
         if self.discovery.has_override(host) && response.response.status < 500 {
             return Ok(time.unwrap_or_default());
         }

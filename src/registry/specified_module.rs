@@ -1,8 +1,14 @@
-//! A package source together with who named it, which determines what may be used to fetch it.
+//! A remote module source together with who specified it.
+//!
+//! This is not part of a registry protocol. It is defined here because the module registry client
+//! is the lowest layer that returns one; `git`, `module` and `mirror` use it for all remote
+//! sources.
 
 use crate::address::RemoteModule;
 use crate::http::SpecifiedBy;
 
+/// A module source and who chose it: the user or a third party. That decides which credentials and
+/// networks a download may use (promise 6).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SpecifiedModule {
     pub module: RemoteModule,

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 
 use crate::address::{PackageId, Platform, ProviderAddr};
 use crate::diagnostic::{ExitCode, Hint, hint};
-use crate::mirror::MirrorLayout;
 use crate::version::Version;
 
+/// One problem that `verify` found.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Finding {
     pub kind: FindingKind,
@@ -22,6 +22,8 @@ pub struct Finding {
     pub lock_name: Option<String>,
     /// Whether `--fix` repaired the problem, according to a second verification.
     pub fixed: bool,
+    /// Whether `--fix` must leave the problem alone, although it can repair others of this kind.
+    pub needs_manual_fix: bool,
 }
 
 /// The provider package or module that a problem concerns, as far as it concerns one.
@@ -44,8 +46,8 @@ pub struct ModuleSubject {
     pub version: Option<String>,
 }
 
-/// The kind of a problem; see [`Self::description`]. Reports list the problems of one subject in this
-/// order.
+/// The kind of a problem; see [`Self::description`]. Reports list the problems of one subject in
+/// this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum FindingKind {
     Mismatch,
@@ -74,7 +76,7 @@ pub enum FindingKind {
 pub enum Fixability {
     /// Fetching the package again, or writing a new index, may repair it.
     Automatic,
-    /// People have to decide.
+    /// The user has to decide.
     Manual,
 }
 
@@ -101,17 +103,17 @@ impl FindingKind {
         Self::InvalidLockFile,
     ];
 
-    /// What is known of each kind, in one place.
+    /// The name, exit code, description and hint of each kind.
     fn spec(self) -> KindSpec {
         match self {
             Self::Mismatch => KindSpec::new("mismatch", ExitCode::Verification, "bytes, a size, a listed hash, or the source or version of a module differ from what they should be").invalidating_verdict().fixable(),
-            Self::Damaged => KindSpec::new("damaged", ExitCode::Verification, "an archive or directory is hostile or broken, or cannot be hashed").invalidating_verdict().fixable(),
-            Self::BadSignature => KindSpec::new("bad-signature", ExitCode::Verification, "a signature, or the document that it signs, does not prove the package").invalidating_verdict().fixable(),
+            Self::Damaged => KindSpec::new("damaged", ExitCode::Verification, "an archive or directory is malicious or broken, or cannot be hashed").invalidating_verdict().fixable(),
+            Self::BadSignature => KindSpec::new("bad-signature", ExitCode::Verification, "a signature, or the document that it signs, is not valid for the package").invalidating_verdict().fixable(),
             Self::Unsigned => KindSpec::new("unsigned", ExitCode::Verification, "a signature is missing, although one was announced or `--require-signature` is set").invalidating_verdict().fixable(),
             Self::ChangedKey => KindSpec::new("changed-key", ExitCode::Verification, "the signing key is not known from earlier versions in the mirror").invalidating_verdict().with_hint(|| hint!("if the publisher changed keys, confirm the new key through a channel other than the registry, then mirror the version with ", ["mirror", "--check", "--accept-new-keys"])),
             Self::ExpiredKey => KindSpec::new("expired-key", ExitCode::Verification, "the signing key has expired, and `--expired-keys reject` is set").invalidating_verdict().with_hint(|| hint!("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`")),
-            Self::UnpublishedHash => KindSpec::new("unpublished-hash", ExitCode::Verification, "a lock file has a hash that is not published, because the release was replaced, or that no package can have").with_hint(|| hint!("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced")),
-            Self::WrongIndex => KindSpec::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or is not what the verified packages need").fixable(),
+            Self::UnpublishedHash => KindSpec::new("unpublished-hash", ExitCode::Verification, "a lock file has a hash that is malformed, or is not published because the release was replaced").with_hint(|| hint!("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced")),
+            Self::WrongIndex => KindSpec::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or does not match the verified packages").fixable(),
             Self::NotPublished => KindSpec::new("not-published", ExitCode::NotFound, "the registry does not have the version, or not for the platform").with_hint(|| hint!("run ", ["versions", "ADDRESS"], " to list the available versions").and("a mirror may still have this one")),
             Self::Missing => KindSpec::new("missing", ExitCode::Difference, "a file, package or module is missing").invalidating_verdict().fixable(),
             Self::Unlocked => KindSpec::new("unlocked", ExitCode::Difference, "a package or module is not in the lock file").with_hint(|| hint!("lock it with ", ["lock"])),
@@ -140,8 +142,7 @@ impl FindingKind {
         self.spec().description
     }
 
-    /// Whether such a problem means that the package is not proved, whatever else is known about
-    /// it.
+    /// Whether such a problem means that the package loses its verdict.
     pub(crate) fn invalidates_verdict(self) -> bool {
         self.spec().invalidates_verdict
     }
@@ -191,8 +192,8 @@ impl KindSpec {
         Self { fixability: Fixability::Automatic, hint: Some(hint), ..self }
     }
 
-    fn with_hint(self, with_hint: fn() -> Hint) -> Self {
-        Self { hint: Some(with_hint), ..self }
+    fn with_hint(self, hint: fn() -> Hint) -> Self {
+        Self { hint: Some(hint), ..self }
     }
 }
 
@@ -236,9 +237,11 @@ impl Finding {
             explanation: None,
             lock_name: None,
             fixed: false,
+            needs_manual_fix: false,
         }
     }
 
+    /// Sets the file or directory that has the problem.
     #[must_use]
     pub fn at(self, path: &Path) -> Self {
         Self { path: Some(path.to_owned()), ..self }
@@ -254,25 +257,18 @@ impl Finding {
         Self { expected: Some(expected.to_string()), ..self }
     }
 
+    /// Sets the explanation.
     #[must_use]
     pub fn because(self, explanation: impl Into<String>) -> Self {
         Self { explanation: Some(explanation.into()), ..self }
     }
 
-    /// What `--fix` can do about the problem. It never deletes records.
+    /// What `--fix` can do about this finding.
     pub fn fixability(&self) -> Fixability {
-        if self.kind == FindingKind::Unreadable && self.is_in_record() {
-            return Fixability::Manual;
-        }
-        self.kind.fixability()
+        if self.needs_manual_fix { Fixability::Manual } else { self.kind.fixability() }
     }
 
-    /// Whether the problem is in a record, and not in a document for clients.
-    pub(crate) fn is_in_record(&self) -> bool {
-        self.path.as_deref().is_some_and(MirrorLayout::is_catalog_path)
-    }
-
-    /// Two findings with the same identity are the same problem, even if their values differ.
+    /// Two findings with the same key are the same problem, even if their values differ.
     pub(crate) fn dedup_key(&self) -> impl Ord + '_ {
         (self.kind, &self.subject, &self.path, &self.lock_name)
     }

@@ -1,5 +1,10 @@
-//! What a run reports: its progress, its outcome for each package, and the findings of `verify`.
+//! The progress and the results of a run, independent of how they are displayed.
+//!
+//! `reporter` receives progress events, and `spans` labels log lines. `outcome` and
+//! `module_outcome` hold the result for each package. `finding` and `verification` hold the results
+//! of `verify`.
 
+mod action;
 mod finding;
 mod module_outcome;
 mod outcome;
@@ -8,10 +13,11 @@ mod spans;
 mod verification;
 mod write_mode;
 
+pub use action::Action;
 pub(crate) use finding::{Finding, FindingKind, FindingSubject, Fixability, ModuleSubject};
 pub(crate) use module_outcome::ModuleOutcome;
-pub use outcome::{Action, PackageOutcome, Summary};
 pub(crate) use outcome::{NAME_PLATFORMS_HINT, package_error};
+pub use outcome::{PackageOutcome, Summary};
 pub use reporter::SilentReporter;
 pub(crate) use reporter::{Reporter, Stage, Warnings};
 pub(crate) use spans::{labelled_span, module_span, package_span, provider_span, release_span};

@@ -2,7 +2,7 @@
 
 use crate::configuration::UnresolvedCall;
 use crate::diagnostic::Diagnostic;
-use crate::report::outcome::Action;
+use crate::report::action::Action;
 use crate::version::ModuleVersion;
 
 /// The result for a call of a module that is not local, or for a module package.

@@ -2,63 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use crate::address::{PackageId, Verdict};
-use crate::cache::CacheContents;
+use crate::address::PackageId;
 use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::report::action::Action;
 use crate::report::module_outcome::ModuleOutcome;
+use crate::signature::Verdict;
 use crate::version::Version;
 
 /// The hint for a version whose platforms cannot be chosen automatically.
 pub(crate) const NAME_PLATFORMS_HINT: &str =
     "name the platforms instead, e.g. `--platform linux_amd64`";
 
-/// What was done with a package, or would be done.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum Action {
-    /// Downloaded, verified and placed in an install directory.
-    Installed,
-    /// Downloaded, verified and placed in a mirror.
-    Mirrored,
-    /// Hashes were added to a lock file.
-    Locked,
-    /// Hashes would be added to a lock file (`--check`).
-    WouldLock,
-    /// Already present and intact.
-    Kept,
-    /// Would be downloaded (`--dry-run`).
-    WouldFetch,
-    /// Not published for the platform (`--missing-platform skip`).
-    Skipped,
-    /// Deleted from the package cache, or removed from a module lock.
-    Removed,
-    /// Would be deleted from the package cache (`--dry-run`), or removed from a module lock
-    /// (`--check`).
-    WouldRemove,
-    /// Verified without findings.
-    Verified,
-    /// The error or the findings say why.
-    Failed,
-}
-
-impl Action {
-    /// The word in JSON output.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Installed => "installed",
-            Self::Mirrored => "mirrored",
-            Self::Locked => "locked",
-            Self::WouldLock => "lock",
-            Self::Kept => "kept",
-            Self::WouldFetch => "fetch",
-            Self::Skipped => "skipped",
-            Self::Removed => "removed",
-            Self::WouldRemove => "remove",
-            Self::Verified => "verified",
-            Self::Failed => "failed",
-        }
-    }
-}
-
+/// The result for one provider package.
 #[derive(Debug)]
 pub struct PackageOutcome {
     pub id: PackageId,
@@ -70,7 +25,8 @@ pub struct PackageOutcome {
     /// Size of the archive in bytes, if known.
     pub size: Option<u64>,
     pub error: Option<Diagnostic>,
-    /// Whether the source has a package, but it failed verification. People have to find out why.
+    /// Whether the source has a package, but it failed verification. The user has to find the
+    /// cause.
     pub is_refused: bool,
     /// Path of the root module below the searched directory, if the run has several.
     pub root: Option<String>,
@@ -111,6 +67,7 @@ pub(crate) fn package_error(
     cause.into().context(format!("cannot {verb} {id}"))
 }
 
+/// The results of a command for one root module, mirror or cache.
 #[derive(Debug, Default)]
 pub struct Summary {
     /// Sorted by address, version and platform.
@@ -124,22 +81,6 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Lists the packages of cache entries that were all treated the same.
-    pub fn from_cache_contents(contents: &CacheContents, action: Action) -> Self {
-        let packages = contents.archives.iter().flat_map(|archive| {
-            let packages = archive.packages.iter().cloned();
-            packages.map(move |(id, verdict)| {
-                PackageOutcome::new(id, action, Some(verdict), Some(archive.archive_bytes))
-            })
-        });
-        let modules = contents.modules.iter();
-        let modules = modules.map(|it| ModuleOutcome::new("", &it.source, None, action));
-        let mut summary =
-            Self { packages: packages.collect(), modules: modules.collect(), ..Self::default() };
-        summary.sort();
-        summary
-    }
-
     /// Adds the results for another tool. Packages and modules that both tools need appear only
     /// once.
     pub fn merge(&mut self, other: Self) {
@@ -202,6 +143,6 @@ impl Summary {
 
     /// The exit code of the most serious failure; `None` if there was no failure.
     pub fn exit_code(&self) -> Option<ExitCode> {
-        ExitCode::gravest(self.errors().map(Diagnostic::exit_code))
+        ExitCode::most_severe(self.errors().map(Diagnostic::exit_code))
     }
 }

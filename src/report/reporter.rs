@@ -1,9 +1,10 @@
-//! How a use case reports progress, whatever displays it.
+//! Progress events, independent of how they are displayed.
 //!
-//! Events of one package come in this order: `on_download_start`, then any number of `on_download_size`, `on_download_progress`,
-//! `on_download_resume`, `on_download_restart` and `stage`, then `on_finish`. Packages that need no work come as `on_finish` only.
+//! The events of one package come in this order: `on_download_start`, then any number of
+//! `on_download_size`, `on_download_progress`, `on_download_resume`, `on_download_restart` and
+//! `on_stage`, then `on_finish`. Packages that need no work only get `on_finish`.
 //!
-//! Warnings are not reported here, but with `tracing::warn!`, as in all other modules.
+//! Warnings go through `tracing::warn!` instead.
 
 use crate::address::PackageId;
 use crate::report::outcome::PackageOutcome;
@@ -48,7 +49,8 @@ pub trait Reporter: Send + Sync {
     fn on_download_resume(&self, id: &PackageId, bytes: u64);
     /// The download starts again from the first byte.
     fn on_download_restart(&self, id: &PackageId);
-    fn stage(&self, id: &PackageId, stage: Stage);
+    /// The package enters a stage after its download.
+    fn on_stage(&self, id: &PackageId, stage: Stage);
     /// The package is done: installed, kept or failed.
     fn on_finish(&self, outcome: &PackageOutcome);
     /// For messages that are worth a line in a normal run.
@@ -66,7 +68,7 @@ impl Reporter for SilentReporter {
     fn on_download_progress(&self, _: &PackageId, _: u64) {}
     fn on_download_resume(&self, _: &PackageId, _: u64) {}
     fn on_download_restart(&self, _: &PackageId) {}
-    fn stage(&self, _: &PackageId, _: Stage) {}
+    fn on_stage(&self, _: &PackageId, _: Stage) {}
     fn on_finish(&self, _: &PackageOutcome) {}
     fn note(&self, _: &str) {}
 }

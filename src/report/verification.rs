@@ -2,12 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::address::{PackageId, ProviderAddr};
 use crate::diagnostic::{Diagnostic, ExitCode, Hint, Scope, hint};
+use crate::report::action::Action;
 use crate::report::finding::{Finding, FindingKind, Fixability};
-use crate::report::outcome::{Action, PackageOutcome, Summary};
+use crate::report::outcome::{PackageOutcome, Summary};
+use crate::signature::Verdict;
 use crate::version::Version;
 
+/// The checked packages and the findings of one `verify` run.
 #[derive(Debug, Default)]
 pub struct VerifyReport {
     /// The checked packages, each verified or failed, and errors that prevented a check.
@@ -21,13 +24,13 @@ pub struct VerifyReport {
     pub is_recursive: bool,
 }
 
-/// What packages were compared with.
+/// The reference that packages were compared with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum VerifiedAgainst {
     /// A lock file, whatever the signatures say.
     #[default]
     LockFile,
-    /// What the publishers have signed, as far as it is available.
+    /// The publishers' signed checksums, where available.
     Signatures,
 }
 
@@ -100,7 +103,7 @@ impl VerifyReport {
 
     /// The error for the remaining problems; `None` if there are none.
     pub fn failure(&self) -> Option<Diagnostic> {
-        let exit_code = ExitCode::gravest(self.remaining().map(|it| it.kind.exit_code()))?;
+        let exit_code = ExitCode::most_severe(self.remaining().map(|it| it.kind.exit_code()))?;
         let mut hints: Vec<Hint> = Vec::new();
         for kind in FindingKind::ALL {
             let findings = self.remaining().filter(|it| it.kind == kind);
@@ -121,7 +124,7 @@ impl VerifyReport {
     /// The exit code of the most serious problem or failure; `None` if there is none.
     pub fn exit_code(&self) -> Option<ExitCode> {
         let exit_codes = self.remaining().map(|finding| finding.kind.exit_code());
-        ExitCode::gravest(exit_codes.chain(self.summary.errors().map(Diagnostic::exit_code)))
+        ExitCode::most_severe(exit_codes.chain(self.summary.errors().map(Diagnostic::exit_code)))
     }
 
     /// Adds the problems of the verification `before` that `--fix` has repaired, marked as fixed.
@@ -147,7 +150,7 @@ pub(crate) struct CheckedPackage {
     pub(crate) details: CheckedDetails,
 }
 
-/// What is known about a package that was checked.
+/// The verdict of a checked package and its size in bytes, where known.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct CheckedDetails {
     pub(crate) verdict: Option<Verdict>,

@@ -1,5 +1,5 @@
-//! The secrets that are known to occur in data, where their position does not give them away: a
-//! token that a server repeats, or one in the path of a URL (promise 5).
+//! A process-wide list of secrets that no syntax identifies: a token that a server repeats, or one
+//! in the path of a URL (promise 5).
 //!
 //! The data stays as it is. These secrets are masked when a text is printed or recorded.
 
@@ -9,7 +9,7 @@ use parking_lot::RwLock;
 use url::Url;
 use url::form_urlencoded::byte_serialize;
 
-use crate::secret::{Secret, redact_ranges};
+use crate::secret::value::{Secret, redact_ranges};
 
 static KNOWN_SECRETS: RwLock<BTreeSet<String>> = RwLock::new(BTreeSet::new());
 
@@ -17,10 +17,10 @@ impl Secret {
     /// Masks this secret in all later output if `data` contains it. A short secret could be part
     /// of any text by chance, and is left alone.
     pub fn register_if_in(&self, data: &[u8]) {
-        let encoded = Self::new(byte_serialize(self.0.as_bytes()).collect::<String>());
+        let encoded = Self::new(byte_serialize(self.expose().as_bytes()).collect::<String>());
         let forms = [self, &encoded];
         if !self.is_short() && forms.iter().any(|form| form.redact_bytes(data.to_vec()) != data) {
-            register(forms.map(|form| form.0.clone()));
+            register(forms.map(|form| form.expose().to_owned()));
         }
     }
 }

@@ -4,6 +4,8 @@
 //! or changes its host, and such URLs are exactly those that appear in errors. If a character could
 //! belong to the password or to the path, it is treated as part of the password.
 
+use crate::secret::known::redact_known_secrets;
+
 /// Query keys whose values are not secret.
 const PUBLIC_QUERY_KEYS: [&str; 12] = [
     "ref",
@@ -31,14 +33,14 @@ const MAX_QUOTES: usize = 8;
 /// The characters that start a part of a query, or a fragment.
 const PAIR_STARTS: [char; 3] = ['?', '&', '#'];
 
-/// From this length on, a list of numbers counts as quoted bytes. Libraries quote a line of a PEM file that they
-/// cannot read in this way. If its line breaks were lost, it is a whole private key.
+/// From this length on, a list of numbers counts as quoted bytes. Libraries quote a line of a PEM
+/// file that they cannot read in this way. If its line breaks were lost, it is a whole private key.
 const MIN_BYTE_LIST_LEN: usize = 100;
 
 /// Masks the secrets of all URLs in a text, e.g. the output of another program, known secrets, and
 /// quoted bytes.
 pub(crate) fn redact(text: &str) -> String {
-    let text = redact_urls(&crate::secret::known::redact_known_secrets(text));
+    let text = redact_urls(&redact_known_secrets(text));
     let mut parts = text.split('[');
     let start = parts.next().unwrap_or_default().to_owned();
     parts.fold(start, |redacted, part| {
@@ -73,7 +75,8 @@ pub(crate) fn redact_url(url: &str) -> String {
     format!("{getter}{scheme}{userinfo}@{rest}")
 }
 
-/// Finds the start and the end of the next URL, of a query without one, or of the rest of a query with a space in it.
+/// Finds the start and the end of the next URL, of a query without one, or of the rest of a query
+/// with a space in it.
 fn next_url(text: &str) -> Option<(usize, usize)> {
     let (start, mark) = text.match_indices([':', '?', '&', ';', '#']).find_map(|(at, mark)| {
         let start = if mark == ":" { name_start(&text[..at]) } else { at };
@@ -171,8 +174,8 @@ fn getter_length(url: &str) -> usize {
     }
 }
 
-/// The length of `SCHEME://` or `//`, or 0 if there is none. After `https:`, URL parsers accept any number
-/// of slashes and backslashes.
+/// The length of `SCHEME://` or `//`, or 0 if there is none. After `https:`, URL parsers accept any
+/// number of slashes and backslashes.
 fn scheme_length(url: &str) -> usize {
     let name = name_length(url);
     let Some(rest) = url[name..].strip_prefix(':').filter(|_| name > 0) else {

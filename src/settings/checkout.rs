@@ -1,9 +1,9 @@
-//! What the author of a repository may have written.
+//! Decides whether a path is inside a checkout, and therefore untrusted.
 //!
-//! CI systems often keep the directories of their user in the checkout, since they only save files
-//! from there. A pull request can then bring a package cache, a plugin directory, a list of signing keys
-//! or a credentials helper, and a variable of the job leads to it. So this module decides for all of
-//! them, and each is judged by its own path: it may be in another repository than the root module.
+//! CI systems often keep user directories in the checkout, since they only save files from there. A
+//! pull request can then supply a package cache, a plugin directory, a list of signing keys or a
+//! credentials helper that a variable of the job points to. Each path is checked separately,
+//! because it may be in another repository than the root module.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,8 @@ use crate::fs::normalize_path;
 /// The maximum size of a file `.git`, which contains one path.
 const MAX_GIT_FILE_BYTES: u64 = 16 << 10;
 
-/// The places whose files somebody else may have written.
+/// The directories whose files are untrusted: all git repositories, and the trees around working
+/// directories that are not in one.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Checkout {
     home: Option<PathBuf>,
@@ -42,13 +43,13 @@ impl Checkout {
         checkout
     }
 
-    /// A link on the way to `path` that the author of a repository may have made.
+    /// The innermost symlink among `path` and its ancestors that is inside a checkout.
     pub(crate) fn find_untrusted_symlink<'p>(&self, path: &'p Path) -> Option<&'p Path> {
         path.ancestors()
             .find(|it| it.is_symlink() && it.parent().is_some_and(|dir| self.contains(dir)))
     }
 
-    /// Whether `path` is in any repository, even if it is a link to another place.
+    /// Whether `path` is inside a checkout, or passes through a symlink in one.
     pub(crate) fn contains(&self, path: &Path) -> bool {
         let home = self.home.as_deref().filter(|_| !self.is_home_a_checkout);
         let is_inside = |real: &Path| {
@@ -67,7 +68,8 @@ impl Checkout {
                 return true;
             }
             if real == ancestor || !ancestor.ancestors().any(Path::is_symlink) {
-                // Without links, a repository cannot change where the path leads, even if `..` leaves one.
+                // Without links, a repository cannot change where the path leads, even if `..`
+                // leaves one.
                 return false;
             }
         }
@@ -75,8 +77,8 @@ impl Checkout {
     }
 }
 
-/// The nearest repository around a directory. Some users keep their `home` directory in git, which
-/// says nothing about what else is in it.
+/// The nearest directory at or above `dir` that contains `.git`, as a canonical path. `home` is
+/// skipped, because some users keep their home directory in git.
 pub(crate) fn find_repository_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
     let home = home.and_then(|home| home.canonicalize().ok());
     nearest_repository_root(&dir.canonicalize().ok()?, home.as_deref()).map(Path::to_owned)
@@ -87,8 +89,8 @@ fn nearest_repository_root<'a>(dir: &'a Path, home: Option<&Path>) -> Option<&'a
     dir.ancestors().find(|dir| Some(*dir) != home && dir.join(".git").exists())
 }
 
-/// The name of a file or directory for people who work elsewhere: its path from the directory of its
-/// repository, with the name of that directory.
+/// A path that is meaningful on other machines: the name of the repository's directory, followed by
+/// the path inside it.
 pub(crate) fn display_path_in_repository(path: &Path) -> String {
     let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let dir = if path.is_dir() { &path } else { path.parent().unwrap_or(&path) };
@@ -97,7 +99,7 @@ pub(crate) fn display_path_in_repository(path: &Path) -> String {
     relative.unwrap_or(&path).display().to_string()
 }
 
-/// Whether the repository in `root` is a submodule of the one in `above`.
+/// Whether the repository in `root` is a submodule of the one in `superproject`.
 fn is_submodule(root: &Path, superproject: &Path) -> bool {
     let file = crate::fs::read_capped(&root.join(".git"), MAX_GIT_FILE_BYTES).unwrap_or_default();
     let text = String::from_utf8_lossy(&file);
@@ -106,8 +108,8 @@ fn is_submodule(root: &Path, superproject: &Path) -> bool {
     target.is_some_and(|target| target.starts_with(superproject.join(".git")))
 }
 
-/// The topmost directory that may have been unpacked together with `dir`: not one with the user's home,
-/// and not one of the system, such as `/usr`, unless the command works there.
+/// The topmost directory that may have been unpacked together with `dir`: not one with the user's
+/// home, and not one of the system, such as `/usr`, unless the command works there.
 fn non_git_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
     let has_home = |dir: &Path| home.is_some_and(|home| home.starts_with(dir));
     let ancestors =

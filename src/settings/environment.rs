@@ -17,7 +17,8 @@ pub const TERRAFORM_CONFIG: &str = "TERRAFORM_CONFIG";
 /// The user's home directory. Ignored if empty.
 pub const HOME: &str = "HOME";
 
-/// The current directory as the shell spells it, with its links. Ignored if it is another directory.
+/// The current directory according to the shell, with symlinks unresolved. Ignored if it is another
+/// directory.
 pub const PWD: &str = "PWD";
 
 /// The base of configuration directories, used by `tofu`. Ignored if empty.
@@ -216,8 +217,8 @@ pub const NO_COLOR: &str = "NO_COLOR";
 /// Turns on colours unless empty or `0`.
 pub const CLICOLOR_FORCE: &str = "CLICOLOR_FORCE";
 
-/// Whether a variable decides what the tools load, or where requests go. Ignoring one would make a check
-/// look elsewhere, or bypass a proxy.
+/// Whether a variable decides what the tools load, or where requests go. Ignoring one would make a
+/// check look elsewhere, or bypass a proxy.
 fn is_significant(name: &str) -> bool {
     let prefixes = ["TF_", "TERRAFORM_", "OPENTOFU_", "PROVENDER_", "XDG_", "AWS_", HOME];
     prefixes.iter().chain(&PROXIES).any(|start| name.starts_with(start))

@@ -1,4 +1,11 @@
-//! What the user configures: the environment, the CLI configuration and `provender.hcl`.
+//! The user's settings: environment variables, the CLI configuration and `provender.hcl`.
+//!
+//! - `environment` lists the variables and reads them. `retry` derives retries and timeouts.
+//! - `cli_config` reads `.terraformrc` and related files.
+//! - `project_file` reads `provender.hcl`, with its rules for denied and too new releases.
+//! - `netrc` reads `.netrc`.
+//! - `user_dirs` and `implied_mirrors` know the default directories.
+//! - `checkout` decides whether a path is inside an untrusted checkout.
 
 mod checkout;
 mod cli_config;

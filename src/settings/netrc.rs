@@ -16,6 +16,7 @@ use crate::settings::user_dirs::home_dir;
 /// Far more than any real file has.
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
+/// A `machine` or `default` entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NetrcEntry {
     /// `HOST` or `HOST:PORT`, or `None` for the `default` entry.
@@ -27,6 +28,7 @@ pub struct NetrcEntry {
 }
 
 /// Reads the file in `NETRC`, or `~/.netrc` (`_netrc` on Windows). A missing file has no entries.
+/// An unreadable file or an unknown keyword is an error.
 pub fn read_netrc(environment: &Environment) -> Result<Vec<NetrcEntry>, Diagnostic> {
     let explicit = environment.non_empty(environment::NETRC);
     read(explicit.map(PathBuf::from).or_else(|| default_netrc_path(environment)))

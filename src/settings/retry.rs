@@ -1,5 +1,4 @@
-//! Numeric settings that the tools read from the environment, with our defaults (facts/providers
-//! 1.20), and our own.
+//! Retry counts and timeouts from environment variables, with our defaults (facts/providers 1.20).
 
 use std::time::Duration;
 
@@ -37,7 +36,7 @@ impl RetrySettings {
     }
 }
 
-/// A variable of our own that is set to something else than a positive integer.
+/// The name of a numeric `PROVENDER_*` variable whose value is not a positive integer.
 pub(crate) fn find_invalid_numeric_variable(environment: &Environment) -> Option<&'static str> {
     let name = environment::PROVENDER_STALL_TIMEOUT;
     let is_invalid =

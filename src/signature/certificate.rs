@@ -1,11 +1,10 @@
-//! What a certificate states about itself: which of its keys may sign, what is revoked, what has
-//! expired.
+//! Validates an OpenPGP certificate: which of its keys may sign, and which are revoked or expired.
 //!
 //! Follows facts/providers 3.5 to 3.8. Stricter than `terraform` and `tofu` in one point: a subkey
 //! needs the back signature by which it claims its primary key even if its binding has no key
 //! flags.
 //!
-//! Attacks and answers:
+//! Attacks and defences:
 //! - a foreign subkey or user id attached to a key: a binding counts only if the primary key made
 //!   it, and a signing subkey only if it signed back;
 //! - bindings forged by means of a broken digest: MD5 and RIPEMD-160 never bind (but may revoke);
@@ -13,7 +12,8 @@
 //! - a revocation that cannot be checked because another key made it: the key is ignored, as in
 //!   `terraform` and `tofu`;
 //! - an unknown rule that is marked critical: refused;
-//! - endless signatures: each certificate is judged once, and `effort` counts the verifications.
+//! - endless signatures: each certificate is validated once, and `WorkLimit` counts the
+//!   verifications.
 
 use std::time::{Duration, SystemTime};
 
@@ -51,7 +51,7 @@ pub(crate) enum ComponentKey<'a> {
     Subkey(&'a Subkey),
 }
 
-/// What a certificate states about its primary key.
+/// The valid self-signature of a primary key, which carries its flags and expiry.
 #[derive(Debug, Clone)]
 pub(crate) struct SelfSignature<'a> {
     /// The self-signature of the primary key.
@@ -60,7 +60,7 @@ pub(crate) struct SelfSignature<'a> {
     revocations: Vec<&'a Signature>,
 }
 
-/// A component that may sign, with the signatures that prove it.
+/// A component that may sign, with the signatures that authorize it.
 #[derive(Debug)]
 pub(crate) struct ValidSigningKey<'a> {
     self_signature: SelfSignature<'a>,
@@ -267,7 +267,8 @@ fn unsupported_algorithm(key: &impl KeyDetails) -> Option<String> {
     {
         return Some(format!("the curve `{}`", curve.name()));
     }
-    // The `k256` crate refuses signatures with a high `s`, which are half of those that GnuPG makes.
+    // The `k256` crate refuses signatures with a high `s`, which are half of those that GnuPG
+    // makes.
     if let PublicParams::ECDSA(EcdsaPublicParams::Secp256k1 { .. }) = params {
         return Some("the curve `secp256k1`".to_owned());
     }
@@ -284,8 +285,8 @@ fn newest<'a>(signatures: impl Iterator<Item = &'a Signature>) -> Option<&'a Sig
     signatures.reduce(|best, next| if next.created() > best.created() { next } else { best })
 }
 
-/// Which identity speaks for the key: the one with fewer revocations, then the one marked primary,
-/// then the newer one (facts 3.7).
+/// Which user id's self-signature applies: the one with fewer revocations, then the one marked
+/// primary, then the newer one (facts 3.7).
 fn is_preferred(next: &SelfSignature<'_>, best: &SelfSignature<'_>) -> bool {
     let rank = |candidate: &SelfSignature<'_>| {
         (

@@ -1,4 +1,4 @@
-//! Why a signature does not prove a document.
+//! The errors of signature verification, with their hints.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

@@ -15,7 +15,8 @@ pub enum ExpiredKeyPolicy {
 }
 
 impl ExpiredKeyPolicy {
-    /// What a tool does (facts/providers 3.8). `is_enforced` is the value of its variable.
+    /// The policy of `tool` (facts/providers 3.8). `is_enforced` is the value of
+    /// `OPENTOFU_ENFORCE_GPG_EXPIRATION`.
     pub fn for_tool(tool: Tool, is_enforced: bool) -> Self {
         match tool {
             Tool::Terraform => Self::Accept,

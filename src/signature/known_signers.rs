@@ -20,7 +20,7 @@ use crate::diagnostic::{Classification, Classify, ExitCode};
 
 const HEADER: &str =
     "# Signing keys of providers: address, fingerprints, date when they were first seen.\n";
-/// Stands in place of an address and marks revoked keys.
+/// Replaces the address on lines that list revoked keys.
 const REVOKED: &str = "revoked";
 const SINCE: &str = "since";
 
@@ -48,6 +48,7 @@ impl Classify for KnownSignersError {
 }
 
 impl KnownSigners {
+    /// Parses the list. Fails at the first malformed line.
     pub fn parse(text: &str) -> Result<Self, KnownSignersError> {
         let mut known = Self::default();
         for (index, line) in text.lines().enumerate() {
@@ -81,12 +82,13 @@ impl KnownSigners {
         Some(())
     }
 
-    /// The keys that have signed packages of a provider.
+    /// The upper-case fingerprints of the keys that have signed a provider, even if revoked since.
     pub fn fingerprints(&self, addr: &ProviderAddr) -> BTreeSet<String> {
         let keys = self.providers.get(addr);
         keys.into_iter().flat_map(FirstSeenByFingerprint::keys).cloned().collect()
     }
 
+    /// The fingerprints of the revoked keys.
     pub fn revoked(&self) -> impl Iterator<Item = &String> {
         self.revoked.keys()
     }
@@ -122,12 +124,15 @@ impl KnownSigners {
         self.providers.retain(|addr, _| !other.providers.contains_key(addr));
     }
 
+    /// Marks fingerprints as revoked on the day `since`. A key that is already revoked keeps its
+    /// day.
     pub fn revoke(&mut self, keys: impl IntoIterator<Item = String>, since: &str) {
         for key in keys {
             self.revoked.entry(key).or_insert_with(|| since.to_owned());
         }
     }
 
+    /// The lines of the file, without its header comment.
     pub fn lines(&self) -> Vec<String> {
         let providers = self.providers.iter();
         let mut lines: Vec<String> =

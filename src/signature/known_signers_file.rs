@@ -1,5 +1,4 @@
-//! The file with the known signing keys of providers (`document::KnownSigners`), to which several
-//! processes may write.
+//! Reads and extends the file of [`KnownSigners`], to which several processes may write.
 
 use std::path::{Path, PathBuf};
 
@@ -14,6 +13,7 @@ const MAX_FILE_BYTES: u64 = 16 << 20;
 /// The lock file next to the list, held while a process adds to it.
 const LOCK_FILE_NAME: &str = "signing-keys.lock";
 
+/// The path of a list of known signing keys. The file need not exist.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KnownSignersFile {
     path: PathBuf,

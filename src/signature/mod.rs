@@ -1,4 +1,10 @@
-//! OpenPGP signatures of SHA256SUMS documents, and the keys that may make them.
+//! Verifies the OpenPGP signatures of SHA256SUMS documents (facts/providers 3, promise 3).
+//!
+//! - `verified_checksums`: [`VerifiedChecksums::verify`], the entry point, and its policies.
+//! - `openpgp`: [`verify_detached`] finds the key that made a signature. `parse_keys` reads keys,
+//!   and `certificate` decides whether they may sign.
+//! - `shasums`: [`Shasums`], the parsed document.
+//! - `known_signers`: [`KnownSigners`], the keys that each provider has used before.
 
 mod certificate;
 mod error;
@@ -11,6 +17,7 @@ mod openpgp_tests;
 mod packet;
 mod parse_keys;
 mod shasums;
+mod verdict;
 mod verified_checksums;
 mod work_limit;
 
@@ -24,4 +31,5 @@ pub(crate) use openpgp::{fingerprints, revoked_keys};
 pub use parse_keys::KeyParseError;
 pub(crate) use shasums::ShasumsError;
 pub use shasums::{FilenamePolicy, Shasums};
+pub use verdict::{SigningKey, Verdict};
 pub use verified_checksums::{GpgEnforcement, RevokedKeys, SigningPolicy, VerifiedChecksums};

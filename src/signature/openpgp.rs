@@ -7,10 +7,10 @@
 //! `terraform` does the same, except that it accepts an expired signature if the key has expired,
 //! too.
 //!
-//! Attacks and answers:
+//! Attacks and defences:
 //! - armored, empty or garbage signatures, other packets: refused;
 //! - endless signatures, here or within a key: size and count are capped, and so are the
-//!   computations (`effort`);
+//!   computations (`WorkLimit`);
 //! - a signature that names a listed key but was made by another: fails the cryptographic check;
 //! - several signatures, so that a good one hides a bad one: the first one whose issuer is listed
 //!   decides;
@@ -28,14 +28,13 @@ use std::time::SystemTime;
 use pgp::packet::{Packet, PacketParser, Signature, SignatureType, SignatureVersion};
 use pgp::types::Tag;
 
-use crate::address::SigningKey;
-
 use crate::signature::certificate::{ComponentKey, InvalidKeyReason, ValidSigningKey};
 use crate::signature::error::SignatureError;
 use crate::signature::packet::{
     Validity, created_at, find_unknown_critical, is_accepted_digest, issuer_ids, signature_validity,
 };
 use crate::signature::parse_keys::{Certificate, KeyParseError, parse_certificates};
+use crate::signature::verdict::SigningKey;
 use crate::signature::work_limit::{MAX_STEPS, WorkLimit};
 
 const MAX_SIGNATURE_SIZE: usize = 1 << 20;
@@ -43,6 +42,7 @@ const MAX_SIGNATURES: usize = 64;
 /// A signature has one issuer. Each one that it names is compared with every key.
 const MAX_ISSUERS: usize = 8;
 
+/// The key that made a valid signature.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Signer {
     /// The id of the primary key, even if a subkey signed: 16 upper-case hex digits.
@@ -54,7 +54,7 @@ pub struct Signer {
     pub expired: Option<KeyExpiry>,
     /// When the document was signed, according to the signature. The signer can write any date.
     pub signed_at: SystemTime,
-    /// When the key expires, if ever. Used later to judge remembered proofs.
+    /// When the key expires, if ever. Used later to check a cached verification.
     pub expires_at: Option<SystemTime>,
 }
 
@@ -70,8 +70,8 @@ pub enum KeyExpiry {
 /// Verifies a binary detached signature of a document with the keys that a registry lists.
 ///
 /// Keys are tried in order. Unsupported keys and keys that made none of the signatures are skipped.
-/// A damaged key is an error once it is reached. A signer with an expired key is returned only if no later key does
-/// better.
+/// A damaged key is an error once it is reached. A signer with an expired key is returned only if
+/// no later key verifies the signature without being expired.
 pub fn verify_detached(
     document: &[u8],
     signature: &[u8],
@@ -123,7 +123,7 @@ pub(crate) fn revoked_keys(keys: &[SigningKey]) -> BTreeSet<String> {
         .collect()
 }
 
-/// All readable certificates, with the effort counter of the list.
+/// All readable certificates, with the work limit that they share.
 fn readable_certificates(
     keys: &[SigningKey],
 ) -> impl Iterator<Item = (Certificate, Rc<WorkLimit>)> {
@@ -252,7 +252,7 @@ impl SignerSearch {
                     certificate.validate_signing_key(component, self_signature, &self.work_limit)
                 }) {
                     Ok(signing_key) => {
-                        candidates.push(Candidate { certificate, component, signing_key })
+                        candidates.push(Candidate { certificate, component, signing_key });
                     }
                     Err(reason) => self.invalid_keys.push((certificate.key_id(), reason)),
                 }

@@ -13,11 +13,11 @@ use pgp::types::{KeyDetails, Password, Tag, Timestamp};
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 
-use crate::address::SigningKey;
 use crate::signature::certificate::InvalidKeyReason;
 use crate::signature::error::SignatureError;
 use crate::signature::openpgp::{KeyExpiry, Signer, verify_detached};
 use crate::signature::parse_keys::KeyParseError;
+use crate::signature::verdict::SigningKey;
 
 const DOCUMENT: &[u8] = b"00  terraform-provider-net_1.0.0_linux_amd64.zip\n";
 const KEY_CREATED: u32 = 1_600_000_000;

@@ -1,4 +1,4 @@
-//! Facts about a single signature packet, for the decisions in `openpgp` and `certificate`.
+//! Reads the issuer, validity period, digest and critical subpackets of one signature packet.
 
 use std::time::{Duration, SystemTime};
 

@@ -1,18 +1,18 @@
-//! Reading the keys that a registry lists, from ASCII armor to certificates.
+//! Parses the keys that a registry lists, from ASCII armor to certificates.
 //!
 //! A certificate is a primary key with the signatures, user ids and subkeys that follow it. Nothing
 //! is verified here; `certificate` does that. One armor block may hold several keys, CRLF and text
 //! before the block are allowed, and a second block in the same text is ignored (facts/providers
 //! 3.4).
 //!
-//! Attacks and answers:
+//! Attacks and defences:
 //! - a text of unbounded size or with endless packets: both are capped before and while reading;
 //! - thousands of copies of a signature or subkey, each to be verified: only one is kept;
-//! - thousands of keys, or numbers so large that computing with them takes seconds: see `effort`
-//!   and the limits for sizes; secret keys are not even parsed;
+//! - thousands of keys, or numbers so large that computing with them takes seconds: `WorkLimit` and
+//!   size limits apply; secret keys are not even parsed;
 //! - a signature that cannot be parsed (it might be a revocation): the whole certificate is
 //!   dropped;
-//! - a revocation moved to a place where a reader would overlook it: it counts anywhere in the
+//! - a revocation moved to a position where a reader would overlook it: it counts anywhere in the
 //!   certificate;
 //! - a key of version 3 or older, whose id an attacker can choose: dropped;
 //! - control characters or raw bytes in an error message: errors contain no byte of the text.

@@ -1,11 +1,10 @@
 //! SHA256SUMS documents: the signed list of a version's archives (facts/providers 3.2, 3.3).
 //!
-//! The document may be hostile and is read before its signature is checked. Known attacks, and the
-//! answer to each:
+//! The document may be hostile and is read before its signature is checked. Attacks and defences:
 //!
 //! - *Two lines for one file*, one of them wrong: the first line counts, as in the tools, so both
 //!   get the same result.
-//! - *The line of another version, platform or product in place of the package's*, selected by the
+//! - *The line of another version, platform or product instead of the package's*, selected by the
 //!   registry's file name: the name must match the package (promise 3).
 //! - *A name that only looks like the right one* (`*name`, `./name`, other case): the registry's
 //!   name selects a line byte by byte, as in the tools, and is never used as a path.
@@ -27,6 +26,8 @@ const MAX_LINE_LEN: usize = 64 * 1024;
 /// As many valid lines as fit into [`Shasums::MAX_BYTES`].
 const MAX_LINES: usize = 4096;
 
+/// A parsed SHA256SUMS document, with lines of the form `DIGEST  FILENAME`. Parsing it says nothing
+/// about its signature.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Shasums {
     /// The first line of each file name.
@@ -35,7 +36,7 @@ pub struct Shasums {
     digests: Option<Vec<Sha256Digest>>,
 }
 
-/// What the document says about a file.
+/// The line of one file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Line {
     number: usize,
@@ -55,8 +56,8 @@ pub enum FilenamePolicy {
 }
 
 impl FilenamePolicy {
-    /// Fails unless a source may call the package `filename`. `has_matching_name` says whether its document
-    /// has a name that matches the package.
+    /// Fails unless a source may call the package `filename`. `has_matching_name` says whether its
+    /// document has a name that matches the package.
     pub fn check(
         self,
         id: &PackageId,
@@ -116,7 +117,8 @@ impl Shasums {
         }
     }
 
-    /// The digest of a package for which its source uses the name `filename`.
+    /// The digest of the package that its source calls `filename`. Fails if `policy` refuses the
+    /// name, or if the document has no valid digest for it.
     pub fn digest_for(
         &self,
         id: &PackageId,
@@ -167,7 +169,7 @@ fn is_blank(byte: u8) -> bool {
     byte.is_ascii_whitespace() || byte == b'\x0b'
 }
 
-/// Shortens the text in place of a digest, for messages.
+/// Shortens an invalid digest, for messages.
 fn shorten(text: &str) -> String {
     const MAX_LEN: usize = 80;
     match text.char_indices().nth(MAX_LEN) {
@@ -191,7 +193,7 @@ pub enum ShasumsError {
     #[error("the SHA256SUMS document has `{text}` for `{filename}`, which is not a SHA-256 digest")]
     InvalidDigest {
         filename: String,
-        /// The text in place of the digest, shortened.
+        /// The invalid digest, shortened.
         text: String,
     },
 }

@@ -6,10 +6,11 @@ use std::time::SystemTime;
 
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::address::{Hostname, SigningKey, Tool, Verdict};
+use crate::address::{Hostname, Tool};
 
 use crate::signature::error::SignatureError;
 use crate::signature::openpgp::{Signer, verify_detached};
+use crate::signature::verdict::{SigningKey, Verdict};
 
 /// Whether a registry may omit the signing keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,6 +24,7 @@ pub enum SigningPolicy {
 /// Whether OpenTofu's `OPENTOFU_ENFORCE_GPG_VALIDATION` is set to `true`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum GpgEnforcement {
+    /// Every registry must sign its packages.
     Strict,
     /// OpenTofu's exception for its own registry applies.
     #[default]
@@ -85,8 +87,8 @@ impl RevokedKeys {
 
 /// A SHA256SUMS document whose signature was checked.
 ///
-/// Only [`VerifiedChecksums::verify`] creates one. The signer, if there is one, therefore vouches for
-/// every digest in [`VerifiedChecksums::document`].
+/// Only [`VerifiedChecksums::verify`] creates one. The signer, if there is one, has therefore
+/// signed every digest in [`VerifiedChecksums::document`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct VerifiedChecksums {
     document: Vec<u8>,

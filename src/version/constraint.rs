@@ -25,6 +25,7 @@ pub struct Constraint {
     pub meta: BuildMetadata,
 }
 
+/// The operator of a [`Constraint`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum ConstraintOp {
     /// `=`, or no operator.
@@ -40,6 +41,7 @@ pub enum ConstraintOp {
     PessimisticPatch,
 }
 
+/// Whether a range can match a prerelease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Prereleases {
     /// Prereleases only match an exact `=` term, as in the tools (facts 11.6).

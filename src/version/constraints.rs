@@ -20,7 +20,7 @@ const OPERATORS: [(&str, ConstraintOp); 7] = [
     ("=", ConstraintOp::Equal),
 ];
 
-/// The maximum number of terms in one text. In a lock file, that is what all modules require.
+/// The maximum number of terms in one text. A lock file combines the terms of all modules.
 const MAX_TERMS: usize = 1000;
 
 /// Terms that must all be satisfied. Without terms, any version is allowed.

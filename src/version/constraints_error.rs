@@ -1,4 +1,4 @@
-//! Errors of version constraints, and how Terraform writes what was meant.
+//! The error type of provider version constraints, with hints for common mistakes.
 
 use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::version::scan::ScanError;
@@ -74,7 +74,7 @@ impl TermErrorKind {
                 format!("`{term}` has an operator that Terraform lacks")
             }
             Self::SeveralTerms => format!("`{term}` is more than one term"),
-            Self::Wildcard => format!("`{term}` has a wildcard in place of a number"),
+            Self::Wildcard => format!("`{term}` has a wildcard instead of a number"),
             Self::ExtraWhitespace => format!("`{term}` has more than one space after its operator"),
             Self::VPrefix => format!("`{term}` has a `v` before its number"),
             Self::InvalidNumber(description) => format!("`{term}` {description}"),

@@ -1,4 +1,4 @@
-//! How many of the newest versions to take, of all or of each major or minor version.
+//! Selects the newest N versions, overall or per major or minor version.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
@@ -6,13 +6,14 @@ use std::num::NonZeroUsize;
 use crate::version::module_version::ModuleVersion;
 use crate::version::provider_version::Version;
 
+/// Selects the newest `count` versions of each group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LatestVersions {
     pub count: NonZeroUsize,
     pub per: VersionGrouping,
 }
 
-/// Versions that are counted together.
+/// Which versions are counted together.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum VersionGrouping {
     #[default]
@@ -39,6 +40,7 @@ impl LatestVersions {
         Self { count, per: VersionGrouping::All }
     }
 
+    /// An empty counter. Offer it the versions from the newest to the oldest.
     pub fn quota(self) -> VersionQuota {
         VersionQuota { latest: self, taken: BTreeMap::new() }
     }

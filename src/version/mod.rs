@@ -1,7 +1,10 @@
 //! Versions and Terraform's constraint language (facts/providers 11).
 //!
-//! Floor 0. Text is parsed once. Selection gives the same version as the tools, including the flaws
-//! of their precedence rules, because a mirror with any other version would be useless to them.
+//! Providers use [`Version`] and [`VersionConstraints`]. Modules have a looser grammar and other
+//! rules: [`ModuleVersion`] and [`ModuleConstraints`]. `latest` selects the newest N versions.
+//!
+//! Selection gives the same version as the tools, including the flaws of their precedence rules,
+//! because a mirror with any other version would be useless to them.
 
 mod constraint;
 mod constraints;

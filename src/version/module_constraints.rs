@@ -68,8 +68,8 @@ impl ModuleConstraints {
         self.terms.is_empty()
     }
 
-    /// The versions of `available` that satisfy the terms, in the same order. Prereleases only match if
-    /// they are `included`, or if the constraint is exactly that version.
+    /// The versions of `available` that satisfy the terms, in the same order. Prereleases only
+    /// match with [`Prereleases::Included`], or if the constraint is exactly that version.
     pub fn matching<'v>(
         &self,
         available: impl IntoIterator<Item = &'v ModuleVersion>,
@@ -82,7 +82,8 @@ impl ModuleConstraints {
         })
     }
 
-    /// The newest version of `available` that satisfies the terms, or the first of several equal ones.
+    /// The newest version of `available` that satisfies the terms, or the first of several equal
+    /// ones.
     pub fn select<'v>(
         &self,
         available: impl IntoIterator<Item = &'v ModuleVersion>,

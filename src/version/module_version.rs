@@ -18,8 +18,8 @@ const MAX_SEGMENTS: usize = 64;
 
 /// A module version. `Display` prints the normal form, which is used in requests to registries.
 ///
-/// Equality compares the text, while precedence ignores build metadata. The derived order is only for
-/// keys of maps; see [`Self::cmp_precedence`].
+/// Equality compares the text, while precedence ignores build metadata. The derived order is only
+/// for keys of maps; see [`Self::cmp_precedence`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ModuleVersion {
     /// At least three.
@@ -76,8 +76,8 @@ impl ModuleVersion {
         self.normalized() != other.normalized() && self.cmp_precedence(other).is_eq()
     }
 
-    /// The order of lists, which is that of precedence. The tools' own comparison cannot sort, because three
-    /// prereleases or versions with different counts of numbers can form a circle.
+    /// A total order for sorting, which follows precedence. The tools' own comparison cannot sort,
+    /// because three prereleases or versions with different counts of numbers can form a cycle.
     pub fn total_cmp(&self, other: &Self) -> Ordering {
         let releases_are_higher = other.is_prerelease().cmp(&self.is_prerelease());
         let numbers = trim_trailing_zeros(&self.numbers).cmp(trim_trailing_zeros(&other.numbers));
@@ -87,7 +87,6 @@ impl ModuleVersion {
     }
 }
 
-/// Without trailing zeros.
 fn trim_trailing_zeros(numbers: &[u64]) -> &[u64] {
     let last = numbers.iter().rposition(|number| *number != 0);
     &numbers[..last.map_or(0, |last| last + 1)]
@@ -193,6 +192,7 @@ impl fmt::Display for ModuleVersion {
     }
 }
 
+/// A text that is not a module version.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{0}` is not a module version")]
 pub struct ModuleVersionError(String);

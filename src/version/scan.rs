@@ -3,7 +3,8 @@
 //! One to three numbers separated by dots, then optionally `-PRE`, then optionally `+META`. Like
 //! the tools, this accepts a trailing dot and an empty PRE or META at the very end. Numbers beyond
 //! 64 bits crash the tools and are refused here. PRE and META end up in file names, so they cannot
-//! contain path separators. Unlike the tools, this requires both to be valid in semantic versioning.
+//! contain path separators. Unlike the tools, this requires both to be valid in semantic
+//! versioning.
 
 use semver::{BuildMetadata, Prerelease};
 

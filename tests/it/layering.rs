@@ -1,33 +1,27 @@
-//! A top-level module of `src` uses only modules of lower layers.
+//! A top-level module of `src` uses only the modules that come before it in [`LAYERS`].
 
 use std::fs;
 use std::path::Path;
 
 use walkdir::WalkDir;
 
-/// The modules of the library, lowest layer first.
-const LAYERS: [&[&str]; 9] = [
-    &["address", "failure", "hash", "secret", "version"],
-    &["disk", "document", "process"],
-    &["config", "http"],
-    &["auth", "bucket"],
-    &["package", "registry"],
-    &["source", "store"],
-    &["ops"],
-    &["ui"],
-    &["commands"],
+/// The layers of `docs/architecture.md`, lowest first. Within a layer the order counts, too, so that
+/// no two modules can use each other.
+const LAYERS: [&str; 6] = [
+    "secret diagnostic process version hash address json fs hcl archive http",
+    "lockfile settings configuration",
+    "signature credentials registry oci bucket git",
+    "package report cache provider module",
+    "login project mirror",
+    "cli",
 ];
 
-/// Modules that their own layer may use, too.
-const SHARED: [&str; 2] = ["failure", "secret"];
-
-fn layer(module: &str) -> Option<usize> {
-    LAYERS.iter().position(|layer| layer.contains(&module))
+fn rank(module: &str) -> Option<usize> {
+    LAYERS.iter().flat_map(|layer| layer.split(' ')).position(|name| name == module)
 }
 
 fn may_use(module: &str, other: &str) -> bool {
-    let is_lower = layer(other).is_some() && layer(other) < layer(module);
-    module == other || SHARED.contains(&other) || is_lower
+    rank(other).is_some() && rank(other) <= rank(module)
 }
 
 /// The identifier at the start of `text`, or else its first character.
@@ -51,7 +45,7 @@ fn violations(path: &str, text: &str) -> Vec<String> {
         let absolute = line.split("crate::").skip(1).map(first_token);
         // In an inline module, the same chain ends below the root.
         let relative = line.split(&to_root).skip(1).map(|rest| rest.trim_start_matches("super::"));
-        let relative = relative.map(first_token).filter(|other| layer(other).is_some());
+        let relative = relative.map(first_token).filter(|other| rank(other).is_some());
         for other in absolute.chain(relative).filter(|other| !may_use(module, other)) {
             found.push(format!("src/{path}:{number}: `{module}` must not use `crate::{other}`"));
         }
@@ -68,7 +62,7 @@ fn modules_use_only_lower_layers() {
         let path = entry.path().strip_prefix(&src).unwrap().to_str().unwrap().replace('\\', "/");
         let is_rust = entry.path().extension().is_some_and(|extension| extension == "rs");
         if is_rust && !["lib.rs", "main.rs"].contains(&path.as_str()) {
-            assert!(layer(first_token(&path)).is_some(), "src/{path} is in no layer");
+            assert!(rank(first_token(&path)).is_some(), "src/{path} is in no layer");
             found.extend(violations(&path, &fs::read_to_string(entry.path()).unwrap()));
         }
     }
@@ -78,18 +72,18 @@ fn modules_use_only_lower_layers() {
 #[test]
 fn violations_are_found() {
     for (path, line, is_allowed) in [
-        ("document/a.rs", "use crate::address::Tool;", true),
-        ("address/a.rs", "use crate::failure::Classify;", true),
-        ("ops/a.rs", "use crate::ops::b;", true),
-        ("ops/a.rs", "use super::ui;", true),
-        ("ops/a.rs", "/// [`Printer`](crate::ui::Printer)", true),
-        ("address/a.rs", "use crate::version::Version;", false),
-        ("http/a.rs", "fn f(x: crate::auth::Credentials) {}", false),
-        ("ops/a.rs", "use crate::{disk, ui};", false),
-        ("ops/a.rs", "use crate::*;", false),
-        ("ops/a.rs", "use super::super::ui;", false),
-        ("ops/mod.rs", "use super::ui;", false),
-        ("hash.rs", "use super::version;", false),
+        ("lockfile/a.rs", "use crate::address::Tool;", true),
+        ("address/a.rs", "use crate::version::Version;", true),
+        ("project/a.rs", "use crate::project::b;", true),
+        ("project/a.rs", "use super::cli;", true),
+        ("project/a.rs", "/// [`Printer`](crate::cli::Printer)", true),
+        ("version/a.rs", "use crate::address::Tool;", false),
+        ("http/a.rs", "fn f(x: crate::credentials::Credentials) {}", false),
+        ("project/a.rs", "use crate::{cli, fs};", false),
+        ("project/a.rs", "use crate::*;", false),
+        ("project/a.rs", "use super::super::cli;", false),
+        ("project/mod.rs", "use super::cli;", false),
+        ("process.rs", "use super::version;", false),
     ] {
         assert_eq!(violations(path, line).is_empty(), is_allowed, "{path}: {line}");
     }

@@ -2,11 +2,11 @@
 //! (facts/modules 3.1).
 //!
 //! A key becomes a directory name beside `modules.json`, and its names come from untrusted
-//! configurations. Known attacks, and the answer to each:
+//! configurations. Attacks and defences:
 //! - *A name that is a path*, such as `/../../.config/git`: call names must be identifiers of the
 //!   language, and the name of a test file must have no path separators of any system.
 //! - *A key that is `modules.json`*, also on file systems that ignore case or Unicode
-//!   normalisation: refused;
+//!   normalisation: refused.
 //! - *A name of megabytes*, which the search for modules would keep many times: refused.
 
 use std::borrow::Borrow;
@@ -16,7 +16,7 @@ use std::str::FromStr;
 
 use unicode_normalization::UnicodeNormalization;
 
-/// The tools' module manifest, which lies in the same directory as the packages.
+/// The tools' module manifest, which is in the same directory as the packages.
 const MANIFEST_FILE_NAME: &str = "modules.json";
 
 /// Most file systems allow 255, but local modules need no directory.
@@ -48,7 +48,7 @@ impl CallKey {
         Self::default()
     }
 
-    /// The key of a module that no configuration calls.
+    /// The key `module-NUMBER`, for a module that no configuration calls.
     pub fn numbered(number: usize) -> Self {
         Self(format!("module-{number}"))
     }

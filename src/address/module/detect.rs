@@ -2,11 +2,12 @@
 //! 1.4).
 //!
 //! The first shorthand that matches wins. OpenTofu asks a Bitbucket service which kind of
-//! repository a `bitbucket.org/…` source is. That would be a request while parsing, and the answer
-//! can only be Git nowadays, so Git is assumed for both tools.
+//! repository a `bitbucket.org/…` source is. That would be a request while parsing, and Bitbucket
+//! now hosts only Git, so Git is assumed for both tools.
 //!
-//! Attack and answer: *a shorthand that the tools expand to another text*, so that they download the
-//! module again after it was checked. They escape unusual characters in many ways, so these are refused.
+//! If the tools expanded a shorthand to another text, they would download the module again after it
+//! was verified. They escape unusual characters in many ways, so shorthands with such characters
+//! are refused.
 
 use crate::address::go_url;
 use crate::address::module::source_error::ModuleSourceError;
@@ -42,7 +43,8 @@ pub(crate) fn detect(source: &str, tool: Tool) -> DetectResult {
     }
 }
 
-/// Whether the tools expand `source` to `url` as well. They escape a URL again if it has a subdirectory.
+/// Whether the tools expand `source` to `url` as well. They escape a URL again if it has a
+/// subdirectory.
 fn expands_like_tools(source: &str, url: &str) -> bool {
     let (address, query) = split_query(url);
     let has_subdir = address.matches("//").count() > 1;

@@ -1,4 +1,8 @@
-//! Module sources: registry addresses, remote sources, subdirectories and the keys of calls.
+//! Module source addresses.
+//!
+//! `source` classifies a `source` argument. `registry` parses registry addresses, `remote`
+//! everything that a getter fetches, and `detect` expands shorthands such as `github.com/…`.
+//! `subdir` and `package_dir` handle `//SUBDIR`, and `call_key` names a module call.
 
 mod call_key;
 mod detect;

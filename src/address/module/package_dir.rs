@@ -1,8 +1,8 @@
 //! The directory of a module in its package.
 //!
-//! The text comes from sources, registries, redirects and lock files. The attack here is a
-//! directory outside the package or in `.git`, to use files that belong to somebody else: refused. A link that
-//! leads out can only be noticed on the disk.
+//! The text comes from sources, registries, redirects and lock files. A directory outside the
+//! package or in `.git` is refused, because it could expose other files. Symlinks are not checked
+//! here, since that needs the disk.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -16,6 +16,7 @@ use crate::address::module::subdir::{clean_path, split};
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PackageDir(String);
 
+/// A directory that is outside its package or in `.git`. Holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the directory `{}` is {}", .0, if contains_git_dir(.0) { "in `.git`, which no hash covers" } else { "outside the package" })]
 pub struct OutsidePackageError(pub String);
@@ -46,12 +47,12 @@ impl PackageDir {
         &self.0
     }
 
-    /// The names that lead to the directory; none for the package itself.
+    /// The path components; none for the package itself.
     pub fn parts(&self) -> impl Iterator<Item = &str> {
         self.0.split('/').filter(|part| *part != ".")
     }
 
-    /// The directory `relative`, seen from this one.
+    /// Appends `relative` to this directory.
     #[must_use]
     pub fn join(&self, relative: &Self) -> Self {
         Self(clean_path(&format!("{self}/{relative}")))

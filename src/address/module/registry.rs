@@ -51,7 +51,7 @@ impl ModuleAddr {
 
     /// Whether an address looks like that of a module and not of a provider: it has four parts, or
     /// three of which the first is not a host name (`docs/addresses.md`).
-    pub fn resembles(text: &str) -> bool {
+    pub fn looks_like(text: &str) -> bool {
         let parts: Vec<&str> = text.split('/').collect();
         match parts[..] {
             [first, _, _] => !(first.contains(['.', ':']) || ["localhost", "*"].contains(&first)),

@@ -1,8 +1,8 @@
-//! Remote module sources: what to fetch, and with which getter (facts/modules 1.4, 1.6).
+//! Remote module sources: a URL, a getter and a subdirectory (facts/modules 1.4, 1.6).
 //!
 //! Almost any text with a URL scheme is a remote source; whether a getter exists for it is only
 //! checked when it is fetched. The text may contain a password or a key, so messages print
-//! [`RemoteModule::shown`].
+//! [`RemoteModule::redacted`].
 
 use std::fmt;
 
@@ -31,7 +31,8 @@ impl RemoteModule {
         if split.subdir.starts_with("../") {
             return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
         }
-        // The rest of a secret would be taken for a directory, and printed. Only `gcs` has a use for a fragment.
+        // The rest of a secret would be taken for a directory, and printed. Only `gcs` has a use
+        // for a fragment.
         let address = split.package.split('?').next().unwrap_or_default();
         let fragment = address.split_once('#').map(|(_, fragment)| fragment);
         if !split.subdir.is_empty() && fragment.is_some_and(|it| it.parse::<u64>().is_err()) {
@@ -50,8 +51,8 @@ impl RemoteModule {
         Ok(Self { package, subdir })
     }
 
-    /// What is fetched: `[GETTER::]URL`, without the subdirectory. Two sources for which this is
-    /// equal have the same package.
+    /// The package address: `[GETTER::]URL`, without the subdirectory. Two sources for which this
+    /// is equal have the same package.
     pub fn package(&self) -> &str {
         &self.package
     }
@@ -61,6 +62,7 @@ impl RemoteModule {
         &self.subdir
     }
 
+    /// The same package with another subdirectory, which is not validated.
     #[must_use]
     pub fn with_subdir(&self, subdir: impl Into<String>) -> Self {
         Self { package: self.package.clone(), subdir: subdir.into() }
@@ -203,7 +205,7 @@ mod tests {
             ("https://r/", format!("git::http://h/a.git?ref={commit}"), false),
             ("https://r/", format!("http://h/a.zip?checksum=sha256:{sum}"), false),
             ("https://r/", "http://h/a.zip?checksum=file:http://h/SUMS".to_owned(), true),
-            // A `ref` proves nothing about an archive, and only the first of two values counts.
+            // A `ref` does not pin an archive, and a repeated key pins nothing.
             ("https://r/", format!("http://h/a.zip?ref={commit}"), true),
             ("https://r/", format!("git::http://h/a.git?ref=v1&ref={commit}"), true),
             ("https://r/", format!("git::http://h/a.git?checksum=sha256:{sum}"), true),

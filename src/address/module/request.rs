@@ -16,7 +16,7 @@ pub(crate) struct ModuleRequest {
 impl ModuleRequest {
     /// Whether an argument is the address of a module, with or without a constraint.
     pub(crate) fn looks_like_module(text: &str) -> bool {
-        ModuleAddr::resembles(text.split_once('@').map_or(text, |(address, _)| address))
+        ModuleAddr::looks_like(text.split_once('@').map_or(text, |(address, _)| address))
     }
 
     /// Parses `ADDRESS[@CONSTRAINT]` with the default host of `tool`.

@@ -13,8 +13,9 @@ use crate::address::module::subdir;
 use crate::address::module::subdir::clean_path;
 use crate::address::tool::Tool;
 
-/// Where a module is. `Display` prints the normal form, which is written to manifests and used for
-/// comparison. It may contain secrets (see [`ModuleSource::redacted`]).
+/// The parsed `source` argument of a module call. `Display` prints the normal form, which is
+/// written to manifests and used for comparison. It may contain secrets (see
+/// [`ModuleSource::redacted`]).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ModuleSource {
     /// A directory in the caller's package: a relative path that begins with `./` or `../` and is

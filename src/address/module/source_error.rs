@@ -1,9 +1,9 @@
-//! Errors of module sources, and what to write instead.
+//! The error type of module sources, with hints.
 
 use crate::address::hostname::{Hostname, HostnameError};
 use crate::diagnostic::{Classification, Classify, ExitCode};
 
-/// Each variant holds the text as given.
+/// Why a text is not a module source. Each variant holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ModuleSourceError {
     #[error("the module source is empty")]

@@ -1,10 +1,10 @@
 //! The `//SUBDIR` part of module sources, and the lexical cleaning of their paths (facts/modules
 //! 1.2, 1.5).
 //!
-//! Sources come from configurations and registries. The attack here is a subdirectory that leaves
-//! its package. Sources that climb out are refused when they are parsed. The exception is exactly
-//! `..`, which the tools accept: it stays a valid source, because manifests may contain it, but it
-//! is not a [`PackageDir`](crate::address::module::package_dir::PackageDir).
+//! Sources come from configurations and registries. A source whose subdirectory leaves the package
+//! is refused when it is parsed. The exception is exactly `..`, which the tools accept: it stays a
+//! valid source, because manifests may contain it, but it is not a
+//! [`PackageDir`](crate::address::module::package_dir::PackageDir).
 
 /// A source split into the package with its query, and the cleaned subdirectory, which may be
 /// empty.
@@ -32,7 +32,7 @@ pub(crate) fn split(source: &str) -> SplitSource {
     }
 }
 
-/// Puts the subdirectory back in its place before the query (facts 1.6).
+/// Inserts the subdirectory before the query (facts 1.6).
 pub(crate) fn join(package: &str, subdir: &str) -> String {
     match package.split_once('?') {
         _ if subdir.is_empty() => package.to_owned(),

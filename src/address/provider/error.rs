@@ -1,9 +1,9 @@
-//! Errors of provider addresses, and what to write instead.
+//! The error type of provider addresses, with hints.
 
 use crate::address::hostname::HostnameError;
 use crate::diagnostic::{Classification, Classify, ExitCode};
 
-/// Each variant holds the text as given.
+/// Why a text is not the address of an installable provider. Each variant holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProviderAddrError {
     #[error("`{0}` is not a provider address; expected `[HOST/][NAMESPACE/]TYPE`")]
@@ -81,8 +81,7 @@ fn legacy_hint(address: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::address::provider::addr::ProviderAddr;
-    use crate::address::provider::source::ProviderSource;
+    use crate::address::provider::addr::{ProviderAddr, ProviderSource};
     use crate::address::tool::Tool;
 
     #[test]

@@ -1,15 +1,14 @@
-//! Provider source addresses, and the patterns that select them.
+//! Provider source addresses (`addr`), patterns that select them (`pattern`), and
+//! `ADDRESS@CONSTRAINT` arguments (`request`).
 
 mod addr;
 mod error;
 mod part;
 mod pattern;
 mod request;
-mod source;
 
-pub use addr::ProviderAddr;
+pub use addr::{ProviderAddr, ProviderSource};
 pub use error::ProviderAddrError;
 pub use pattern::ProviderPattern;
 pub(crate) use pattern::{PatternPart, ProviderPatternError, WILDCARD};
 pub use request::ProviderRequest;
-pub use source::ProviderSource;

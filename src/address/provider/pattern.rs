@@ -19,6 +19,7 @@ pub struct ProviderPattern {
     ty: PatternPart<String>,
 }
 
+/// One part of a pattern: `*` or a name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum PatternPart<T> {
     Any,
@@ -109,7 +110,7 @@ impl fmt::Display for ProviderPattern {
     }
 }
 
-/// Each variant holds the text as given.
+/// Why a text is not a provider pattern. Each variant holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProviderPatternError {
     #[error("`{0}` is not a provider pattern; expected `[HOST/]NAMESPACE/TYPE`")]

@@ -1,8 +1,7 @@
 //! A provider on the command line: `ADDRESS[@CONSTRAINT]` (`docs/addresses.md`).
 
 use crate::address::module::{ModuleRequest, invalid_constraint};
-use crate::address::provider::addr::ProviderAddr;
-use crate::address::provider::source::ProviderSource;
+use crate::address::provider::addr::{ProviderAddr, ProviderSource};
 use crate::address::tool::Tool;
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use crate::version::VersionConstraints;

@@ -11,7 +11,7 @@ use sha2::{Digest, Sha256, Sha512};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{ReadBuffer, open_file};
 
-/// A digest of one of the four supported kinds.
+/// The expected MD5, SHA-1, SHA-256 or SHA-512 digest of a module archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModuleChecksum {
     algorithm: Algorithm,
@@ -97,7 +97,8 @@ impl ModuleChecksum {
         checksum.or_else(|| Self::from_hex(only_line()?).ok())
     }
 
-    /// Returns the digest of a file in hexadecimal digits. Blocks.
+    /// Hashes a file with this checksum's algorithm, and returns lower-case hexadecimal digits.
+    /// Blocks.
     pub fn digest_file(&self, path: &Path) -> io::Result<String> {
         let file = open_file(path)?;
         match self.algorithm {

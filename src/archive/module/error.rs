@@ -1,4 +1,4 @@
-//! Why a module archive is refused.
+//! The errors of module archives.
 
 use std::io;
 use std::path::PathBuf;
@@ -58,5 +58,11 @@ impl Classify for ModuleArchiveError {
             | Self::TooLarge { .. }
             | Self::TooManyEntries { .. } => ExitCode::Verification.into(),
         }
+    }
+}
+
+impl From<ArchiveError> for ModuleArchiveError {
+    fn from(source: ArchiveError) -> Self {
+        Self::Zip { source: Box::new(source) }
     }
 }

@@ -1,10 +1,10 @@
-//! Listing the files of a module package.
+//! Lists the files of a module package, and checks its size and that it embeds no git repository.
 //!
-//! The package may be untrusted, or any local directory. Attacks and answers:
+//! The package may be untrusted, or any local directory. Threats and mitigations:
 //! - *Files that git takes for a repository, whose settings and hooks run commands at the next `git
-//!   status` there*: such a package is not placed. A repository needs no `.git`: a directory with
-//!   `HEAD`, `objects` and `refs` is one, and so is one whose `commondir` points to the other two
-//!   elsewhere. File systems may ignore case, some characters and the end of a name.
+//!   status` there*: such a package is not installed. A repository needs no `.git`: a directory
+//!   with `HEAD`, `objects` and `refs` is one, and so is one whose `commondir` points to the other
+//!   two elsewhere. File systems may ignore case, some characters and the end of a name.
 //! - *A source such as `file:///`, which names the whole disk*: files and bytes are limited before
 //!   any content is read.
 
@@ -14,7 +14,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::address::{contains_git_dir, normalize_file_name};
-use crate::archive::module::unpack::ModuleLimits;
+use crate::archive::module::limits::ModuleLimits;
 use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::fs::{DiskError, WalkLimits, walk};
 
@@ -22,12 +22,12 @@ use crate::fs::{DiskError, WalkLimits, walk};
 pub(super) const GIT_DIR_NAME: &str = ".git";
 /// Why the files of a module cannot be used.
 #[derive(Debug, thiserror::Error)]
-pub enum ModuleFilesError {
+pub(crate) enum ModuleFilesError {
     #[error("cannot read `{}`", path.display())]
     Read { path: PathBuf, source: io::Error },
     #[error("`{}` has more than {} files or more than {} bytes", path.display(), limits.entries, limits.bytes)]
     TooLarge { path: PathBuf, limits: ModuleLimits },
-    /// Git would obey settings that came with the module.
+    /// Git would apply settings that came with the module.
     #[error("its directory `{}` looks like a git repository, which could make git run commands", path.display())]
     EmbeddedRepository {
         /// Relative to the package.

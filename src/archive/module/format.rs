@@ -5,7 +5,7 @@ use std::fmt;
 
 use crate::address::Tool;
 
-/// A format that can contain a directory.
+/// The archive formats of module packages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ModuleFormat {
     Zip,
@@ -33,17 +33,17 @@ impl ModuleFormat {
     }
 }
 
-/// What a URL says about its content.
+/// The kind of content that the extension or the `archive` parameter of a URL declares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum UrlFormat {
     Archive(ModuleFormat),
     /// A single compressed file, which cannot be a module: `gz`, `bz2`, `xz`.
     SingleFile,
-    /// Not an archive: the server is asked where the module is.
+    /// Not an archive: a directory, or a page that redirects to the module.
     None,
 }
 
-/// The keys and their meanings. Longer keys precede those that they end with.
+/// The known extensions. Longer ones precede those that they end with.
 const EXTENSIONS: [(&str, UrlFormat); 11] = [
     ("tar.gz", UrlFormat::Archive(ModuleFormat::TarGz)),
     ("tar.bz2", UrlFormat::Archive(ModuleFormat::TarBz2)),
@@ -62,14 +62,14 @@ const EXTENSIONS: [(&str, UrlFormat); 11] = [
 const TERRAFORM_ONLY_EXTENSION: &str = "tbz2";
 
 impl UrlFormat {
-    /// The choice for a URL's path and the value of its `archive` key, if present.
+    /// Detects the format from a URL's `archive` parameter, or else from the extension of its path.
     pub(crate) fn detect(path: &str, archive: Option<&str>, tool: Tool) -> Self {
         let mut extensions = EXTENSIONS.iter().filter(|(extension, _)| {
             tool == Tool::Terraform || *extension != TERRAFORM_ONLY_EXTENSION
         });
         let entry = match archive.filter(|value| !value.is_empty()) {
-            // Any value that is not a key means no archive: `false` and `0`, but also `true` and
-            // `ZIP_MEDIA_TYPE`.
+            // Any value that is not an extension means no archive: `false` and `0`, but also `true`
+            // and `ZIP`.
             Some(value) => extensions.find(|(extension, _)| *extension == value),
             None => extensions.find(|(extension, _)| {
                 path.strip_suffix(extension).is_some_and(|before| before.ends_with('.'))

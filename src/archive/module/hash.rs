@@ -6,10 +6,10 @@
 //! package for a second use (facts/modules 3.3), so some installed copies match only the second
 //! hash.
 //!
-//! Git converts the line ends of text files, as its settings and attributes say. So the hash of a
-//! repository or a local directory reads each CRLF in a text file as LF, see [`ModuleHashes`].
+//! Git converts the line endings of text files, as its settings and attributes say. So the hash of
+//! a repository or a local directory reads each CRLF in a text file as LF, see [`ModuleHashes`].
 //!
-//! Attacks and answers:
+//! Threats and mitigations:
 //! - *a file name with a line feed*, which would forge lines of the hashed text: refused;
 //! - *a link instead of a file with the same content*, to be redirected later: a link counts as a
 //!   link, with the text of its target, in a line that no file can have;
@@ -18,25 +18,45 @@
 //!   (facts/modules 4.4);
 //! - *an endless pipe or device*: refused.
 //!
-//! The walk over the package limits its size, see `module_files`.
+//! `files` limits the size of the package.
 
 use std::path::Path;
 use std::{fmt, fs, io};
 
 use sha2::{Digest as _, Sha256};
 
+use crate::diagnostic::{Classification, Classify};
 use crate::fs::{ReadBuffer, real_path};
-use crate::hash::{PackageIdentity, Sha256Digest};
-use crate::lockfile::ModuleHash;
+use crate::hash::{ModuleHash, PackageIdentity, Sha256Digest};
 
 use crate::archive::h1::{
     DirectoryHashError, component_bytes, digest_lines, hash_lines, read_file, relative_name,
 };
 use crate::archive::module::files::{ModuleFile, ModuleFiles, ModuleFilesError};
+use crate::archive::module::limits::ModuleLimits;
 use crate::archive::module::line_endings::TextHasher;
-use crate::archive::module::unpack::ModuleLimits;
 
-/// The hashes of a package's files, with and without their line ends.
+/// Why a module package cannot be hashed.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ModuleHashError {
+    /// The files exceed the limits or cannot be listed.
+    #[error(transparent)]
+    Listing(#[from] ModuleFilesError),
+    /// A file is unreadable, is not a regular file, or has a name that cannot be hashed.
+    #[error(transparent)]
+    File(#[from] DirectoryHashError),
+}
+
+impl Classify for ModuleHashError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Listing(error) => error.classify(),
+            Self::File(error) => error.classify(),
+        }
+    }
+}
+
+/// The hashes of a package's files: as they are, and with CRLF read as LF in text files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ModuleHashes {
     exact: ModuleHash,
@@ -44,7 +64,8 @@ pub(crate) struct ModuleHashes {
 }
 
 impl ModuleHashes {
-    /// The hash that a lock entry with this `identity` has.
+    /// The hash to compare with a lock entry: the exact one for an archive, and the one with LF for
+    /// a commit or a local directory.
     pub(crate) fn for_package(&self, identity: &PackageIdentity) -> &ModuleHash {
         match identity {
             PackageIdentity::Archive(_) => &self.exact,
@@ -81,7 +102,7 @@ impl fmt::Display for LineContent {
 
 /// Computes the hashes of the module package in the directory `path`, which may be a link. Blocks,
 /// and reads all files.
-pub(crate) fn hash_module(path: &Path) -> Result<ModuleHashes, DirectoryHashError> {
+pub(crate) fn hash_module(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
     let lines = read_lines(path)?;
     let hash = |content: fn(&HashLine) -> LineContent| {
         let h1 = |with_hidden: bool| {
@@ -95,11 +116,11 @@ pub(crate) fn hash_module(path: &Path) -> Result<ModuleHashes, DirectoryHashErro
 
 /// The digest in the `h1:` hash of all files. It identifies a package that has neither an archive
 /// nor a commit. Blocks, and reads all files.
-pub(crate) fn digest_module(path: &Path) -> Result<Sha256Digest, DirectoryHashError> {
+pub(crate) fn digest_module(path: &Path) -> Result<Sha256Digest, ModuleHashError> {
     Ok(digest_lines(read_lines(path)?.into_iter().map(|line| (line.name, line.exact)).collect()))
 }
 
-fn read_lines(path: &Path) -> Result<Vec<HashLine>, DirectoryHashError> {
+fn read_lines(path: &Path) -> Result<Vec<HashLine>, ModuleHashError> {
     let root = real_path(path).map_err(read_error(path))?;
     let mut buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
     let mut lines = Vec::new();
@@ -120,7 +141,7 @@ fn read_lines(path: &Path) -> Result<Vec<HashLine>, DirectoryHashError> {
 
 /// Whether any visible file is a link. Packed as a regular file, it would change the hash of the
 /// package. Blocks.
-pub(crate) fn has_symlinks(path: &Path) -> Result<bool, DirectoryHashError> {
+pub(crate) fn has_symlinks(path: &Path) -> Result<bool, ModuleHashError> {
     let files = list_files(path)?;
     Ok(files.iter().any(|it| !it.is_hidden && it.kind.is_symlink()))
 }
@@ -252,11 +273,17 @@ mod tests {
     fn rejects_line_feeds_in_names_and_special_files() {
         let root = package(&[("a\nb", "")]);
         let result = hash_module(root.path());
-        assert!(matches!(result, Err(DirectoryHashError::InvalidName { .. })));
+        assert!(matches!(
+            result,
+            Err(ModuleHashError::File(DirectoryHashError::InvalidName { .. }))
+        ));
         let root = package(&[("main.tf", "")]);
         let _listener = std::os::unix::net::UnixListener::bind(root.path().join("pipe")).unwrap();
         let result = hash_module(root.path());
-        assert!(matches!(result, Err(DirectoryHashError::NotRegularFile { .. })));
+        assert!(matches!(
+            result,
+            Err(ModuleHashError::File(DirectoryHashError::NotRegularFile { .. }))
+        ));
     }
 
     #[test]

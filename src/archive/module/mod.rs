@@ -1,10 +1,16 @@
-//! Module packages, which are archives without a signature: how they are unpacked, packed and hashed.
+//! Module packages, which have no signature: unpacking, packing and hashing.
+//!
+//! - `unpack` extracts an archive with `tar` or `zip` through `writer`, within `limits`.
+//! - `pack` creates the zip archive for a mirror.
+//! - `hash` computes the hash in the module lock, with `files` and `line_endings`.
+//! - `format` and `checksum` interpret the extension, `archive=` and `checksum=` of a source.
 
 mod checksum;
 mod error;
 mod files;
 mod format;
 mod hash;
+mod limits;
 mod line_endings;
 mod pack;
 mod tar;
@@ -19,7 +25,8 @@ pub(crate) use error::ModuleArchiveError;
 pub(crate) use files::{ModuleFilesError, check_installable, check_size, is_within_limits};
 pub use format::ModuleFormat;
 pub(crate) use format::UrlFormat;
-pub(crate) use hash::{ModuleHashes, digest_module, has_symlinks, hash_module};
+pub(crate) use hash::{ModuleHashError, ModuleHashes, digest_module, has_symlinks, hash_module};
+pub use limits::ModuleLimits;
 pub(crate) use pack::pack_module;
-pub use unpack::{ModuleLimits, unpack_module};
+pub use unpack::unpack_module;
 pub(crate) use writer::ModuleWriter;

@@ -1,12 +1,13 @@
 //! Packing a module's directory as a flat zip archive (facts/modules 6.4). It contains only regular
 //! files, so that every tool unpacks it the same way, and the same files give the same bytes.
 //!
-//! The directory may be an untrusted repository. Attacks and answers:
+//! The directory may be an untrusted repository. Threats and mitigations:
 //! - *A link to a local file outside*: links are followed only to targets inside the directory;
 //!   others are left out and reported.
 //! - *Links that form circles or expand without end*: a directory is not entered from within
 //!   itself, and entries and bytes are limited.
-//! - *Names that would not come back from the archive* (not UTF-8, backslashes, line feeds): refused.
+//! - *Names that would not come back from the archive* (not UTF-8, backslashes, line feeds):
+//!   refused.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -17,7 +18,7 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 
 use crate::address::contains_git_dir;
-use crate::archive::module::unpack::ModuleLimits;
+use crate::archive::module::limits::ModuleLimits;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{DiskError, SafePath, open_file};
 

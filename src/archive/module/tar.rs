@@ -1,4 +1,4 @@
-//! Compressed tar archives of modules. For attacks see `module_archive`.
+//! Unpacks compressed tar archives of modules. For threats see `unpack`.
 //!
 //! Extended headers are read here instead of by the `tar` crate, which would keep one of any size
 //! in memory.
@@ -44,7 +44,7 @@ pub(super) fn unpack(
     unpacker.unpack(stream.take(limit))
 }
 
-/// What the extended headers say about the next entry.
+/// The values that extended headers set for the next entry.
 #[derive(Default, PartialEq)]
 struct ExtendedHeader {
     name: Option<Vec<u8>>,
@@ -80,24 +80,21 @@ impl TarUnpacker<'_, '_> {
         Ok(())
     }
 
-    fn unpack_entry<R: Read>(
-        &mut self,
-        mut unpack_entry: Entry<'_, R>,
-    ) -> Result<(), ModuleArchiveError> {
-        let kind = unpack_entry.header().entry_type();
+    fn unpack_entry<R: Read>(&mut self, mut entry: Entry<'_, R>) -> Result<(), ModuleArchiveError> {
+        let kind = entry.header().entry_type();
         if kind.is_pax_local_extensions() {
-            return self.read_pax(&mut unpack_entry);
+            return self.read_pax(&mut entry);
         }
         if kind.is_gnu_longname() {
-            return self.read_long_name(&mut unpack_entry);
+            return self.read_long_name(&mut entry);
         }
         let is_file = kind.is_file() || kind.is_contiguous();
         // Such entries would be decompressed for nothing.
         let limit = self.writer.byte_limit();
-        if is_file && unpack_entry.size() > limit {
+        if is_file && entry.size() > limit {
             return Err(ModuleArchiveError::TooLarge { limit });
         }
-        if !is_file && unpack_entry.size() > MAX_EXTENDED_HEADER_SIZE {
+        if !is_file && entry.size() > MAX_EXTENDED_HEADER_SIZE {
             return Err(ModuleArchiveError::UnsupportedExtendedHeader);
         }
         // Some readers apply an extension to a global header, others to the next file.
@@ -109,18 +106,18 @@ impl TarUnpacker<'_, '_> {
             return Ok(());
         }
         let ExtendedHeader { name, size, .. } = std::mem::take(&mut self.extended_header);
-        let name = name.unwrap_or_else(|| unpack_entry.path_bytes().into_owned());
+        let name = name.unwrap_or_else(|| entry.path_bytes().into_owned());
         let format = self.format;
         let corrupt = |source| ModuleArchiveError::Corrupt { format, source };
-        let mode = unpack_entry.header().mode().map_err(corrupt)?;
+        let mode = entry.header().mode().map_err(corrupt)?;
         // In old archives only the name marks a directory.
-        let is_old = unpack_entry.header().as_old().linkflag == [0];
+        let is_old = entry.header().as_old().linkflag == [0];
         let is_dir = kind.is_dir() || (is_old && name.ends_with(b"/"));
         let has_contents = is_file && !is_dir;
-        if size.is_some_and(|size| size != unpack_entry.size())
-            || (!has_contents && unpack_entry.size() > 0)
+        if size.is_some_and(|size| size != entry.size())
+            || (!has_contents && entry.size() > 0)
             || (!is_dir && (name.ends_with(b"/") || mode & !0o7777 == DIRECTORY_MODE))
-            || !has_unambiguous_prefix(unpack_entry.header())
+            || !has_unambiguous_prefix(entry.header())
         {
             return Err(ModuleArchiveError::AmbiguousHeader);
         }
@@ -128,7 +125,7 @@ impl TarUnpacker<'_, '_> {
             return self.writer.create_dir(&name);
         }
         if is_file || kind.is_symlink() || kind.is_hard_link() {
-            return self.writer.write_file(&name, mode, &mut unpack_entry, corrupt);
+            return self.writer.write_file(&name, mode, &mut entry, corrupt);
         }
         Err(ModuleArchiveError::UnsupportedEntryType { entry: display_name(&name) })
     }

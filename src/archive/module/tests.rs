@@ -1,11 +1,12 @@
-//! Valid module archives, and one for each attack listed in `module_archive`.
+//! Valid module archives, and one for each attack listed in `unpack`.
 
 use std::io::Write as _;
 use std::path::Path;
 
 use crate::archive::module::error::ModuleArchiveError;
 use crate::archive::module::format::ModuleFormat;
-use crate::archive::module::unpack::{ModuleLimits, unpack_module};
+use crate::archive::module::limits::ModuleLimits;
+use crate::archive::module::unpack::unpack_module;
 use crate::fs::RootedPath;
 
 /// A tar archive of entries `(name, kind, mode, content)`.

@@ -1,6 +1,6 @@
 //! Unpacking module archives (facts/modules 4.2).
 //!
-//! The archive may come from anyone; there is no signature. Attacks and answers:
+//! The archive may come from anyone; there is no signature. Threats and mitigations:
 //! - *A bomb*: the total size of the contents, the output of a compressed stream, the number of
 //!   entries including their parent directories, and the memory of the decompressor are capped.
 //! - *A name that escapes with `..`*, separated by `/` or `\`: the archive is refused. Absolute
@@ -9,13 +9,15 @@
 //!   `terraform` and `tofu`, a link in a tar archive becomes an empty file, and a link in a zip
 //!   archive becomes a file that contains its target.
 //! - *A `.git` whose settings run commands as soon as the user runs git there*: left out, unlike in
-//!   `terraform` and `tofu`. Other spellings that file systems accept are refused, since the tools may read such files.
+//!   `terraform` and `tofu`. Other spellings that file systems accept are refused, since the tools
+//!   may read such files.
 //! - *World-writable modes, modes that lock the owner out, and set-user-id bits*: unlike in
 //!   `terraform` and `tofu`, only the executable bit of files is taken from the archive.
 //! - *A device, pipe or sparse file in a tar archive*: refused.
-//! - *Other unsafe names*: see [`SafePath`].
-//! - *Headers that two readers interpret differently*, to hide a file from a check (two names or sizes for
-//!   one entry, a directory or link with contents, a file that looks like a directory): refused.
+//! - *Other unsafe names*: see `SafePath`.
+//! - *Headers that two readers interpret differently*, to hide a file from a check (two names or
+//!   sizes for one entry, a directory or link with contents, a file that looks like a directory):
+//!   refused.
 //!
 //! Everything is written to a new directory, so nothing else is touched before the whole archive is
 //! known to be sound.
@@ -24,36 +26,15 @@ use std::path::Path;
 
 use parking_lot::Mutex;
 
-use crate::archive::error::ArchiveError;
 use crate::archive::module::error::ModuleArchiveError;
 use crate::archive::module::format::ModuleFormat;
+use crate::archive::module::limits::ModuleLimits;
 use crate::archive::module::writer::ModuleWriter;
 use crate::archive::module::{tar, zip};
-use crate::fs::{RootedPath, SafePath};
+use crate::fs::RootedPath;
 
 /// Held while an xz stream is read, since each may need so much memory.
 static XZ_LOCK: Mutex<()> = Mutex::new(());
-
-/// Limits for unpacking a module archive.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ModuleLimits {
-    /// The total size of all files, and of a decompressed stream.
-    pub bytes: u64,
-    /// Files and directories.
-    pub entries: usize,
-}
-
-impl ModuleLimits {
-    /// The maximum number of components in a path.
-    pub const MAX_DEPTH: usize = SafePath::MAX_DEPTH;
-}
-
-impl Default for ModuleLimits {
-    /// 2 GiB and 100,000 entries. Real modules have a few hundred kilobytes.
-    fn default() -> Self {
-        Self { bytes: 2 << 30, entries: 100_000 }
-    }
-}
 
 /// Unpacks the archive at `path` into the empty directory `dest`. Blocks, so call it on the
 /// blocking pool. After an error `dest` may contain some of the files.
@@ -73,10 +54,4 @@ pub fn unpack_module(
         }
     }
     writer.finish()
-}
-
-impl From<ArchiveError> for ModuleArchiveError {
-    fn from(source: ArchiveError) -> Self {
-        Self::Zip { source: Box::new(source) }
-    }
 }

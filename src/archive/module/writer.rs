@@ -1,4 +1,4 @@
-//! The new directory that the files of a module package are written to. For attacks see `module_archive`.
+//! Writes the files of a module package to a new directory. For threats see `unpack`.
 
 use std::fmt::Display;
 use std::fs::{self, File};
@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use crate::address::contains_git_dir;
 use crate::archive::module::error::ModuleArchiveError;
 use crate::archive::module::files::GIT_DIR_NAME;
-use crate::archive::module::unpack::ModuleLimits;
+use crate::archive::module::limits::ModuleLimits;
 use crate::archive::zip_reader::display_name;
 use crate::fs::{RootedPath, SafePath, UnsafePathReason, create_new_file};
 
@@ -24,8 +24,8 @@ pub(crate) struct ModuleWriter<'d> {
 }
 
 impl<'d> ModuleWriter<'d> {
-    /// Fails if `dest` is a link or there is one on the way. Only files and directories are created
-    /// below it, so that one check is enough.
+    /// Fails if `dest` or one of its parents below the root is a symlink. Only files and
+    /// directories are created below it, so that one check is enough.
     pub(crate) fn new(
         dest: &'d RootedPath,
         limits: ModuleLimits,
@@ -101,7 +101,8 @@ impl<'d> ModuleWriter<'d> {
         Ok(())
     }
 
-    /// Creates a file. Returns `None` for files that are left out.
+    /// Creates an empty file and its parent directories. Only the executable bits of `mode` count.
+    /// Returns `None` for files in `.git`, which are skipped.
     pub(crate) fn create_file(
         &mut self,
         name: &[u8],
@@ -123,6 +124,7 @@ impl<'d> ModuleWriter<'d> {
         Ok(Some((path, file)))
     }
 
+    /// Counts content against the size limit.
     pub(crate) fn add_bytes(&mut self, count: u64) -> Result<(), ModuleArchiveError> {
         self.bytes = self.bytes.saturating_add(count);
         if self.bytes > self.limits.bytes {
@@ -159,7 +161,7 @@ pub(super) fn invalid_name(name: &[u8], problem: impl Display) -> ModuleArchiveE
     ModuleArchiveError::InvalidName { entry: display_name(name), problem: problem.to_string() }
 }
 
-/// Only this process writes here, so anything in the way comes from the archive itself.
+/// Only this process writes here, so any conflicting file comes from the archive itself.
 fn create_error(name: &[u8], path: &Path) -> impl FnOnce(io::Error) -> ModuleArchiveError {
     use io::ErrorKind::{AlreadyExists, InvalidFilename, IsADirectory, NotADirectory};
 

@@ -1,5 +1,5 @@
-//! Zip archives of modules, read by the same reader as provider packages. For attacks see
-//! `module_archive` and `archive`.
+//! Unpacks zip archives of modules with the same reader as provider packages. For threats see
+//! `unpack` and `archive::zip_reader`.
 
 use std::fs::File;
 use std::io::{self, Write};
@@ -13,7 +13,7 @@ use crate::archive::zip_reader::ZipReader;
 
 pub(super) fn unpack(path: &Path, writer: &mut ModuleWriter<'_>) -> Result<(), ModuleArchiveError> {
     let archive = ZipReader::open(path)?;
-    // The walk verifies that the archive has exactly the declared size.
+    // Extraction verifies that the archive has exactly the declared size.
     writer.add_bytes(archive.unpacked_size())?;
     let mut paths = Vec::with_capacity(archive.entries().len());
     for entry in archive.entries() {

@@ -92,7 +92,7 @@ pub struct GlobalArgs {
     #[arg(long, global = true)]
     pub trust_filenames: bool,
 
-    /// Print only errors, and what a command such as `versions` is for
+    /// Print only errors and requested output, such as the list of `versions`
     #[arg(short, long, global = true, conflicts_with = "verbose")]
     pub quiet: bool,
 
@@ -124,6 +124,7 @@ pub enum ToolName {
 }
 
 impl ToolName {
+    /// The selected tools: one, or two for `both`.
     pub(crate) fn tools(self) -> &'static [Tool] {
         match self {
             Self::Terraform => &[Tool::Terraform],
@@ -143,6 +144,7 @@ pub enum ColorChoice {
     Never,
 }
 
+/// Parses a count that must be at least 1, for clap.
 pub(crate) fn parse_positive(text: &str) -> Result<NonZeroUsize, String> {
     let number = text.parse();
     number.map_err(|_| "expected a whole number of at least 1".to_owned())

@@ -1,9 +1,8 @@
 //! `provender completions`.
 
-use clap::{Args, CommandFactory};
+use clap::{Args, Command};
 use clap_complete::Shell;
 
-use crate::cli::args::Cli;
 use crate::cli::session::Session;
 use crate::diagnostic::ExitCode;
 
@@ -15,14 +14,15 @@ pub struct CompletionsArgs {
 }
 
 impl CompletionsArgs {
-    pub(crate) fn run(&self, session: &Session<'_>) -> Option<ExitCode> {
-        session.printer.document(&completion_script(self.shell));
+    pub(crate) fn run(&self, session: &Session<'_>, cli: Command) -> Option<ExitCode> {
+        session.printer.document(&completion_script(cli, self.shell));
         None
     }
 }
 
-pub fn completion_script(shell: Shell) -> String {
+/// The script that makes `shell` complete the arguments of `command`.
+pub fn completion_script(mut command: Command, shell: Shell) -> String {
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut Cli::command(), "provender", &mut script);
+    clap_complete::generate(shell, &mut command, "provender", &mut script);
     String::from_utf8_lossy(&script).into_owned()
 }

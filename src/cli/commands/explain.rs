@@ -23,7 +23,7 @@ pub struct ExplainArgs {
     pub platform: Option<String>,
 }
 
-/// A host that an installation method asks.
+/// A host that an installation method contacts.
 struct QueriedHost {
     host: Hostname,
     /// Whether the host is found by service discovery. Network mirrors have a URL instead.
@@ -65,7 +65,7 @@ impl ExplainArgs {
     }
 }
 
-/// The host that an installation method asks over the network, if any.
+/// The host that an installation method contacts, if any.
 fn queried_host(link: &ChainedSource, provider_host: &Hostname) -> Option<QueriedHost> {
     let registry = || Some(QueriedHost { host: provider_host.clone(), uses_discovery: true });
     match &link.filter {

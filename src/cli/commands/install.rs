@@ -9,7 +9,7 @@ use crate::address::Platform;
 use crate::cli::args::{ExcludeArgs, KeyArgs, VariableArgs};
 use crate::cli::commands::install_module;
 use crate::cli::commands::install_module::is_module_address;
-use crate::cli::print_summary::{report, report_tree};
+use crate::cli::print_summary::{report, report_roots};
 use crate::cli::session::{
     RootModules, SearchMode, Session, SourceSelection, parse_platforms, reject_directories,
 };
@@ -97,11 +97,11 @@ impl InstallArgs {
 
     async fn install_roots(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let platform = self.single_platform()?;
-        let purpose = SearchMode::strict_if(self.locked);
+        let mode = SearchMode::strict_if(self.locked);
         let root_modules = RootModules::find(
             session,
             self.recursive,
-            purpose,
+            mode,
             self.source(SourceSelection::InstallationMethods),
         )
         .await?;
@@ -124,7 +124,7 @@ impl InstallArgs {
         drop(reporter);
         if self.recursive {
             let tree = RootsSummary::new("install", &roots, results);
-            return Ok(report_tree(session, "install", &tree));
+            return Ok(report_roots(session, "install", &tree));
         }
         Ok(report(session, "install", &results.remove(0)?))
     }

@@ -15,8 +15,8 @@ use crate::cli::output::{
 };
 use crate::cli::session::{SearchMode, Session, find_root_modules};
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::LastRequest;
-use crate::project::{ListedMirror, ListedPackage, list_mirror, list_root};
+use crate::mirror::{LastRequest, ListedMirror, list_mirror};
+use crate::project::{ListedPackage, list_root};
 use crate::report::PackageOutcome;
 
 #[derive(Debug, Args)]
@@ -39,7 +39,7 @@ impl ListArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         if let Some(dir) = &self.mirror {
             let store = session.existing_mirror(dir)?;
-            // As a receipt, the list must not have what clients of the mirror do not see.
+            // `mirror --except` reads this list, so it must omit what clients cannot get.
             let rules = session.trust_policy(session.tool, &session.signer_files(None))?.strict();
             let store = store.with_trust_policy(Arc::new(rules));
             let listing = list_mirror(&store).await?;
@@ -118,7 +118,7 @@ fn format_optional_date(time: Option<&Timestamp>) -> String {
 /// For the cells of [`last_request_cells`].
 pub(crate) const LAST_REQUEST_HEADERS: [&str; 2] = ["wanted", "by"];
 
-/// When a run last wanted a version, and what needs it.
+/// The day on which `mirror` last requested a version, and what requires it.
 pub(crate) fn last_request_cells(last: Option<&LastRequest>) -> Vec<String> {
     vec![format_optional_date(last.map(|it| &it.date)), format_list(&requester_names(last))]
 }

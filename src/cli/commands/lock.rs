@@ -8,7 +8,7 @@ use clap::builder::NonEmptyStringValueParser;
 use crate::address::{ModuleRequest, ProviderAddr};
 use crate::cli::args::{ExcludeArgs, KeyArgs, VariableArgs};
 use crate::cli::commands::mirror::MissingPlatform;
-use crate::cli::print_summary::{report, report_tree};
+use crate::cli::print_summary::{report, report_roots};
 use crate::cli::session::{RootModules, SearchMode, Session, SourceSelection, reject_directories};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::project::{DependencyScope, LockRequest, ModuleSelector, UpgradePolicy, lock_roots};
@@ -82,8 +82,8 @@ impl LockArgs {
             Some(from) => SourceSelection::Mirror(from, AcceptedLayouts::Any),
             None => SourceSelection::Registries,
         };
-        let purpose = SearchMode::strict_if(self.check);
-        let roots = RootModules::find(session, self.recursive, purpose, from).await?;
+        let mode = SearchMode::strict_if(self.check);
+        let roots = RootModules::find(session, self.recursive, mode, from).await?;
         let tool = roots.tool().unwrap_or(session.tool_choice());
         let LockTargets { providers, modules } = self.parse_targets(&session.with_tool(tool))?;
         let request = LockRequest {
@@ -110,7 +110,7 @@ impl LockArgs {
         }
         Ok(match tree.roots.as_slice() {
             [only] if !self.recursive => report(session, "lock", &only.summary),
-            _ => report_tree(session, "lock", &tree),
+            _ => report_roots(session, "lock", &tree),
         })
     }
 
@@ -137,7 +137,7 @@ impl LockArgs {
     }
 }
 
-/// What the user named.
+/// The providers and modules that the command line names.
 #[derive(Default)]
 struct LockTargets {
     providers: BTreeSet<ProviderAddr>,

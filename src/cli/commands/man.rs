@@ -1,16 +1,14 @@
-//! `provender man`, and the manual pages: what clap knows of a command, then the sections of the
-//! manual.
+//! `provender man`. Each page has clap's help for a command, then the sections from `cli::manual`.
 
 use std::io;
 use std::path::PathBuf;
 
-use clap::{Args, Command, CommandFactory};
+use clap::{Args, Command};
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
-use crate::cli::args::Cli;
 use crate::cli::manual::{Section, sections};
-use crate::cli::print_summary::unwritten;
+use crate::cli::print_summary::stdout_error;
 use crate::cli::session::Session;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs;
@@ -31,8 +29,12 @@ pub struct ManPage {
 }
 
 impl ManArgs {
-    pub(crate) fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        let pages = man_pages().map_err(|error| unwritten(&error))?;
+    pub(crate) fn run(
+        &self,
+        session: &Session<'_>,
+        cli: Command,
+    ) -> Result<Option<ExitCode>, Diagnostic> {
+        let pages = man_pages(cli).map_err(|error| stdout_error(&error))?;
         match &self.dir {
             Some(dir) => {
                 let dir = RootedPath::new(session.resolve_path(dir));
@@ -46,9 +48,8 @@ impl ManArgs {
     }
 }
 
-/// All manual pages, that of the program first.
-pub fn man_pages() -> io::Result<Vec<ManPage>> {
-    let mut command = Cli::command();
+/// Renders the pages of `command` and its visible subcommands as roff, the main page first.
+pub fn man_pages(mut command: Command) -> io::Result<Vec<ManPage>> {
     command.build();
     let page = |command: &Command, name: Option<&str>| {
         let suffix = name.map(|name| format!("-{name}")).unwrap_or_default();
@@ -72,7 +73,7 @@ pub fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> 
     command.get_subcommands().filter(is_visible)
 }
 
-/// The page of a built `command`: the program itself, or the verb `name`.
+/// The page of a built `command`: the program itself, or the subcommand `name`.
 fn render_page(command: &Command, name: Option<&str>) -> io::Result<String> {
     let source = format!("provender {}", env!("CARGO_PKG_VERSION"));
     let man = Man::new(command.clone()).source(source);
@@ -135,7 +136,7 @@ fn append_see_also(roff: &mut Roff, command: &Command, name: Option<&str>) {
     roff.text([roman(pages.join(", "))]);
 }
 
-/// The command as clap's usage line shows it; the generator's own mixes up the options' order.
+/// Uses clap's usage line, because the synopsis of `clap_mangen` reorders the options.
 fn append_synopsis(roff: &mut Roff, command: &Command) {
     let usage = command.clone().render_usage().to_string();
     roff.control("SH", ["SYNOPSIS"]);

@@ -8,10 +8,12 @@ use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 
 use crate::address::{ModuleRequest, ProviderRequest, Tool};
-use crate::cli::args::{ExcludeArgs, KeyArgs, VariableArgs, has_file_access, parse_positive};
+use crate::cli::args::{
+    ExcludeArgs, KeyArgs, VariableArgs, has_file_access, not_a_directory, parse_positive,
+};
 use crate::cli::output::plan_lines;
 use crate::cli::print_summary::report;
-use crate::cli::session::{Session, SourceSelection, find_root_modules, not_a_directory, roots};
+use crate::cli::session::{Session, SourceSelection, find_root_modules, roots};
 use crate::configuration::{RootModule, RootModulesError, ToolChoice};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::fs::RootedPath;
@@ -19,15 +21,15 @@ use crate::http::{DownloadPurpose, SpecifiedBy};
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::mirror::{
     AlreadyPresent, ClientSettings, Dependencies, ImportRequest, LockedHosts, MirrorModulesRequest,
-    MirrorRequest, MirrorRequirement, MirrorStatus, MirrorStore, ModuleMirrorRequirement,
-    NewKeyPolicy, PresentCheck, Receipt, SignerFiles, VersionLimit, import_modules, mirror,
-    mirror_modules, mirrored_platforms, plan_mirror, read_document, read_mirror_status,
-    requirements_from_lock_file, requirements_from_mirror, requirements_from_mirrored_modules,
-    requirements_from_modules, requirements_from_requests, requirements_from_root,
-    write_client_config,
+    MirrorRequest, MirrorStatus, MirrorStore, ModuleMirrorRequirement, NewKeyPolicy, PresentCheck,
+    Receipt, SignerFiles, import_modules, mirror, mirror_modules, mirrored_platforms, plan_mirror,
+    read_document, read_mirror_status, requirements_from_lock_file, requirements_from_mirror,
+    requirements_from_mirrored_modules, requirements_from_modules, requirements_from_requests,
+    requirements_from_root, write_client_config,
 };
 use crate::provider::{
-    AcceptedLayouts, MissingPlatformPolicy, PlatformChoice, ProviderFetcher, SignaturePolicy,
+    AcceptedLayouts, MissingPlatformPolicy, PlatformChoice, ProviderFetcher, ProviderRequirement,
+    SignaturePolicy, VersionLimit,
 };
 use crate::report::{Summary, WriteMode};
 use crate::settings::{PROJECT_FILE_NAME, ProjectFile, temp_dir};
@@ -68,7 +70,7 @@ pub struct MirrorArgs {
     #[arg(long, value_name = "FILE", num_args = 1..)]
     pub lock: Vec<PathBuf>,
 
-    /// Platforms, e.g. `linux_amd64,darwin_arm64`, or `full_group` for every published one; repeatable
+    /// Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable
     /// [default: those of the project file, or else those that the mirror already has, or else the
     /// current one]
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
@@ -165,7 +167,7 @@ pub struct MirrorArgs {
 
 #[derive(Default)]
 struct MirrorTargets {
-    requirements: Vec<MirrorRequirement>,
+    requirements: Vec<ProviderRequirement>,
     modules: Vec<ModuleMirrorRequirement>,
     roots: Vec<RootModule>,
     /// Failures that do not stop the rest from being mirrored.
@@ -274,7 +276,7 @@ impl MirrorArgs {
         &self,
         session: &Session<'_>,
         store: &MirrorStore,
-    ) -> Result<Vec<MirrorRequirement>, Diagnostic> {
+    ) -> Result<Vec<ProviderRequirement>, Diagnostic> {
         if self.has_no_targets() && session.project.file().is_none() {
             return Ok(Vec::new());
         }
@@ -466,7 +468,7 @@ impl MirrorArgs {
     fn providers_request(
         &self,
         session: &Session<'_>,
-        requirements: Vec<MirrorRequirement>,
+        requirements: Vec<ProviderRequirement>,
         platforms: &PlatformSelection,
         signers: SignerFiles,
     ) -> MirrorRequest {

@@ -1,4 +1,7 @@
-//! One file for each command, with its arguments and its `run`.
+//! One file or folder for each command, with its clap arguments and its `run`.
+//!
+//! `run` returns `Ok(None)` on success, `Ok(Some(code))` if it has already reported a failure, and
+//! `Err` for an error that is yet to be printed.
 
 mod auth;
 mod cache;
@@ -15,7 +18,6 @@ mod mirror;
 mod outdated;
 mod prune;
 mod verify;
-mod verify_fix;
 mod versions;
 
 pub(crate) use auth::AuthArgs;
@@ -31,7 +33,7 @@ pub(crate) use logout::LogoutArgs;
 pub(crate) use man::ManArgs;
 pub use man::{man_pages, visible_subcommands};
 pub(crate) use mirror::MirrorArgs;
-pub(crate) use outdated::{DisplayVersion, OutdatedArgs, OutdatedEntry};
+pub(crate) use outdated::OutdatedArgs;
 pub(crate) use prune::PruneArgs;
 pub(crate) use verify::VerifyArgs;
 pub(crate) use versions::VersionsArgs;

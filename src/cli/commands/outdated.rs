@@ -3,11 +3,10 @@
 use clap::Args;
 
 use crate::cli::args::{ExcludeArgs, VariableArgs};
-use crate::cli::output::{HeldBackJson, JsonReport, OutdatedJsonRow, OutdatedTable, pluralize};
+use crate::cli::output::{JsonReport, OutdatedEntry, OutdatedTable, pluralize};
 use crate::cli::session::{RootModules, SearchMode, Session, SourceSelection};
 use crate::diagnostic::{Diagnostic, ExitCode, RootOption, Scope, hint};
-use crate::project::{HeldBack, OutdatedModule, OutdatedProvider, OutdatedReport, find_outdated};
-use crate::version::{ModuleVersion, Version};
+use crate::project::{OutdatedReport, find_outdated};
 
 #[derive(Debug, Args)]
 pub struct OutdatedArgs {
@@ -51,7 +50,7 @@ impl OutdatedArgs {
             (report.outdated_provider_count(), report.outdated_module_count());
         if self.check && providers + modules > 0 {
             let locked_modules = report.outdated_locked_module_count();
-            let error = behind(providers, locked_modules, modules - locked_modules);
+            let error = outdated_error(providers, locked_modules, modules - locked_modules);
             report.failures.push(if self.recursive {
                 error.with_scope(Scope::AllRoots)
             } else {
@@ -93,150 +92,8 @@ impl OutdatedArgs {
     }
 }
 
-/// The versions of a provider or a module call in one root module.
-pub(crate) struct OutdatedEntry {
-    pub(crate) address: String,
-    /// For a module, the names of its calls.
-    pub(crate) key: Option<String>,
-    pub(crate) root: Option<String>,
-    constraints: String,
-    /// The locked version, or else the installed one of a module.
-    pub(crate) current: Option<DisplayVersion>,
-    locked: Option<DisplayVersion>,
-    /// Only for modules.
-    installed: Option<DisplayVersion>,
-    pub(crate) allowed: Option<DisplayVersion>,
-    newest: Option<DisplayVersion>,
-    newer_prerelease: Option<DisplayVersion>,
-    held_back: Option<HeldBack>,
-    pub(crate) is_outdated: bool,
-}
-
-pub(crate) struct DisplayVersion {
-    text: String,
-    is_prerelease: bool,
-}
-
-impl OutdatedEntry {
-    /// Sorted by address, then root module, then key.
-    fn from_report(report: &OutdatedReport) -> Vec<Self> {
-        let providers = report.providers.iter().map(Self::from);
-        let modules = report.modules.iter().map(Self::from);
-        let mut entries: Vec<Self> = providers.chain(modules).collect();
-        entries.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
-        entries
-    }
-
-    fn sort_key(&self) -> impl Ord + '_ {
-        (&self.address, &self.root, &self.key)
-    }
-
-    /// Whether the newest version has a higher major number than the current one.
-    pub(crate) fn has_new_major(&self) -> bool {
-        let current = self.current.as_ref().and_then(DisplayVersion::major);
-        let newest = self.newest.as_ref().and_then(DisplayVersion::major);
-        current.is_some() && newest > current
-    }
-
-    pub(crate) fn newest_cell(&self) -> String {
-        let versions = [&self.newest, &self.newer_prerelease].into_iter().flatten();
-        let texts: Vec<String> = versions.map(DisplayVersion::label).collect();
-        if texts.is_empty() {
-            return "-".to_owned();
-        }
-        texts.join(", ")
-    }
-
-    fn into_json(self) -> OutdatedJsonRow {
-        let text = |version: Option<DisplayVersion>| version.map(|it| it.text);
-        let (kind, installed) = match &self.key {
-            None => ("provider", None),
-            Some(_) => ("module", Some(text(self.installed))),
-        };
-        OutdatedJsonRow {
-            kind,
-            address: self.address,
-            key: self.key,
-            root: self.root,
-            constraints: self.constraints,
-            locked: text(self.locked),
-            installed,
-            allowed: text(self.allowed),
-            newest: text(self.newest),
-            newer_prerelease: text(self.newer_prerelease),
-            held_back: self.held_back.map(|it| HeldBackJson {
-                version: it.version,
-                until: it.until.map(|until| until.to_string()),
-            }),
-            behind: self.is_outdated,
-        }
-    }
-}
-
-impl From<&OutdatedProvider> for OutdatedEntry {
-    fn from(row: &OutdatedProvider) -> Self {
-        let display = |version: &Option<Version>| version.as_ref().map(DisplayVersion::from);
-        Self {
-            address: row.addr.to_string(),
-            key: None,
-            root: row.root.clone(),
-            constraints: row.constraints.clone(),
-            current: display(&row.locked),
-            locked: display(&row.locked),
-            installed: None,
-            allowed: display(&row.allowed),
-            newest: display(&row.newest),
-            newer_prerelease: display(&row.newer_prerelease),
-            held_back: row.held_back.clone(),
-            is_outdated: row.is_outdated(),
-        }
-    }
-}
-
-impl From<&OutdatedModule> for OutdatedEntry {
-    fn from(row: &OutdatedModule) -> Self {
-        let display = |version: &Option<ModuleVersion>| version.as_ref().map(DisplayVersion::from);
-        Self {
-            address: row.source.clone(),
-            key: Some(row.key.clone()),
-            root: row.root.clone(),
-            constraints: row.constraints.clone(),
-            current: row.current().map(DisplayVersion::from),
-            locked: display(&row.locked),
-            installed: display(&row.installed),
-            allowed: display(&row.allowed),
-            newest: display(&row.newest),
-            newer_prerelease: display(&row.newer_prerelease),
-            held_back: row.held_back.clone(),
-            is_outdated: row.is_outdated(),
-        }
-    }
-}
-
-impl DisplayVersion {
-    fn major(&self) -> Option<u64> {
-        self.text.split('.').next()?.parse().ok()
-    }
-
-    pub(crate) fn label(&self) -> String {
-        if self.is_prerelease { format!("{} (prerelease)", self.text) } else { self.text.clone() }
-    }
-}
-
-impl From<&Version> for DisplayVersion {
-    fn from(version: &Version) -> Self {
-        Self { text: version.to_string(), is_prerelease: version.is_prerelease() }
-    }
-}
-
-impl From<&ModuleVersion> for DisplayVersion {
-    fn from(version: &ModuleVersion) -> Self {
-        Self { text: version.to_string(), is_prerelease: version.is_prerelease() }
-    }
-}
-
 /// The error of `--check`. `installed_modules` are those without a lock entry.
-fn behind(providers: usize, locked_modules: usize, installed_modules: usize) -> Diagnostic {
+fn outdated_error(providers: usize, locked_modules: usize, installed_modules: usize) -> Diagnostic {
     let counts = [
         (providers, "providers", "locked"),
         (locked_modules, "modules", "locked"),

@@ -10,7 +10,7 @@ pub(super) struct ErrorReport {
     pub(super) message: String,
     /// Outermost first. A cause that repeats the end of the previous message is left out.
     pub(super) causes: Vec<String>,
-    /// The problems in a file, if the error is about several places in it.
+    /// The problems in a file, if the error has several locations in it.
     pub(super) problems: Vec<Problem>,
     /// The line that the error is about, unless it has several `problems`.
     pub(super) snippet: Option<Snippet>,
@@ -27,7 +27,7 @@ struct AffectedRoots<'e> {
     cause: &'e Diagnostic,
     /// In backticks.
     roots: Vec<String>,
-    /// Where their configurations have what the error is about.
+    /// The location of the error in each root module.
     locations: Vec<String>,
 }
 
@@ -42,7 +42,7 @@ impl<'e> AffectedRoots<'e> {
         Some(Self { verb, cause, roots: vec![format!("`{dir}`")], locations })
     }
 
-    /// What is equal for all root modules that have the error.
+    /// The messages without locations, which are the same for all affected root modules.
     fn reason(&self) -> Vec<String> {
         let causes = self.cause.chain().skip(1).map(ToString::to_string);
         std::iter::once(self.cause.message_citing("")).chain(causes).collect()
@@ -91,23 +91,23 @@ impl ErrorReport {
     /// One report for each error. What several root modules have in common is reported once, with
     /// their names.
     pub(super) fn deduplicate<'e>(errors: impl IntoIterator<Item = &'e Diagnostic>) -> Vec<Self> {
-        let mut deduplicate: Vec<(&Diagnostic, Option<AffectedRoots<'_>>)> = Vec::new();
+        let mut distinct: Vec<(&Diagnostic, Option<AffectedRoots<'_>>)> = Vec::new();
         let mut index_by_reason = HashMap::new();
         for error in errors {
             let Some(affected) = AffectedRoots::from_error(error) else {
-                deduplicate.push((error, None));
+                distinct.push((error, None));
                 continue;
             };
-            let index = *index_by_reason.entry(affected.reason()).or_insert(deduplicate.len());
-            match deduplicate.get_mut(index) {
+            let index = *index_by_reason.entry(affected.reason()).or_insert(distinct.len());
+            match distinct.get_mut(index) {
                 Some((_, Some(all))) => {
                     all.roots.extend(affected.roots);
                     all.locations.extend(affected.locations);
                 }
-                Some((_, None)) | None => deduplicate.push((error, Some(affected))),
+                Some((_, None)) | None => distinct.push((error, Some(affected))),
             }
         }
-        deduplicate
+        distinct
             .into_iter()
             .map(|(error, affected)| Self::with_affected_roots(error, affected))
             .collect()
@@ -165,7 +165,7 @@ mod tests {
     #[test]
     fn repeated_causes_are_omitted_and_problems_are_listed_separately() {
         let inner = ExitCode::Verification.error("the signature is by another key");
-        let inner = inner.caused_by(&Problems::of(&["a", "b"]));
+        let inner = inner.caused_by(&Problems::from_messages(&["a", "b"]));
         let report =
             ErrorReport::new(&inner.context("cannot mirror it: the signature is by another key"));
         assert!(report.causes.is_empty());

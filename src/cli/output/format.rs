@@ -5,7 +5,7 @@ pub(crate) fn pluralize(count: usize, noun: &str) -> String {
     if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
 }
 
-/// The first few of many texts.
+/// Joins up to ten texts with commas, and counts the rest.
 pub(crate) fn format_list(texts: &[String]) -> String {
     const MAX_ITEMS: usize = 10;
     let (first, rest) = texts.split_at(texts.len().min(MAX_ITEMS));
@@ -13,7 +13,7 @@ pub(crate) fn format_list(texts: &[String]) -> String {
     if rest.is_empty() { first } else { format!("{first} and {} more", rest.len()) }
 }
 
-/// A size for people, e.g. `17 B` or `1.2 MiB`.
+/// A human-readable size, e.g. `17 B` or `1.2 MiB`.
 pub(crate) fn format_bytes(size: u64) -> String {
     const UNITS: [(&str, u64); 3] = [("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
     for (unit, factor) in UNITS {

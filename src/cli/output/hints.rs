@@ -1,7 +1,7 @@
-//! Completes the commands in hints, and keeps hints from advising the command that just failed.
+//! Completes the commands in hints, and drops hints that suggest the command that just failed.
 //!
-//! Errors do not know which command they end, so their hints name any command that can help. Those
-//! that name the running one are corrected here, for text and JSON alike.
+//! An error does not know which command is running, so its hints name any command that can help.
+//! Text and JSON output both filter them here.
 
 use std::sync::OnceLock;
 
@@ -10,7 +10,7 @@ use crate::diagnostic::{CommandLine, Hint, RootOption};
 /// The command of this process.
 static RUNNING: OnceLock<RunningCommand> = OnceLock::new();
 
-/// A word in a hint that stands for any directory.
+/// The placeholder in a hint that matches any directory.
 const ANY_DIR: &str = "DIR";
 
 /// A command and its own arguments, without the options that all commands have.
@@ -18,12 +18,12 @@ const ANY_DIR: &str = "DIR";
 pub(crate) struct RunningCommand(pub Vec<String>);
 
 impl RunningCommand {
-    /// Makes it the command that hints do not advise. Only the first call counts.
+    /// Registers the command, so that hints do not suggest it. Only the first call counts.
     pub(crate) fn install(self) {
         RUNNING.get_or_init(|| self);
     }
 
-    /// Whether `command` does the same.
+    /// Whether the suggested `command` is the same as the running one.
     fn is_repeated_by(&self, command: &CommandLine) -> bool {
         let mut suggested = vec![command.subcommand];
         suggested.extend(command.args.iter().map(String::as_str));

@@ -2,7 +2,7 @@
 //! bars and requested tokens.
 //!
 //! Hostile input: nearly every message contains text from registries, mirrors or repositories, and
-//! a CI system may read the output. Known attacks and the answer to each:
+//! a CI system may read the output (promise 1). The attacks and their defences:
 //! - *A line break that forges an error or a hint*: only [`Lines`] creates lines; a line break
 //!   within one is escaped.
 //! - *Characters that move the cursor, change colours or reorder text*: escaped.
@@ -28,10 +28,6 @@ pub(crate) struct Lines(Vec<String>);
 impl Lines {
     pub(crate) fn push(&mut self, line: impl Into<String>) {
         self.0.push(line.into());
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
     }
 }
 
@@ -105,8 +101,8 @@ fn escape_character(c: char) -> String {
     }
 }
 
-/// Masks the secrets in the strings of a JSON document. Then escapes them, so that parsers read the same
-/// values but terminals and CI systems see no commands. Line breaks between values stay.
+/// Masks the secrets in the strings of a JSON document. Then escapes them, so that parsers read the
+/// same values but terminals and CI systems see no commands. Line breaks between values stay.
 pub(super) fn sanitize_json(document: &str) -> String {
     let escape = |c: char| {
         let mut units = [0; 2];

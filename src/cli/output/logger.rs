@@ -1,7 +1,7 @@
 //! Sends the `tracing` events of this crate to the printer.
 //!
-//! `warn!` is a warning. `info!` needs `-v` and `debug!` needs `-vv`; their lines start with the label
-//! of the innermost span, which names the package that is being worked on.
+//! `warn!` is a warning. `info!` needs `-v` and `debug!` needs `-vv`; their lines start with the
+//! label of the innermost span, which names the package that is being worked on.
 
 use std::fmt;
 

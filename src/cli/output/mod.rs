@@ -1,4 +1,8 @@
-//! All output to the terminal: printer, progress, tables, error and JSON reports.
+//! All output to the terminal.
+//!
+//! `Printer` writes to stdout and stderr, and `Lines` escapes untrusted text for it. `text` and
+//! `json` format the results of commands, `error_report` and `snippet` format errors, and
+//! `progress` draws the bars. `dialog` and `prompt` read input during a login.
 
 mod dialog;
 mod error_report;
@@ -7,6 +11,7 @@ mod hints;
 mod json;
 mod lines;
 mod logger;
+mod outdated_entry;
 mod printer;
 mod progress;
 mod prompt;
@@ -19,9 +24,10 @@ pub(crate) use dialog::TerminalDialog;
 pub(crate) use format::{format_bytes, format_list, pluralize};
 pub(crate) use hints::RunningCommand;
 pub use json::{CacheReport, JsonReport, VersionRow};
-pub(crate) use json::{HeldBackJson, ListedRow, MirroredRow, OutdatedJsonRow};
+pub(crate) use json::{ListedRow, MirroredRow};
 pub(crate) use lines::{Lines, is_safe_line};
 pub(crate) use logger::install_logger;
+pub(crate) use outdated_entry::OutdatedEntry;
 pub(crate) use printer::{Colour, Printer, PrinterOptions, Verbosity};
 pub(crate) use progress::{ProgressReporter, describe_verdict};
 pub(crate) use prompt::restore_terminal;

@@ -15,6 +15,7 @@ use crate::diagnostic::Diagnostic;
 use crate::report::PackageOutcome;
 use crate::secret::Secret;
 
+/// How much is printed, from least to most.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Verbosity {
     /// `-q`: only results and errors.
@@ -26,6 +27,7 @@ pub(crate) enum Verbosity {
     Debug,
 }
 
+/// Whether to use ANSI colours.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Colour {
     Off,
@@ -43,7 +45,7 @@ pub(crate) struct PrinterOptions {
     pub json: bool,
 }
 
-/// Writes all output of the program.
+/// Writes all output of the program. Clones share the streams and the state.
 #[derive(Clone)]
 pub(crate) struct Printer {
     options: PrinterOptions,
@@ -92,7 +94,7 @@ impl Printer {
         self.options.json
     }
 
-    /// The place to draw progress bars, if enabled.
+    /// The container for progress bars, if they are enabled.
     pub(crate) fn bars(&self) -> Option<&MultiProgress> {
         self.bars.as_ref()
     }
@@ -112,6 +114,7 @@ impl Printer {
         self.write_stdout(&lines.into().to_string());
     }
 
+    /// Prints the JSON document on stdout, with secrets masked.
     pub(crate) fn json(&self, report: &JsonReport) {
         match serde_json::to_string_pretty(report) {
             Ok(document) => self.write_stdout(&format!("{}\n", sanitize_json(&document))),
@@ -126,7 +129,7 @@ impl Printer {
         }
     }
 
-    /// Prints a document of our own on stdout, unchanged.
+    /// Prints trusted text, such as a man page, on stdout without escaping.
     pub(crate) fn document(&self, text: &str) {
         self.write_stdout(text);
     }
@@ -302,7 +305,7 @@ mod tests {
     }
 
     fn broken() -> Diagnostic {
-        let problems = Problems::of(&["line 1", "::error::line 2\nhint: run it"]);
+        let problems = Problems::from_messages(&["line 1", "::error::line 2\nhint: run it"]);
         let cause = ExitCode::Local.error("it has 2 problems\nhint: forged").caused_by(&problems);
         cause.context("broken").hint("mend it")
     }

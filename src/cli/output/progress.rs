@@ -7,10 +7,11 @@ use std::time::Duration;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use parking_lot::Mutex;
 
-use crate::address::{PackageId, Tool, Verdict};
+use crate::address::{PackageId, Tool};
 use crate::cli::output::format::format_bytes;
 use crate::cli::output::printer::{Printer, Verbosity};
 use crate::report::{Action, PackageOutcome, Reporter, Stage};
+use crate::signature::Verdict;
 
 /// Draws bars if the printer supports them, and prints a line for each finished package.
 pub(crate) struct ProgressReporter {
@@ -62,7 +63,7 @@ impl ProgressReporter {
         Self { printer, tool, bars, printed: Mutex::default() }
     }
 
-    /// Prints a line for the first root module that it is about, and with `-v` for each.
+    /// Prints a line only the first time that `key` occurs, or every time with `-v`.
     fn note_once(&self, key: String, text: &str) {
         let mut printed = self.printed.lock();
         let is_new = printed.insert(key);
@@ -130,7 +131,7 @@ impl Reporter for ProgressReporter {
         });
     }
 
-    fn stage(&self, id: &PackageId, stage: Stage) {
+    fn on_stage(&self, id: &PackageId, stage: Stage) {
         self.with_active_bar(id, |_, bar| {
             bar.set_message(match stage {
                 Stage::Verifying => "verifying",
@@ -181,8 +182,8 @@ impl Drop for ProgressReporter {
     }
 }
 
-/// One line with the action, the package, how it was verified, and its size. With `-v`, also the key
-/// and the root module.
+/// One line with the action, the package, how it was verified, and its size. With `-v`, also the
+/// key and the root module.
 fn outcome_line(outcome: &PackageOutcome, tool: Tool, verbosity: Verbosity) -> String {
     let is_detailed = verbosity >= Verbosity::Verbose;
     let verb = match outcome.action {
@@ -217,6 +218,7 @@ fn outcome_line(outcome: &PackageOutcome, tool: Tool, verbosity: Verbosity) -> S
     format!("{verb} `{addr}` {previous}{version} for `{platform}`{root}{details}")
 }
 
+/// How a package was verified, e.g. `signed by KEY_ID` or `checksum only`.
 pub(crate) fn describe_verdict(verdict: &Verdict) -> String {
     match verdict {
         Verdict::Signed { key_id, expired: false } => format!("signed by {key_id}"),

@@ -1,4 +1,5 @@
-//! Reads from the terminal in a way that can be interrupted, and turns its echo on again afterwards.
+//! Reads from the terminal in a way that can be interrupted, and turns its echo on again
+//! afterwards.
 
 use std::io;
 
@@ -30,7 +31,8 @@ fn lock_restore() -> MutexGuard<'static, Option<Restore>> {
     RESTORE.lock()
 }
 
-/// The terminal stops a program that reads from it in the background, even while that is about to end.
+/// Waits until the process is in the foreground. A background process that reads from the terminal
+/// is suspended, even while it is exiting.
 #[cfg(unix)]
 pub(super) fn wait_for_foreground() {
     use rustix::process::getpgrp;

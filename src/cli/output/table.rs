@@ -5,6 +5,7 @@ use crate::cli::output::lines::{Lines, sanitize_line};
 /// Longer cells are cut; the JSON report has the full text.
 const MAX_CELL_CHARS: usize = 400;
 
+/// A header and rows of text. Cells are escaped as they are added.
 #[derive(Debug, Clone)]
 pub(crate) struct Table {
     rows: Vec<Vec<String>>,

@@ -55,8 +55,8 @@ impl SessionCache {
         if self.is_in_checkout { cache.in_checkout() } else { cache }
     }
 
-    /// Opens the cache, creating it if needed. Returns `None` if that fails, with a warning if the user
-    /// named the directory. Containers often have no writable home directory.
+    /// Opens the cache, creating it if needed. Returns `None` if that fails, with a warning if the
+    /// user named the directory. Containers often have no writable home directory.
     pub(crate) fn open_or_create(&self) -> Option<PackageCache> {
         let opened = self.writable.get_or_init(|| {
             let opened = PackageCache::open(self.dir()?);

@@ -1,10 +1,10 @@
-//! What `login`, `logout` and `auth` have in common.
+//! Locates the user's credentials, for `login`, `logout`, `auth` and the registry clients.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use crate::address::Hostname;
-use crate::cli::session::Session;
+use crate::cli::session::context::Session;
 use crate::credentials::{Credentials, CredentialsHelper, KeyringHosts};
 use crate::diagnostic::Diagnostic;
 use crate::http::Client;
@@ -86,6 +86,7 @@ impl AuthSession {
     }
 }
 
+/// Where the credentials file and the credentials helpers of the session's tool are.
 pub(crate) struct CredentialsPaths {
     file: Option<PathBuf>,
     helper_dirs: Vec<PathBuf>,

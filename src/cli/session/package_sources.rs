@@ -7,8 +7,8 @@ use std::sync::Arc;
 use url::Url;
 
 use crate::address::{ProviderAddr, RepositoryTemplate, Tool};
-use crate::cli::args::{RemoteTrees, has_file_access, start_of};
-use crate::cli::session::not_a_directory;
+use crate::cli::args::{has_file_access, not_a_directory, truncate_url};
+use crate::cli::session::remote_trees::RemoteTrees;
 use crate::credentials::Credentials;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::http::{Client, RetryPolicy};
@@ -27,13 +27,14 @@ use crate::settings::{
 use crate::signature::{GpgEnforcement, RevokedKeys};
 
 /// Where a command takes packages from.
+/// Whether a run may use the network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SourceSelection<'a> {
-    /// The directories of `-plugin-dir`, or else the methods of `provider_installation`, or else implied
-    /// local mirrors and registries.
+    /// The directories of `-plugin-dir`, or else the methods of `provider_installation`, or else
+    /// implied local mirrors and registries.
     InstallationMethods,
-    /// Like `InstallationMethods`, for packages to be placed in this directory. Leaves out the directory itself
-    /// and all implied mirrors.
+    /// Like `InstallationMethods`, for installing into this directory. Leaves out the directory
+    /// itself and all implied mirrors.
     InstallationMethodsExcept(&'a Path),
     /// Only origin registries.
     Registries,
@@ -59,7 +60,7 @@ pub(crate) enum NetworkMode {
     Offline,
 }
 
-/// Everything that sources are made of.
+/// Builds provider sources from the CLI configuration and the clients of one tool.
 pub(crate) struct PackageSources {
     pub(crate) config: CliConfig,
     pub(crate) http: Client,
@@ -76,7 +77,7 @@ pub(crate) struct PackageSources {
     /// Base of the relative paths in installation methods: the directory of the root module.
     pub(crate) dir: PathBuf,
     pub(crate) implied_dirs: Vec<PathBuf>,
-    /// The directories of `-plugin-dir`, or the variable in which they cannot be read.
+    /// The directories of `-plugin-dir`, or the name of the variable that cannot be parsed.
     pub(crate) plugin_dirs: Result<Vec<PathBuf>, &'static str>,
     pub(crate) remote_trees: RemoteTrees,
     pub(crate) checkout: Checkout,
@@ -97,6 +98,7 @@ impl PackageSources {
         }
     }
 
+    /// The source for `from`. Fails if a mirror cannot be opened or `-plugin-dir` is malformed.
     pub(crate) fn source(
         &self,
         from: SourceSelection<'_>,
@@ -178,7 +180,7 @@ impl PackageSources {
         Box::new(NetworkMirrorSource::new(client, trust))
     }
 
-    /// A mirror directory. If it has records, packages must match them.
+    /// A filesystem mirror. If it has a catalog, packages must match their entries.
     fn directory_source(&self, dir: PathBuf, layouts: AcceptedLayouts) -> Box<dyn PackageSource> {
         self.store_source(MirrorStore::new(dir), layouts)
     }
@@ -228,7 +230,7 @@ impl PackageSources {
         let mut url = url.ok_or_else(|| {
             ExitCode::Usage.error(format!(
                     "`{}` is neither a directory, nor a bucket, nor an OCI registry, nor the https URL of a network mirror",
-                    start_of(text)
+                    truncate_url(text)
                 )).hint("use a directory, or a URL such as `https://mirror.example.com/providers/`")
         })?;
         // A URL on the command line means a directory, even without the final slash. In the CLI
@@ -269,20 +271,15 @@ impl PackageSources {
             }
             InstallationMethodKind::OciMirror { template } => self.oci_mirror(template)?,
         };
-        let owner = if let InstallationMethodKind::FilesystemMirror { path } = &method.kind {
-            self.dir_owner(&self.dir.join(path))
+        let trust = if let InstallationMethodKind::FilesystemMirror { path } = &method.kind {
+            self.dir_trust(&self.dir.join(path))
         } else {
             SourceTrust::Trusted
         };
-        Ok(ChainedSource {
-            name,
-            filter: SourceFilter::Patterns(method.clone()),
-            source,
-            trust: owner,
-        })
+        Ok(ChainedSource { name, filter: SourceFilter::Patterns(method.clone()), source, trust })
     }
 
-    fn dir_owner(&self, dir: &Path) -> SourceTrust {
+    fn dir_trust(&self, dir: &Path) -> SourceTrust {
         if self.checkout.contains(dir) { SourceTrust::Checkout } else { SourceTrust::Trusted }
     }
 
@@ -293,7 +290,7 @@ impl PackageSources {
             name: format!("`-plugin-dir={}` in {VARIABLES}", dir.display()),
             filter: SourceFilter::PluginDir,
             source: self.directory_source(self.dir.join(dir), AcceptedLayouts::Any),
-            trust: self.dir_owner(&self.dir.join(dir)),
+            trust: self.dir_trust(&self.dir.join(dir)),
         };
         SourceChain::new(dirs.iter().map(link).collect(), VARIABLES.to_owned())
     }
@@ -305,7 +302,7 @@ impl PackageSources {
             name: format!("the implied local mirror `{}`", dir.display()),
             filter: SourceFilter::All,
             source: self.directory_source(dir.clone(), AcceptedLayouts::Any),
-            trust: self.dir_owner(dir),
+            trust: self.dir_trust(dir),
         };
         let mut links: Vec<ChainedSource> = self.implied_dirs.iter().map(mirror).collect();
         links.push(ChainedSource {

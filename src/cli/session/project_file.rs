@@ -1,4 +1,4 @@
-//! The project file of a run, for what no option says.
+//! The settings from `provender.hcl`, which apply where no option is given.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -63,12 +63,12 @@ impl ProjectSettings {
         self.file().map(|file| file.platforms.clone()).unwrap_or_default()
     }
 
-    /// Shared by all sources of the run.
+    /// The rules that deny or hold back releases, shared by all sources of the run.
     pub(crate) fn policy(&self) -> Arc<ReleasePolicy> {
         Arc::clone(&self.policy)
     }
 
-    /// What `--recursive` skips in `dir`.
+    /// The `exclude` patterns of the file, made relative to `dir`.
     pub(crate) fn excluded(&self, dir: &Path) -> Vec<DirPattern> {
         let Some(project_file) = &self.project_file else {
             return Vec::new();

@@ -1,17 +1,18 @@
-//! The root modules that a command works on, with the network access of each tool they are written
-//! for.
+//! Finds the root modules that a command works on, and builds the clients for their tools.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::path::{Path, PathBuf};
 
 use crate::address::Tool;
+use crate::cli::session::clients::Clients;
+use crate::cli::session::context::Session;
 use crate::cli::session::package_sources::SourceSelection;
-use crate::cli::session::{Clients, Session};
 use crate::configuration::{DiscoveredRootModule, RootModulesError, ToolChoice, plugin_dirs};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::project::{RootContext, discover_root_modules};
 
+/// At least one root module, with the clients that serve each.
 pub(crate) struct RootModules {
     roots: Vec<DiscoveredRootModule>,
     clients: BTreeMap<Tool, Clients>,
@@ -64,7 +65,7 @@ impl RootModules {
         self.roots.iter().all(|root| root.tool.tool == first.tool).then_some(first)
     }
 
-    /// Any of the networks, for fetching packages, which works the same in all of them.
+    /// The clients of any tool, for downloading packages, which works the same for all.
     pub(crate) fn any_clients(&self) -> &Clients {
         self.clients.values().next().expect("there is a root module")
     }
@@ -77,6 +78,7 @@ impl RootModules {
         })
     }
 
+    /// Each root module, paired with its clients.
     pub(crate) fn with_sources(&self, session: &Session<'_>) -> Vec<RootContext<'_>> {
         let roots = self.iter_with_clients();
         let sourced = roots.map(|(root, root_clients)| {
@@ -87,8 +89,7 @@ impl RootModules {
     }
 }
 
-/// Fails if an address is a directory, which the user probably takes for a way to choose a root
-/// module.
+/// Fails if an address names a directory: the user probably meant to choose a root module.
 pub(crate) fn reject_directories(
     session: &Session<'_>,
     addresses: &[String],
@@ -102,6 +103,7 @@ pub(crate) fn reject_directories(
     )))
 }
 
+/// Builds the clients once for each distinct tool.
 pub(crate) fn clients_by_tool(
     session: &Session<'_>,
     tools: impl Iterator<Item = Tool>,
@@ -116,12 +118,12 @@ pub(crate) fn clients_by_tool(
     Ok(clients)
 }
 
-/// Why root modules are searched for.
+/// How the search for root modules treats a directory that it cannot read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SearchMode {
-    /// To check them: an unreadable directory is an error.
+    /// It is an error. For commands that check.
     Strict,
-    /// To work on them: an unreadable directory is a warning.
+    /// It is a warning.
     Lenient,
 }
 
@@ -131,6 +133,7 @@ impl SearchMode {
     }
 }
 
+/// Finds the root modules in `--chdir` and below, except the excluded ones.
 pub(crate) async fn find_root_modules(
     session: &Session<'_>,
     mode: SearchMode,

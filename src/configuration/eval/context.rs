@@ -1,8 +1,9 @@
-//! Whether the value of an expression can depend on the presence of functions and names.
+//! Tracks whether an expression may be evaluated with an empty context, that is, without functions
+//! and references.
 //!
-//! The tools evaluate defaults, files of values and some sources without these. Using one is then an
-//! error, but a conditional ignores errors in the result that is not chosen. So `true ? 1 : upper("a")`
-//! is a number in one place and a string in another.
+//! The tools evaluate defaults, `.tfvars` files and some sources that way. A function or reference
+//! is then an error, but a conditional ignores errors in the branch that it does not take. So
+//! `true ? 1 : upper("a")` is a number without a context, and a string with one.
 
 use crate::configuration::eval::error::EvalError;
 use crate::hcl::{BinaryOperator, Expression, TemplatePart};
@@ -10,6 +11,7 @@ use crate::hcl::{BinaryOperator, Expression, TemplatePart};
 /// Deeper parts are not searched, so they count as valid without a context.
 const MAX_DEPTH: usize = 50;
 
+/// How an expression depends on functions and references.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ContextUse {
     /// The expression fails without functions and names.

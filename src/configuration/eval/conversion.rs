@@ -29,8 +29,8 @@ impl Value {
         self.convert_recursively(to, ElementConversion::Unify, limit)?.check_size()
     }
 
-    /// Fails if the value is too large for any source. Its parts may be shared, but the next step could
-    /// copy them.
+    /// Fails if the value is too large for any source. Its parts may be shared, but the next step
+    /// could copy them.
     fn check_size(self) -> Result<Self, EvalError> {
         if self.size().bytes > MAX_VALUE_BYTES {
             return Err(EvalError::TooLarge);
@@ -48,7 +48,7 @@ impl Value {
         match (to, self) {
             (Type::Any, _) => Ok(self.clone()),
             (_, Self::Null) => Ok(Self::TypedNull(to.primitive_or_unknown())),
-            (_, Self::TypedNull(element_type)) if element_type == to => Ok(self.clone()),
+            (_, Self::TypedNull(null_type)) if null_type == to => Ok(self.clone()),
             (_, Self::TypedNull(_)) => Err(EvalError::Unsupported("null with another type")),
             (Type::Unknown, _) => Err(EvalError::Unsupported("the type of an empty value")),
             (Type::String, _) => self.to_text().map(Self::String).ok_or_else(mismatch),
@@ -133,7 +133,7 @@ impl Value {
             return Ok(self.is_null() && other.is_null());
         }
         let (own_type, other_type) = (Type::for_value(self), Type::for_value(other));
-        if own_type.part_contains(Type::is_unknown) || other_type.part_contains(Type::is_unknown) {
+        if own_type.any_part(Type::is_unknown) || other_type.any_part(Type::is_unknown) {
             return Err(EvalError::Unsupported("a comparison of empty values"));
         }
         Ok(self == other && own_type == other_type)
@@ -163,9 +163,9 @@ impl ElementConversion {
         if bytes > MAX_VALUE_BYTES {
             return Err(EvalError::TooLarge);
         }
-        // The search for `any` takes as long as the type is, however few values there are.
+        // The search for `any` visits the whole type, however few values there are.
         limit.charge(element_type.node_count())?;
-        if matches!(self, Self::Keep) || !element_type.part_contains(Type::is_any) {
+        if matches!(self, Self::Keep) || !element_type.any_part(Type::is_any) {
             return Ok(values);
         }
         let types: Vec<Type> = values.iter().map(Type::for_value).collect();
@@ -187,7 +187,7 @@ impl AttributeType {
             (Some(value), _) if !value.is_null() => value,
             // Null keeps its own type as far as the attribute leaves that open.
             (Some(null), None | Some(Value::Null | Value::TypedNull(_))) => {
-                if self.ty.part_contains(Type::is_any) { null } else { &Value::Null }
+                if self.ty.any_part(Type::is_any) { null } else { &Value::Null }
             }
             (_, Some(default)) => {
                 limit.charge(name.len() + default.size().bytes)?;

@@ -9,15 +9,16 @@ const MAX_COST: usize = 16 << 20;
 /// The number of bytes that take as much time as one evaluation step.
 pub(super) const STEP_COST: usize = 128;
 
-/// The amount spent so far.
+/// Counts the cost of an evaluation in bytes, and fails with `EvalError::TooLarge` beyond
+/// `MAX_COST`.
 #[derive(Debug, Default)]
 pub(crate) struct CostLimit {
     spent: Cell<usize>,
 }
 
 impl CostLimit {
-    /// A budget for a text of constants. Their values take at most a multiple of its length,
-    /// however many such texts there are.
+    /// A limit for a text of constants. It is proportional to the length of the text, so that many
+    /// small texts cannot each use the full limit.
     pub(crate) fn for_text(text: &str) -> Self {
         let allowed = text.len().saturating_mul(1000).min(MAX_COST);
         Self { spent: Cell::new(MAX_COST - allowed) }

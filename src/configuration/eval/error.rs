@@ -1,12 +1,15 @@
-//! The reasons why an expression has no value before anything runs.
+//! The reasons why static evaluation cannot compute a value.
 
 use std::fmt;
 use std::path::PathBuf;
 
 use crate::address::Tool;
 
-/// In characters, with the words around it.
+/// The maximum length of each text in an error.
 const MAX_QUOTED_CHARS: usize = 500;
+
+/// The error for a calculation whose result is not exact.
+pub(super) const INEXACT_RESULT: EvalError = EvalError::Unsupported("a rounded result");
 
 /// Why a value is unknown.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -35,7 +38,7 @@ pub enum EvalError {
         /// The variable or function.
         name: String,
     },
-    /// It only exists while the tool runs.
+    /// A reference whose value only exists during `plan`, or that is not declared.
     #[error("`{}` is not known before `plan`", name.escape_debug())]
     NotStatic {
         /// The first two names of the reference.
@@ -44,7 +47,8 @@ pub enum EvalError {
     /// A function that is unknown or whose result changes.
     #[error("`provender` does not support the function `{}`", name.escape_debug())]
     UnsupportedFunction { name: String },
-    /// The tools have their own way to compute it, which may change with their version.
+    /// The result in the tools is uncertain, or may change with their version. Contains a
+    /// description of the construct.
     #[error("cannot compute {0} exactly as the tool does")]
     Unsupported(&'static str),
     #[error("it uses the file `{}`, which `provender` does not read: {reason}", path.escape_debug())]
@@ -78,7 +82,8 @@ pub enum ValueRestriction {
     ExternalFile { file: PathBuf },
     /// The value may come from a variables file that is not read.
     UnreadableFile { file: PathBuf, reason: String },
-    /// The value may come from an environment variable with arguments, which cannot be split into words.
+    /// The value may come from an environment variable with arguments, which cannot be split into
+    /// words.
     UnparsableArguments { variable: &'static str },
     /// The file that selects the workspace is not read.
     UnreadableWorkspace { file: PathBuf },
@@ -140,8 +145,8 @@ impl EvalError {
         self
     }
 
-    /// The same problem with short texts. Every reference to a value that has a problem copies it, and the
-    /// texts quote the configuration.
+    /// Shortens the texts in the error. They quote the configuration, and every reference to a
+    /// failed value copies its error.
     pub(crate) fn truncate(mut self) -> Self {
         let texts = match &mut self {
             Self::Invalid(text)
@@ -170,6 +175,7 @@ impl EvalError {
         matches!(self, Self::Invalid(_))
     }
 
+    /// Advice on how to make the value known to `tool`.
     pub fn hints(&self, tool: Tool) -> Vec<String> {
         let hint = match self {
             Self::NoValue {

@@ -1,6 +1,6 @@
 //! Evaluates expressions as the tools do.
 //!
-//! The expressions may be untrusted. Known attacks, and the answer to each:
+//! The expressions may be untrusted. Attacks and their defences:
 //! - *Values that double at each step*, in locals, `for` or `replace`: the size of each value is
 //!   limited, and all values of a module share a [`CostLimit`], which also counts steps.
 //! - *Chains and nesting that exhaust the stack*: values beyond a certain depth are treated as
@@ -12,11 +12,13 @@ use std::sync::Arc;
 use crate::configuration::eval::context::ContextUse;
 use crate::configuration::eval::conversion::type_mismatch;
 use crate::configuration::eval::cost_limit::{CostLimit, STEP_COST};
-use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::error::{EvalError, INEXACT_RESULT};
 use crate::configuration::eval::file_access::FileAccess;
 use crate::configuration::eval::functions;
 use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::{MAX_VALUE_BYTES, ObjectMap, SequenceKind, Value};
+use crate::configuration::eval::value::{
+    EvalResult, MAX_VALUE_BYTES, ObjectMap, SequenceKind, Value,
+};
 use crate::hcl::{
     BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Number, Splat,
     TemplatePart, UnaryOperator, parse_template,
@@ -26,8 +28,6 @@ use crate::hcl::{
 const MAX_DEPTH: usize = 200;
 /// The maximum nesting of lists and objects.
 const MAX_VALUE_DEPTH: usize = 100;
-
-pub(crate) type EvalResult = Result<Value, EvalError>;
 
 /// Resolves references such as `var.region`.
 pub(crate) trait ReferenceResolver {
@@ -66,7 +66,8 @@ pub(crate) struct Evaluator<'e> {
     references: &'e dyn ReferenceResolver,
     files: &'e FileAccess,
     limit: &'e CostLimit,
-    /// Whether errors select another value, so that this program has to fail exactly where the tool does.
+    /// Whether an error selects a fallback, as in `try`. Evaluation must then fail in exactly the
+    /// same cases as in the tool.
     catches_errors: bool,
     context: ContextUse,
 }
@@ -175,7 +176,8 @@ impl<'e> Evaluator<'e> {
         apply_binary(operator, &left, &right)
     }
 
-    /// The name of a member. It is read to the end, even if another member replaces this one.
+    /// Evaluates the key of a member. Its length is charged even if another member replaces this
+    /// one.
     fn eval_key(
         &self,
         key: &Expression,
@@ -249,8 +251,8 @@ impl<'e> Evaluator<'e> {
         Ok(())
     }
 
-    /// The keys and items of a list or mapping. They are copied, which takes time even if the loop ends
-    /// at the first one.
+    /// The keys and items of a list or mapping. They are copied, which takes time even if the loop
+    /// ends at the first one.
     fn eval_pairs(
         &self,
         items: &Expression,
@@ -285,7 +287,7 @@ impl<'e> Evaluator<'e> {
             return self.references.resolve(root, name, depth);
         }
         let operand = self.eval(operand, bindings, depth)?;
-        // `of.0` is a deprecated form of `of[0]`.
+        // `list.0` is a deprecated form of `list[0]`.
         let is_number = name.bytes().all(|byte| byte.is_ascii_digit());
         if operand.as_mapping().is_some() || is_number {
             return index_value(&operand, &Value::from(name));
@@ -337,12 +339,12 @@ impl<'e> Evaluator<'e> {
     }
 
     /// A single value is treated as a list with one item, and null as an empty list.
-    fn eval_splat(&self, eval_splat: &Splat, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
-        let operand = self.eval(&eval_splat.source, bindings, depth)?;
+    fn eval_splat(&self, splat: &Splat, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
+        let operand = self.eval(&splat.source, bindings, depth)?;
         let single = std::slice::from_ref(&operand);
         let single = if operand.is_null() { &[] } else { single };
         let (kind, items) = operand.as_sequence().unwrap_or((SequenceKind::Tuple, single));
-        let is_whole = matches!(eval_splat.each, Expression::Name(_));
+        let is_whole = matches!(splat.each, Expression::Name(_));
         let is_typed = items.is_empty() && kind != SequenceKind::Tuple && !is_whole;
         if is_typed || operand == Value::TypedNull(Type::Unknown) {
             // The tools look up the attributes in the element type of the list.
@@ -353,7 +355,7 @@ impl<'e> Evaluator<'e> {
                 local: &ObjectMap::from([(Arc::from("*"), item.clone())]),
                 outer: Some(bindings),
             };
-            self.eval(&eval_splat.each, &bindings, depth)
+            self.eval(&splat.each, &bindings, depth)
         };
         let items = items.iter().map(each).collect::<Result<Vec<_>, _>>()?;
         Ok(Value::sequence(kind.to_ordered(), items))
@@ -370,7 +372,8 @@ impl<'e> Evaluator<'e> {
         let (chosen, other) =
             if is_met { (&it.then, &it.otherwise) } else { (&it.otherwise, &it.then) };
         let chosen = self.eval(chosen, bindings, depth)?;
-        // An error in the other result takes its type away, which changes all values except text.
+        // If the other branch fails, its type is unknown. That can change any value except a
+        // string.
         let strict =
             Self { catches_errors: true, context: self.context.with_errors_ignored(), ..*self };
         let evaluation = if matches!(chosen, Value::String(_)) { self } else { &strict };
@@ -385,20 +388,15 @@ impl<'e> Evaluator<'e> {
         self.limit.charge(size)?;
         let common = match (Type::for_value(&chosen), Type::for_value(&other)) {
             (_, Type::Any) => return Ok(chosen),
-            (Type::Any, chosen_type) => chosen_type,
-            (chosen_type, other) => Type::unify(&[chosen_type, other])?,
+            (Type::Any, other_type) => other_type,
+            (chosen_type, other_type) => Type::unify(&[chosen_type, other_type])?,
         };
         chosen.convert(&common)
     }
 
-    fn eval_call(
-        &self,
-        eval_call: &FunctionCall,
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> EvalResult {
+    fn eval_call(&self, call: &FunctionCall, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
         self.context.check_allowed()?;
-        let name = eval_call.name.strip_prefix("core::").unwrap_or(&eval_call.name);
+        let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
         if self.catches_errors && FUNCTIONS_WITH_INEXACT_ERRORS.contains(&name) {
             return Err(EvalError::Unsupported(
                 "`templatefile` or `yamldecode` inside `try`, `can` or a result that is not chosen",
@@ -412,15 +410,15 @@ impl<'e> Evaluator<'e> {
         }
         // These two evaluate their arguments themselves, because errors in them are allowed.
         match name {
-            "try" | "can" if eval_call.expands_last => {
+            "try" | "can" if call.expands_last => {
                 return Err(EvalError::Unsupported("`try` or `can` with an expanded list"));
             }
-            "try" => return self.eval_try(&eval_call.arguments, bindings, depth),
-            "can" if eval_call.arguments.len() != 1 => {
+            "try" => return self.eval_try(&call.arguments, bindings, depth),
+            "can" if call.arguments.len() != 1 => {
                 return Err(EvalError::invalid("`can` takes one argument"));
             }
             "can" => {
-                let value = self.eval_try(&eval_call.arguments, bindings, depth);
+                let value = self.eval_try(&call.arguments, bindings, depth);
                 return match value {
                     Err(problem) if !problem.is_invalid() => Err(problem),
                     value => Ok(value.is_ok().into()),
@@ -428,10 +426,10 @@ impl<'e> Evaluator<'e> {
             }
             _ => {}
         }
-        let arguments = eval_call.arguments.iter();
+        let arguments = call.arguments.iter();
         let arguments = arguments.map(|it| self.eval(it, bindings, depth));
         let mut arguments = arguments.collect::<Result<Vec<_>, _>>()?;
-        if eval_call.expands_last {
+        if call.expands_last {
             let Some(Value::Sequence(_, last)) = arguments.pop() else {
                 let message = "only a list can be expanded to arguments";
                 return Err(EvalError::invalid(message));
@@ -487,6 +485,11 @@ impl<'e> Evaluator<'e> {
         let inner = Self { references: &NoReferences, ..*self };
         inner.eval(&template, &bindings, depth)
     }
+}
+
+/// The value of an expression without references.
+pub(super) fn evaluate_constant(expression: &Expression, limit: &CostLimit) -> EvalResult {
+    Evaluator::new(&NoReferences, &FileAccess::default(), limit).evaluate(expression, 0)
 }
 
 /// Whether the type of an invalid expression is unknown to the tools. For `[upper()]`, for example,
@@ -561,9 +564,6 @@ fn index_value(operand: &Value, key: &Value) -> EvalResult {
     let name = key.to_text().unwrap_or_default();
     element.cloned().ok_or_else(|| no_such_element(&name))
 }
-
-/// The problem if the result of a calculation is not exact.
-pub(super) const INEXACT_RESULT: EvalError = EvalError::Unsupported("a rounded result");
 
 fn apply_binary(operator: BinaryOperator, left: &Value, right: &Value) -> EvalResult {
     let compare = || Ok(left.to_number()?.cmp(&right.to_number()?));

@@ -53,7 +53,8 @@ impl ExpressionText {
         }
     }
 
-    /// Whether it is a string in the JSON syntax that has another value as a template than as it is written.
+    /// Whether it is a string in the JSON syntax that has another value as a template than as it is
+    /// written.
     pub(super) fn is_json_template(&self) -> bool {
         let Self::Json(text, JsonStringMode::Templates) = self else {
             return false;

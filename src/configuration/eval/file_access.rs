@@ -1,14 +1,14 @@
 //! The files that expressions may read: those in the repository, or in the package of a called
 //! module.
 //!
-//! The contents of these files can become part of a source and thereby reach a server. Known
-//! attacks, and the answer to each:
+//! The contents of these files can become part of a source and thereby reach a server. Attacks and
+//! their defences:
 //! - *A path or link to a file of this machine*: nothing outside of the [`ReadRoot`] is read, and
 //!   expressions cannot find out whether such a file exists.
 //! - *A file in the checkout that an outsider could not read*, e.g. `.git/config`, where CI stores
 //!   a token, or a state with passwords: refused.
-//! - *A hidden file in a package, which the tools leave out of copies*, so that they compute another
-//!   source: refused.
+//! - *A hidden file in a package, which the tools leave out of copies*, so that they compute
+//!   another source: refused.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -27,13 +27,13 @@ const STATE_SUFFIX: &str = ".tfstate";
 pub(crate) struct FileAccess {
     /// The directory of the root module, from which relative paths start.
     pub(crate) base: PathBuf,
-    /// The boundary for reading. Without it, no files are read.
-    pub(crate) boundary: Option<ReadRoot>,
+    /// The directory that reads must stay in. If `None`, no files are read.
+    pub(crate) read_root: Option<ReadRoot>,
 }
 
 impl FileAccess {
     pub(crate) fn is_in_package(&self) -> bool {
-        self.boundary.as_ref().is_some_and(ReadRoot::is_in_package)
+        self.read_root.as_ref().is_some_and(ReadRoot::is_in_package)
     }
 
     /// `path` as an absolute path, without resolving links.
@@ -51,29 +51,29 @@ impl FileAccess {
             reason: reason.to_owned(),
         };
         let outside = || denied("it is outside the repository or package of its module");
-        let boundary = self.boundary.as_ref().ok_or_else(outside)?;
+        let read_root = self.read_root.as_ref().ok_or_else(outside)?;
         // The tools expand `~` to the home directory.
-        if path.starts_with('~') || !boundary.contains_lexically(&self.base, path) {
+        if path.starts_with('~') || !read_root.contains_lexically(&self.base, path) {
             return Err(outside());
         }
         let file = self.base.join(clean_path(path));
         let Some(nearest) = nearest_existing(&file)? else {
             return Ok(None);
         };
-        let target = boundary.resolve(nearest).map_err(|_| outside())?;
+        let target = read_root.resolve(nearest).map_err(|_| outside())?;
         // A missing file counts, too: it may be there when the tools run.
         let full_path = target.join(file.strip_prefix(nearest).unwrap_or(&file));
-        let relative = boundary.relative_path(&full_path).to_string_lossy().to_lowercase();
-        if boundary.is_denied(&full_path) || relative.contains(STATE_SUFFIX) {
+        let relative = read_root.relative_path(&full_path).to_string_lossy().to_lowercase();
+        if read_root.is_denied(&full_path) || relative.contains(STATE_SUFFIX) {
             return Err(denied(MAY_CONTAIN_SECRETS));
         }
-        if boundary.has_hidden_component(nearest) {
+        if read_root.has_hidden_component(nearest) {
             return Err(denied("the tools leave hidden files out of copies of a package"));
         }
         Ok((nearest == file && target.is_file()).then_some(target))
     }
 
-    /// Whether the file exists. Anything else in its place is an error in the tools.
+    /// Whether the file exists. As in the tools, it is an error if the path is not a regular file.
     pub(crate) fn exists(&self, path: &str) -> Result<bool, EvalError> {
         if self.find(path)?.is_some() {
             return Ok(true);
@@ -85,6 +85,7 @@ impl FileAccess {
         }
     }
 
+    /// Reads a file of at most `MAX_HCL_BYTES`. State files are refused (promise 5).
     pub(crate) fn read(&self, path: &str) -> Result<Vec<u8>, EvalError> {
         let Some(file) = self.find(path)? else {
             let message = format!("the file `{}` does not exist", path.escape_debug());
@@ -105,8 +106,8 @@ impl FileAccess {
     }
 }
 
-/// The path itself, or else the last of its directories that exists. The tools use shorter, relative paths,
-/// so other errors than a missing file say nothing about what they find.
+/// The path itself or its nearest existing ancestor. Errors other than a missing file are
+/// `Unsupported`, because the tools use shorter, relative paths and may not get them.
 fn nearest_existing(path: &Path) -> Result<Option<&Path>, EvalError> {
     for ancestor in path.ancestors() {
         match ancestor.symlink_metadata().map_err(|error| error.kind()) {
@@ -118,8 +119,8 @@ fn nearest_existing(path: &Path) -> Result<Option<&Path>, EvalError> {
     Ok(None)
 }
 
-/// Whether a file is a state under another name, such as a `backend "local"` can choose, or what
-/// `terraform show -json` prints of a state or plan.
+/// Whether a file is a state under another name, which a `backend "local"` can choose, or the
+/// output of `terraform show -json`.
 pub(crate) fn is_state_file(bytes: &[u8]) -> bool {
     if !bytes.trim_ascii_start().starts_with(b"{") {
         return false;
@@ -148,7 +149,7 @@ mod tests {
         for (link, text) in [("to", ".file"), (".link", "plain"), ("through", ".dir/../plain")] {
             symlink(text, package.join(link)).unwrap();
         }
-        let files = FileAccess { boundary: Some(ReadRoot::for_package(&package)), base: package };
+        let files = FileAccess { read_root: Some(ReadRoot::for_package(&package)), base: package };
         for path in [".file", ".dir/a", "to", ".link", "through"] {
             assert!(matches!(files.exists(path), Err(EvalError::FileDenied { .. })), "{path}");
         }
@@ -179,8 +180,8 @@ mod tests {
         symlink("../..", root.join("up")).unwrap();
         symlink("../.git", root.join("git")).unwrap();
         symlink("a", root.join("near")).unwrap();
-        let boundary = Some(ReadRoot::new(&dir.path().join("repository")));
-        let files = FileAccess { boundary, base: root };
+        let read_root = Some(ReadRoot::new(&dir.path().join("repository")));
+        let files = FileAccess { read_root, base: root };
         for path in ["a", "./sub/../a", "near", "../beside"] {
             assert_eq!(files.read(path), Ok(b"x".to_vec()), "{path}");
         }

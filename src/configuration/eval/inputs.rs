@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use crate::configuration::eval::error::{EvalError, ValueRestriction};
-use crate::configuration::eval::evaluator::EvalResult;
 use crate::configuration::eval::file_access::FileAccess;
+use crate::configuration::eval::value::EvalResult;
 
 /// A value for a variable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum InputValue {
-    /// Evaluated where it was written.
+    /// Evaluated in the calling module or in a `.tfvars` file.
     Evaluated(EvalResult),
     /// A text from the command line or environment. The type of the variable decides how it is
     /// parsed.

@@ -1,5 +1,9 @@
-//! Computes values that are known before anything runs, as the tools do. The sources and versions
-//! of module calls can depend on variables, locals and functions.
+//! Static evaluation: computes the values that are known before `plan`, as the tools do. The
+//! sources and versions of module calls can depend on variables, locals and functions.
+//!
+//! `scope` is the entry point, and resolves references such as `var.x`. `evaluator` evaluates
+//! expressions, and `functions` has the built-in functions. `value`, `types` and `conversion` are
+//! the type system. `cost_limit` and `file_access` restrict untrusted expressions.
 
 mod context;
 mod conversion;
@@ -14,6 +18,7 @@ mod parse_tfvars;
 mod scope;
 #[cfg(test)]
 mod tests;
+mod type_parser;
 mod types;
 mod value;
 mod variable;

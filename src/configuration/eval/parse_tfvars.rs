@@ -1,4 +1,4 @@
-//! Reads variable values from the text of files.
+//! Parses the text of `.tfvars` and `.tfvars.json` files.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,10 +7,10 @@ use serde_json::value::RawValue;
 
 use crate::configuration::eval::cost_limit::CostLimit;
 use crate::configuration::eval::error::EvalError;
+use crate::configuration::eval::evaluator::evaluate_constant;
 use crate::configuration::eval::expression_text::ExpressionText;
 use crate::configuration::eval::functions::decode_json;
 use crate::configuration::eval::inputs::InputValue;
-use crate::configuration::eval::variable::evaluate_constant;
 use crate::diagnostic::SourceText;
 use crate::hcl;
 use crate::hcl::with_large_stack;

@@ -1,4 +1,4 @@
-//! The names that a module's expressions can refer to before anything runs (facts/modules 5.4).
+//! The names that a module's expressions can refer to before `plan` (facts/modules 5.4).
 //!
 //! OpenTofu supports all variables except those with `const = false`, locals, paths and the
 //! workspace. Terraform, since 1.15, supports variables with `const = true`, locals and paths. As
@@ -10,10 +10,10 @@ use std::collections::BTreeMap;
 use crate::address::Tool;
 use crate::configuration::eval::cost_limit::CostLimit;
 use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::evaluator::{EvalResult, Evaluator, ReferenceResolver};
+use crate::configuration::eval::evaluator::{Evaluator, ReferenceResolver};
 use crate::configuration::eval::expression_text::ExpressionText;
 use crate::configuration::eval::inputs::{InputValue, ModuleInputs};
-use crate::configuration::eval::value::Value;
+use crate::configuration::eval::value::{EvalResult, Value};
 use crate::configuration::eval::variable::Variable;
 
 /// The names in a module and their values.
@@ -44,12 +44,15 @@ impl<'s> EvalScope<'s> {
         }
     }
 
+    /// Parses and evaluates an expression of the module. All expressions share one cost limit.
     pub(crate) fn evaluate(&self, text: &ExpressionText) -> EvalResult {
         self.evaluate_at(text, 0)
     }
 
-    /// Evaluates the source of a call. Terraform before 1.15 takes one in a JSON file as it is written. These
-    /// versions refuse a module in which a variable has `const`.
+    /// Evaluates the source of a module call.
+    ///
+    /// Terraform before 1.15 does not expand templates in a JSON source, so their value is unknown.
+    /// If a variable has `const`, which those versions refuse, the template is evaluated.
     pub(crate) fn evaluate_source(&self, text: &ExpressionText) -> EvalResult {
         let is_for_new_versions = || self.variables.values().any(|it| it.is_const.is_some());
         if self.tool == Tool::Terraform && text.is_json_template() && !is_for_new_versions() {

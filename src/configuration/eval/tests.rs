@@ -4,11 +4,11 @@ use std::path::Path;
 
 use crate::configuration::eval::cost_limit::CostLimit;
 use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::evaluator::{EvalResult, Evaluator, NoReferences};
+use crate::configuration::eval::evaluator::{Evaluator, NoReferences};
 use crate::configuration::eval::expression_text::ExpressionText;
 use crate::configuration::eval::file_access::FileAccess;
 use crate::configuration::eval::functions;
-use crate::configuration::eval::value::Value;
+use crate::configuration::eval::value::{EvalResult, Value};
 use crate::configuration::eval::variable::Variable;
 use crate::fs::ReadRoot;
 use crate::hcl::{parse_expression, with_large_stack};
@@ -17,7 +17,7 @@ fn evaluate(expression: &str) -> EvalResult {
     let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors");
     let files = FileAccess {
         base: vectors.join("files/expressions"),
-        boundary: Some(ReadRoot::new(&vectors)),
+        read_root: Some(ReadRoot::new(&vectors)),
     };
     let parsed =
         parse_expression(expression).map_err(|error| EvalError::invalid(error.to_string()))?;

@@ -3,22 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::configuration::eval::cost_limit::CostLimit;
 use crate::configuration::eval::error::EvalError;
 use crate::configuration::eval::value::{MappingKind, SequenceKind, Value};
-use crate::configuration::eval::variable::evaluate_constant;
-use crate::hcl::{Expression, FunctionCall};
-
-/// The maximum nesting of types.
-const MAX_DEPTH: usize = 50;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(crate) enum Type {
     /// Matches every value: `any`, and the type of null.
     #[default]
     Any,
-    /// The tools know the type, but it is not stored here, e.g. the element type of an empty list. Only
-    /// null can be converted to it.
+    /// The tools know the type, but it is not stored here, e.g. the element type of an empty list.
+    /// Only null can be converted to it.
     Unknown,
     Bool,
     Number,
@@ -38,14 +32,6 @@ pub(crate) struct AttributeType {
 }
 
 impl Type {
-    /// The type in an expression such as `list(string)`.
-    pub(crate) fn from_expression(
-        expression: &Expression,
-        limit: &CostLimit,
-    ) -> Result<Self, EvalError> {
-        TypeParser { limit }.parse(expression, 0)
-    }
-
     pub(crate) fn for_value(value: &Value) -> Self {
         let element_type = |types: Vec<Self>, fallback: &Self| {
             if types.is_empty() {
@@ -82,14 +68,14 @@ impl Type {
     }
 
     /// Whether this type or a type inside it satisfies `predicate`.
-    pub(crate) fn part_contains(&self, predicate: fn(&Self) -> bool) -> bool {
-        let part_contains = |part: &Self| part.part_contains(predicate);
+    pub(crate) fn any_part(&self, predicate: fn(&Self) -> bool) -> bool {
+        let any_part = |part: &Self| part.any_part(predicate);
         predicate(self)
             || match self {
                 Self::Any | Self::Unknown | Self::Bool | Self::Number | Self::String => false,
-                Self::List(inner) | Self::Set(inner) | Self::Map(inner) => part_contains(inner),
-                Self::Tuple(items) => items.iter().any(part_contains),
-                Self::Object(attributes) => attributes.values().any(|it| part_contains(&it.ty)),
+                Self::List(inner) | Self::Set(inner) | Self::Map(inner) => any_part(inner),
+                Self::Tuple(items) => items.iter().any(any_part),
+                Self::Object(attributes) => attributes.values().any(|it| any_part(&it.ty)),
             }
     }
 
@@ -127,7 +113,7 @@ impl Type {
         } else {
             Self::is_unknown
         };
-        let has_unclear = types.iter().any(|it| it.part_contains(is_unclear));
+        let has_unclear = types.iter().any(|it| it.any_part(is_unclear));
         if types.len() > 1 && has_unclear && !types.iter().all(is_primitive) {
             return Err(EvalError::Unsupported("the common type of sets or empty values"));
         }
@@ -220,89 +206,4 @@ impl AttributeType {
     fn required(ty: Type) -> Self {
         Self { ty, default: None }
     }
-}
-
-/// Parses type expressions.
-struct TypeParser<'r> {
-    limit: &'r CostLimit,
-}
-
-impl TypeParser<'_> {
-    fn parse(&self, expression: &Expression, depth: usize) -> Result<Type, EvalError> {
-        if depth > MAX_DEPTH {
-            return Err(EvalError::TooLarge);
-        }
-        if let Expression::Name(name) = expression {
-            return match &**name {
-                "any" => Ok(Type::Any),
-                "bool" => Ok(Type::Bool),
-                "number" => Ok(Type::Number),
-                "string" => Ok(Type::String),
-                // Deprecated short forms, which allow elements of any type.
-                "list" => Ok(Type::List(Box::default())),
-                "map" => Ok(Type::Map(Box::default())),
-                "set" => Ok(Type::Set(Box::default())),
-                _ => Err(not_a_type()),
-            };
-        }
-        let Expression::Call(FunctionCall { name, arguments, .. }) = expression else {
-            return Err(not_a_type());
-        };
-        match (&**name, &arguments[..]) {
-            ("list", [inner]) => Ok(Type::List(Box::new(self.parse(inner, depth + 1)?))),
-            ("set", [inner]) => Ok(Type::Set(Box::new(self.parse(inner, depth + 1)?))),
-            ("map", [inner]) => Ok(Type::Map(Box::new(self.parse(inner, depth + 1)?))),
-            ("tuple", [Expression::List(items)]) => {
-                let items = items.iter().map(|item| self.parse(item, depth + 1));
-                Ok(Type::Tuple(items.collect::<Result<_, _>>()?))
-            }
-            ("object", [Expression::Object(attributes)]) => {
-                let attributes =
-                    attributes.iter().map(|(name, inner)| self.attribute(name, inner, depth + 1));
-                Ok(Type::Object(attributes.collect::<Result<_, _>>()?))
-            }
-            _ => Err(not_a_type()),
-        }
-    }
-
-    fn attribute(
-        &self,
-        name: &Expression,
-        ty: &Expression,
-        depth: usize,
-    ) -> Result<(Arc<str>, AttributeType), EvalError> {
-        let name = literal(name).ok_or_else(not_a_type)?.into();
-        let optional = if let Expression::Call(call) = ty {
-            Some(call).filter(|call| &*call.name == "optional")
-        } else {
-            None
-        };
-        let (ty, default) = match optional.map(|call| &call.arguments[..]) {
-            None => (ty, None),
-            Some([ty]) => (ty, Some(Value::Null)),
-            Some([ty, default]) => (ty, Some(evaluate_constant(default, self.limit)?)),
-            Some(_) => return Err(not_a_type()),
-        };
-        let ty = self.parse(ty, depth)?;
-        // Converted once, since thousands of objects may share it.
-        let default =
-            default.map(|default| default.convert_with_limit(&ty, self.limit)).transpose()?;
-        Ok((name, AttributeType { ty, default }))
-    }
-}
-
-/// The text of a template without interpolations.
-fn literal(expression: &Expression) -> Option<&str> {
-    use crate::hcl::TemplatePart;
-    let Expression::Template(parts) = expression else {
-        return None;
-    };
-    match &parts[..] {
-        [TemplatePart::Literal(text)] => Some(text),
-        _ => None,
-    }
-}
-
-fn not_a_type() -> EvalError {
-    EvalError::invalid("the type of a variable is invalid")
 }

@@ -17,6 +17,10 @@ use crate::hcl::Number;
 /// The maximum size of a value in bytes, as if none of it were shared.
 pub(super) const MAX_VALUE_BYTES: usize = 8 << 20;
 
+/// A value, or the reason why it is unknown.
+pub(crate) type EvalResult = Result<Value, EvalError>;
+
+/// A value of the tools' type system. Clones share strings and collections.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Value {
     /// A literal `null`.
@@ -129,7 +133,7 @@ impl Value {
         Self::String(to_nfc(string.into()))
     }
 
-    /// The value, unless the tools may normalise one of its texts in another way. Reads all of it.
+    /// Fails if the tools may normalise one of its strings differently. Visits the whole value.
     pub(crate) fn check_normalization(self) -> Result<Self, EvalError> {
         if self.has_combining_chars() {
             return Err(EvalError::Unsupported("text with combining characters"));
@@ -250,8 +254,9 @@ impl Value {
     }
 }
 
-/// Whether a normalised text has characters that combine with others, or that newer versions of Unicode compose.
-/// Go treats long runs of these in its own way, and each tool knows another version of Unicode.
+/// Whether a normalised text has characters that combine with others, or that newer versions of
+/// Unicode compose. Go treats long runs of these specially, and the tools use different versions of
+/// Unicode.
 fn contains_combining_chars(text: &str) -> bool {
     text.chars().filter(|c| !c.is_ascii()).any(|c| {
         let first = c.nfkd().next().unwrap_or(c);

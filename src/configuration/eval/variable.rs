@@ -2,12 +2,12 @@
 
 use crate::configuration::eval::cost_limit::CostLimit;
 use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::evaluator::{EvalResult, Evaluator, NoReferences};
+use crate::configuration::eval::evaluator::evaluate_constant;
 use crate::configuration::eval::expression_text::ExpressionText;
-use crate::configuration::eval::file_access::FileAccess;
+use crate::configuration::eval::type_parser::parse_type;
 use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::Value;
-use crate::hcl::{Expression, parse_expression};
+use crate::configuration::eval::value::{EvalResult, Value};
+use crate::hcl::parse_expression;
 
 /// A `variable` block, with override files applied.
 #[derive(Debug, Clone, Default)]
@@ -21,7 +21,7 @@ pub(crate) struct Variable {
     pub(crate) is_sensitive: bool,
     /// Whether null is replaced with the default: `nullable = false`.
     pub(crate) is_non_nullable: bool,
-    /// What keeps its value from being computed as in the tools.
+    /// Why its value cannot be computed exactly as in the tools.
     pub(crate) unsupported_reason: Option<&'static str>,
 }
 
@@ -37,7 +37,9 @@ impl Variable {
     pub(super) fn parse(&self, text: &str, limit: &CostLimit) -> EvalResult {
         let is_text = match &self.ty {
             None => true,
-            Some(_) => matches!(self.parse_type(limit)?, Type::String | Type::Number | Type::Bool),
+            Some(_) => {
+                matches!(self.declared_type(limit)?, Type::String | Type::Number | Type::Bool)
+            }
         };
         if is_text {
             return Ok(text.into());
@@ -54,7 +56,7 @@ impl Variable {
         if let Some(unsupported_reason) = self.unsupported_reason {
             return Err(EvalError::Unsupported(unsupported_reason));
         }
-        let ty = self.parse_type(limit)?;
+        let ty = self.declared_type(limit)?;
         limit.charge(value.size().bytes)?;
         // The tools check the type of the default even if there is another value.
         let default = match self.default_value(limit) {
@@ -72,15 +74,10 @@ impl Variable {
         default.ok_or_else(|| EvalError::invalid("the value cannot be null"))
     }
 
-    fn parse_type(&self, limit: &CostLimit) -> Result<Type, EvalError> {
+    fn declared_type(&self, limit: &CostLimit) -> Result<Type, EvalError> {
         let Some(text) = &self.ty else {
             return Ok(Type::Any);
         };
-        Type::from_expression(&text.parse(limit)?, limit)
+        parse_type(&text.parse(limit)?, limit)
     }
-}
-
-/// The value of an expression without references.
-pub(super) fn evaluate_constant(expression: &Expression, limit: &CostLimit) -> EvalResult {
-    Evaluator::new(&NoReferences, &FileAccess::default(), limit).evaluate(expression, 0)
 }

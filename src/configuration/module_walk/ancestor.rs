@@ -1,11 +1,9 @@
-//! The callers of a module, to detect circles and limit the depth.
+//! The callers of a module, to detect cycles and limit the depth.
 
 use std::sync::Arc;
 
 use crate::address::{ModuleSource, Organisation};
 use crate::configuration::module_call_error::ModuleCallErrorKind;
-use crate::configuration::module_walk::{MAX_DEPTH, ReadyModule};
-use crate::diagnostic::ExitCode;
 use crate::fs::ReadRoot;
 use crate::secret::redact_url;
 
@@ -13,60 +11,19 @@ use crate::secret::redact_url;
 #[derive(Debug, Clone)]
 pub(super) struct Ancestor {
     /// The source and constraint of its call, or `None` for a local module.
-    call_id: Option<String>,
+    pub(super) call_id: Option<String>,
     pub(super) package: Option<ReadRoot>,
     pub(super) dir: String,
     /// Whether modules below it may call it.
-    is_callable: bool,
-    depth: usize,
+    pub(super) is_callable: bool,
+    pub(super) depth: usize,
     /// Whether it and all of its callers are on the user's disk.
     pub(super) is_first_party: bool,
     /// The organisation of its package, if the user names that package.
-    organisation: Option<Organisation>,
-    /// Whether a link leads to it or one of its callers from the repository, which does not contain it.
+    pub(super) organisation: Option<Organisation>,
+    /// Whether it or one of its callers is behind a symlink that leads out of the repository.
     pub(super) is_external: bool,
-    parent: Option<Arc<Ancestor>>,
-}
-
-impl ReadyModule {
-    /// This module as a caller of others.
-    pub(super) fn to_ancestor(&self) -> Result<Ancestor, ModuleCallErrorKind> {
-        let ancestor = Ancestor {
-            call_id: self.call_id.clone(),
-            package: self.package.clone(),
-            dir: self.dir.clone(),
-            is_callable: false,
-            depth: self.parent.depth + 1,
-            is_first_party: self.parent.is_first_party && self.is_on_disk(),
-            organisation: self.user_named_organisation(),
-            is_external: self.is_external,
-            parent: Some(Arc::clone(&self.parent)),
-        };
-        if ancestor.depth > MAX_DEPTH {
-            let message = format!("it is nested more than {MAX_DEPTH} modules deep");
-            return Err(ExitCode::Local.error(message).into());
-        }
-        self.parent.check_cycle(None, Some(&self.dir))?;
-        Ok(ancestor)
-    }
-
-    fn user_named_organisation(&self) -> Option<Organisation> {
-        match &self.source {
-            None | Some(ModuleSource::Local(_)) => self.parent.organisation.clone(),
-            Some(source) => {
-                Organisation::from_source(source).filter(|_| self.parent.is_user_named(source))
-            }
-        }
-    }
-
-    /// Whether the source of its call is on this machine's disk.
-    fn is_on_disk(&self) -> bool {
-        match &self.source {
-            None | Some(ModuleSource::Local(_)) => true,
-            Some(ModuleSource::Remote(module)) => module.is_local_path(),
-            Some(ModuleSource::Registry(_)) => false,
-        }
-    }
+    pub(super) parent: Option<Arc<Ancestor>>,
 }
 
 impl Ancestor {
@@ -91,7 +48,7 @@ impl Ancestor {
         self.is_first_party || both.is_some_and(|(own, other)| own.includes(&other))
     }
 
-    /// The root module as its tests see it. Calling it from them is not a circle, because the tests
+    /// The root module as its tests see it. Calling it from them is not a cycle, because the tests
     /// of called modules are not read.
     pub(super) fn for_tests(&self) -> Self {
         Self { is_callable: true, ..self.clone() }

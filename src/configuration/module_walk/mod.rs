@@ -1,31 +1,33 @@
-//! The walk over a whole tree of modules (facts/modules 3.1, 3.3, 5).
+//! Follows module calls to read the whole module tree (facts/modules 3.1, 3.3, 5).
 //!
 //! The walk only reads directories. [`ModuleWalk::advance`] reads all modules on disk and returns
 //! the calls whose directories are not known yet. The caller obtains those modules and passes each
-//! directory to [`ModuleWalk::resolve_call`]. [`ModuleWalk::run`] does both with a callback. A call that
-//! cannot be followed is reported as a failure and does not stop the others.
+//! directory to [`ModuleWalk::resolve_call`]. [`ModuleWalk::run`] does both with a callback. A call
+//! that cannot be followed is reported as a failure and does not stop the others.
 //!
-//! The configurations are untrusted. Known attacks, and the answer to each:
-//! - *Modules that call each other in a circle*, for which the tools recurse until names are too
+//! The configurations are untrusted. Attacks and their defences:
+//! - *Modules that call each other in a cycle*, for which the tools recurse until names are too
 //!   long: each module is compared with all of its callers, by source and by directory. Modules
 //!   that are only called by tests may call the root module, because only the root module's tests
 //!   are read.
-//! - *Circles that change their source in each round*, and trees that double at each level: refused
-//!   beyond [`MAX_DEPTH`] levels and [`MAX_MODULES`] modules. Each directory is read
+//! - *Cycles that change their source in each round*, and trees that double at each level: refused
+//!   beyond `MAX_DEPTH` levels and `MAX_MODULES` modules. Each directory is read
 //!   only once, however often it is called.
 //! - *A downloaded module that calls directories beside its package*, by name or through a link, to
 //!   have them read: refused if the package is known ([`ModuleWalk::resolve_call`]).
 //! - *A call with the whole disk as its package, `/.//DIR`, whose module can then read every file*:
 //!   modules on the user's disk can only read files in the repository.
-//! - *A link that leaves a package on the disk*, and so leads elsewhere in the tools' copy: refused.
+//! - *A link that leaves a package on the disk*, and so leads elsewhere in the tools' copy:
+//!   refused.
 //! - *A link in the user's repository that leads out of it*: followed, but the values in the files
 //!   there are unknown (promise 5).
 //! - *Calls whose packages would replace each other or other files*: only a [`CallKey`] gets a
 //!   directory, and each directory belongs to one call.
-//! - *Hostile configuration*: read by [`scan`](crate::configuration::scan), which has its own limits.
+//! - *Hostile configuration*: read by `configuration::scan`, which has its own limits.
 
 mod ancestor;
 mod reader;
+mod ready_module;
 #[cfg(test)]
 mod tests;
 
@@ -52,9 +54,7 @@ use crate::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
 use crate::configuration::module_walk::ancestor::Ancestor;
 use crate::configuration::module_walk::reader::{ModuleReader, ReadRequest, parallel_map};
-
-/// The maximum number of callers above a module.
-pub(crate) const MAX_DEPTH: usize = 64;
+use crate::configuration::module_walk::ready_module::ReadyModule;
 
 /// The maximum number of modules in a tree.
 pub(crate) const MAX_MODULES: usize = 20_000;
@@ -74,7 +74,8 @@ pub struct UnresolvedCall {
     pub location: Location,
     /// Whether the calling module is on the user's disk and was not downloaded.
     pub is_first_party: bool,
-    /// Whether the user's own module makes the call, or a named source of the same organisation.
+    /// Whether the source counts as named by the user: the caller is one of the user's own modules,
+    /// or a user-named package of the same organisation.
     pub is_user_named: bool,
 }
 
@@ -96,7 +97,8 @@ pub struct TreeModule {
 /// The package, directory and version of a module.
 pub(crate) type ResolvedModuleDir = (Option<PathBuf>, String, Option<ModuleVersion>);
 
-/// A tree of modules that grows as they are read.
+/// The state of a walk through a module tree: the modules read so far, the calls that wait for a
+/// directory, and the failures.
 #[derive(Debug)]
 pub struct ModuleWalk {
     root_dir: PathBuf,
@@ -121,24 +123,6 @@ pub struct ModuleWalk {
     pub failures: Vec<ModuleCallError>,
 }
 
-/// A module whose directory is known.
-#[derive(Debug)]
-struct ReadyModule {
-    key: CallKey,
-    source: Option<ModuleSource>,
-    version: Option<ModuleVersion>,
-    /// The package that it was downloaded with. Nothing in it may lead out of the package.
-    package: Option<ReadRoot>,
-    dir: String,
-    /// See [`Ancestor::is_external`].
-    is_external: bool,
-    /// The source and constraint as written, or `None` for a local module.
-    call_id: Option<String>,
-    location: Location,
-    arguments: BTreeMap<String, InputValue>,
-    parent: Arc<Ancestor>,
-}
-
 /// The data of a call that is kept until its directory is known.
 #[derive(Debug)]
 struct WaitingCall {
@@ -148,7 +132,8 @@ struct WaitingCall {
 }
 
 impl ModuleWalk {
-    /// Starts from a root module with its own `inputs`.
+    /// Reads the root module with its `inputs`, and queues its calls. Fails only if the root module
+    /// itself is unreadable or invalid.
     pub fn start(root: &RootModule, inputs: &ModuleInputs) -> Result<Self, ScanError> {
         let mut walk = Self {
             root_dir: root.dir.clone(),
@@ -158,12 +143,13 @@ impl ModuleWalk {
             ignores_case: fs::is_case_insensitive(&root.dir),
             ..Self::without_root(root.tool)
         };
-        let boundary = walk.first_party_boundary(".");
-        let parsed = ParsedModule::read(&root.dir, boundary.as_ref(), root.tool, ModuleKind::Root)?;
+        let read_root = walk.first_party_read_root(".");
+        let parsed =
+            ParsedModule::read(&root.dir, read_root.as_ref(), root.tool, ModuleKind::Root)?;
         let scan = parsed.scan(inputs)?;
         walk.call_count = parsed.call_count();
         let is_first_party = root.is_first_party;
-        let package = boundary.filter(|_| !is_first_party);
+        let package = read_root.filter(|_| !is_first_party);
         walk.follow_calls(&CallKey::root(), &scan, &Arc::new(Ancestor::root(package)));
         let root =
             TreeModule { source: None, version: None, dir: ".".to_owned(), scan, is_first_party };
@@ -171,7 +157,8 @@ impl ModuleWalk {
         Ok(walk)
     }
 
-    /// A walk without a root module, which starts from the calls added with [`Self::open`].
+    /// A walk without a root module, which starts from the calls added with
+    /// [`Self::add_unresolved`].
     pub fn without_root(tool: Tool) -> Self {
         Self {
             root_dir: PathBuf::new(),
@@ -211,8 +198,8 @@ impl ModuleWalk {
         self.waiting.values().map(|it| it.call.clone()).collect()
     }
 
-    /// Sets the version of an open call and its directory `dir`, as written in the manifest. The
-    /// directory is in the package that was downloaded to `package`, or in the repository if
+    /// Sets the version of an unresolved call and its directory `dir`, as written in the manifest.
+    /// The directory is in the package that was downloaded to `package`, or in the repository if
     /// something else put it there. Nothing outside of these is read, whatever local calls and
     /// links say.
     pub fn resolve_call(
@@ -241,13 +228,13 @@ impl ModuleWalk {
         });
     }
 
-    /// Drops an open call whose module cannot be obtained. The caller reports the reason.
+    /// Drops an unresolved call whose module cannot be obtained. The caller reports the reason.
     pub fn skip_call(&mut self, key: &str) {
         self.waiting.remove(key);
     }
 
-    /// Walks the whole tree. `fetch` returns the package, directory and version of an open call,
-    /// as for [`Self::place`], or `None` to drop the call. Blocks.
+    /// Walks the whole tree. `fetch` returns the package, directory and version of an unresolved
+    /// call, as for [`Self::resolve_call`], or `None` to drop the call. Blocks.
     pub fn run(&mut self, mut fetch: impl FnMut(&UnresolvedCall) -> Option<ResolvedModuleDir>) {
         loop {
             let unresolved = self.advance();
@@ -268,25 +255,28 @@ impl ModuleWalk {
     /// Every provider required by the modules read so far, with their combined constraints.
     pub fn requirements(&self) -> BTreeMap<ProviderAddr, VersionConstraints> {
         let mut all: BTreeMap<ProviderAddr, VersionConstraints> = BTreeMap::new();
-        for (addr, constraints) in self.all(|_| true).flat_map(|it| &it.requirements) {
+        for (addr, constraints) in self.declarations(|_| true).flat_map(|it| &it.requirements) {
             all.entry(addr.clone()).or_default().add(constraints);
         }
         all
     }
 
-    /// What the modules that `predicate` matches declare. Some are called thousands of times, but each is
-    /// listed once.
-    fn all(&self, predicate: fn(&TreeModule) -> bool) -> impl Iterator<Item = &Declarations> {
+    /// The declarations of the modules that match `predicate`. A module that is called many times
+    /// appears once.
+    fn declarations(
+        &self,
+        predicate: fn(&TreeModule) -> bool,
+    ) -> impl Iterator<Item = &Declarations> {
         let mut seen = BTreeSet::new();
         let modules = self.modules.values().filter(move |module| predicate(module));
         let all = modules.map(|module| &module.scan.declarations);
         all.filter(move |it| seen.insert(Arc::as_ptr(it))).map(|it| &**it)
     }
 
-    /// Where the providers are required: for each, the first place.
+    /// The first location that requires each provider.
     pub fn locations(&self) -> BTreeMap<ProviderAddr, Location> {
         let mut locations = BTreeMap::new();
-        for (addr, declared_at) in self.all(|_| true).flat_map(|it| &it.locations) {
+        for (addr, declared_at) in self.declarations(|_| true).flat_map(|it| &it.locations) {
             let location = || Location::new(&declared_at.file, declared_at.line);
             locations.entry(addr.clone()).or_insert_with(location);
         }
@@ -295,14 +285,14 @@ impl ModuleWalk {
 
     /// The registry hosts of the providers that the user's own modules require.
     pub fn first_party_hosts(&self) -> BTreeSet<&Hostname> {
-        let first_party = self.all(|module| module.is_first_party);
+        let first_party = self.declarations(|module| module.is_first_party);
         first_party.flat_map(|it| it.requirements.keys()).map(ProviderAddr::hostname).collect()
     }
 
-    /// The registry hosts of the providers that only modules of others require.
+    /// The registry hosts of the providers that only third-party modules require.
     pub fn third_party_hosts(&self) -> BTreeSet<Hostname> {
         let first_party = self.first_party_hosts();
-        let third_party = self.all(|module| !module.is_first_party);
+        let third_party = self.declarations(|module| !module.is_first_party);
         let required = third_party.flat_map(|it| it.requirements.keys());
         required
             .map(ProviderAddr::hostname)
@@ -368,15 +358,15 @@ impl ModuleWalk {
         Ok(())
     }
 
-    /// The boundary for reading a module: its package, or the repository if the module is on the
+    /// The read root of a module: its package, or the repository if the module is on the
     /// user's disk, where any directory can be declared a package.
-    fn boundary(&self, ready: &ReadyModule, parent: &Ancestor) -> Option<ReadRoot> {
+    fn read_root(&self, ready: &ReadyModule, parent: &Ancestor) -> Option<ReadRoot> {
         if parent.is_external {
             return self.repository.clone();
         }
         if parent.is_first_party {
             return Some(
-                self.first_party_boundary(&ready.dir)?.with_package_from(ready.package.as_ref()),
+                self.first_party_read_root(&ready.dir)?.with_package_from(ready.package.as_ref()),
             );
         }
         ready.package.clone()
@@ -386,19 +376,19 @@ impl ModuleWalk {
         ReadRequest {
             key: ready.key.clone(),
             dir: self.root_dir.join(&ready.dir),
-            boundary: self.boundary(ready, parent),
+            read_root: self.read_root(ready, parent),
         }
     }
 
-    /// The boundary for reading a directory of the user: the repository, or the directory itself if a
+    /// The read root of a first-party directory: the repository, or the directory itself if a
     /// local call leads out of the repository.
-    fn first_party_boundary(&self, dir: &str) -> Option<ReadRoot> {
+    fn first_party_read_root(&self, dir: &str) -> Option<ReadRoot> {
         let repository = self.repository.as_ref()?;
         let dir = self.root_dir.join(dir);
         let is_inside = !matches!(repository.resolve(&dir), Err(ReadRootError::Outside { .. }));
-        let outside_boundary =
+        let outside_read_root =
             || ReadRoot::for_checkout(&dir).external().with_denied_from(repository.clone());
-        Some(if is_inside { repository.clone() } else { outside_boundary() })
+        Some(if is_inside { repository.clone() } else { outside_read_root() })
     }
 
     fn module_inputs(&self, ready: &ReadyModule, parent: &Ancestor) -> ModuleInputs {
@@ -409,7 +399,7 @@ impl ModuleWalk {
             workspace: self.workspace.clone(),
             files: FileAccess {
                 base: self.working_dir.clone(),
-                boundary: self.boundary(ready, parent),
+                read_root: self.read_root(ready, parent),
             },
         }
     }
@@ -551,7 +541,7 @@ impl ModuleWalk {
 }
 
 impl UnresolvedCall {
-    /// A module that the user names on the command line, as if a configuration called it.
+    /// A call for a module that the user names on the command line. `number` makes its key unique.
     pub fn from_command_line(
         number: usize,
         module: RegistryModule,

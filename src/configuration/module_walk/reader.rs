@@ -17,11 +17,10 @@ use crate::hcl::spawn_with_large_stack;
 pub(super) struct ReadRequest {
     pub(super) key: CallKey,
     pub(super) dir: PathBuf,
-    /// The boundary for reading it.
-    pub(super) boundary: Option<ReadRoot>,
+    pub(super) read_root: Option<ReadRoot>,
 }
 
-/// A directory, and the boundary for reading it.
+/// A directory and its read root.
 type CacheKey = (PathBuf, Option<ReadRoot>);
 
 /// Parsed modules by directory. If a directory cannot be read, the key of the call that reported
@@ -38,14 +37,14 @@ impl ModuleReader {
         requests: impl Iterator<Item = &'w ReadRequest>,
         tool: Tool,
     ) -> Vec<Result<Arc<ParsedModule>, ModuleCallErrorKind>> {
-        let cache_key = |it: &ReadRequest| (it.dir.clone(), it.boundary.clone());
+        let cache_key = |it: &ReadRequest| (it.dir.clone(), it.read_root.clone());
         let requests: Vec<_> = requests.map(|it| (it, cache_key(it))).collect();
         let mut new: Vec<&CacheKey> = requests.iter().map(|(_, cache_key)| cache_key).collect();
         new.retain(|cache_key| !self.modules.contains_key(*cache_key));
         new.sort();
         new.dedup();
-        let parse = |(dir, boundary): &&CacheKey| {
-            let read = ParsedModule::read(dir, boundary.as_ref(), tool, ModuleKind::Child);
+        let parse = |(dir, read_root): &&CacheKey| {
+            let read = ParsedModule::read(dir, read_root.as_ref(), tool, ModuleKind::Child);
             read.map_err(ModuleCallErrorKind::from)
         };
         let parsed = parallel_map(&new, parse);

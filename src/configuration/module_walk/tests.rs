@@ -1,5 +1,6 @@
 //! Module trees, including hostile ones.
 
+use crate::configuration::module_walk::ready_module::MAX_DEPTH;
 use crate::configuration::module_walk::*;
 
 fn write(dir: &std::path::Path, files: &[(&str, &str)]) {
@@ -108,7 +109,7 @@ fn tests_may_call_examples_that_call_the_root_module() {
         keys(&tree),
         ["", "net", "test.tests.t.r", "test.tests.t.r.root", "test.tests.t.r.root.net"]
     );
-    // This is a circle even without tests.
+    // This is a cycle even without tests.
     let root = call("example", "./examples/basic");
     let tree = walk(&[("main.tf", &*root), files[2], files[3]], Tool::Terraform);
     let problem = &tree.failures[0].problem;

@@ -2,13 +2,13 @@
 //!
 //! Every directory is either a root module or read when one is installed, so that no configuration
 //! escapes a check. An installation only reads the tests of root modules. Modules that are only
-//! called by tests of other modules are left out, unless they bring in code from elsewhere.
+//! called by tests of other modules are left out, unless they call modules that are not local.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use crate::address::clean_path;
-use crate::configuration::root_modules::Candidate;
+use crate::configuration::root_modules::candidate::Candidate;
 use crate::configuration::scan::LocalCalls;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,7 +44,8 @@ impl<'c> CallGraph<'c> {
         let indices: BTreeMap<&Path, usize> = indices.map(|(n, it)| (&*it.real, n)).collect();
         let node = |candidate: &&'c Candidate| {
             let called = |sources: &BTreeSet<String>| {
-                // Like the tools, as text: `./link/../b` is `./b`, wherever the link leads.
+                // Like the tools, cleans the path lexically: `./link/../b` is `./b`, wherever the
+                // link leads.
                 let sources = sources.iter().map(|source| clean_path(source));
                 let dirs = sources.map(|source| candidate.root.dir.join(source));
                 let real = dirs.filter_map(|dir| dir.canonicalize().ok());
@@ -60,7 +61,7 @@ impl<'c> CallGraph<'c> {
         Self { nodes: candidates.iter().map(node).collect() }
     }
 
-    /// The standing of each directory, in order.
+    /// The role of each directory, in order.
     pub(super) fn roles(&self) -> Vec<DirectoryRole> {
         let visible = self.nodes.iter().filter(|it| it.candidate.link.is_none());
         let called: BTreeSet<usize> = visible.flat_map(|it| self.called_from_outside(it)).collect();
@@ -68,11 +69,11 @@ impl<'c> CallGraph<'c> {
         self.add_roots(&mut roots, TestScope::All, |index, it, _| {
             it.has_root_marker || !called.contains(&index)
         });
-        // If directories call each other in a circle, the first one becomes a root module.
+        // If directories call each other in a cycle, the first one becomes a root module.
         self.add_roots(&mut roots, TestScope::All, |_, _, is_reached| !is_reached);
         self.add_roots(&mut roots, TestScope::RootsOnly, |_, it, is_reached| {
-            let LocalCalls { non_local: elsewhere, .. } = it.calls;
-            elsewhere.in_tests || (elsewhere.in_configuration && !is_reached)
+            let LocalCalls { non_local, .. } = it.calls;
+            non_local.in_tests || (non_local.in_configuration && !is_reached)
         });
         let reached = self.reachable(&roots, TestScope::All);
         let role = |index: usize| {
@@ -87,8 +88,8 @@ impl<'c> CallGraph<'c> {
         (0..self.nodes.len()).map(role).collect()
     }
 
-    /// The directories that `node` calls, without those that contain it. Examples and tests call the
-    /// root module above them.
+    /// The directories that `node` calls, without those that contain it. Examples and tests call
+    /// the root module above them.
     fn called_from_outside(&self, node: &Node<'_>) -> impl Iterator<Item = usize> {
         let called = node.calls.iter().chain(&node.test_calls).copied();
         let real = |index: usize| &self.nodes[index].candidate.real;

@@ -19,6 +19,7 @@ pub(crate) enum SkippedDirectory {
     },
 }
 
+/// Why the search failed: it found nothing, cannot read the top directory, or exceeded a limit.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RootModulesError {
     #[error("there is no root module in or below `{}`", top.display())]

@@ -1,9 +1,9 @@
-//! Finds the root modules below a directory. These are the directories with a lock file, a `backend`
-//! or a `cloud` block, and those with configuration that is only called locally from below it, as
-//! examples do.
+//! Finds the root modules below a directory. These are the directories with a lock file, a
+//! `backend` or a `cloud` block, and those with configuration that is only called locally from
+//! below it, as examples do.
 //!
-//! The tree may be untrusted. Known attacks, and the answer to each:
-//! - *A link that leads out of the tree or in a circle*: root modules behind links are ignored, and
+//! The tree may be untrusted. Attacks and their defences:
+//! - *A link that leads out of the tree or in a cycle*: root modules behind links are ignored, and
 //!   no directory is searched twice.
 //! - *Configuration that escapes a check*, because it is behind a link or because two directories
 //!   call each other: configuration that no root module reaches becomes a root module itself or is
@@ -11,13 +11,15 @@
 //! - *A tree so deep that paths or stacks overflow*: refused beyond `MAX_DEPTH` levels. The walk
 //!   uses its own stack.
 //! - *A tree so wide that the walk never ends*: refused beyond `MAX_DIRECTORIES` directories.
-//! - *Hostile configuration*: read by [`scan`](crate::configuration::scan), which has its own limits.
+//! - *Hostile configuration*: read by `configuration::scan`, which has its own limits.
 
 mod call_graph;
+mod candidate;
 mod error;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use candidate::DiscoveredRootModule;
 pub(crate) use error::RootModulesError;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,6 +36,7 @@ use crate::fs::DiskError;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 
 use crate::configuration::root_modules::call_graph::{CallGraph, DirectoryRole};
+use crate::configuration::root_modules::candidate::{Candidate, Link};
 
 /// The maximum depth of directories.
 const MAX_DEPTH: usize = 128;
@@ -41,12 +44,13 @@ const MAX_DEPTH: usize = 128;
 /// The maximum number of directories.
 const MAX_DIRECTORIES: usize = 1 << 20;
 
+/// Where and how to search for root modules.
 #[derive(Debug, Clone)]
 pub(crate) struct RootModuleSearch {
     /// The directory to search, which may be a root module itself.
     pub top: PathBuf,
     /// The tool for all root modules if the user chose it, otherwise the default for those without
-    /// signs of a tool.
+    /// tool hints.
     pub tool: ToolChoice,
     /// The data directory: one for all root modules, or relative to each. It is not searched.
     pub data_dir: PathBuf,
@@ -83,16 +87,6 @@ impl DiscoveredRootModules {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct DiscoveredRootModule {
-    /// The path from the top, separated by `/` on every system. `.` is the top itself.
-    pub name: String,
-    /// The directory, below the top as given.
-    pub dir: PathBuf,
-    /// The tool for which it is read.
-    pub tool: ToolChoice,
-}
-
 /// Finds the root modules at and below the top. Hidden directories (whose names begin with a dot)
 /// and links to directories are left out. Configuration that is only reachable through a link and
 /// directories that cannot be read are reported. Blocks.
@@ -126,23 +120,6 @@ struct QueuedDir {
     real: PathBuf,
     /// The link through which it was found.
     link: Option<Link>,
-}
-
-#[derive(Clone)]
-struct Link {
-    /// Relative to the top.
-    relative: PathBuf,
-    target: PathBuf,
-}
-
-/// A directory with configuration or a lock file.
-struct Candidate {
-    root: DiscoveredRootModule,
-    real: PathBuf,
-    /// Whether it has a lock file or a backend, so that it is a root module even if others call it.
-    has_root_marker: bool,
-    link: Option<Link>,
-    calls: LocalCalls,
 }
 
 struct Walk<'s> {
@@ -318,7 +295,7 @@ impl<'s> Walk<'s> {
     }
 }
 
-/// Chooses the tool of each root module. Those without signs of a tool use that of the others, if
+/// Chooses the tool of each root module. Those without tool hints use that of the others, if
 /// these agree.
 fn choose_tools(roots: &mut [DiscoveredRootModule]) {
     let detect = |root: &DiscoveredRootModule| match root.tool.chosen_by {

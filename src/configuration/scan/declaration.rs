@@ -1,4 +1,4 @@
-//! Single declarations: extracts from blocks what this program needs.
+//! Decodes `provider`, `resource`, `data` and `import` blocks, as far as they require providers.
 
 use crate::address::Tool;
 use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems};

@@ -5,8 +5,16 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::address::Tool;
-use crate::configuration::scan::scanner::ModuleKind;
 use crate::fs;
+
+/// The position of a module in its tree.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ModuleKind {
+    /// The root module, whose test files are read as well.
+    Root,
+    /// A module that another one calls.
+    Child,
+}
 
 /// The syntax of a file according to its name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -96,8 +104,8 @@ pub(super) fn strip_any_suffix<'n>(name: &'n str, suffixes: &[&str]) -> Option<&
 /// any name.
 type NamedPath = (String, PathBuf);
 
-/// Files and links whose names are not ignored, sorted by name. A broken link counts, because it may
-/// lead somewhere when the tools run.
+/// Files and links whose names are not ignored, sorted by name. A broken link counts, because it
+/// may lead somewhere when the tools run.
 fn regular_files(directory: &Path) -> io::Result<Vec<NamedPath>> {
     let mut names = Vec::new();
     for entry in std::fs::read_dir(directory)? {

@@ -2,7 +2,8 @@
 //!
 //! JSON has no blocks. The schema defines which names are blocks and how many levels are labels.
 //! Each level can be an object or a list of objects, and duplicate keys are all kept. `"//"` is a
-//! comment in bodies, but not among labels. `null` is not a block, except in a list, where it is an empty one.
+//! comment in bodies, but not among labels. `null` is not a block, except in a list, where it is an
+//! empty one.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -20,8 +21,8 @@ use crate::json::json_members;
 
 const COMMENT: &str = "//";
 
-/// The limit for objects and values. Each needs up to a hundred times the memory of its text. Generated files
-/// have thousands.
+/// The limit for objects and values. Each needs up to a hundred times the memory of its text.
+/// Generated files have thousands.
 const MAX_NODES: usize = 200_000;
 
 /// Each block below a label has a copy of it.

@@ -1,13 +1,13 @@
-//! The local modules that a directory calls, as far as possible even if its configuration is
-//! invalid.
+//! Lists the local modules that a directory calls, for the search for root modules. Works as far as
+//! possible even if the configuration is invalid.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::address::{ModuleSource, Tool};
-use crate::configuration::scan::file_set::{ConfigFile, FileSet};
+use crate::configuration::scan::file_set::{ConfigFile, FileSet, ModuleKind};
 use crate::configuration::scan::problem::ScanError;
-use crate::configuration::scan::scanner::{ModuleKind, ParsedModule};
+use crate::configuration::scan::scanner::ParsedModule;
 use crate::configuration::scan::source_file::SourceFile;
 
 /// The module calls in a directory's configuration and its tests. Sources look like `./net`.
@@ -17,7 +17,7 @@ pub(crate) struct LocalCalls {
     pub configuration: BTreeSet<String>,
     /// The sources of local modules that its tests call.
     pub tests: BTreeSet<String>,
-    /// The places that call modules which are not local, or whose source is unknown.
+    /// Whether there are calls whose source is not local, or is unknown.
     pub non_local: NonLocalCalls,
     /// Whether the configuration has a `backend` or `cloud` block, so that it is a root module.
     pub has_backend: bool,
@@ -46,8 +46,7 @@ impl LocalCalls {
         }
     }
 
-    /// A source that has to be evaluated can lead elsewhere when its module is installed, so it makes
-    /// no directory a called one.
+    /// A computed source may have another value at installation, so it counts as not local.
     fn from_sources(literal_sources: impl Iterator<Item = (Option<String>, bool)>) -> Self {
         let mut all = Self::default();
         for (source, is_in_test) in literal_sources {
@@ -87,7 +86,7 @@ impl LocalCalls {
     }
 }
 
-/// Whether the tools take a source for the path that it spells. They replace backslashes and normalise it.
+/// Whether the tools use this source unchanged. They replace backslashes and normalise Unicode.
 fn is_normalized_path(source: &str) -> bool {
     !source.contains('\\') && unicode_normalization::is_nfc(source)
 }

@@ -1,10 +1,12 @@
 //! Reads one module directory: its required providers and module calls (facts/modules 5).
 //!
-//! Only the directory itself is read; the caller follows the module calls. Constants and values
-//! that are known before anything runs are evaluated (see `static_scope`). Sources that need other
-//! values are reported as dynamic instead of being guessed.
+//! Only the directory itself is read; the caller follows the module calls. Sources are evaluated by
+//! `configuration::eval`. Those that need other values are reported as unknown, never guessed.
 //!
-//! Untrusted modules are read as well. Known attacks, and the answer to each:
+//! `scanner` runs the steps. `file_set` lists the files, `native` and `json` read the blocks that
+//! `schema` selects, `module` merges them, and `requirements` collects the providers.
+//!
+//! Untrusted modules are read as well. Attacks and their defences:
 //! - *A configuration file too large to parse*: more than
 //!   [`MAX_HCL_BYTES`](crate::hcl::MAX_HCL_BYTES) are refused, and expressions are kept only
 //!   as text.
@@ -14,8 +16,9 @@
 //! - *A pipe or device with the name of a configuration file*: only regular files are opened, also
 //!   through links.
 //! - *A link to a file outside the package*, to have it read: refused.
-//! - *A link to a file outside the repository*, to have it sent or quoted: its requirements and literal
-//!   sources count, but its other values are unknown, and problems do not quote it (promise 5).
+//! - *A link to a file outside the repository*, to have it sent or quoted: its requirements and
+//!   literal sources count, but its other values are unknown, and problems do not quote it
+//!   (promise 5).
 //! - *Control characters in names*, to forge lines of output: escaped in messages.
 
 mod declaration;
@@ -35,12 +38,13 @@ mod syntax;
 mod test_file;
 mod tool_hints;
 
+pub use file_set::ModuleKind;
 pub(crate) use local_calls::LocalCalls;
 pub(crate) use module::StateLocation;
 pub use module_call::CallSource;
 pub(crate) use module_call::ModuleCall;
 pub use problem::ScanError;
 pub(crate) use problem::VALIDATE_HINT;
+pub use scanner::scan_module;
 pub(crate) use scanner::{Declarations, ModuleScan, ParsedModule};
-pub use scanner::{ModuleKind, scan_module};
 pub(crate) use tool_hints::find_tool_hints;

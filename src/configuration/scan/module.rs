@@ -33,7 +33,7 @@ pub(super) struct Module {
     pub(super) calls: BTreeMap<String, ModuleBlock>,
     pub(super) variables: BTreeMap<String, Variable>,
     pub(super) locals: BTreeMap<String, ExpressionText>,
-    /// Where the state is, if a `backend` or `cloud` block says so.
+    /// Where the state is, if there is a `backend` or `cloud` block.
     pub(super) state: Option<StateLocation>,
 }
 
@@ -184,6 +184,7 @@ fn merge_variable_block(variable: &mut Variable, block: &Content) {
     let is_sensitive = is_true("sensitive") == Some(true) || is_true("ephemeral") == Some(true);
     variable.is_sensitive |= is_sensitive;
 }
+
 /// The location of a root module's state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StateLocation {

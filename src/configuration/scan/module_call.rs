@@ -1,4 +1,4 @@
-//! Module calls (facts/modules 5.4).
+//! Decodes `module` blocks, and evaluates their source, version and arguments (facts/modules 5.4).
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -13,11 +13,12 @@ use crate::configuration::scan::syntax::{Attribute, Block};
 use crate::diagnostic::{Location, Snippet};
 use crate::version::ModuleConstraints;
 
+/// The `source` of a module call after static evaluation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CallSource {
     /// The evaluated source address, not normalised.
     Literal(String),
-    /// The source or version is not known before anything runs.
+    /// The source or version is not known before `plan`.
     Unknown(EvalError),
 }
 
@@ -33,7 +34,7 @@ pub struct ModuleCall {
     pub(crate) arguments: BTreeMap<String, InputValue>,
     pub file: PathBuf,
     pub line: usize,
-    /// That line, unless the file must not be quoted.
+    /// The text of that line, unless the file must not be quoted.
     pub snippet: Option<Snippet>,
     /// Whether the source is in a linked file outside the repository.
     pub(crate) is_external: bool,
@@ -93,7 +94,8 @@ impl ModuleBlock {
             source: block.content.attribute("source").cloned(),
             version: block.content.attribute("version").cloned(),
             is_version_replaced: false,
-            // If both have a name, `init` takes the plain argument. Only `plan` fails.
+            // If an argument is also in the `_` block, `init` takes the plain argument. Only `plan`
+            // fails.
             arguments: escaped.chain(arguments).map(Attribute::to_name_and_text).collect(),
             location: block.location.clone(),
             test_file: None,

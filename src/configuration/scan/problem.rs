@@ -5,6 +5,7 @@ use std::{fmt, io};
 
 use crate::diagnostic::{Classification, Classify, ExitCode, Location, Problems};
 
+/// One error in a configuration file.
 #[derive(Debug)]
 pub struct ConfigProblem {
     pub location: Location,
@@ -26,8 +27,7 @@ impl ConfigProblem {
     }
 }
 
-/// How many problems of a module are reported. A stranger's file can have any number, and each names
-/// the file.
+/// The maximum number of problems reported for a module. An untrusted file can have any number.
 const MAX_PROBLEMS: usize = 100;
 
 /// The problems found so far.
@@ -53,14 +53,14 @@ impl ConfigProblems {
         }
         problems.sort_by(|a, b| a.location.cmp(&b.location));
         Err(ScanError::Invalid {
-            source: listed(&problems),
+            source: to_problems(&problems),
             directory: directory.to_owned(),
             problems,
         })
     }
 }
 
-fn listed(problems: &[ConfigProblem]) -> Problems {
+fn to_problems(problems: &[ConfigProblem]) -> Problems {
     problems.iter().map(|it| (it.to_string(), it.location.snippet.clone())).collect()
 }
 
@@ -77,6 +77,7 @@ const EXTERNAL_FILE_MESSAGE: &str = "invalid configuration in a linked file outs
 /// For problems in files that messages must not quote.
 pub(crate) const VALIDATE_HINT: &str = "files outside the repository are not quoted; for details, run `terraform validate` or `tofu validate`";
 
+/// Why a module cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum ScanError {
     #[error("cannot read the module directory `{}`", directory.display())]
@@ -99,7 +100,7 @@ impl ScanError {
             for problem in problems.iter_mut() {
                 problem.location.file = display_path(&problem.location.file).into();
             }
-            *source = listed(problems);
+            *source = to_problems(problems);
         }
     }
 

@@ -13,7 +13,8 @@ use crate::diagnostic::{Location, with_causes};
 use crate::hcl::Constant;
 use crate::version::{ConstraintsError, ModuleConstraints, VersionConstraints};
 
-/// Each resource copies and compares the address of its provider. No file system could hold a longer one.
+/// Each resource copies and compares the address of its provider. No file system could hold a
+/// longer one.
 const MAX_SOURCE_LEN: usize = 1000;
 
 /// An entry of `required_providers`.
@@ -52,7 +53,8 @@ fn parse_requirement(entry: &Attribute, tool: Tool) -> Result<RequiredProvider, 
         }
         scalar @ (Constant::String(_) | Constant::Number(_) | Constant::Bool(_)) => {
             let constraints = parse_provider_constraints(scalar)?;
-            // Only this form allows upper case. `AWS` then requires `hashicorp/aws`, whatever `aws` is.
+            // Only this form allows upper case. `AWS` then requires `hashicorp/aws`, whatever `aws`
+            // is.
             let source = implied_provider(&entry.name.to_lowercase(), tool)?;
             Ok(RequiredProvider { source, constraints, location })
         }

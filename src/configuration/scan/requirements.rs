@@ -62,7 +62,7 @@ impl RequirementCollector<'_> {
         }
     }
 
-    /// Combines the constraints from all places.
+    /// Combines the constraints from all declarations.
     fn add(
         &mut self,
         source: &ProviderSource,

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use crate::address::{ProviderAddr, Tool};
 use crate::configuration::eval::{EvalScope, ExpressionText, ModuleInputs, Variable};
 use crate::configuration::scan::declaration::DeclarationDecoder;
-use crate::configuration::scan::file_set::{ConfigFile, FileSet, Syntax};
+use crate::configuration::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax};
 use crate::configuration::scan::module::{Module, StateLocation};
 use crate::configuration::scan::module_call::{ModuleBlock, ModuleCall};
 use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems, ScanError};
@@ -28,15 +28,6 @@ use crate::version::VersionConstraints;
 
 /// The maximum size of the files of one module. Links can make one file count thousands of times.
 const MAX_MODULE_BYTES: usize = 64 << 20;
-
-/// The position of a module in its tree.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ModuleKind {
-    /// The root module, whose test files are read as well.
-    Root,
-    /// A module that another one calls.
-    Child,
-}
 
 /// The contents of one module directory.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -57,14 +48,14 @@ pub struct Declarations {
     pub locations: BTreeMap<ProviderAddr, Location>,
     /// The required providers that are built into the tool, by full address.
     pub built_in: BTreeSet<String>,
-    /// Where the state is, if a `backend` or `cloud` block says so.
+    /// Where the state is, if there is a `backend` or `cloud` block.
     pub state: Option<StateLocation>,
     /// The configuration files without test files. Empty for a root module without configuration.
     pub files: Vec<PathBuf>,
 }
 
 /// Scans the module in `directory`, including the test files of a root module, but not the modules
-/// that it calls.
+/// that it calls. Variables have their defaults, and symlinks are not restricted.
 pub fn scan_module(
     directory: &Path,
     tool: Tool,
@@ -89,8 +80,8 @@ impl ParsedModule {
         self.calls.len()
     }
 
-    /// The sources of its calls as written, and whether a test has the call. `None` for a source that
-    /// is not plain text.
+    /// The sources of its calls as written, and whether a test has the call. `None` for a source
+    /// that is not plain text.
     pub(super) fn literal_sources(&self) -> impl Iterator<Item = (Option<String>, bool)> {
         self.calls.iter().map(|call| {
             let source = call.source.as_ref().and_then(|source| source.value.to_text());
@@ -108,21 +99,22 @@ impl ParsedModule {
         !self.declarations.files.is_empty()
     }
 
-    /// Reads the module in `directory`. `boundary` is its package or repository.
+    /// Reads the module in `directory`. `read_root` is its package or repository.
     pub(crate) fn read(
         directory: &Path,
-        boundary: Option<&ReadRoot>,
+        read_root: Option<&ReadRoot>,
         tool: Tool,
         kind: ModuleKind,
     ) -> Result<Self, ScanError> {
         let unreadable = |source| ScanError::Directory { directory: directory.to_owned(), source };
         let files = FileSet::list(directory, tool, kind).map_err(unreadable)?;
         let scanner =
-            Scanner { directory, boundary, tool, bytes: 0, problems: ConfigProblems::default() };
+            Scanner { directory, read_root, tool, bytes: 0, problems: ConfigProblems::default() };
         with_large_stack(|| scanner.parse(&files)).map_err(unreadable)?
     }
 
-    /// Evaluates the module with these inputs.
+    /// Evaluates the module calls with these inputs. Fails if a call is invalid; an unknown source
+    /// is not an error.
     pub(crate) fn scan(&self, inputs: &ModuleInputs) -> Result<ModuleScan, ScanError> {
         let mut problems = ConfigProblems::default();
         let scan = with_large_stack(|| self.evaluate_calls(inputs, &mut problems));
@@ -152,7 +144,7 @@ impl ParsedModule {
 
 struct Scanner<'d> {
     directory: &'d Path,
-    boundary: Option<&'d ReadRoot>,
+    read_root: Option<&'d ReadRoot>,
     tool: Tool,
     bytes: usize,
     problems: ConfigProblems,
@@ -227,7 +219,7 @@ impl Scanner<'_> {
         if self.bytes > MAX_MODULE_BYTES {
             return Content::default();
         }
-        let source = match SourceFile::read(self.directory, file, self.boundary) {
+        let source = match SourceFile::read(self.directory, file, self.read_root) {
             Ok(source) => source,
             Err(problem) => {
                 self.problems.push(*problem);

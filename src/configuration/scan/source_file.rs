@@ -27,7 +27,7 @@ impl SourceFile {
     pub(super) fn read(
         directory: &Path,
         file: &ConfigFile,
-        boundary: Option<&ReadRoot>,
+        read_root: Option<&ReadRoot>,
     ) -> Result<Self, Box<ConfigProblem>> {
         let path = directory.join(&file.path);
         let display_path: Arc<Path> = if directory == Path::new(".") {
@@ -40,8 +40,8 @@ impl SourceFile {
             Syntax::Native => MAX_HCL_BYTES,
             Syntax::Json => MAX_JSON_BYTES,
         };
-        let read = match boundary {
-            Some(boundary) => boundary.read_following_links(&path, max_bytes),
+        let read = match read_root {
+            Some(read_root) => read_root.read_following_links(&path, max_bytes),
             None => fs::read_capped(&path, max_bytes)
                 .map(|bytes| LinkedFile { bytes, outside: None })
                 .map_err(|error| error.source.into()),
@@ -58,7 +58,7 @@ impl SourceFile {
         let text = SourceText::new(text.strip_prefix('\u{feff}').unwrap_or(&text));
         let is_external = outside.is_some();
         let is_quotable =
-            !is_external && boundary.is_some_and(|boundary| boundary.may_quote(&path));
+            !is_external && read_root.is_some_and(|read_root| read_root.may_quote(&path));
         Ok(Self { path: display_path, text, is_external, is_quotable })
     }
 

@@ -42,7 +42,7 @@ pub(super) struct Attribute {
 impl Attribute {
     /// An argument with its `value`, as far as that is constant, and its `text`.
     ///
-    /// Of a file outside the repository, only constants can be evaluated, so
+    /// In a file outside the repository, only constants can be evaluated, so
     /// that none of its values enters a computed source (promise 5).
     pub(super) fn new(
         name: String,

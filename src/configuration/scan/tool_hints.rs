@@ -3,15 +3,14 @@
 use std::path::Path;
 
 use crate::address::Tool;
-use crate::configuration::scan::file_set::{ConfigFile, FileSet, Syntax};
+use crate::configuration::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax};
 use crate::configuration::scan::problem::ConfigProblems;
-use crate::configuration::scan::scanner::ModuleKind;
 use crate::configuration::scan::source_file::SourceFile;
 use crate::configuration::scan::syntax::{Block, Content};
 use crate::configuration::scan::{json, native, schema};
 use crate::hcl::with_large_stack;
 
-/// The signs of a tool in the files of the root module in `directory`, each with its location.
+/// The hints at a tool in the files of the root module in `directory`, each with its location.
 /// Unreadable files are ignored.
 pub(crate) fn find_tool_hints(directory: &Path) -> Vec<(Tool, String)> {
     // OpenTofu reads all files that Terraform reads.

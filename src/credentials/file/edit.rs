@@ -14,9 +14,9 @@ use crate::fs::{FileLock, RootedPath, TempFile};
 use crate::secret::Secret;
 
 /// Far larger than any real credentials file.
-const FILE_CAP: u64 = 4 << 20;
+const MAX_FILE_SIZE: u64 = 4 << 20;
 
-/// The result of an edit, as far as the user should know it.
+/// The result of storing or removing a token, with the side effects that deserve a warning.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct EditOutcome {
     /// `false` if there was nothing to remove.
@@ -29,7 +29,7 @@ pub struct EditOutcome {
 
 /// Reads the credentials file at `path`. A missing file is treated as empty.
 pub(crate) fn read(path: &Path) -> Result<CredentialsFile, Diagnostic> {
-    let bytes = match fs::read_capped(path, FILE_CAP) {
+    let bytes = match fs::read_capped(path, MAX_FILE_SIZE) {
         Ok(bytes) => bytes,
         Err(error) if error.source.kind() == io::ErrorKind::NotFound => Vec::new(),
         Err(error) => return Err(error.into()),

@@ -4,12 +4,11 @@
 //! The file is shared with the tools and other programs, and contains all of the user's logins. The
 //! main danger is therefore to lose one of them.
 //!
-//! | problem | answer |
+//! | problem | handling |
 //! |---|---|
 //! | unknown keys, other hosts, unusual numbers | kept exactly as they are |
 //! | a truncated file, text after the object, or several `credentials` | refused, never rewritten |
-//! | a result that the tools cannot read | written, because the file was unreadable before, and
-//! reported |
+//! | a result that the tools cannot read | written, because the file was unreadable before, and reported |
 
 use std::collections::BTreeMap;
 
@@ -21,6 +20,8 @@ use crate::json;
 use crate::json::{JsonTree, JsonTreeError, json_members};
 use crate::secret::Secret;
 
+/// The contents of `credentials.tfrc.json`: `{"credentials": {"HOST": {"token": "…"}}}`, and any
+/// other members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CredentialsFile {
     members: BTreeMap<String, JsonTree>,
@@ -94,6 +95,7 @@ impl CredentialsFile {
         entries.is_some_and(|entries| entries.keys().any(|key| is_key_for_host(key, host)))
     }
 
+    /// The token of the first entry for `host`; `None` if it is missing or not a string.
     pub fn token(&self, host: &Hostname) -> Option<Secret> {
         let (_, entry) = self.entries()?.iter().find(|(key, _)| is_key_for_host(key, host))?;
         match entry {
@@ -161,8 +163,8 @@ fn has_object(entry: &JsonTree) -> bool {
     }
 }
 
-/// The credentials of one host, as credentials helpers and the keyring hold them. It has no `Debug`,
-/// so that the token is never printed.
+/// The credentials of one host as helpers and the keyring hold them: `{"token": "…"}`. It has no
+/// `Debug`, so that the token is never printed.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct CredentialsResponse {

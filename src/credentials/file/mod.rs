@@ -1,4 +1,5 @@
-//! The credentials file, `credentials.tfrc.json`.
+//! The credentials file, `credentials.tfrc.json`. `format` parses and renders it; `edit` changes it
+//! on disk under a lock.
 
 pub(crate) mod edit;
 mod format;

@@ -1,8 +1,9 @@
 //! Runs a credentials helper, a program that stores tokens for the tools (facts/login 4.8).
 //!
-//! The user has chosen the program, but its output is still not trusted. See also `program`.
+//! The user has chosen the program, but its output is still not trusted. `process` limits its time
+//! and output.
 //!
-//! | problem | answer |
+//! | problem | handling |
 //! |---|---|
 //! | output that is not a JSON object | an error; the output, which may hold a token, is not shown |
 //! | a token in its error messages | masked |
@@ -14,13 +15,14 @@ use crate::credentials::file::CredentialsResponse;
 use crate::credentials::helper::process::run_helper;
 use crate::credentials::helper::search::find_helper;
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::login::sanitize_server_text;
-use crate::secret::Secret;
+use crate::secret::{Secret, sanitize_server_text};
 use crate::settings::HelperSetting;
 
 /// The name of this program in `credentials_helper` blocks.
 pub(crate) const HELPER_NAME: &str = "provender";
 
+/// An installed `terraform-credentials-NAME` program, with the arguments from its
+/// `credentials_helper` block.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CredentialsHelper {
     name: String,
@@ -29,7 +31,7 @@ pub struct CredentialsHelper {
 }
 
 impl CredentialsHelper {
-    /// Finds the program for a `credentials_helper` block.
+    /// Finds the program for a `credentials_helper` block in `dirs`. Fails if it is not installed.
     pub fn find(setting: &HelperSetting, dirs: &[PathBuf]) -> Result<Self, Diagnostic> {
         let name = setting.name.clone();
         let Some(program) = find_helper(&name, dirs) else {
@@ -55,12 +57,15 @@ impl CredentialsHelper {
         self.name == HELPER_NAME
     }
 
+    /// The token for `host`; `None` if the helper has none. Fails if the helper cannot run, exits
+    /// with an error or prints invalid output.
     pub async fn get(&self, host: &Hostname) -> Result<Option<Secret>, Diagnostic> {
         let output = self.invoke("get", host, None).await?;
         CredentialsResponse::parse_token(&output)
-            .map_err(|_| self.error("did not answer with a JSON object"))
+            .map_err(|_| self.error("did not return a JSON object"))
     }
 
+    /// Stores the token for `host`. The helper receives it on standard input.
     pub async fn store(&self, host: &Hostname, token: &Secret) -> Result<(), Diagnostic> {
         self.invoke("store", host, Some(token)).await.map(drop)
     }
@@ -100,7 +105,7 @@ impl CredentialsHelper {
     }
 }
 
-/// What a helper says about its failure.
+/// The first paragraph of a helper's error output as one line, with `token` masked.
 pub(crate) fn error_message(bytes: &[u8], token: Option<&Secret>) -> String {
     let text = String::from_utf8_lossy(bytes);
     // After a blank line, helpers print advice.

@@ -13,13 +13,13 @@ use crate::settings::HelperInstallDir;
 pub(crate) const HELPER_PROGRAM: &str = "terraform-credentials-provender";
 
 /// Installs `program` as a symbolic link on Unix and as a copy elsewhere, and returns the path.
+/// Fails if another file has that name, or if creating the directory would hide files from `tofu`.
 pub(crate) fn install_helper(
     program: &Path,
     location: Option<HelperInstallDir>,
 ) -> Result<PathBuf, Diagnostic> {
-    let HelperInstallDir { dir, shadowed_dir: shadows } =
-        location.ok_or_else(TokenStorage::no_home)?;
-    if let Some(shadowed) = shadows {
+    let HelperInstallDir { dir, shadowed_dir } = location.ok_or_else(TokenStorage::no_home)?;
+    if let Some(shadowed) = shadowed_dir {
         let (dir, shadowed) = (dir.display(), shadowed.display());
         let error = format!(
             "if the directory `{dir}` existed, `tofu` would no longer read its tokens and settings in `{shadowed}`"
@@ -44,7 +44,8 @@ pub(crate) fn install_helper(
     Ok(helper_path)
 }
 
-/// Whether `place` is a link from an earlier run, even if it is broken now, or a copy of `program`.
+/// Whether `helper_path` is a link from an earlier run, even if it is broken now, or a copy of
+/// `program`.
 fn is_this_program(helper_path: &Path, program: &Path) -> bool {
     if helper_path.is_symlink() {
         let target = std::fs::read_link(helper_path).unwrap_or_default();
@@ -65,6 +66,6 @@ fn link_or_copy(program: &Path, helper_path: &Path) -> io::Result<()> {
 }
 
 #[cfg(not(unix))]
-fn link_or_copy(program: &Path, place: &Path) -> io::Result<()> {
-    std::fs::copy(program, place).map(drop)
+fn link_or_copy(program: &Path, helper_path: &Path) -> io::Result<()> {
+    std::fs::copy(program, helper_path).map(drop)
 }

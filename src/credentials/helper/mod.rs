@@ -1,4 +1,7 @@
-//! Credentials helpers: programs that store tokens for the tools.
+//! Credentials helpers: programs that store tokens for the tools (facts/login 4.8).
+//!
+//! `client` implements the protocol, `search` finds the program and `process` runs it. `install`
+//! sets up this program as a helper.
 
 mod client;
 mod install;

@@ -1,10 +1,7 @@
-//! Runs a credentials helper: a program that answers one question.
+//! Runs a Terraform or Docker credentials helper and collects its output.
 //!
-//! | problem | answer |
-//! |---|---|
-//! | endless output | at a limit, it is killed |
-//! | it never answers | after some minutes, it is killed together with its own helpers |
-//! | the user stops the command that waits for it | the same |
+//! The helper and its child processes are killed if it prints too much, if it times out, or if the
+//! user interrupts the command.
 
 use std::io;
 use std::path::Path;
@@ -17,18 +14,20 @@ use tokio::process::Command;
 use crate::process::ProcessTree;
 
 /// Far longer than any real output.
-const OUTPUT_CAP: u64 = 1 << 20;
+const MAX_OUTPUT_SIZE: u64 = 1 << 20;
 /// A helper may wait for the user to unlock a keyring.
 const HELPER_TIMEOUT: Duration = Duration::from_secs(300);
 
+/// The exit status and output of a helper. `stdout` may contain a secret.
 #[derive(Debug)]
 pub(crate) struct HelperOutput {
     pub(crate) status: ExitStatus,
     pub(crate) stdout: Vec<u8>,
-    /// The standard error.
     pub(crate) stderr: Vec<u8>,
 }
 
+/// Runs `program` with `input` on its standard input. Fails after five minutes or at 1 MiB of
+/// output on either stream. The caller checks the exit status.
 #[expect(clippy::disallowed_methods, reason = "starts a helper that the user configured")]
 pub(crate) async fn run_helper(
     program: &Path,
@@ -47,7 +46,7 @@ async fn run_with_timeout(
 ) -> io::Result<HelperOutput> {
     let result = tokio::time::timeout(timeout, collect_output(command, input)).await;
     result.unwrap_or_else(|_| {
-        let message = format!("it did not finish its answer within {} seconds", timeout.as_secs());
+        let message = format!("it did not finish within {} seconds", timeout.as_secs());
         Err(io::Error::new(io::ErrorKind::TimedOut, message))
     })
 }
@@ -73,7 +72,7 @@ async fn collect_output(command: &mut Command, input: Option<&str>) -> io::Resul
 async fn read_limited(stream: Option<impl AsyncRead + Unpin>) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     if let Some(stream) = stream {
-        let mut stream = stream.take(OUTPUT_CAP);
+        let mut stream = stream.take(MAX_OUTPUT_SIZE);
         stream.read_to_end(&mut bytes).await?;
         if stream.limit() == 0 {
             return Err(io::Error::other("it printed more than 1 MiB"));

@@ -1,4 +1,4 @@
-//! Finds `terraform-credentials-NAME` in the same places as the tools (facts/login 4.8).
+//! Finds `terraform-credentials-NAME` in the same directories as the tools (facts/login 4.8).
 
 use std::path::{Path, PathBuf};
 

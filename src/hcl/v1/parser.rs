@@ -1,37 +1,12 @@
-//! Parses the tokens of native HCL 1, and chooses between the two syntaxes.
+//! Parses the native syntax of HCL 1. The reader of the JSON syntax uses the same `Parser`.
 
-use crate::diagnostic::{Position, SourceText};
-use crate::hcl::v1::json;
+use crate::diagnostic::Position;
 use crate::hcl::v1::lexer::{Dialect, Lexer, Token};
 use crate::hcl::v1::syntax_error::SyntaxError;
 use crate::hcl::v1::tree::{Body, Item, Key, Value, ValueKind};
 
-/// The maximum size of a text in bytes. Real files have a few hundred.
-pub(crate) const MAX_BYTES: u64 = 4 << 20;
-
 /// The maximum nesting of objects and lists.
-pub(crate) const MAX_DEPTH: usize = 64;
-
-/// Parses a text in either syntax. It is JSON if its first non-blank character is `{` (facts/login
-/// 6.2).
-pub fn parse(bytes: &[u8]) -> Result<Body, SyntaxError> {
-    let start = Position { line: 1, column: 1 };
-    if bytes.len() as u64 > MAX_BYTES {
-        return Err(SyntaxError::new(start, format!("the file has more than {MAX_BYTES} bytes")));
-    }
-    let text = match std::str::from_utf8(bytes) {
-        Ok(text) => text,
-        Err(error) => {
-            let position =
-                SourceText::new(String::from_utf8_lossy(bytes)).position(error.valid_up_to());
-            return Err(SyntaxError::new(position, "the file is not UTF-8 text"));
-        }
-    };
-    if text.trim_start().starts_with('{') {
-        return json::parse(text);
-    }
-    Parser::new(text, Dialect::Native)?.file()
-}
+pub(super) const MAX_DEPTH: usize = 64;
 
 /// A parser that looks one token ahead.
 pub(super) struct Parser<'t> {
@@ -80,7 +55,8 @@ impl<'t> Parser<'t> {
         self.depth <= 1
     }
 
-    fn file(&mut self) -> Result<Body, SyntaxError> {
+    /// Parses a whole file in the native syntax.
+    pub(super) fn file(&mut self) -> Result<Body, SyntaxError> {
         let body = self.items()?;
         if self.token == Token::End { Ok(body) } else { self.expected("a setting or block") }
     }
@@ -204,109 +180,5 @@ impl<'t> Parser<'t> {
         }
         self.advance()?;
         Ok(ValueKind::List(values))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// The tree on a single line, for comparison.
-    fn render(body: &Body) -> String {
-        let item = |item: &Item| {
-            let keys: Vec<&str> = item.keys.iter().map(|key| key.text.as_str()).collect();
-            format!("{}={}", keys.join("/"), render_value(&item.value))
-        };
-        body.items.iter().map(item).collect::<Vec<_>>().join(" ")
-    }
-
-    fn render_value(value: &Value) -> String {
-        match &value.kind {
-            ValueKind::Null => "null".to_owned(),
-            ValueKind::Bool(value) => value.to_string(),
-            ValueKind::Number(text) => text.clone(),
-            ValueKind::String(text) => format!("{text:?}"),
-            ValueKind::List(values) => {
-                format!("[{}]", values.iter().map(render_value).collect::<Vec<_>>().join(" "))
-            }
-            ValueKind::Object(body) => format!("{{{}}}", render(body)),
-        }
-    }
-
-    #[test]
-    fn both_syntaxes_parse_to_the_same_tree() {
-        for (input, expected) in [
-            ("", ""),
-            ("a = 1\nb = \"x\"", "a=1 b=\"x\""),
-            ("host \"h\" { services = {} }", "host/h={services={}}"),
-            ("a { b = [1, true, \"x\",] }", "a={b=[1 true \"x\"]}"),
-            ("\"a\" { \"k.v1\" = \"x\", l = 2 }", "a={k.v1=\"x\" l=2}"),
-            ("a = \n", ""),
-            ("a = [{b = 1}, [2]]", "a=[{b=1} [2]]"),
-            ("{\"a\": {\"b\": null}, \"a\": [1,],}", "a={b=null} a=[1]"),
-            ("\n {} x", ""),
-            ("{} '", ""),
-        ] {
-            assert_eq!(
-                parse(input.as_bytes()).map(|body| render(&body)).as_deref(),
-                Ok(expected),
-                "{input}"
-            );
-        }
-    }
-
-    #[test]
-    fn syntax_errors_have_a_position() {
-        for (input, line, column) in [
-            ("a = b", 1, 5),
-            ("a \"b\" = {}", 1, 7),
-            ("a \"b\" {\n", 2, 1),
-            ("a = [1 2]", 1, 8),
-            ("a\n", 2, 1),
-            ("}", 1, 1),
-            ("= 1", 1, 1),
-            ("[1]", 1, 1),
-            ("{\"a\" 1}", 1, 6),
-            ("{\"a\":1 /* x */}", 1, 8),
-            ("{\"a\":{}", 1, 8),
-            ("{,}", 1, 2),
-        ] {
-            let error = parse(input.as_bytes()).unwrap_err();
-            assert_eq!(error.position, Position { line, column }, "{input:?}: {error}");
-        }
-    }
-
-    #[test]
-    fn refuses_nesting_that_would_exhaust_the_stack() {
-        for (open, inner) in [("a {", ""), ("a = [", "["), ("{\"a\":", "[")] {
-            let hostile =
-                format!("{open}{}", if inner.is_empty() { open } else { inner }.repeat(100_000));
-            let error = parse(hostile.as_bytes()).unwrap_err();
-            assert!(error.message.contains("nesting"), "{open}: {error}");
-        }
-        let deep = format!("a = {}{}", "[".repeat(MAX_DEPTH), "]".repeat(MAX_DEPTH));
-        assert!(parse(deep.as_bytes()).is_ok());
-    }
-
-    #[test]
-    fn refuses_a_file_that_is_too_large() {
-        let large = vec![b' '; usize::try_from(MAX_BYTES).unwrap() + 1];
-        assert!(parse(&large).is_err());
-    }
-
-    #[test]
-    fn rejects_bytes_that_are_not_text() {
-        let error = parse(b"a = 1\nb = \"\xe9\"").unwrap_err();
-        assert_eq!(error.position, Position { line: 2, column: 6 });
-        for input in ["\u{feff}a = 1", "a = 1\0", "{\"a\": \"\\ud800\"}"] {
-            assert!(parse(input.as_bytes()).is_err(), "{input:?}");
-        }
-    }
-
-    #[test]
-    fn refuses_text_that_ends_too_early() {
-        for input in ["a = \"x", "a = <<E\nx", "/* a", "a {", "a = [", "{\"a\"", "{\"a\":\"b"] {
-            assert!(parse(input.as_bytes()).is_err(), "{input:?}");
-        }
     }
 }

@@ -31,6 +31,7 @@ pub struct Key {
     pub position: Position,
 }
 
+/// A value with the position of its first character.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Value {
     pub kind: ValueKind,
@@ -44,7 +45,7 @@ pub enum ValueKind {
     Bool(bool),
     /// A number as written.
     Number(String),
-    /// A string or heredoc with its escapes replaced.
+    /// A string with its escapes replaced.
     String(String),
     List(Vec<Value>),
     Object(Body),

@@ -9,7 +9,9 @@ use crate::diagnostic::{Classify, ExitCode};
 use crate::fs::{RootedPath, TempFile};
 use crate::hash::Sha256Digest;
 use crate::http::client::Client;
-use crate::http::download::{DownloadProgress, DownloadRequest, DownloadedFile, NoProgress};
+use crate::http::download_request::{
+    DownloadProgress, DownloadRequest, DownloadedFile, NoProgress,
+};
 use crate::http::error::HttpError;
 use crate::http::options::ClientOptions;
 use crate::http::tests::server::{ScriptedResponse, Server, client, fast_retries, gzip, options};
@@ -363,5 +365,5 @@ async fn persistent_server_error_reports_status_and_attempts() {
     let server = Server::start(|_, _| ScriptedResponse::complete(503, &[], "")).await;
     let error = run(&request(&server, 1)).await.unwrap_err();
     let url = server.url("/package.zip");
-    assert_eq!(error.to_string(), format!("`{url}` responded with status 503 after 2 tries"));
+    assert_eq!(error.to_string(), format!("`{url}` responded with status 503 after 2 attempts"));
 }

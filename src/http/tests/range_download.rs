@@ -10,7 +10,9 @@ use sha2::{Digest, Sha256};
 use crate::fs::{RootedPath, TempFile};
 use crate::hash::Sha256Digest;
 use crate::http::client::Client;
-use crate::http::download::{DownloadProgress, DownloadRequest, DownloadedFile, NoProgress};
+use crate::http::download_request::{
+    DownloadProgress, DownloadRequest, DownloadedFile, NoProgress,
+};
 use crate::http::error::HttpError;
 use crate::http::options::ClientOptions;
 use crate::http::range_download::{RANGE_SIZE, RangeSource};
@@ -19,11 +21,11 @@ use crate::http::tests::server::{ScriptedResponse, Server, fast_retries, options
 const SIZE: usize = 18 << 20;
 /// The first connection stops here until the others are done.
 const STALL_OFFSET: usize = 3 << 20;
-/// The first piece starts before this.
+/// The first range starts before this.
 const FIRST_RANGE_LIMIT: usize = 6 << 20;
 const TAG: &str = "ETag: \"one\"";
 
-/// The package, and an earlier one at the same place. All their parts differ.
+/// The package, and an earlier one at the same URL. All their parts differ.
 static PACKAGE: LazyLock<Vec<u8>> = LazyLock::new(|| body(0));
 static OLD_PACKAGE: LazyLock<Vec<u8>> = LazyLock::new(|| body(1));
 
@@ -133,7 +135,7 @@ async fn partial_download_is_resumed_in_ranges() {
     assert!(server.requests().iter().all(|request| range(request).is_some()));
 }
 
-/// How a server answers requests for a piece.
+/// How a server responds to requests for a range.
 type Responder = fn(&str) -> ScriptedResponse;
 
 #[tokio::test]
@@ -195,7 +197,7 @@ async fn package_that_changes_between_ranges_restarts_on_one_connection() {
     let server = Server::start(|number, request| match (number, alias_url(request)) {
         (0, _) => stalling_response(&OLD_PACKAGE, 3),
         (1..5, _) => range_response(&OLD_PACKAGE, request, TAG),
-        // Failed pieces do not count for the other name of the server.
+        // Failed ranges do not count for the other name of the server.
         (_, Some(url)) if range(request).is_some_and(|(_, last)| last == SIZE - 1) => {
             ScriptedResponse::redirect(&url)
         }

@@ -6,7 +6,7 @@ use sha2::{Digest, Sha256};
 
 use crate::fs::{RootedPath, TempFile};
 use crate::hash::Sha256Digest;
-use crate::http::download::{DownloadRequest, DownloadedFile, NoProgress};
+use crate::http::download_request::{DownloadRequest, DownloadedFile, NoProgress};
 use crate::http::error::HttpError;
 use crate::http::tests::server::{ScriptedResponse, Server, client, fast_retries};
 

@@ -64,7 +64,7 @@ async fn error_reports_the_number_of_attempts_and_the_last_cause() {
     let server = Server::start(|_, _| ScriptedResponse::truncated(200, &[], b"ha", 5)).await;
     let request = GetRequest { retry: fast_retries(2), ..GetRequest::new(server.url("/"), 10) };
     let error = client().get(&request).await.unwrap_err();
-    let expected = format!("no complete response from `{}` after 3 tries", server.url("/"));
+    let expected = format!("no complete response from `{}` after 3 attempts", server.url("/"));
     assert_eq!(error.to_string(), expected);
     assert!(
         matches!(&error, HttpError::Transport { source, .. } if source.kind() == TransportErrorKind::Truncated),

@@ -1,4 +1,4 @@
-//! URLs chosen by others, for files that are published.
+//! Access rules for URLs that third parties chose, when the files are published.
 
 use std::sync::Arc;
 

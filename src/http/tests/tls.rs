@@ -56,7 +56,7 @@ async fn unknown_authority_is_not_retried_and_has_a_hint() {
     let request = GetRequest { retry: fast_retries(3), ..GetRequest::new(server.url("/"), 10) };
     let error = Client::new(options()).unwrap().get(&request).await.unwrap_err();
     assert_eq!(error.transport_kind(), Some(TransportErrorKind::UnknownIssuer));
-    assert!(!error.to_string().contains("tries"), "{error}");
+    assert!(!error.to_string().contains("attempts"), "{error}");
     assert!(error.hints()[0].to_string().contains("--ca-file"));
 }
 
@@ -135,7 +135,7 @@ async fn server_that_asks_for_a_certificate_gets_the_users_one() {
 async fn server_that_only_offers_p521_for_the_key_exchange_is_reached() {
     let generated = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     let key = PrivateKeyDer::try_from(generated.signing_key.serialize_der()).unwrap();
-    let mut provider = crate::http::algorithms::crypto_provider();
+    let mut provider = crate::http::tls_algorithms::crypto_provider();
     provider.kx_groups.retain(|group| group.name() == rustls::NamedGroup::secp521r1);
     let config = ServerConfig::builder_with_provider(Arc::new(provider))
         .with_safe_default_protocol_versions()

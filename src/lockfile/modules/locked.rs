@@ -1,9 +1,9 @@
-//! The contents of a module lock as values.
+//! The parsed contents of a module lock.
 
 use std::collections::BTreeMap;
 
 use crate::address::{CallKey, PackageDir};
-use crate::hash::{PackageHash, PackageIdentity};
+use crate::hash::{ModuleHash, PackageIdentity};
 use crate::version::ModuleVersion;
 
 /// The module lock, which is in the root module's directory, next to the tools' lock file.
@@ -31,35 +31,9 @@ pub struct LockedModule {
     pub directory: PackageDir,
 }
 
-/// The `h1:` hashes of a package's files. The tools omit hidden files when they copy a package to
-/// use it a second time (facts/modules 3.3), so an installed copy may only match the first hash.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ModuleHash {
-    /// The hash of all files that are not hidden.
-    pub visible: PackageHash,
-    /// The hash of all files except those of git. Equal to `visible` if no file is hidden.
-    pub all: PackageHash,
-}
-
-impl ModuleHash {
-    /// Whether `copy` has the same files, or only lacks the hidden ones.
-    pub fn matches_copy(&self, copy: &Self) -> bool {
-        copy == self || (copy.visible == self.visible && copy.all == copy.visible)
-    }
-
-    /// The hashes in which two packages differ, for messages.
-    pub fn differing_hashes<'h>(&'h self, other: &'h Self) -> (&'h PackageHash, &'h PackageHash) {
-        if self.visible == other.visible {
-            (&self.all, &other.all)
-        } else {
-            (&self.visible, &other.visible)
-        }
-    }
-}
-
 impl ModuleLock {
-    /// Whether `installed` is the hash of an installed package of `locked`. Hidden files may only be missing
-    /// if another call has the same package.
+    /// Whether `installed` is the hash of an installed package of `locked`. Hidden files may only
+    /// be missing if another call has the same package.
     pub fn accepts(&self, locked: &LockedModule, installed: &ModuleHash) -> bool {
         let mut uses = self.calls.values().filter(|it| it.hash == locked.hash);
         *installed == locked.hash || (locked.hash.matches_copy(installed) && uses.nth(1).is_some())

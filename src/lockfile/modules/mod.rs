@@ -13,4 +13,4 @@ mod read;
 mod render;
 
 pub use locked::ModuleLock;
-pub(crate) use locked::{LockedModule, MODULE_LOCK_NAME, ModuleHash};
+pub(crate) use locked::{LockedModule, MODULE_LOCK_NAME};

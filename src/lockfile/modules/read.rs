@@ -1,7 +1,7 @@
 //! Reads a module lock and reports all of its problems.
 //!
-//! The text comes from a repository that may be untrusted. Known attacks, and the answer to each,
-//! besides those in [`hcl_file`](crate::hcl::constant_file):
+//! The text comes from a repository that may be untrusted. Attacks and their defences,
+//! besides those in `hcl::constant_file`:
 //!
 //! - *A key that leads out of its directory*, because keys are directory names: only a [`CallKey`]
 //!   is accepted.
@@ -17,9 +17,11 @@ use std::collections::btree_map::Entry;
 
 use crate::address::{CallKey, OutsidePackageError, PackageDir};
 use crate::diagnostic::{Hint, hint};
-use crate::hash::{CommitIdError, HashScheme, PackageHash, PackageIdentity, Sha256Digest};
+use crate::hash::{
+    CommitIdError, HashScheme, ModuleHash, PackageHash, PackageIdentity, Sha256Digest,
+};
 use crate::hcl::{Attribute, Block, HclFileError, HclMessage, HclProblems, read_hcl_file};
-use crate::lockfile::modules::locked::{LockedModule, ModuleHash, ModuleLock};
+use crate::lockfile::modules::locked::{LockedModule, ModuleLock};
 use crate::version::{ModuleVersion, ModuleVersionError};
 
 fn conflict_hint() -> Hint {
@@ -31,6 +33,7 @@ fn conflict_hint() -> Hint {
 }
 
 impl ModuleLock {
+    /// Parses the text of a module lock. Unknown blocks and arguments are errors.
     pub fn parse(text: &str) -> Result<Self, HclFileError> {
         read_hcl_file(text, conflict_hint(), |body, problems| {
             let mut reader = Reader { lock: Self::default(), problems };

@@ -3,8 +3,8 @@
 use std::fmt::{self, Display, Formatter};
 
 use crate::address::PackageDir;
-use crate::hash::PackageIdentity;
-use crate::lockfile::modules::locked::{LockedModule, ModuleHash, ModuleLock};
+use crate::hash::{ModuleHash, PackageIdentity};
+use crate::lockfile::modules::locked::{LockedModule, ModuleLock};
 use crate::lockfile::providers::HclString;
 
 /// The first lines of the file.
@@ -14,6 +14,7 @@ const HEADER: &str = "\
 ";
 
 impl ModuleLock {
+    /// The text of the file, with its header comment.
     pub fn render(&self) -> String {
         let blocks = self.calls.iter();
         let blocks = blocks.map(|(key, module)| Block { key, module }.to_string());

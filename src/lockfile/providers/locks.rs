@@ -1,4 +1,4 @@
-//! The contents of a lock file as values.
+//! The parsed contents of a dependency lock file.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ pub struct Locks {
 
 /// The text of blocks that only other releases of the tools understand, e.g. `module`.
 ///
-/// They stay before or after the providers, so that two programs that take turns writing the file
+/// They stay before or after the providers, so that two programs that both write the file
 /// do not move them. Each block has a blank line before it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct OtherBlocks {
@@ -31,6 +31,7 @@ pub struct OtherBlocks {
     pub after: String,
 }
 
+/// One `provider` block: the locked version and the hashes of its packages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProviderLock {
     pub version: Version,

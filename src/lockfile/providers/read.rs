@@ -1,7 +1,7 @@
 //! Reads a lock file and reports all of its problems (facts/providers 5.1 to 5.7).
 //!
-//! The text comes from a repository that may be untrusted. Known attacks, and the answer to each,
-//! besides those in [`hcl_file`](crate::hcl::constant_file):
+//! The text comes from a repository that may be untrusted. Attacks and their defences,
+//! besides those in `hcl::constant_file`:
 //!
 //! - *An address or version that leaves its directory*, because both become paths: they are parsed
 //!   into their own types, and only the canonical spelling is accepted.
@@ -32,9 +32,9 @@ fn conflict_hint() -> Hint {
 /// How to read `constraints` that are invalid or not in canonical form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NonCanonicalConstraints {
-    /// As the tools do.
+    /// Refuse the file, as the tools do.
     Reject,
-    /// For a caller that writes the constraints anew.
+    /// Accept them, and drop invalid ones. For callers that rewrite the constraints.
     Accept,
 }
 

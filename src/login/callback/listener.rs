@@ -10,6 +10,7 @@ use tokio::net::TcpListener;
 use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::login::oauth::random_bytes;
 
+/// The loopback sockets of one port.
 #[derive(Debug)]
 pub(crate) struct CallbackListener {
     port: u16,

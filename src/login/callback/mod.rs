@@ -1,4 +1,5 @@
-//! The local HTTP server that receives the browser's redirect.
+//! The local HTTP server that receives the browser's redirect. `listener` binds the port, `server`
+//! validates requests, and `result_page` is the HTML response.
 
 mod listener;
 mod result_page;

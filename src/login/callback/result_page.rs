@@ -1,5 +1,6 @@
 //! The page that the browser shows at the end of a login.
 
+/// A success or failure message. Its text is escaped when it is rendered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ResultPage {
     title: String,

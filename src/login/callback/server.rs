@@ -52,7 +52,8 @@ impl PendingCallback {
     }
 }
 
-/// Dropping the server closes its sockets and connections.
+/// Accepts the first callback with the right state. Dropping the server closes its sockets and
+/// connections.
 #[derive(Debug)]
 pub(crate) struct CallbackServer {
     callbacks: mpsc::Receiver<PendingCallback>,

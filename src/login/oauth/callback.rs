@@ -3,14 +3,12 @@
 //! The request may be hostile: any page in any browser and any user of this machine can send
 //! requests to the listener.
 //!
-//! | attack | answer |
+//! | attack | defence |
 //! |---|---|
-//! | a forged code, to log the user in to someone else's account | the state must match, and is
-//! compared in constant time |
+//! | a forged code, to log the user in to someone else's account | the state must match, and is compared in constant time |
 //! | a forged error, to end the login | errors need the right state as well |
 //! | an error together with a code | the error counts |
-//! | a code from another server than the host's, to make the client send it to the host | issuers
-//! in the callback (`iss`, RFC 9207) are all compared with those that the host lists |
+//! | a code from another server than the host's, to make the client send it to the host | issuers in the callback (`iss`, RFC 9207) are all compared with those that the host lists |
 //! | a pasted URL of another server | host, port and path must be those of the callback |
 
 use std::borrow::Cow;
@@ -28,6 +26,7 @@ use crate::secret::Secret;
 pub struct OAuthState(Secret);
 
 impl OAuthState {
+    /// Encodes random bytes as 43 URL-safe characters.
     pub fn from_random(bytes: [u8; 32]) -> Self {
         Self(Secret::new(encode_random_bytes(bytes)))
     }
@@ -69,8 +68,8 @@ pub enum CallbackError {
 }
 
 impl Callback {
-    /// Reads the query of a request to the callback's path. If a parameter is repeated, the first
-    /// one counts.
+    /// Parses the query of a request to the callback's path. Fails unless it has the right `state`
+    /// and a `code` or `error`. If a parameter is repeated, the first one counts.
     pub fn parse(query: &str, state: &OAuthState) -> Result<Self, CallbackError> {
         let first = |name: &str| -> Option<Cow<'_, str>> {
             let mut pairs = form_urlencoded::parse(query.as_bytes());

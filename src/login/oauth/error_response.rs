@@ -1,23 +1,10 @@
-//! Error texts from a server, made safe for terminals and web pages.
+//! The `error` and `error_description` of an OAuth server (RFC 6749, 4.1.2.1 and 5.2).
 //!
-//! The text may be hostile. Control characters are removed, and only the first few hundred
-//! characters are shown.
+//! Both may be hostile, so control characters are removed and long texts are truncated.
 
 use std::fmt;
 
-/// The maximum number of characters shown of one text.
-const MAX_LEN: usize = 300;
-
-/// Removes control characters from an untrusted text and shortens it.
-pub(crate) fn sanitize_server_text(text: &str) -> String {
-    let printable = text.chars().filter(|c| !c.is_control());
-    let mut sanitized: String = printable.take(MAX_LEN + 1).collect();
-    if let Some((end, _)) = sanitized.char_indices().nth(MAX_LEN) {
-        sanitized.truncate(end);
-        sanitized.push('…');
-    }
-    sanitized
-}
+use crate::secret::sanitize_server_text;
 
 /// An OAuth error: its code and the server's description.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -54,10 +41,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn control_characters_are_removed_and_long_texts_truncated() {
+    fn control_characters_are_removed() {
         let response = OAuthErrorResponse::new("a\u{1b}[2Jb", Some("x\r\ny"));
         assert_eq!(response.to_string(), "`a[2Jb` (server message: xy)");
         assert_eq!(OAuthErrorResponse::new("e", Some("\n")).to_string(), "`e`");
-        assert_eq!(sanitize_server_text(&"é".repeat(9999)).chars().count(), MAX_LEN + 1);
     }
 }

@@ -1,5 +1,5 @@
-//! The messages of an OAuth 2.0 login as values: requests, callback and responses, without I/O
-//! (facts/login 2).
+//! The messages of an OAuth 2.0 login, in their order: `authorization` (with `pkce`), `callback`,
+//! `token_request` and `token_response` (facts/login 2). Only `token_exchange` uses the network.
 
 mod authorization;
 mod callback;
@@ -13,7 +13,6 @@ mod token_response;
 pub(crate) use authorization::CALLBACK_PATH;
 pub use authorization::{AuthorizationRequest, redirect_uri};
 pub use callback::{Callback, OAuthState, parse_pasted_callback};
-pub(crate) use error_response::sanitize_server_text;
 pub use pkce::{PkceVerifier, encode_random_bytes};
 pub(crate) use random::random_bytes;
 pub(crate) use token_exchange::request_token;

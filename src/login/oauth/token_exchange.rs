@@ -11,6 +11,8 @@ use crate::secret::RedactedUrl;
 /// The same limit as in the tools.
 const MAX_RESPONSE_SIZE: u64 = 1 << 20;
 
+/// Posts `fields` to `endpoint`. An OAuth error is an authentication error; any other invalid
+/// response is a remote error.
 pub(crate) async fn request_token(
     http: &Client,
     endpoint: &Url,

@@ -2,15 +2,12 @@
 //!
 //! The endpoint may be hostile.
 //!
-//! | attack | answer |
+//! | attack | defence |
 //! |---|---|
-//! | a redirect, to have the code and verifier sent to another server | redirects are not followed;
-//! an error in their query is reported |
-//! | a web page instead of a token, or an endless body | the body must be one JSON object or a
-//! form, and the caller limits its size |
-//! | a token that breaks every later request or adds a header | tokens with control characters are
-//! refused |
-//! | text that forges lines in the terminal | [`sanitize_server_text`](crate::login::oauth::error_response::sanitize_server_text) |
+//! | a redirect, to have the code and verifier sent to another server | redirects are not followed; an error in their query is reported |
+//! | a web page instead of a token, or an endless body | the body must be one JSON object or a form, and the caller limits its size |
+//! | a token that breaks every later request or adds a header | tokens with control characters are refused |
+//! | text that forges lines in the terminal | `sanitize_server_text` |
 //!
 //! The body itself is never shown, because it may contain a token.
 
@@ -20,7 +17,7 @@ use url::{Url, form_urlencoded};
 use crate::json;
 use crate::json::JsonError;
 use crate::login::oauth::error_response::OAuthErrorResponse;
-use crate::secret::Secret;
+use crate::secret::{Secret, sanitize_server_text};
 
 /// The contents of a successful response.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,6 +28,7 @@ pub struct TokenResponse {
     pub expires_in: Option<u64>,
 }
 
+/// Why a token endpoint returned no usable token. No variant contains the response body.
 #[derive(Debug, thiserror::Error)]
 pub enum TokenResponseError {
     #[error("the server refused the request: {0}")]
@@ -66,15 +64,12 @@ fn oauth_error_suffix(oauth_error: Option<&OAuthErrorResponse>) -> String {
 
 fn content_type_suffix(content_type: Option<&str>) -> String {
     content_type.map_or_else(String::new, |text| {
-        format!(
-            " (content type `{}`)",
-            crate::login::oauth::error_response::sanitize_server_text(text)
-        )
+        format!(" (content type `{}`)", sanitize_server_text(text))
     })
 }
 
 impl TokenResponse {
-    /// Reads a response. `location` is its `Location` header.
+    /// Parses a JSON or form-encoded response. `location` is its `Location` header.
     pub fn parse(
         status: u16,
         content_type: Option<&str>,

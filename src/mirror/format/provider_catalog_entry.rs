@@ -14,11 +14,11 @@ use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
-use crate::address::{SigningKey, Verdict};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::json;
 use crate::json::{JsonError, truncate};
 use crate::secret::RedactedUrl;
+use crate::signature::{SigningKey, Verdict};
 
 const FORMAT_VERSION: &str = "1.0";
 const KNOWN_MAJOR: &str = "1";

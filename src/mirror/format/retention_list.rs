@@ -12,14 +12,12 @@ use crate::address::ProviderAddr;
 use crate::hash::Sha256Digest;
 use crate::json::{JsonError, from_slice};
 use crate::mirror::format::provider_catalog_entry::check_format_version;
+use crate::provider::RetainedVersions;
 use crate::version::Version;
 
 const FORMAT_VERSION: &str = "1.0";
 /// The name of a root module is a path in its repository. Others may have written the list.
 const MAX_NAME_LEN: usize = 300;
-
-/// Versions by provider.
-pub(crate) type RetainedVersions = BTreeMap<ProviderAddr, BTreeSet<Version>>;
 
 /// What runs want.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

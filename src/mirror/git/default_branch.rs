@@ -15,9 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::diagnostic::{ExitCode, hint};
-use crate::git::{GitRepository, Refs};
+use crate::git::{GitError, GitRepository, Refs};
 use crate::mirror::git::ref_names::rejected_ref_error;
-use crate::module::ModuleFetchError;
 
 const ATTRIBUTES: &str = ":(glob,icase)**/.gitattributes";
 
@@ -30,7 +29,7 @@ impl GitRepository {
         &self,
         refs: &Refs,
         known: &Refs,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), GitError> {
         let mut heads = refs.initial_checkouts(known);
         for (_, head) in &heads {
             self.reject_files_named_like_ids(head).await?;
@@ -44,7 +43,7 @@ impl GitRepository {
             ["verify", "--mirror"],
             " on the disk, and bring a new one if it is damaged"
         );
-        let damaged = |error: ModuleFetchError| ExitCode::Verification.error(error.to_string());
+        let damaged = |error: GitError| ExitCode::Verification.error(error.to_string());
         self.check(true).await.map_err(|error| damaged(error).hint(hint))?;
         let empty = self.output(&["mktree"]).await?;
         for (before, after) in heads {
@@ -55,7 +54,7 @@ impl GitRepository {
         Ok(())
     }
 
-    async fn refuse_new_twins(&self, before: &str, after: &str) -> Result<(), ModuleFetchError> {
+    async fn refuse_new_twins(&self, before: &str, after: &str) -> Result<(), GitError> {
         let paths =
             async |commit| self.output(&["ls-tree", "-r", "-t", "-z", "--name-only", commit]).await;
         let (before, after) = (paths(before).await?, paths(after).await?);
@@ -66,11 +65,7 @@ impl GitRepository {
         })
     }
 
-    async fn refuse_new_rewriting(
-        &self,
-        before: &str,
-        after: &str,
-    ) -> Result<(), ModuleFetchError> {
+    async fn refuse_new_rewriting(&self, before: &str, after: &str) -> Result<(), GitError> {
         if self.changed_attributes("--raw", before, after).await?.is_empty() {
             return Ok(());
         }
@@ -85,7 +80,7 @@ impl GitRepository {
     }
 
     /// Whether the attributes in `commit` may change more than line ends.
-    async fn may_rewrite_files(&self, commit: &str) -> Result<bool, ModuleFetchError> {
+    async fn may_rewrite_files(&self, commit: &str) -> Result<bool, GitError> {
         let empty = self.output(&["mktree"]).await?;
         let found = async |filter| self.changed_attributes(filter, &empty, commit).await;
         Ok(!found(NAMES_REWRITING).await?.is_empty() || found("--raw").await?.contains(" 160000 "))
@@ -96,7 +91,7 @@ impl GitRepository {
         filter: &str,
         from: &str,
         to: &str,
-    ) -> Result<String, ModuleFetchError> {
+    ) -> Result<String, GitError> {
         self.output(&["diff-tree", "-r", "--text", filter, from, to, "--", ATTRIBUTES]).await
     }
 }

@@ -9,13 +9,12 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use crate::git::{
-    CheckoutJob, CommandKind, GitClient, GitInput, GitRepository, GitSource, Refs,
+    CheckoutJob, CommandKind, GitClient, GitError, GitInput, GitRepository, GitSource, Refs,
     list_remote_refs, no_such_ref_error,
 };
 use crate::hash::CommitId;
 use crate::mirror::git::ref_names::ShadowedRefs;
 use crate::mirror::git::served::ServedRepository;
-use crate::module::ModuleFetchError;
 
 /// Mistakes in the author or date of a commit, which old histories have and clones accept.
 const OLD_MISTAKES: [&str; 9] = [
@@ -70,7 +69,7 @@ pub struct RepositoryUpdate {
     pub change: RepositoryChange,
     /// Tags that moved at the origin.
     pub moved_tags: Vec<String>,
-    /// Other names that differ at the origin, see [`ModuleFetchError::conflicting_name`].
+    /// Other names that differ at the origin, see [`GitError::conflicting_name`].
     pub conflicts: Vec<String>,
     refs: Refs,
     /// The commits that the origin has offered, if the mirror may have refused their names.
@@ -109,9 +108,9 @@ impl GitClient {
         &self,
         from: &ServedRepository,
         to: &ServedRepository,
-    ) -> Result<Option<CommitId>, ModuleFetchError> {
+    ) -> Result<Option<CommitId>, GitError> {
         let refs = from.refs().await?;
-        let refs = refs.ok_or(ModuleFetchError::bad_git_source("it has no list of names"))?;
+        let refs = refs.ok_or(GitError::bad_source("it has no list of names"))?;
         let repository = from.open(self, &refs).await?;
         repository.reject_non_commit_branches(&refs).await?;
         to.write(&repository, &refs, None, &BTreeSet::new()).await?;
@@ -126,7 +125,7 @@ impl GitClient {
         served: &ServedRepository,
         locked: Option<&CommitId>,
         requests: FetchPolicy,
-    ) -> Result<RepositoryUpdate, ModuleFetchError> {
+    ) -> Result<RepositoryUpdate, GitError> {
         // Clients of the mirror may need more of the history than this call.
         let mut part = part.clone();
         part.source.depth = None;
@@ -141,7 +140,7 @@ impl GitClient {
         served: &ServedRepository,
         locked: Option<&CommitId>,
         requests: FetchPolicy,
-    ) -> Result<RepositoryUpdate, ModuleFetchError> {
+    ) -> Result<RepositoryUpdate, GitError> {
         let (refs, old) = (served.refs().await?, served.files().await?);
         let present = match &refs {
             Some(refs) => self.open(served, refs, requests).await?,
@@ -149,7 +148,7 @@ impl GitClient {
         };
         let Some(present) = present else {
             if requests == FetchPolicy::None {
-                return Err(ModuleFetchError::Offline);
+                return Err(GitError::Offline);
             }
             return self.clone_anew(part, refs.as_ref(), old).await;
         };
@@ -197,7 +196,7 @@ impl GitClient {
         served: &ServedRepository,
         refs: &Refs,
         requests: FetchPolicy,
-    ) -> Result<Option<CurrentRepository>, ModuleFetchError> {
+    ) -> Result<Option<CurrentRepository>, GitError> {
         let opened = async {
             let repository = served.open(self, refs).await?;
             if requests >= FetchPolicy::Always {
@@ -207,7 +206,7 @@ impl GitClient {
         };
         match opened.await {
             Ok(repository) => Ok(Some(CurrentRepository { repository, refs: refs.clone() })),
-            Err(ModuleFetchError::Git { stderr: words, .. }) if requests != FetchPolicy::None => {
+            Err(GitError::Failed { stderr: words, .. }) if requests != FetchPolicy::None => {
                 tracing::info!(
                     "cloning a repository again, because the mirror's copy is damaged: {words}"
                 );
@@ -224,13 +223,13 @@ impl GitClient {
         part: &CheckoutJob,
         before: Option<&Refs>,
         old: BTreeSet<PathBuf>,
-    ) -> Result<RepositoryUpdate, ModuleFetchError> {
+    ) -> Result<RepositoryUpdate, GitError> {
         let (repository, commit) = self.clone_for_job(part).await?;
         repository.reject_ambiguous_ref(&part.source, &commit).await?;
         let refs = repository.refs().await?;
         let moved = before.map(|before| before.moved_tags(&refs));
         if let Some(tag) = moved.into_iter().flatten().next() {
-            return Err(ModuleFetchError::moved_tag(&tag));
+            return Err(GitError::moved_tag(&tag));
         }
         Ok(RepositoryUpdate {
             repository,
@@ -254,7 +253,7 @@ impl GitClient {
         mut present: CurrentRepository,
         old: BTreeSet<PathBuf>,
         requests: FetchPolicy,
-    ) -> Result<RepositoryUpdate, ModuleFetchError> {
+    ) -> Result<RepositoryUpdate, GitError> {
         let before = present.refs.clone();
         let shadowed = present.repository.shadowed_refs(&before).await?;
         let mut attempts = self.start_attempts(&part.source).await?;
@@ -298,18 +297,18 @@ impl CurrentRepository {
         &mut self,
         part: &CheckoutJob,
         requests: FetchPolicy,
-    ) -> Result<(CommitId, Vec<String>, Vec<String>), ModuleFetchError> {
+    ) -> Result<(CommitId, Vec<String>, Vec<String>), GitError> {
         let (source, repository) = (&part.source, &mut self.repository);
         let names = ["HEAD", "refs/heads/*", "refs/tags/*"];
         let origin = list_remote_refs(&repository.workspace, &["--symref"], &names).await?;
         let moved_tags = self.refs.moved_tags(&origin);
         let is_wanted = |tag: &&String| source.may_refer_to_tag(tag);
         if let Some(tag) = moved_tags.iter().find(is_wanted) {
-            return Err(ModuleFetchError::moved_tag(tag));
+            return Err(GitError::moved_tag(tag));
         }
         let mut conflicting = repository.conflicting_tags(&self.refs, &origin).await?;
         if let Some(tag) = conflicting.iter().find(is_wanted) {
-            return Err(ModuleFetchError::conflicting_name(tag));
+            return Err(GitError::conflicting_name(tag));
         }
         let refused = moved_tags.iter().chain(&conflicting).cloned().collect();
         let missing = self.refs.missing_refspecs(&origin, &refused);
@@ -339,7 +338,7 @@ impl CurrentRepository {
                 && (planted.iter().any(|name| source.may_refer_to_tag(name))
                     || at_origin.ok_or_else(|| no_such_ref_error(source))? != commit)
             {
-                return Err(ModuleFetchError::conflicting_name(name));
+                return Err(GitError::conflicting_name(name));
             }
             conflicting.append(&mut planted);
             if origin.head.is_none() {
@@ -361,7 +360,7 @@ impl RepositoryUpdate {
     /// Keeps what the mirrored repository knew, whatever its origin has now: the default branch,
     /// and all branches that did not just get new commits. No new name may hide a known one. Returns the
     /// names that the origin would change.
-    pub async fn preserve_existing_refs(&mut self) -> Result<Vec<String>, ModuleFetchError> {
+    pub async fn preserve_existing_refs(&mut self) -> Result<Vec<String>, GitError> {
         let Some(known) = self.before.clone() else {
             return Ok(Vec::new());
         };
@@ -392,7 +391,7 @@ impl RepositoryUpdate {
                 self.repository.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing);
             if !lost.await.is_ok_and(|lost| lost.is_empty()) {
                 if self.state == MirrorState::Lost {
-                    return Err(ModuleFetchError::moved_tag(&branch));
+                    return Err(GitError::moved_tag(&branch));
                 }
                 self.refs.reset_to(&branch, &known);
                 refused.push(branch);
@@ -413,10 +412,7 @@ impl RepositoryUpdate {
     }
 
     /// Writes the new state to the mirrored repository `served`.
-    pub async fn publish(
-        &self,
-        served: &ServedRepository,
-    ) -> Result<Publication, ModuleFetchError> {
+    pub async fn publish(&self, served: &ServedRepository) -> Result<Publication, GitError> {
         let repository = &self.repository;
         let promised = self.before.iter().flat_map(Refs::tips).chain(self.offered.clone());
         let promised: Vec<_> = promised.chain([self.commit.clone()]).collect();
@@ -437,7 +433,7 @@ impl RepositoryUpdate {
 }
 
 impl GitRepository {
-    async fn refs(&self) -> Result<Refs, ModuleFetchError> {
+    async fn refs(&self) -> Result<Refs, GitError> {
         let arguments = ["show-ref", "--dereference"];
         let shown = self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing);
         let shown = String::from_utf8_lossy(&shown.await?).into_owned();
@@ -446,7 +442,7 @@ impl GitRepository {
 
     /// Checks that all objects of branches and tags exist. With `every_object`, also verifies each
     /// object.
-    pub(crate) async fn check(&self, every_object: bool) -> Result<(), ModuleFetchError> {
+    pub(crate) async fn check(&self, every_object: bool) -> Result<(), GitError> {
         // A slash in the name of a file makes a checkout keep or lose other files.
         let mut arguments = vec!["-c", "fsck.fullPathname=error"];
         let harmless = OLD_MISTAKES.map(|mistake| format!("fsck.{mistake}=ignore"));

@@ -8,6 +8,5 @@ mod served;
 mod verify_mirrored;
 
 pub(crate) use mirrored::{FetchPolicy, Publication, RepositoryChange, RepositoryUpdate};
-pub(crate) use ref_names::DEFAULT_BRANCH;
-pub(crate) use served::{ServedRepository, is_dir, is_file, settings};
+pub(crate) use served::ServedRepository;
 pub(crate) use verify_mirrored::RepositoryFinding;

@@ -14,31 +14,30 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::diagnostic::ExitCode;
-use crate::git::{CommandKind, GitInput, GitRepository, GitSource, Refs, short_id};
+use crate::git::{
+    CommandKind, DEFAULT_BRANCH_ALIASES, GitError, GitInput, GitRepository, GitSource, Refs,
+    short_id,
+};
 use crate::hash::CommitId;
-use crate::module::ModuleFetchError;
-
-/// Other names of the default branch in a clone.
-pub(crate) const DEFAULT_BRANCH: [&str; 2] = ["origin", "origin/HEAD"];
 
 /// Branches and tags whose names git takes for another commit than their own, with that commit. It prefers the
 /// tag `v1` to the tag `tags/v1`, and a commit `2024…` to the branches `2024` and `fix-g2024`.
 pub(crate) type ShadowedRefs = BTreeMap<String, CommitId>;
 
-fn shadowed_ref_error(name: &str) -> ModuleFetchError {
+fn shadowed_ref_error(name: &str) -> GitError {
     rejected_ref_error(format!(
         "git would take a new branch, tag, commit or file in place of `{name}`"
     ))
 }
 
-fn ambiguous(name: &str) -> ModuleFetchError {
+fn ambiguous(name: &str) -> GitError {
     let error = format!("`{name}` has more than one meaning in the repository");
     let hint =
         "use another `ref`, or rename the branch or tag that has this name or the id of its commit";
     ExitCode::Verification.error(error).hint(hint).into()
 }
 
-pub(crate) fn rejected_ref_error(error: impl Into<String>) -> ModuleFetchError {
+pub(crate) fn rejected_ref_error(error: impl Into<String>) -> GitError {
     let hint = "to accept that, first delete the repository from the mirror";
     ExitCode::Verification.error(error).hint(hint).into()
 }
@@ -50,19 +49,18 @@ impl GitRepository {
         &self,
         known: &Refs,
         origin: &Refs,
-    ) -> Result<Vec<String>, ModuleFetchError> {
+    ) -> Result<Vec<String>, GitError> {
         let tags = known.new_tags(origin);
         let meanings = self.resolve_names(&tags).await?;
         let conflicting = tags.into_iter().zip(meanings).filter(|(tag, meaning)| {
-            meaning.is_some() || DEFAULT_BRANCH.contains(tag) || known.conflicts_with_tag(tag)
+            meaning.is_some()
+                || DEFAULT_BRANCH_ALIASES.contains(tag)
+                || known.conflicts_with_tag(tag)
         });
         Ok(conflicting.map(|(tag, _)| tag.to_owned()).collect())
     }
 
-    pub(crate) async fn shadowed_refs(
-        &self,
-        refs: &Refs,
-    ) -> Result<ShadowedRefs, ModuleFetchError> {
+    pub(crate) async fn shadowed_refs(&self, refs: &Refs) -> Result<ShadowedRefs, GitError> {
         let (names, commits): (Vec<_>, Vec<_>) = refs.commits_by_name().unzip();
         let meanings = self.resolve_names(&names).await?;
         let other = |(name, (own, meaning)): (&str, (&CommitId, Option<CommitId>))| {
@@ -76,7 +74,7 @@ impl GitRepository {
         &self,
         refs: &Refs,
         is_known: impl Fn(&str) -> bool,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), GitError> {
         let shadowed = self.shadowed_refs(refs).await?.into_keys().find(|it| is_known(it));
         shadowed.map_or(Ok(()), |name| Err(shadowed_ref_error(&name)))
     }
@@ -86,7 +84,7 @@ impl GitRepository {
         &self,
         source: &GitSource,
         commit: &CommitId,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), GitError> {
         let Some(name) = source.reference.as_deref() else {
             return Ok(());
         };
@@ -118,7 +116,7 @@ impl GitRepository {
         refs: &Refs,
         source: &GitSource,
         commit: &CommitId,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), GitError> {
         // `HEAD` still leads to a default branch that is hidden.
         let is_head =
             |name: &str| self.is_head_alias(name) && (name == "HEAD" || refs.has_tag(name));
@@ -136,7 +134,7 @@ impl GitRepository {
     }
 
     /// The first of the short `ids` that several objects have.
-    async fn first_ambiguous(&self, ids: &[&str]) -> Result<Option<String>, ModuleFetchError> {
+    async fn first_ambiguous(&self, ids: &[&str]) -> Result<Option<String>, GitError> {
         let input = GitInput::from_text(ids.iter().flat_map(|id| [id, "\n"]).collect());
         let found =
             self.workspace.git(CommandKind::Local, &["cat-file", "--batch-check"], input).await?;
@@ -148,7 +146,7 @@ impl GitRepository {
     pub(crate) async fn resolve_names(
         &self,
         names: &[&str],
-    ) -> Result<Vec<Option<CommitId>>, ModuleFetchError> {
+    ) -> Result<Vec<Option<CommitId>>, GitError> {
         if names.is_empty() {
             return Ok(Vec::new());
         }
@@ -160,10 +158,7 @@ impl GitRepository {
     }
 
     /// Fails if a branch leads to another kind of object, such as a tag. Every clone would fail.
-    pub(crate) async fn reject_non_commit_branches(
-        &self,
-        refs: &Refs,
-    ) -> Result<(), ModuleFetchError> {
+    pub(crate) async fn reject_non_commit_branches(&self, refs: &Refs) -> Result<(), GitError> {
         let objects = refs.branch_objects();
         let commits =
             self.resolve_names(&objects.iter().map(String::as_str).collect::<Vec<_>>()).await?;
@@ -179,7 +174,7 @@ impl GitRepository {
     pub(crate) async fn refs_named_like_short_ids(
         &self,
         refs: &Refs,
-    ) -> Result<Vec<String>, ModuleFetchError> {
+    ) -> Result<Vec<String>, GitError> {
         let mut found = Vec::new();
         for (name, id, commit) in refs.hex_like_refs() {
             if self.commits_with_id(id).await?.iter().any(|it| it != commit) {
@@ -193,7 +188,7 @@ impl GitRepository {
     pub(crate) async fn reject_files_named_like_ids(
         &self,
         head: &CommitId,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), GitError> {
         /// Git prints no shorter ids, and honest names such as `2024` are often ambiguous.
         const SHORTEST: usize = 7;
         let arguments = ["ls-tree", "-r", "-t", "-z", "--name-only", &head.to_string()];
@@ -205,7 +200,7 @@ impl GitRepository {
     }
 
     /// The commits that a short id can mean, also through tag objects.
-    async fn commits_with_id(&self, short: &str) -> Result<Vec<CommitId>, ModuleFetchError> {
+    async fn commits_with_id(&self, short: &str) -> Result<Vec<CommitId>, GitError> {
         let arguments = ["rev-parse", &format!("--disambiguate={short}")];
         let objects = self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await?;
         let objects = String::from_utf8_lossy(&objects);
@@ -218,7 +213,7 @@ impl GitRepository {
         &self,
         refs: &Refs,
         commits: impl IntoIterator<Item = CommitId>,
-    ) -> Result<BTreeSet<CommitId>, ModuleFetchError> {
+    ) -> Result<BTreeSet<CommitId>, GitError> {
         let tips = refs.tips();
         let commits: BTreeSet<_> = commits.into_iter().filter(|it| !tips.contains(it)).collect();
         if commits.is_empty() {
@@ -240,7 +235,7 @@ impl GitRepository {
         &self,
         refs: &Refs,
         source: &GitSource,
-    ) -> Result<(Option<CommitId>, Vec<String>), ModuleFetchError> {
+    ) -> Result<(Option<CommitId>, Vec<String>), GitError> {
         let (names, tags) = (refs.objects_in_clone(), Refs::default().new_tags(refs));
         let with = self.resolve_names(&tags).await?;
         self.delete_refs(names.keys()).await?;
@@ -259,11 +254,11 @@ impl GitRepository {
     pub(crate) async fn delete_refs(
         &self,
         names: impl IntoIterator<Item = &String>,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), GitError> {
         self.change_refs(names.into_iter().map(|name| format!("delete {name}\n")).collect()).await
     }
 
-    async fn change_refs(&self, lines: Vec<String>) -> Result<(), ModuleFetchError> {
+    async fn change_refs(&self, lines: Vec<String>) -> Result<(), GitError> {
         if lines.is_empty() {
             return Ok(());
         }

@@ -22,9 +22,11 @@ use std::sync::Arc;
 
 use crate::fs;
 use crate::fs::{DiskError, FileTree, RootedPath, TempDir, TempFile, run_blocking};
-use crate::git::{CommandKind, GitClient, GitInput, GitRepository, Refs, parse_head};
+use crate::git::{
+    CommandKind, GitClient, GitError, GitInput, GitRepository, Refs, bare_config, is_dir, is_file,
+    is_pack, pack_names, parse_head,
+};
 use crate::mirror::git::changes::{CHANGES, next_name, parse_number};
-use crate::module::ModuleFetchError;
 
 const PACKS: &str = "objects/pack";
 /// The names that git reads. Without this file, the repository does not exist.
@@ -149,7 +151,7 @@ impl ServedRepository {
         &self,
         git: &GitClient,
         refs: &Refs,
-    ) -> Result<GitRepository, ModuleFetchError> {
+    ) -> Result<GitRepository, GitError> {
         let workspace = git.create_workspace(None).await?;
         let dir = workspace.clone_dir();
         run_blocking(move || fs::create_dir_all(&dir)).await?;
@@ -190,7 +192,7 @@ impl ServedRepository {
         refs: &Refs,
         before: Option<&Refs>,
         old: &BTreeSet<PathBuf>,
-    ) -> Result<bool, ModuleFetchError> {
+    ) -> Result<bool, GitError> {
         repository.pack_loose_objects().await?;
         let change = refs.changed_since(before.unwrap_or(&Refs::default()));
         let (served, refs, packs) = (self.clone(), refs.clone(), repository.packs());
@@ -312,7 +314,7 @@ impl ServedRepository {
         repository: &GitRepository,
         refs: &Refs,
         old: &BTreeSet<PathBuf>,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<(), GitError> {
         let is_locked = self.tree.local_dir().is_some();
         let is_old = |path: &PathBuf| is_locked || old.iter().any(|file| file.starts_with(path));
         let changes = self.dir.join(CHANGES);
@@ -328,7 +330,7 @@ impl ServedRepository {
         &self,
         repository: &GitRepository,
         refs: &Refs,
-    ) -> Result<Differences, ModuleFetchError> {
+    ) -> Result<Differences, GitError> {
         let (served, refs, packs) = (self.clone(), refs.clone(), repository.packs());
         Ok(run_blocking(move || served.differences(&packs, &refs)).await?)
     }
@@ -401,16 +403,8 @@ impl GitRepository {
         OwnPacks { dir, mirrored: self.mirrored_packs.clone() }
     }
 
-    pub(crate) fn pack_files(&self) -> Result<Vec<PathBuf>, DiskError> {
-        let packs = self.packs();
-        Ok(packs_in(&packs)?
-            .iter()
-            .map(|name| packs.dir.join(name).unchecked().to_owned())
-            .collect())
-    }
-
     /// Packs loose objects, which come from plain web servers.
-    async fn pack_loose_objects(&self) -> Result<(), ModuleFetchError> {
+    async fn pack_loose_objects(&self) -> Result<(), GitError> {
         let names = fs::file_names(self.workspace.git_dir().join("objects").unchecked())?;
         if names.iter().any(|name| name.len() == 2) {
             let repack = ["repack", "-d", "-q"];
@@ -420,18 +414,9 @@ impl GitRepository {
     }
 }
 
-/// The git configuration of a bare repository.
-pub(crate) fn settings(is_sha256: bool) -> &'static str {
-    if is_sha256 {
-        "[core]\n\trepositoryformatversion = 1\n\tbare = true\n[extensions]\n\tobjectformat = sha256\n"
-    } else {
-        "[core]\n\trepositoryformatversion = 0\n\tbare = true\n"
-    }
-}
-
 /// The text files of a repository in the order in which they are written.
 fn texts(packs: &OwnPacks, refs: &Refs) -> Result<Vec<(&'static str, String)>, DiskError> {
-    let settings = settings(refs.is_sha256());
+    let settings = bare_config(refs.is_sha256());
     Ok(vec![
         ("config", settings.to_owned()),
         (PACKS_LIST, packs_list(&packs_in(packs)?)),
@@ -448,13 +433,7 @@ fn packs_list(packs: &[String]) -> String {
 
 /// The names of the packs. The directory may be missing.
 fn packs_in(packs: &OwnPacks) -> Result<Vec<String>, DiskError> {
-    if !is_dir(packs.dir.unchecked()) {
-        return Ok(Vec::new());
-    }
-    let mut names = fs::file_names(packs.dir.unchecked())?;
-    names.retain(|name| is_pack(name));
-    names.sort_unstable();
-    Ok(names)
+    pack_names(packs.dir.unchecked())
 }
 
 /// The names of the packs and their indexes, each pack before its index.
@@ -464,19 +443,6 @@ fn names_of_packs(packs: &OwnPacks) -> Result<Vec<String>, DiskError> {
         [name, index]
     };
     Ok(packs_in(packs)?.into_iter().flat_map(with_index).collect())
-}
-
-fn is_pack(name: &str) -> bool {
-    let digits = name.strip_prefix("pack-").and_then(|name| name.strip_suffix(".pack"));
-    digits.is_some_and(|it| !it.is_empty() && it.bytes().all(|byte| byte.is_ascii_hexdigit()))
-}
-
-pub(crate) fn is_dir(path: &Path) -> bool {
-    path.symlink_metadata().is_ok_and(|found| found.is_dir())
-}
-
-pub(crate) fn is_file(path: &Path) -> bool {
-    path.symlink_metadata().is_ok_and(|found| found.is_file())
 }
 
 fn open_file(path: &Path) -> Result<File, DiskError> {

@@ -2,9 +2,8 @@
 
 use std::path::PathBuf;
 
-use crate::git::{GitClient, GitRepository, Refs};
+use crate::git::{GitClient, GitError, GitRepository, Refs};
 use crate::mirror::git::served::ServedRepository;
-use crate::module::ModuleFetchError;
 
 /// A problem in a mirrored repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -26,7 +25,7 @@ impl GitClient {
         &self,
         served: &ServedRepository,
         every_object: bool,
-    ) -> Result<Vec<RepositoryFinding>, ModuleFetchError> {
+    ) -> Result<Vec<RepositoryFinding>, GitError> {
         let opened = async {
             let (repository, refs) = self.open_served(served).await?;
             repository.check(every_object).await?;
@@ -34,7 +33,7 @@ impl GitClient {
         };
         let found = match opened.await {
             Ok(found) => found,
-            Err(ModuleFetchError::Git { stderr: words, .. }) => {
+            Err(GitError::Failed { stderr: words, .. }) => {
                 return Ok(vec![RepositoryFinding::Damaged(words)]);
             }
             Err(error) => return Err(error),
@@ -47,7 +46,7 @@ impl GitClient {
 
     /// Rewrites all files of the mirrored repository `served` that can be derived from its packs,
     /// branches and tags.
-    pub async fn regenerate(&self, served: &ServedRepository) -> Result<(), ModuleFetchError> {
+    pub async fn regenerate(&self, served: &ServedRepository) -> Result<(), GitError> {
         loop {
             let old = served.files().await?;
             let (repository, refs) = self.open_served(served).await?;
@@ -60,7 +59,7 @@ impl GitClient {
     async fn open_served(
         &self,
         served: &ServedRepository,
-    ) -> Result<(GitRepository, Refs), ModuleFetchError> {
+    ) -> Result<(GitRepository, Refs), GitError> {
         let refs = served.refs().await?.unwrap_or_default();
         let repository = served.open(self, &refs).await?;
         Ok((repository, refs))

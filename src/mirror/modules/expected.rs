@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use crate::address::PackageDir;
 use crate::archive::{ModuleHashes, has_symlinks, hash_module};
 use crate::fs::run_blocking;
-use crate::hash::{CommitId, PackageIdentity};
-use crate::lockfile::{LockedModule, ModuleHash};
+use crate::hash::{CommitId, ModuleHash, PackageIdentity};
+use crate::lockfile::LockedModule;
 use crate::mirror::format::{ModuleCatalogEntry, StoredFile};
 use crate::module::{
     DownloadedModule, ModuleFetchError, ModuleInstallError, ModuleMismatch, check_directory,

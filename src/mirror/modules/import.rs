@@ -28,7 +28,7 @@ use crate::archive::{ModuleFormat, unpack_module};
 use crate::diagnostic::{Classify as _, Diagnostic, ExitCode};
 use crate::fs;
 use crate::fs::{DiskError, TempFile, run_blocking};
-use crate::git::{CheckoutJob, GitSource};
+use crate::git::{CheckoutJob, GitError, GitSource};
 use crate::http::{AllowedHosts, SpecifiedBy};
 use crate::mirror::format::{ModuleCatalogEntry, StoredFile};
 use crate::mirror::git::{FetchPolicy, Publication, RepositoryChange, ServedRepository};
@@ -419,7 +419,7 @@ impl Importer<'_> {
             if let (PresentCheck::Bytes, [tag, ..]) =
                 (self.packages.present, &update.moved_tags[..])
             {
-                return Err(ModuleFetchError::moved_tag(tag).into());
+                return Err(GitError::moved_tag(tag).into());
             }
             let refused = update.preserve_existing_refs().await?;
             if self.packages.publish(&update, &bare).await? == Publication::Complete {
@@ -491,10 +491,8 @@ path.display()
 }
 
 /// No server is involved, so what looks like its failure is caused by the disk.
-fn damaged(error: ModuleFetchError) -> ModuleFetchError {
-    if !matches!(error, ModuleFetchError::Git { .. })
-        || error.classify().exit_code != ExitCode::Remote
-    {
+fn damaged(error: GitError) -> GitError {
+    if !matches!(error, GitError::Failed { .. }) || error.classify().exit_code != ExitCode::Remote {
         return error;
     }
     let hint = "the disk is damaged or was changed; bring a new one";

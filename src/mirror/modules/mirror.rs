@@ -17,14 +17,16 @@ use crate::mirror::modules::request::{
 use crate::mirror::modules::requirements::MirroredModules;
 use crate::mirror::modules::rules::DeniedModules;
 use crate::mirror::modules::writer::{ModuleMirrorWriter, StoredPackage, mirror_error};
-use crate::mirror::providers::VersionLimit;
-use crate::mirror::store::MirrorStore;
+use crate::mirror::store::{MirrorStore, ModuleMirror};
 use crate::module::{
-    ModuleFetchError, ModuleInstallError, ModuleJob, ModulePackage, ModuleResolver, ModuleVisitor,
-    OfflineVersions, ResolvedModuleJob, Subdir, module_versions_error, visit_modules,
+    MirroredVersions, ModuleFetchError, ModuleInstallError, ModuleJob, ModulePackage,
+    ModuleResolver, ModuleVisitor, OfflineVersions, ResolvedModuleJob, Subdir,
+    module_versions_error, visit_modules,
 };
+use crate::provider::VersionLimit;
 use crate::report::{Action, ModuleOutcome, Reporter};
 use crate::version::{LatestVersions, ModuleConstraints, ModuleVersion};
+use futures_util::future::BoxFuture;
 
 /// Adds modules, and everything that they call, to the mirror.
 pub(crate) async fn mirror_modules(
@@ -351,5 +353,15 @@ impl ModuleVisitor for ModuleMirrorRun<'_> {
         if let Err(error) = placed {
             self.fail(&wanted, error);
         }
+    }
+}
+
+impl MirroredVersions for ModuleMirror {
+    fn mirrored_versions(
+        &self,
+        addr: ModuleAddr,
+    ) -> BoxFuture<'_, Result<Vec<ModuleVersion>, String>> {
+        let mirror = self.clone();
+        Box::pin(run_blocking(move || mirror.listed_versions(&addr).map_err(|it| it.to_string())))
     }
 }

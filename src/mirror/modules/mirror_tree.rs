@@ -8,9 +8,9 @@ use crate::configuration::{ModuleWalk, RootModule, UnresolvedCall};
 use crate::diagnostic::Diagnostic;
 use crate::fs::ReadRoot;
 use crate::lockfile::{LockedModule, ModuleLock};
-use crate::mirror::providers::VersionLimit;
 use crate::module::{find_lock_entry, read_module_lock, start_walk};
 use crate::project::Completeness;
+use crate::provider::VersionLimit;
 use crate::version::ModuleVersion;
 
 /// The directory in registries' packages with the modules that callers can use directly.

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use crate::address::{ModuleRequest, Tool};
 use crate::configuration::RootModule;
-use crate::mirror::providers::VersionLimit;
 use crate::mirror::store::PresentCheck;
+use crate::provider::VersionLimit;
 use crate::report::WriteMode;
 use crate::version::Prereleases;
 

@@ -6,10 +6,11 @@ use crate::mirror::modules::mirror::mirror_with;
 use crate::mirror::modules::mirror_tree::{MirrorTree, Start};
 use crate::mirror::modules::request::MirrorModulesRequest;
 use crate::mirror::modules::writer::ModuleMirrorWriter;
-use crate::mirror::providers::{MirrorRequirement, requirements_from_required};
+use crate::mirror::providers::requirements_from_required;
 use crate::mirror::store::MirrorStore;
 use crate::module::ModuleResolver;
 use crate::project::{Completeness, requirements_with_state};
+use crate::provider::ProviderRequirement;
 use crate::report::{ModuleOutcome, SilentReporter, Warnings};
 
 /// The results for the modules.
@@ -25,7 +26,7 @@ pub(crate) struct MirroredModules {
 pub(crate) fn requirements_from_modules(
     modules: MirroredModules,
     request: &MirrorModulesRequest,
-) -> (Vec<MirrorRequirement>, Vec<ModuleOutcome>, Vec<Diagnostic>) {
+) -> (Vec<ProviderRequirement>, Vec<ModuleOutcome>, Vec<Diagnostic>) {
     let (mut requirements, mut failures) = (Vec::new(), modules.failures);
     for tree in modules.trees {
         match requirements_from_tree(tree, request, &mut failures) {
@@ -41,7 +42,7 @@ pub(crate) fn requirements_from_modules(
 pub(crate) async fn requirements_from_mirrored_modules(
     store: &MirrorStore,
     request: &MirrorModulesRequest,
-) -> Option<Vec<MirrorRequirement>> {
+) -> Option<Vec<ProviderRequirement>> {
     let origins = ModuleResolver::offline(request.tool);
     // Whatever is missing is reported by the caller.
     let mut packages = ModuleMirrorWriter::new(&origins, store, &SilentReporter, request);
@@ -56,7 +57,7 @@ fn requirements_from_tree(
     mut tree: MirrorTree,
     request: &MirrorModulesRequest,
     failures: &mut Vec<Diagnostic>,
-) -> Result<Vec<MirrorRequirement>, Diagnostic> {
+) -> Result<Vec<ProviderRequirement>, Diagnostic> {
     tree.label_failures();
     match tree.start {
         Start::Root(root) => {
@@ -69,7 +70,7 @@ fn requirements_from_tree(
             let required = tree.walk.requirements();
             let wrong = tree.walk.failures.into_iter();
             failures.extend(wrong.map(Diagnostic::from));
-            let requirement = |(addr, constraints)| MirrorRequirement {
+            let requirement = |(addr, constraints)| ProviderRequirement {
                 addr,
                 constraints,
                 choice: request.options.choice(),

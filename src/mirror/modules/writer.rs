@@ -545,12 +545,12 @@ pub(crate) fn mirror_error(label: impl Display, cause: impl Into<Diagnostic>) ->
 
 impl From<MirrorError> for ModuleInstallError {
     fn from(error: MirrorError) -> Self {
-        Self::Outdated(error.into())
+        Self::Other(error.into())
     }
 }
 
 impl From<MirrorPackagePathError> for ModuleInstallError {
     fn from(error: MirrorPackagePathError) -> Self {
-        Self::Outdated(error.into())
+        Self::Other(error.into())
     }
 }

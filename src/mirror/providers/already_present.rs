@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use crate::address::{PackageId, ProviderAddr};
 use crate::diagnostic::Diagnostic;
-use crate::mirror::format::{Receipt, RetainedVersions, Yanked};
+use crate::mirror::format::{Receipt, Yanked};
 use crate::mirror::providers::prune::package_versions;
 use crate::mirror::store::MirrorStore;
+use crate::provider::RetainedVersions;
 use crate::report::Reporter;
 use crate::version::Version;
 

@@ -22,9 +22,9 @@ pub(crate) use lock::{lock_file, lock_mirror, pause_mirror};
 pub(crate) use platforms::mirrored_platforms;
 pub(crate) use prune::{PruneRequest, prune};
 pub(crate) use requirements::{
-    LockedHosts, MirrorRequirement, MirrorStatus, VersionLimit, read_mirror_status,
-    requirements_from_lock_file, requirements_from_mirror, requirements_from_requests,
-    requirements_from_required, requirements_from_root,
+    LockedHosts, MirrorStatus, read_mirror_status, requirements_from_lock_file,
+    requirements_from_mirror, requirements_from_requests, requirements_from_required,
+    requirements_from_root,
 };
 pub(crate) use run::{MirrorRequest, mirror, plan_mirror};
 pub(crate) use yank_decision::{

@@ -9,28 +9,29 @@ use std::sync::Arc;
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::address::{PackageId, ProviderAddr};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::run_blocking;
-use crate::mirror::format::{RetainedVersions, Yanked};
+use crate::mirror::format::Yanked;
 use crate::mirror::provider_source::VerifiedMirrorSource;
 use crate::mirror::providers::lock::lock_mirror;
-use crate::mirror::providers::requirements::MirrorRequirement;
 use crate::mirror::store::{
     LastRequests, MirrorError, MirrorLock, MirrorStore, MirroredProvider, StoredCatalogEntry,
     YankedVersions,
 };
 use crate::provider::{
-    AcceptedLayouts, PlatformChoice, PolicySource, ReleasePolicy, VersionChoice, resolve,
+    AcceptedLayouts, PlatformChoice, PolicySource, ProviderRequirement, ReleasePolicy,
+    RetainedVersions, VersionChoice, resolve,
 };
 use crate::report::{Action, PackageOutcome, Reporter, Summary, WriteMode};
+use crate::signature::Verdict;
 use crate::version::{Prereleases, Version};
 
 #[derive(Debug, Clone)]
 pub(crate) struct PruneRequest {
     pub store: MirrorStore,
     /// What the mirror is needed for, besides the wishes of earlier runs of `mirror`.
-    pub requirements: Vec<MirrorRequirement>,
+    pub requirements: Vec<ProviderRequirement>,
     /// How long the wishes of a run count.
     pub retention_period: SignedDuration,
     /// How long files are kept after their version has left the views.

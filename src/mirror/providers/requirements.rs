@@ -9,7 +9,6 @@ use jiff::SignedDuration;
 use crate::address::{ProviderAddr, ProviderRequest, Tool};
 use crate::configuration::RootModule;
 use crate::diagnostic::Diagnostic;
-use crate::hash::PackageHash;
 use crate::http::SpecifiedBy;
 use crate::lockfile::{ProviderLock, no_lock_file};
 use crate::mirror::format::Retention;
@@ -17,54 +16,18 @@ use crate::mirror::store::{MirrorStore, YankedVersions};
 use crate::project::{
     RootRequirements, adopt_terraform_locks, read_lock_file, read_locks, root_requirements,
 };
-use crate::provider::VersionChoice;
+use crate::provider::{ProviderRequirement, VersionChoice, VersionLimit};
 use crate::report::Warnings;
 use crate::settings::display_path_in_repository;
-use crate::version::{LatestVersions, Prereleases, Version, VersionConstraints};
-
-/// A provider, and which versions of it to mirror.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct MirrorRequirement {
-    pub addr: ProviderAddr,
-    pub constraints: VersionConstraints,
-    pub choice: VersionChoice,
-    /// The version in a lock file, which may have any age.
-    pub previous: Option<Version>,
-    /// The hashes that a lock file has for an exactly chosen version. If a package matches none of
-    /// them, it will be rejected where that lock file is used.
-    pub locked: Vec<PackageHash>,
-    /// What needs the provider, for people who read the mirror's lists.
-    pub by: Option<String>,
-    /// Who chose the provider's registry.
-    pub host_by: SpecifiedBy,
-}
-
-/// How many versions to mirror.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum VersionLimit {
-    /// Neither: one version, which is the locked one if there is a lock.
-    Default,
-    /// `--latest N`, `--all-versions`, or what the project file says.
-    Latest(LatestVersions),
-}
-
-impl VersionLimit {
-    /// Which of the matching versions to mirror, if there is no lock.
-    pub(crate) fn choice(self) -> VersionChoice {
-        match self {
-            Self::Default => VersionChoice::Newest(LatestVersions::ONE),
-            Self::Latest(latest) => VersionChoice::Newest(latest),
-        }
-    }
-}
+use crate::version::{Prereleases, Version, VersionConstraints};
 
 /// The wishes for addresses on the command line, or in the project file `by`.
 pub(crate) fn requirements_from_requests(
     requests: Vec<ProviderRequest>,
     options: VersionLimit,
     by: Option<&Path>,
-) -> Vec<MirrorRequirement> {
-    let requirement = |request: ProviderRequest| MirrorRequirement {
+) -> Vec<ProviderRequirement> {
+    let requirement = |request: ProviderRequest| ProviderRequirement {
         addr: request.addr,
         constraints: request.constraints,
         choice: options.choice(),
@@ -79,7 +42,7 @@ pub(crate) fn requirements_from_requests(
 /// The wishes for everything that a mirror has. Blocks.
 pub(crate) fn requirements_from_mirror(
     store: &MirrorStore,
-) -> Result<Vec<MirrorRequirement>, Diagnostic> {
+) -> Result<Vec<ProviderRequirement>, Diagnostic> {
     let inventory = store.inventory()?;
     let has_packages = !(inventory.is_empty() && store.module_inventory()?.is_empty());
     // If nothing is new, a disk only says what is wanted.
@@ -94,7 +57,7 @@ pub(crate) fn requirements_from_mirror(
             let hidden = store.hidden(&addr)?;
             versions.retain(|version| !hidden.contains_key(version));
         }
-        requirements.extend(versions.into_iter().map(|version| MirrorRequirement {
+        requirements.extend(versions.into_iter().map(|version| ProviderRequirement {
             addr: addr.clone(),
             constraints: VersionConstraints::default(),
             choice: VersionChoice::Exactly(version),
@@ -135,7 +98,7 @@ pub(crate) fn requirements_from_root(
     root: &RootModule,
     options: VersionLimit,
     failures: &mut Vec<Diagnostic>,
-) -> Result<Vec<MirrorRequirement>, Diagnostic> {
+) -> Result<Vec<ProviderRequirement>, Diagnostic> {
     let mut required = root_requirements(root, Warnings::Show)?;
     failures.extend(required.missing_module_error());
     failures.append(&mut required.failures);
@@ -147,7 +110,7 @@ pub(crate) fn requirements_from_required(
     required: RootRequirements,
     root: &RootModule,
     options: VersionLimit,
-) -> Result<Vec<MirrorRequirement>, Diagnostic> {
+) -> Result<Vec<ProviderRequirement>, Diagnostic> {
     let locks = read_locks(root)?;
     let locks = adopt_terraform_locks(locks, root.tool, Warnings::Show);
     let (mut requirements, by) = (Vec::new(), Some(display_path_in_repository(&root.dir)));
@@ -165,7 +128,7 @@ pub(crate) fn requirements_from_required(
         };
         let is_of_others = required.third_party_hosts.contains(addr.hostname());
         let host_by = if is_of_others { SpecifiedBy::ThirdParty } else { SpecifiedBy::User };
-        requirements.push(MirrorRequirement {
+        requirements.push(ProviderRequirement {
             addr,
             constraints,
             choice,
@@ -193,7 +156,7 @@ pub(crate) fn requirements_from_lock_file(
     path: &Path,
     tool: Tool,
     hosts: LockedHosts,
-) -> Result<Vec<MirrorRequirement>, Diagnostic> {
+) -> Result<Vec<ProviderRequirement>, Diagnostic> {
     // Elsewhere a missing file means that nothing is locked, but the user named this one.
     if !path.exists() {
         return Err(no_lock_file(path));
@@ -205,7 +168,7 @@ pub(crate) fn requirements_from_lock_file(
             LockedHosts::ToolDefault => locked.with_default_registry(tool),
         };
         let addr = addr.unwrap_or_else(|| locked.clone());
-        MirrorRequirement {
+        ProviderRequirement {
             constraints: VersionConstraints::default(),
             choice: VersionChoice::Exactly(lock.version.clone()),
             previous: Some(lock.version.clone()),

@@ -13,13 +13,13 @@ use jiff::Timestamp;
 use crate::address::ProviderAddr;
 use crate::diagnostic::Diagnostic;
 use crate::fs::run_blocking;
-use crate::mirror::format::{RetainedVersions, Yanked};
+use crate::mirror::format::Yanked;
 use crate::mirror::providers::run::MirrorRun;
 use crate::mirror::providers::yank_decision::{
     KnownVersions, RuleFailures, YankDecision, all_denied, denied_error,
 };
 use crate::mirror::store::{MirrorError, YankedVersions};
-use crate::provider::Resolution;
+use crate::provider::{Resolution, RetainedVersions};
 use crate::report::WriteMode;
 use crate::settings::KnownProviders;
 use crate::version::Version;

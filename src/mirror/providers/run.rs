@@ -20,7 +20,7 @@ use crate::mirror::providers::key_trust::{KeyTrust, NewKeyPolicy, SignerFiles};
 use crate::mirror::providers::lock::lock_mirror;
 use crate::mirror::providers::pending_index::PendingIndexUpdates;
 use crate::mirror::providers::prune::package_versions;
-use crate::mirror::providers::requirements::{MirrorRequirement, MirrorStatus};
+use crate::mirror::providers::requirements::MirrorStatus;
 use crate::mirror::store::{
     KeptPackage, MirrorError, MirrorInventory, MirrorLock, MirrorStore, PresentCheck,
     ReleaseMetadata,
@@ -28,9 +28,9 @@ use crate::mirror::store::{
 use crate::package::{ContentHashes, TrustSource, unix_seconds};
 use crate::provider::{
     ExpectedChecksums, MissingPlatformPolicy, PackageError, PackageLocation, PackageMeta,
-    PackageSource, PlatformChoice, Prepared, ProviderFetcher, ReleaseChecksums, Resolution,
-    UnpackMode, VerifiedDownload, VersionChoice, WorkerSlot, claim_download_file, resolve,
-    run_largest_first,
+    PackageSource, PlatformChoice, Prepared, ProviderFetcher, ProviderRequirement,
+    ReleaseChecksums, Resolution, UnpackMode, VerifiedDownload, VersionChoice, WorkerSlot,
+    claim_download_file, resolve, run_largest_first,
 };
 use crate::report::{
     Action, PackageOutcome, Reporter, Stage, Summary, WriteMode, package_span, provider_span,
@@ -39,7 +39,7 @@ use crate::version::{Prereleases, Version};
 
 #[derive(Debug, Clone)]
 pub(crate) struct MirrorRequest {
-    pub requirements: Vec<MirrorRequirement>,
+    pub requirements: Vec<ProviderRequirement>,
     pub platforms: PlatformChoice,
     /// What the mirror's users have, or do not want.
     pub except: AlreadyPresent,
@@ -244,7 +244,7 @@ pub(crate) struct MirrorRun<'a> {
 }
 
 fn locked_hashes(
-    requirements: &[MirrorRequirement],
+    requirements: &[ProviderRequirement],
 ) -> BTreeMap<(&ProviderAddr, &Version), Vec<&[PackageHash]>> {
     let mut locked = BTreeMap::<_, Vec<_>>::new();
     for requirement in requirements.iter().filter(|requirement| !requirement.locked.is_empty()) {
@@ -521,7 +521,7 @@ Err(PackageError::OtherArchive(error.hint(hint)))
             return Ok(outcome);
         }
         let fetched = self.fetcher.fetch(&meta, &path, part, slot, UnpackMode::HashesOnly).await?;
-        self.fetcher.reporter.stage(&id, Stage::Verifying);
+        self.fetcher.reporter.on_stage(&id, Stage::Verifying);
         let (store, offer) = (self.verifying_store(&id.addr), release_metadata(&meta));
         let verdict = fetched.package.verdict().clone();
         let size = fetched.package.size();

@@ -6,13 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use parking_lot::MutexGuard;
 
-use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::address::{PackageId, ProviderAddr};
 use crate::diagnostic::{Classify, ExitCode, with_causes};
 use crate::fs::run_blocking;
 use crate::mirror::providers::run::{MirrorRun, kept_outcome};
 use crate::mirror::store::{MirrorError, PresentCheck};
 use crate::provider::{PackageError, PackageMeta, Prepared, SourceError, run_largest_first};
 use crate::report::{Action, PackageOutcome, Summary, package_span};
+use crate::signature::Verdict;
 
 impl MirrorRun<'_> {
     /// The outcome for a package whose source cannot be asked. An archive that is there and that

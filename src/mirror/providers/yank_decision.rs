@@ -149,7 +149,7 @@ ExitCode::Local.error(message).hint(hint)
 })
     }
 
-    /// What changes for all clients of the mirror `root`. Notes that are `with_compromised_registry` from another mirror
+    /// What changes for all clients of the mirror `root`. Notes that are taken over from another mirror
     /// are named even if they are about versions that do not exist yet: somebody may have added them on the
     /// way. Nothing proves the archives of `unverified` versions.
     pub(crate) fn warnings(

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use serde_json::json;
 
-use crate::address::{PackageId, Platform, ProviderAddr, SigningKey};
+use crate::address::{PackageId, Platform, ProviderAddr};
 use crate::fs::MirrorProtocol;
 use crate::hash::PackageHash;
 use crate::mirror::format::{ChecksumsDocument, ProviderCatalogEntry, Yanked, describe_yanked};
@@ -21,7 +21,7 @@ use crate::registry::{
     ArchiveEntry, GpgPublicKey, ListedPlatform, ListedVersion, MirrorIndex, PackageResponse,
     SigningKeys, VersionDocument, VersionsResponse,
 };
-use crate::signature::{Signer, fingerprints};
+use crate::signature::{Signer, SigningKey, fingerprints};
 use crate::version::Version;
 
 /// A file that clients read.

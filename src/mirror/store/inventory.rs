@@ -35,8 +35,6 @@ pub struct MirrorInventory {
     pub providers: BTreeMap<ProviderAddr, MirroredProvider>,
     /// Files and directories that belong to no provider.
     pub stray: Vec<PathBuf>,
-    /// The directories among them. The tools may take their invalid names for those of any provider.
-    pub(crate) unparsed: Vec<PathBuf>,
 }
 
 /// What a mirror directory contains for a provider.
@@ -94,7 +92,7 @@ impl MirrorInventory {
             let host = Hostname::lenient_display(name).parse::<Hostname>().ok();
             match host.filter(|_| entry.is_directory()) {
                 Some(host) => inventory.take_host(&host, &entry, &mut reader),
-                None => inventory.take_stray(entry),
+                None => inventory.stray.push(entry.path),
             }
         }
         Ok((inventory, reader.failures))
@@ -177,13 +175,6 @@ impl MirrorInventory {
         self.stray.extend(others.map(|entry| entry.path));
     }
 
-    fn take_stray(&mut self, entry: TreeEntry) {
-        if entry.is_directory() {
-            self.unparsed.push(entry.path.clone());
-        }
-        self.stray.push(entry.path);
-    }
-
     fn take_host(&mut self, host: &Hostname, dir: &TreeEntry, reader: &mut Reader<'_>) {
         for namespace in usual_first(reader.entries(&dir.path), is_lower_case) {
             if !namespace.is_directory() {
@@ -198,7 +189,7 @@ impl MirrorInventory {
                         let provider = self.providers.entry(addr.clone()).or_default();
                         provider.take(&addr, &ty.path, reader);
                     }
-                    None => self.take_stray(ty),
+                    None => self.stray.push(ty.path),
                 }
             }
         }

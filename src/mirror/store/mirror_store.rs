@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::address::{PackageId, ProviderAddr};
 use crate::archive::{hash_directory, inspect};
 use crate::diagnostic::ExitCode;
 use crate::fs;
@@ -35,6 +35,7 @@ use crate::mirror::store::module_mirror::ModuleMirror;
 use crate::mirror::store::provider_files::ProviderFiles;
 use crate::mirror::store::verifier::{ProviderVerifier, TrustPolicy};
 use crate::package::VerifiedPackage;
+use crate::signature::Verdict;
 use crate::version::Version;
 
 /// Even with many platforms and keys, the documents of a mirror are much smaller.

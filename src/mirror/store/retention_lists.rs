@@ -8,9 +8,10 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::address::ProviderAddr;
 use crate::json::JsonError;
-use crate::mirror::format::{RetainedVersions, Retention, RetentionList};
+use crate::mirror::format::{Retention, RetentionList};
 use crate::mirror::store::error::MirrorError;
 use crate::mirror::store::mirror_store::{MirrorLock, MirrorStore};
+use crate::provider::RetainedVersions;
 use crate::version::Version;
 
 /// In the mirror's root.

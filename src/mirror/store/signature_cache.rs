@@ -8,10 +8,9 @@ use std::time::SystemTime;
 
 use parking_lot::Mutex;
 
-use crate::address::SigningKey;
 use crate::hash::Sha256Digest;
 use crate::mirror::format::ChecksumsDocument;
-use crate::signature::{SignatureError, Signer, revoked_keys, verify_detached};
+use crate::signature::{SignatureError, Signer, SigningKey, revoked_keys, verify_detached};
 
 type Checked = Result<Signer, SignatureError>;
 

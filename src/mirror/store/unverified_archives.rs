@@ -1,7 +1,7 @@
 //! Archives in a mirror that no registry vouches for: `terraform providers mirror`, a person or another
 //! mirror gave them.
 
-use crate::address::{PackageId, Verdict};
+use crate::address::PackageId;
 use crate::fs;
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::mirror::format::ProviderCatalogEntry;
@@ -11,6 +11,7 @@ use crate::mirror::store::mirror_store::{
 };
 use crate::mirror::store::verifier::{ProviderVerifier, claims_signature};
 use crate::registry::{ArchiveEntry, VersionDocument};
+use crate::signature::Verdict;
 
 impl MirrorStore {
     /// The archives of a provider for which no registry vouches, because another program or a mirror

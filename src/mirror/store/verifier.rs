@@ -25,7 +25,7 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 
-use crate::address::{PackageId, Platform, ProviderAddr, SigningKey, Tool, Verdict};
+use crate::address::{PackageId, Platform, ProviderAddr, Tool};
 use crate::cache::PackageCache;
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::mirror::format::{ChecksumsDocument, ProviderCatalogEntry};
@@ -36,7 +36,7 @@ use crate::mirror::store::signature_cache::SignatureCache;
 use crate::mirror::store::verification_issue::{VerificationIssue, VerificationIssueKind};
 use crate::signature::{
     ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, Shasums, SignatureError,
-    Signer, fingerprints,
+    Signer, SigningKey, Verdict, fingerprints,
 };
 use crate::version::Version;
 

@@ -13,7 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::address::{PackageId, ProviderAddr};
 use crate::archive::unpack;
 use crate::fs;
 use crate::fs::{LocalCopy, RootedPath, TempDir};
@@ -26,6 +26,7 @@ use crate::mirror::store::layout::{MirrorLayout, StorageForm};
 use crate::mirror::store::mirror_store::{MAX_DOCUMENT_BYTES, MirrorLock, MirrorStore};
 use crate::mirror::store::verifier::ProviderVerifier;
 use crate::registry::MirrorIndex;
+use crate::signature::Verdict;
 use crate::version::Version;
 
 /// A reason is a sentence.

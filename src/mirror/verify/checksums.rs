@@ -7,10 +7,11 @@
 
 use std::path::Path;
 
-use crate::address::{Platform, Verdict};
+use crate::address::Platform;
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::mirror::verify::checks::ProviderChecks;
 use crate::report::{Finding, FindingKind};
+use crate::signature::Verdict;
 use crate::version::Version;
 
 impl ProviderChecks<'_> {

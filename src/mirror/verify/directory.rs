@@ -14,7 +14,7 @@ use futures_util::{StreamExt, stream};
 use tokio::sync::Semaphore;
 use tracing::Instrument;
 
-use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::address::{PackageId, ProviderAddr};
 use crate::diagnostic::Diagnostic;
 use crate::fs::{TreeFile, run_blocking};
 use crate::hash::HashScheme;
@@ -30,7 +30,7 @@ use crate::report::{
     Action, CheckedDetails, Finding, FindingKind, FindingSubject, Reporter, VerifiedAgainst,
     VerifyReport, provider_span,
 };
-use crate::signature::{ExpiredKeyPolicy, KnownSigners, Signer};
+use crate::signature::{ExpiredKeyPolicy, KnownSigners, Signer, Verdict};
 use crate::version::Version;
 
 #[derive(Debug, Clone)]

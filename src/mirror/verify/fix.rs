@@ -15,12 +15,14 @@ use crate::diagnostic::Diagnostic;
 use crate::fs::run_blocking;
 use crate::http::SpecifiedBy;
 use crate::mirror::providers::{
-    AlreadyPresent, MirrorRequest, MirrorRequirement, MirrorStatus, NewKeyPolicy, SignerFiles,
-    lock_mirror, mirror,
+    AlreadyPresent, MirrorRequest, MirrorStatus, NewKeyPolicy, SignerFiles, lock_mirror, mirror,
 };
-use crate::mirror::store::{MirrorError, MirrorStore, PresentCheck, ProviderVerifier};
+use crate::mirror::store::{
+    MirrorError, MirrorLayout, MirrorStore, PresentCheck, ProviderVerifier,
+};
 use crate::provider::{
-    MissingPlatformPolicy, PackageSource, PlatformChoice, ProviderFetcher, VersionChoice,
+    MissingPlatformPolicy, PackageSource, PlatformChoice, ProviderFetcher, ProviderRequirement,
+    VersionChoice,
 };
 use crate::report::{FindingKind, PackageOutcome, VerifyReport};
 use crate::signature::KnownSignersFile;
@@ -81,7 +83,7 @@ impl FixMirrorRequest {
     fn order(
         &self,
         platforms: BTreeSet<Platform>,
-        requirements: Vec<MirrorRequirement>,
+        requirements: Vec<ProviderRequirement>,
     ) -> MirrorRequest {
         MirrorRequest {
             requirements,
@@ -144,7 +146,7 @@ async fn delete_damaged(
     Ok(())
 }
 
-type Fetches = BTreeMap<BTreeSet<Platform>, Vec<MirrorRequirement>>;
+type Fetches = BTreeMap<BTreeSet<Platform>, Vec<ProviderRequirement>>;
 
 /// The packages whose bytes or proofs are wrong or missing, by the platforms that each version
 /// lacks.
@@ -165,7 +167,8 @@ fn to_fetch(
             read.map_err(|error| failures.push(error.into())).ok()
         });
         let is_wanted = verifier.as_ref().is_some_and(|verifier| {
-            let is_there = finding.kind != FindingKind::Missing || finding.is_in_record();
+            let is_there = finding.kind != FindingKind::Missing
+                || finding.path.as_deref().is_some_and(MirrorLayout::is_catalog_path);
             let is_known = is_there || verifier.package_entry(&id).is_some();
             wants_all || (!verifier.catalog().is_empty() && is_known)
         });
@@ -175,7 +178,7 @@ fn to_fetch(
     }
     let mut fetches = Fetches::new();
     for ((addr, version), platforms) in wanted {
-        fetches.entry(platforms).or_default().push(MirrorRequirement {
+        fetches.entry(platforms).or_default().push(ProviderRequirement {
             addr,
             constraints: VersionConstraints::default(),
             choice: VersionChoice::Exactly(version),

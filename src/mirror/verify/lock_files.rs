@@ -12,25 +12,27 @@
 //!   cases look alike; both are reported as problems, and the report names the platforms whose
 //!   hashes are locked.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::address::{PackageId, Platform, Verdict};
+use crate::address::{PackageId, Platform};
 use crate::archive::{PackageContents, inspect};
-use crate::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
+use crate::diagnostic::{Classify, ExitCode, with_causes};
 use crate::fs;
 use crate::fs::{RootedPath, TempDir, run_blocking};
 use crate::hash::{HashScheme, PackageHash};
 use crate::http::SingleFlightCache;
 use crate::lockfile::ProviderLock;
+use crate::mirror::store::MirrorStore;
 use crate::mirror::verify::locked_modules::missing_modules;
+use crate::mirror::verify::unpublished_hashes::find_unpublished_hashes;
 use crate::package::UnpackedPackage;
 use crate::project::{
-    LockFileSet, MirrorToVerify, PackageLocks, ParsedLockFile, VerifyLocksRequest,
-    comparable_hashes, format_hashes,
+    LockFileSet, PackageLocks, ParsedLockFile, VerifyLocksRequest, VerifyResults,
+    comparable_hashes, finding_kind, format_hashes,
 };
 use crate::provider::{
     PackageError, PackageLocation, PackageMeta, PackageSource, Prepared, ProviderFetcher,
@@ -40,6 +42,17 @@ use crate::registry::AvailableVersion;
 use crate::report::{
     Action, CheckedDetails, Finding, FindingKind, PackageOutcome, VerifyReport, package_span,
 };
+use crate::signature::Verdict;
+
+#[derive(Debug, Clone)]
+pub(crate) enum MirrorToVerify {
+    Directory(MirrorStore),
+    /// A network mirror, whose packages have to be downloaded.
+    Network {
+        /// Directory for temporary files.
+        temp_dir: PathBuf,
+    },
+}
 
 /// Compares lock files with what a mirror serves.
 pub(crate) async fn verify_mirrored(
@@ -63,8 +76,9 @@ pub(crate) async fn verify_mirrored(
     let work = |work, slot| run.examine(work, slot);
     run_largest_first(wanted, request.jobs, |(id, _)| package_span(id), prepare, work).await;
     let mut account = run.account.into_inner();
-    let invented = read.find_unpublished_hashes(path).await;
+    let mut invented = Vec::new();
     if let MirrorToVerify::Directory(store) = path {
+        invented = find_unpublished_hashes(store, &read).await;
         for location in &request.locks {
             match missing_modules(&store.modules(), location) {
                 Ok(warning) => warning.iter().for_each(|it| tracing::warn!("{it}")),
@@ -77,15 +91,7 @@ pub(crate) async fn verify_mirrored(
     findings.extend(account.findings);
     let mut failures = read.failures;
     failures.extend(account.failures);
-    VerifyReport::new(account.looked_at, findings, failures)
-}
-
-/// The results so far.
-#[derive(Default)]
-pub(crate) struct Results {
-    pub(crate) looked_at: BTreeMap<PackageId, CheckedDetails>,
-    pub(crate) findings: Vec<Finding>,
-    pub(crate) failures: Vec<Diagnostic>,
+    VerifyReport::new(account.checked, findings, failures)
 }
 
 struct LockCheckRun<'a> {
@@ -94,7 +100,7 @@ struct LockCheckRun<'a> {
     path: &'a MirrorToVerify,
     platforms: &'a BTreeSet<Platform>,
     examined: SingleFlightCache<PackageId, CheckResult>,
-    account: Mutex<Results>,
+    account: Mutex<VerifyResults>,
 }
 
 /// A package to check.
@@ -331,11 +337,11 @@ impl LockCheckRun<'_> {
         let outcome = PackageOutcome::new(id.clone(), action, verdict, size);
         self.fetcher.reporter.on_finish(&outcome);
         let mut account = self.account();
-        account.looked_at.insert(id, known);
+        account.checked.insert(id, known);
         account.findings.extend(findings);
     }
 
-    fn account(&self) -> MutexGuard<'_, Results> {
+    fn account(&self) -> MutexGuard<'_, VerifyResults> {
         self.account.lock()
     }
 }
@@ -366,25 +372,6 @@ fn wrong_or_failed(failure: PackageError) -> Result<CheckResult, PackageError> {
         return Err(failure);
     }
     Ok(CheckResult::Invalid(finding_kind(&failure), with_causes(&failure)))
-}
-
-/// The kind of problem that an invalid package is.
-pub(crate) fn finding_kind(failure: &PackageError) -> FindingKind {
-    match failure {
-        PackageError::Archive(_) | PackageError::Unpacked(_) | PackageError::DirectoryHash(_) => {
-            FindingKind::Damaged
-        }
-        PackageError::Unsigned(_) => FindingKind::Unsigned,
-        PackageError::ExpiredKey(_) => FindingKind::ExpiredKey,
-        PackageError::ChangedKey(_) => FindingKind::ChangedKey,
-        PackageError::RevokedKey(_) => FindingKind::BadSignature,
-        PackageError::Source(_)
-        | PackageError::Download(_)
-        | PackageError::LockMismatch(_)
-        | PackageError::OtherArchive(_)
-        | PackageError::Disk(_)
-        | PackageError::Other(_) => FindingKind::Mismatch,
-    }
 }
 
 fn of_archive(id: &PackageId, path: &Path) -> Result<CheckResult, PackageError> {

@@ -18,5 +18,4 @@ pub(crate) use directory::VerifyMirrorError;
 pub use directory::{VerifyMirrorRequest, verify_mirror};
 pub(crate) use fix::{FixMirrorRequest, MissingPackages, fix_mirror};
 pub use hashes::ArchiveHashCache;
-pub(crate) use lock_files::{Results, finding_kind, verify_mirrored};
-pub(crate) use unpublished_hashes::{NamedLock, find_unpublished_hashes};
+pub(crate) use lock_files::{MirrorToVerify, verify_mirrored};

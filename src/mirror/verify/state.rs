@@ -163,8 +163,8 @@ impl ProviderState {
         };
         let finding = Finding::new(FindingKind::Unreadable, subject);
         let finding = finding.at(&path).actual(&with_causes(&source));
-        self.findings.push(if finding.is_in_record() {
-            finding.because(UNREADABLE_RECORD)
+        self.findings.push(if MirrorLayout::is_catalog_path(&path) {
+            Finding { needs_manual_fix: true, ..finding.because(UNREADABLE_RECORD) }
         } else {
             finding
         });

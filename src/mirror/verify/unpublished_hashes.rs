@@ -4,19 +4,36 @@
 use std::sync::Arc;
 
 use crate::address::ProviderAddr;
+use crate::fs::run_blocking;
 use crate::hash::{HashScheme, PackageHash};
 use crate::lockfile::ProviderLock;
 use crate::mirror::store::MirrorStore;
-use crate::project::comparable_hashes;
+use crate::project::{LockFileSet, ParsedLockFile, comparable_hashes};
 use crate::report::{Finding, FindingKind, FindingSubject};
 use crate::version::Version;
 
 /// The name of a lock file, one of its providers, and the lock.
-pub(crate) type NamedLock = (Option<String>, ProviderAddr, Arc<ProviderLock>);
+type NamedLock = (Option<String>, ProviderAddr, Arc<ProviderLock>);
+
+/// Finds the locked hashes that the signed documents in a mirror directory contradict.
+pub(super) async fn find_unpublished_hashes(
+    store: &MirrorStore,
+    files: &LockFileSet,
+) -> Vec<Finding> {
+    let named_locks = |lock: &ParsedLockFile| {
+        let providers = lock.locks.iter().flat_map(|locks| &locks.providers);
+        let name = lock.location.name.clone();
+        let entries = providers.map(|(addr, lock)| (name.clone(), addr.clone(), lock.clone()));
+        entries.collect::<Vec<NamedLock>>()
+    };
+    let locks: Vec<NamedLock> = files.locks.iter().flat_map(named_locks).collect();
+    let store = store.clone();
+    run_blocking(move || compare_with_signed_hashes(&store, &locks)).await
+}
 
 /// The `zh` hashes that are not in the signed document of their version, although that contains
 /// other hashes of the same lock. If nothing is proved, nothing is reported. Blocks.
-pub(crate) fn find_unpublished_hashes(store: &MirrorStore, locks: &[NamedLock]) -> Vec<Finding> {
+fn compare_with_signed_hashes(store: &MirrorStore, locks: &[NamedLock]) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (name, addr, lock) in locks {
         let Some(published) = signed_hashes(store, addr, &lock.version) else {

@@ -1,9 +1,10 @@
 //! Module packages from buckets: an archive, or a directory of objects (facts/modules 4.5).
 //!
-//! Modules and registries of others name buckets, too. Attacks and answers:
-//! - *An address that gets this machine's credentials, or a private package with their help*: who chose
-//!   the address decides which credentials are used (see [`BucketCredentials`]).
-//! - *Credentials in the address, such as the name of a profile*: only count in the user's own modules.
+//! Third-party modules and registries name buckets, too. Threats and mitigations:
+//! - *An address that gets this machine's credentials, or a private package with their help*: who
+//!   chose the address decides which credentials are used (see [`BucketCredentials`]).
+//! - *Credentials in the address, such as the name of a profile*: only count in the user's own
+//!   modules.
 //! - *Objects with the names of other files*: they are created like the files of archives.
 
 use std::fs::File;
@@ -31,14 +32,15 @@ const MAX_CONCURRENT_DOWNLOADS: usize = 16;
 #[derive(Debug)]
 pub(super) struct BucketGetter {
     reader: ObjectReader,
-    /// The server that would need a login, if this machine's own is withheld.
+    /// The server, if requests go without credentials because this machine's are not allowed for
+    /// it.
     unauthenticated_server: Option<Url>,
 }
 
 /// The credentials for a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum BucketCredentials {
-    /// Everything that the library finds, also at the servers that give credentials to a cloud's machines.
+    /// Everything that `object_store` finds, including credentials from instance metadata servers.
     Any,
     /// Those in the environment and in files, for the cloud to which they belong.
     Environment,
@@ -57,7 +59,8 @@ impl BucketGetter {
         let source = &module.module;
         let url = Url::parse(source.url()).map_err(|_| ModuleFetchError::bad_url())?;
         let address = ObjectAddress::parse(&source.getter(), &url)?;
-        // Everybody's buckets are on the hosts of Amazon and Google, so that naming these allows nothing.
+        // Everybody's buckets are on the hosts of Amazon and Google, so that naming these allows
+        // nothing.
         let server = address.allowlist_url();
         let access = server
             .as_ref()
@@ -81,8 +84,8 @@ impl BucketGetter {
         self.reader.download(to, cap).await.map_err(|error| self.map_error(error))
     }
 
-    /// Writes all objects below the directory to the empty directory `dest`. Returns the digest in the
-    /// `h1:` hash of the files, which takes the place of an archive's digest.
+    /// Writes all objects below the directory to the empty directory `dest`. Returns the digest in
+    /// the `h1:` hash of the files, which stands in for an archive's digest.
     pub(super) async fn fetch_directory(
         &self,
         dest: &RootedPath,
@@ -164,7 +167,7 @@ impl BucketCredentials {
         }
     }
 
-    /// The variables in which the library looks for settings.
+    /// The variables in which `object_store` looks for settings.
     fn variables(&self, environment: &Environment) -> Result<Vec<(String, String)>, Diagnostic> {
         let owned = |(name, value): (&str, &str)| (name.to_owned(), value.to_owned());
         let variable = |name: &str, value: &str| owned((name, value));
@@ -203,7 +206,7 @@ impl BucketCredentials {
     }
 }
 
-/// Whether a variable only says how a store is reached.
+/// Whether a variable only configures the endpoint of an object store.
 fn is_endpoint_variable((name, _): &(&str, &str)) -> bool {
     environment::AWS_ENDPOINTS.contains(name)
         || [environment::AWS_ALLOW_HTTP, environment::GOOGLE_BASE_URL].contains(name)

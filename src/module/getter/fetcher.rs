@@ -1,9 +1,9 @@
 //! Fetches remote module sources: selects the getter for a source and follows the redirects of
 //! servers (facts/modules 1.4, 2.5, 4).
 //!
-//! Sources come from configurations, registries and redirects. Attacks and answers:
+//! Sources come from configurations, registries and redirects. Threats and mitigations:
 //! - *A registry or server that refers to the local disk*: only sources in configurations may do
-//!   that. The registry client refuses such locations, and redirects are checked here.
+//!   that. The registry client refuses such locations, and `http` checks redirects.
 //! - *Endless redirects*: refused after [`MAX_REDIRECTS`].
 //! - *A subdirectory that is a link to the outside, or contains `..`*: refused when it is resolved.
 //! - For attacks by archives, git and its servers see `unpack_module` and `git`.
@@ -12,14 +12,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::address::{PackageDir, RemoteModule, Tool};
-use url::Url;
 
 use crate::archive::{ModuleLimits, unpack_module};
 use crate::diagnostic::ExitCode;
 use crate::fs::{DiskError, RootedPath, TempDir, TempFile, run_blocking};
 use crate::git::{GitClient, GitSource};
 use crate::hash::{PackageIdentity, Sha256Digest};
-use crate::http::{Client, RetryPolicy, SpecifiedBy, is_safe_reference};
+use crate::http::{Client, RetryPolicy, SpecifiedBy};
 use crate::module::getter::bucket::BucketGetter;
 use crate::module::getter::error::ModuleFetchError;
 use crate::module::getter::file::LocalModule;
@@ -33,7 +32,7 @@ use crate::settings::Environment;
 /// The maximum number of redirects (facts 2.5).
 const MAX_REDIRECTS: usize = 10;
 
-/// Fetches packages of remote modules.
+/// Downloads the packages of remote module sources, without the cache.
 #[derive(Debug, Clone)]
 pub struct ModuleFetcher {
     /// `None` with `--offline`.
@@ -46,13 +45,15 @@ pub struct ModuleFetcher {
     /// The limits for archives and repositories.
     pub limits: ModuleLimits,
     pub git: GitClient,
-    /// The credentials for buckets are there.
+    /// Supplies the credentials for buckets.
     pub environment: Environment,
 }
 
+/// The result of a fetch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FetchedModule {
-    /// The package's files are in the destination directory. The value identifies what was fetched.
+    /// The package's files are in the destination directory. The value is its commit or archive
+    /// digest.
     Files(PackageIdentity),
     /// The package is this local directory, to which `terraform` and `tofu` create a link.
     Symlink(PathBuf),
@@ -189,8 +190,8 @@ impl ModuleFetcher {
         Ok(PackageIdentity::Archive(digest))
     }
 
-    /// Downloads the archive of the http or bucket source `module` to a file next to `near`, and checks it
-    /// against the `checksum` of the source.
+    /// Downloads the archive of the http or bucket source `module` to a file next to `near`, and
+    /// checks it against the `checksum` of the source.
     pub async fn fetch_archive(
         &self,
         module: &SpecifiedModule,
@@ -224,18 +225,6 @@ impl ModuleFetcher {
             getter.bucket = Some(BucketGetter::open(module, &getter.http, &self.environment)?);
         }
         Ok(getter)
-    }
-}
-
-/// Refuses redirects to addresses that the server at `url` must not use.
-pub(crate) fn validate_redirect(
-    url: &str,
-    next: SpecifiedModule,
-) -> Result<SpecifiedModule, ModuleFetchError> {
-    let request_url = Url::parse(url).map_err(|_| ModuleFetchError::bad_url())?;
-    match next.module.redirect_refusal_reason(|to| is_safe_reference(&request_url, to)) {
-        Some(reason) => Err(ModuleFetchError::refused_redirect(&next.module.redacted(), reason)),
-        None => Ok(next),
     }
 }
 

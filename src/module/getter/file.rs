@@ -12,6 +12,7 @@ use crate::archive::{
 use crate::diagnostic::ExitCode;
 use crate::fs;
 use crate::fs::{DiskError, RootedPath};
+use crate::git::source_errors;
 use crate::hash::Sha256Digest;
 use crate::module::getter::error::ModuleFetchError;
 use crate::module::getter::http::{ArchiveFile, verify_checksum};
@@ -58,7 +59,7 @@ pub(super) fn resolve_file_url(url: &str, tool: Tool) -> Result<LocalModule, Mod
     match url_format {
         UrlFormat::Archive(format) => local_archive(&path, format, checksum),
         UrlFormat::SingleFile => Err(ModuleFetchError::single_file()),
-        UrlFormat::None if checksum.is_some() => Err(ModuleFetchError::checksum_of_directory()),
+        UrlFormat::None if checksum.is_some() => Err(source_errors::checksum_of_directory().into()),
         UrlFormat::None if path.is_dir() => Ok(LocalModule::Directory(path)),
         UrlFormat::None => Err(ModuleFetchError::no_local(&path)),
     }
@@ -76,7 +77,8 @@ fn local_archive(
     Ok(LocalModule::Archive(ArchiveFile { path, format, checksum }))
 }
 
-/// A source can name any file. So errors do not quote it, and only have the digest of a real archive.
+/// Unpacks a local archive and returns its SHA-256. A source can name any file, so errors never
+/// quote its content, and the checksum is only compared once the file has unpacked as an archive.
 pub(super) fn unpack(
     archive: &ArchiveFile,
     dest: &RootedPath,

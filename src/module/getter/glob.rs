@@ -1,13 +1,15 @@
 //! Patterns for one name in the subdirectory of a module source, as the tools read them.
 //!
-//! A package can have both `a` and `[a]`. A check that reads a pattern in another way than the tools looks at
-//! the wrong one. Libraries for patterns differ from the tools in `{a,b}`, `[!a]` and `[a\]]`.
+//! A package can have both `a` and `[a]`. A check that reads a pattern differently from the tools
+//! looks at the wrong one. Libraries for patterns differ from the tools in `{a,b}`, `[!a]` and
+//! `[a\]]`.
 
 use std::iter::Peekable;
 use std::ops::RangeInclusive;
 use std::str::Chars;
 
-/// `*` is any text, `?` any character, and `[a-z]` or `[^a-z]` one of a set. `\` escapes a character.
+/// `*` is any text, `?` any character, and `[a-z]` or `[^a-z]` one of a set. `\` escapes a
+/// character.
 #[derive(Debug)]
 pub(super) struct Glob(Vec<GlobToken>);
 
@@ -39,7 +41,7 @@ impl Glob {
 
     pub(super) fn is_match(&self, name: &str) -> bool {
         let (mut parts, mut rest) = (&self.0[..], name.chars());
-        // What follows the last `*`.
+        // The tokens and the text after the last `*`.
         let mut retry = None;
         loop {
             if let [GlobToken::AnyText, after @ ..] = parts {

@@ -1,8 +1,8 @@
 //! Module packages from http servers: archives, and pages that contain the module's location
 //! (facts/modules 2.5, 4.1, 4.3). Archives in buckets differ only in how they are downloaded.
 //!
-//! Servers may be hostile. Answers are capped, archives go through `unpack_module`, and the format
-//! is determined by the requested URL, never by the target of a redirect.
+//! Servers may be hostile. Responses are capped, archives go through `unpack_module`, and the
+//! format is determined by the requested URL, never by the target of a redirect.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -17,14 +17,14 @@ use crate::archive::{
 use crate::diagnostic::ExitCode;
 use crate::fs;
 use crate::fs::{DiskError, RootedPath, TempFile, run_blocking};
+use crate::git::source_errors;
 use crate::hash::Sha256Digest;
 use crate::http::{
     Client, DownloadRequest, GetRequest, HttpError, NoProgress, OverflowPolicy, RetryPolicy,
-    SpecifiedBy,
+    SpecifiedBy, is_safe_reference,
 };
 use crate::module::getter::bucket::BucketGetter;
 use crate::module::getter::error::ModuleFetchError;
-use crate::module::getter::fetcher::validate_redirect;
 use crate::module::getter::html_meta::find_meta_location;
 use crate::registry::{DirectArchive, SpecifiedModule};
 use crate::secret::{RedactedUrl, Secret, excerpt, redact_url};
@@ -38,12 +38,12 @@ const CHECKSUM_FILE_CAP: u64 = 1 << 20;
 /// The default of Go's HTTP client, which `terraform` and `tofu` use for packages.
 const MAX_REDIRECTS: usize = 10;
 
-/// Fetches what http and https URLs refer to, or objects in a bucket.
+/// Downloads module packages from http(s) URLs, or from a bucket.
 pub(super) struct HttpGetter {
     pub(super) http: Client,
     pub(super) retry: RetryPolicy,
     pub(super) limits: ModuleLimits,
-    /// Where the package is, if not on an http server.
+    /// Set if the package is in a bucket.
     pub(super) bucket: Option<BucketGetter>,
 }
 
@@ -97,15 +97,16 @@ impl HttpGetter {
             overflow: OverflowPolicy::Truncate,
             ..GetRequest::new(url.clone(), PAGE_CAP)
         };
-        let response = self.http.get(&request).await.map_err(ModuleFetchError::http)?;
+        let response = self.http.get(&request).await.map_err(source_errors::request_failed)?;
         if self.needs_forbidden_credentials(&response.final_url, response.status) {
             return Err(ModuleFetchError::credentials_not_allowed(&response.final_url));
         }
         if !response.is_success() {
-            return Err(ModuleFetchError::status(
+            return Err(source_errors::unexpected_status(
                 &RedactedUrl::new(&response.final_url),
                 response.status,
-            ));
+            )
+            .into());
         }
         let header_location = response.header("x-terraform-get").filter(|it| !it.is_empty());
         let location =
@@ -224,7 +225,7 @@ impl HttpGetter {
             {
                 Err(ModuleFetchError::credentials_not_allowed(url))
             }
-            Err(error) => Err(ModuleFetchError::http(error)),
+            Err(error) => Err(source_errors::request_failed(error).into()),
         }
     }
 
@@ -269,12 +270,13 @@ impl HttpGetter {
         let checksum_url = self.http.url_with_credentials(&checksum_url.ok_or_else(not_http)?);
         let request =
             GetRequest { retry: self.retry, ..GetRequest::new(checksum_url, CHECKSUM_FILE_CAP) };
-        let response = self.http.get(&request).await.map_err(ModuleFetchError::http)?;
+        let response = self.http.get(&request).await.map_err(source_errors::request_failed)?;
         if !response.is_success() {
-            return Err(ModuleFetchError::status(
+            return Err(source_errors::unexpected_status(
                 &RedactedUrl::new(&response.final_url),
                 response.status,
-            ));
+            )
+            .into());
         }
         ModuleChecksum::from_checksum_file(&String::from_utf8_lossy(&response.body), name)
             .ok_or_else(|| bad().into())
@@ -296,7 +298,7 @@ impl SourceUrl {
         match (self.format, &self.checksum) {
             (UrlFormat::Archive(_), _) => Ok(true),
             (UrlFormat::SingleFile, _) => Err(ModuleFetchError::single_file()),
-            (UrlFormat::None, Some(_)) => Err(ModuleFetchError::checksum_of_directory()),
+            (UrlFormat::None, Some(_)) => Err(source_errors::checksum_of_directory().into()),
             (UrlFormat::None, None) => Ok(false),
         }
     }
@@ -319,6 +321,20 @@ impl SourceUrl {
         let format = UrlFormat::detect(url.path(), archive.as_deref(), tool);
         let checksum = checksum.map(|text| ChecksumSource::parse(&text)).transpose()?;
         Ok(Self { url, format, checksum })
+    }
+}
+
+/// Refuses redirects to addresses that the server at `url` must not use.
+pub(crate) fn validate_redirect(
+    url: &str,
+    next: SpecifiedModule,
+) -> Result<SpecifiedModule, ModuleFetchError> {
+    let request_url = Url::parse(url).map_err(|_| ModuleFetchError::bad_url())?;
+    match next.module.redirect_refusal_reason(|to| is_safe_reference(&request_url, to)) {
+        Some(reason) => {
+            Err(source_errors::refused_redirect(&next.module.redacted(), reason).into())
+        }
+        None => Ok(next),
     }
 }
 

@@ -1,5 +1,8 @@
-//! Getters for module packages: archives over http, objects in buckets, and files on the
-//! local disk.
+//! Getters, which download the package of a remote module source.
+//!
+//! `fetcher` selects one by the source's scheme or `GETTER::` prefix: `http`, `bucket` (`s3::` and
+//! `gcs::`), `oci`, `file`, or `crate::git`. A new getter is added to
+//! `ModuleFetcher::fetch_package`. `subdir` finds the module's directory in the package.
 
 mod bucket;
 mod error;
@@ -11,8 +14,9 @@ mod http;
 mod oci;
 mod subdir;
 
-pub(crate) use error::{ModuleFetchError, STALL_HINT};
+pub(crate) use error::ModuleFetchError;
 pub use fetcher::ModuleFetcher;
-pub(crate) use fetcher::{FetchedModule, is_archive, unsupported_getter, validate_redirect};
+pub(crate) use fetcher::{FetchedModule, is_archive, unsupported_getter};
 pub(crate) use file::local_directory;
+pub(crate) use http::validate_redirect;
 pub(crate) use subdir::{Subdir, find_subdir};

@@ -1,5 +1,5 @@
-//! Module packages from OCI registries, which only OpenTofu knows: `oci://REGISTRY/REPOSITORY[?tag=TAG|?digest=DIGEST]`
-//! (facts/providers 10.10).
+//! Module packages from OCI registries, which only OpenTofu supports:
+//! `oci://REGISTRY/REPOSITORY[?tag=TAG|?digest=DIGEST]` (facts/providers 10.10).
 
 use crate::address::{OciRepository, query_pairs, split_query};
 use crate::archive::{ModuleFormat, ModuleLimits, unpack_module};
@@ -12,7 +12,7 @@ use crate::oci::{ArtifactType, OciClient, OciManifest, PulledManifest};
 /// The maximum size of an archive.
 const ARCHIVE_CAP: u64 = 2 << 30;
 
-/// What a source names in its repository.
+/// The tag or digest in a source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Reference {
     Tag(String),
@@ -52,7 +52,8 @@ fn find_package_layer(
     let package = manifest.and_then(OciManifest::package).filter(|it| it.size <= ARCHIVE_CAP);
     let package = package.map(|package| (package.digest, package.size));
     package.ok_or_else(|| {
-        let error = format!("what `{repository}` has there is not a module package of OpenTofu");
+        let error =
+            format!("this tag or digest of `{repository}` is not an OpenTofu module package");
         ExitCode::Remote.error(error)
     })
 }

@@ -20,7 +20,7 @@ const MAX_MATCHES: usize = 10_000;
 /// directory, and thousands of calls can have the pattern.
 const MAX_NAMES: usize = 20_000;
 
-/// How the directory of a module is named.
+/// The directory of a module in its package: the part of the source after `//`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Subdir {
     /// By a registry; taken literally.
@@ -30,7 +30,7 @@ pub(crate) enum Subdir {
 }
 
 impl Subdir {
-    /// The same directory, if a registry names `prefix` as the directory of its module.
+    /// This directory below `prefix`, the subdirectory that the registry returned.
     #[must_use]
     pub(crate) fn with_prefix(&self, prefix: &PackageDir) -> Self {
         match self {
@@ -81,7 +81,7 @@ pub(crate) fn find_subdir(
     }
 }
 
-/// The entries of `dir` that match a part of a pattern. Adds the number of all to `names`.
+/// The entries of `dir` that match a part of a pattern. Adds the number of entries read to `names`.
 fn matching_entries(
     root: &Path,
     dir: &str,

@@ -1,7 +1,8 @@
-//! The logins that Docker, Podman and similar programs store (facts/providers 10.9).
+//! Parses the file in which Docker, Podman and similar programs store logins (facts/providers
+//! 10.9).
 //!
-//! The file belongs to the user. Passwords are [`Secret`]s, and errors contain no values. The caller
-//! limits the size. Settings for other programs are ignored.
+//! The file belongs to the user. Passwords are [`Secret`]s, and errors contain no values. The
+//! caller limits the size. Settings for other programs are ignored.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The files in which Docker, Podman and similar programs store logins.
+//! Finds and reads the credentials files of Docker and Podman.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -6,20 +6,22 @@ use std::path::{Path, PathBuf};
 use crate::diagnostic::with_causes;
 use crate::fs;
 use crate::fs::DiskError;
+use crate::oci::credentials::credential::OciCredential;
 use crate::oci::credentials::docker_config::DockerConfig;
 use crate::oci::credentials::docker_helper::DockerCredentialHelper;
-use crate::oci::credentials::lookup::{CredentialEntry, EntrySource, OciCredential};
+use crate::oci::credentials::entry::{CredentialEntry, EntrySource};
 use crate::settings::{Environment, environment, home_dir};
 
 /// Far more than any real file has.
 const MAX_FILE_SIZE: u64 = 1 << 20;
 
-/// The entries of the files in the usual places. Like `tofu`, ignores all of them if one is broken.
+/// The entries of the files at the default paths. Like `tofu`, ignores all of them if one is
+/// broken.
 pub(super) fn read_default_entries(environment: &Environment) -> Vec<CredentialEntry> {
     let files = default_files(environment);
     let is_missing = |error: &DiskError| error.source.kind() == io::ErrorKind::NotFound;
     let results = files.iter().map(|file| read_entries(file));
-    let results = results.filter(|results| !results.as_ref().is_err_and(is_missing));
+    let results = results.filter(|result| !result.as_ref().is_err_and(is_missing));
     let entries: Result<Vec<_>, _> = results.collect();
     let entries = entries.unwrap_or_else(|error| {
         let reason = with_causes(&error);

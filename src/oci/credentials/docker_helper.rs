@@ -1,10 +1,11 @@
-//! Asks `docker-credential-NAME`, a program that stores logins for Docker and similar programs.
+//! Runs `docker-credential-NAME`, a program that stores logins for Docker and similar programs.
 //!
-//! The user has chosen the program, but its output is still not trusted. See also `auth::program`.
+//! The user has chosen the program, but its output is still not trusted. `run_helper` limits its
+//! time and output.
 //!
-//! | problem | answer |
+//! | problem | handling |
 //! |---|---|
-//! | a name that leads to a program outside of `PATH` | no program has this name |
+//! | a name that leads to a program outside of `PATH` | reported as not installed |
 //! | output that is not a login | an error; the output, which may hold a password, is not shown |
 
 use std::path::PathBuf;
@@ -15,11 +16,11 @@ use crate::credentials::{HelperOutput, error_message, run_helper};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::json;
 use crate::json::JsonError;
-use crate::oci::credentials::lookup::OciCredential;
+use crate::oci::credentials::credential::OciCredential;
 use crate::secret::Secret;
 use crate::settings::{Environment, is_helper_name};
 
-/// All helpers say this if they have no login for a registry.
+/// All helpers print this if they have no login for a registry.
 const NOT_FOUND_MESSAGE: &str = "credentials not found in native keychain";
 /// The user name if the secret is an identity token.
 const IDENTITY_TOKEN_USERNAME: &str = "<token>";
@@ -51,9 +52,8 @@ impl DockerCredentialHelper {
             ExitCode::Local.error(format!("cannot run `{program}`")).caused_by(&cause)
         })?;
         if output.status.success() {
-            return parse_credential(&output.stdout).map_err(|_| {
-                ExitCode::Local.error(format!("`{program}` did not answer with a login"))
-            });
+            return parse_credential(&output.stdout)
+                .map_err(|_| ExitCode::Local.error(format!("`{program}` did not return a login")));
         }
         let message = helper_error_message(&output);
         if message == NOT_FOUND_MESSAGE {

@@ -1,4 +1,4 @@
-//! Selects the login for a repository.
+//! Selects the most specific credentials for a repository, and caches the results of helpers.
 
 use std::cmp::Reverse;
 use std::fmt;
@@ -9,24 +9,11 @@ use crate::credentials::sanitize_token;
 use crate::diagnostic::Diagnostic;
 use crate::fs::run_blocking;
 use crate::http::SingleFlightCache;
+use crate::oci::credentials::credential::OciCredential;
 use crate::oci::credentials::docker_files::{read_configured_entries, read_default_entries};
 use crate::oci::credentials::docker_helper::DockerCredentialHelper;
-use crate::secret::Secret;
+use crate::oci::credentials::entry::{CredentialEntry, EntrySource};
 use crate::settings::{Environment, OciAuthMethod, OciSettings, SettingLocation};
-
-/// A login for an OCI registry. It goes only to this registry, not to other hosts that it names.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum OciCredential {
-    Password {
-        username: String,
-        password: Secret,
-    },
-    /// `refresh` is exchanged for an access token at the registry's token server.
-    Token {
-        access: Option<Secret>,
-        refresh: Option<Secret>,
-    },
-}
 
 /// Finds logins as `tofu` does: `oci_credentials` and `oci_default_credentials` blocks, then the
 /// files of Podman and Docker, with their helpers.
@@ -36,20 +23,6 @@ pub struct OciCredentialStore {
     entries: OnceCell<Result<Vec<CredentialEntry>, Diagnostic>>,
     /// By the name of the helper and the registry.
     helper_cache: SingleFlightCache<(String, String), Result<Option<OciCredential>, Diagnostic>>,
-}
-
-/// A login, and the repositories that it is for.
-#[derive(Debug, Clone)]
-pub(super) struct CredentialEntry {
-    /// `DOMAIN` or `DOMAIN/PATH`. `None` for all registries.
-    pub(super) prefix: Option<String>,
-    pub(super) source: EntrySource,
-}
-
-#[derive(Debug, Clone)]
-pub(super) enum EntrySource {
-    Static(OciCredential),
-    Helper(DockerCredentialHelper),
 }
 
 impl OciCredentialStore {
@@ -68,7 +41,7 @@ impl OciCredentialStore {
     /// `registry.example.com:5000`.
     ///
     /// May run a helper that asks the user to unlock a keyring, so call this only if the registry
-    /// requires a login. Each answer is remembered, even if it is an error.
+    /// requires a login. Each result is cached, even if it is an error.
     pub async fn find(
         &self,
         registry: &str,
@@ -104,7 +77,7 @@ impl OciCredentialStore {
 /// Without the logins and the environment, which hold secrets.
 impl fmt::Debug for OciCredentialStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("OciLogins").finish_non_exhaustive()
+        f.debug_struct("OciCredentialStore").finish_non_exhaustive()
     }
 }
 
@@ -193,7 +166,7 @@ mod tests {
 
 #[cfg(unix)]
 #[cfg(test)]
-mod searches {
+mod lookup_tests {
     use std::os::unix::fs::PermissionsExt;
     use std::path::Path;
 
@@ -203,6 +176,7 @@ mod searches {
 
     use super::*;
     use crate::address::Tool;
+    use crate::secret::Secret;
     use crate::settings::CliConfig;
 
     const PODMAN: &str = ".config/containers/auth.json";
@@ -247,8 +221,8 @@ mod searches {
     }
 
     fn auths(users: &[(&str, &str)]) -> String {
-        let entry = |(name, find_username): &(&str, &str)| {
-            format!(r#""{name}": {{"auth": "{}"}}"#, STANDARD.encode(format!("{find_username}:p")))
+        let entry = |(name, username): &(&str, &str)| {
+            format!(r#""{name}": {{"auth": "{}"}}"#, STANDARD.encode(format!("{username}:p")))
         };
         let entries: Vec<_> = users.iter().map(entry).collect();
         format!(r#"{{"auths": {{{}}}}}"#, entries.join(", "))
@@ -280,7 +254,7 @@ mod searches {
                 "{repository}"
             );
         }
-        assert_eq!(format!("{credential_store:?}"), "OciLogins { .. }");
+        assert_eq!(format!("{credential_store:?}"), "OciCredentialStore { .. }");
     }
 
     #[tokio::test]
@@ -328,7 +302,7 @@ mod searches {
                 "`docker-credential-fake` failed to get the login for `d.example`: the keyring is locked",
             ),
             ("e.example", "`docker-credential-fake` failed to get the login for `e.example`: oops"),
-            ("f.example", "`docker-credential-fake` did not answer with a login"),
+            ("f.example", "`docker-credential-fake` did not return a login"),
             ("g.example", "`docker-credential-gone` is not installed"),
             ("h.example", "`docker-credential-../bin/fake` is not installed"),
             ("i.example", "None"),

@@ -1,8 +1,14 @@
-//! Logins for OCI registries, found as `tofu` finds them (facts/providers 10.9).
+//! Credentials for OCI registries, found as `tofu` finds them (facts/providers 10.9).
+//!
+//! `lookup` has the entry point, `OciCredentialStore`. The `docker_*` modules read the files and
+//! run the helpers of Docker and Podman.
 
+mod credential;
 mod docker_config;
 mod docker_files;
 mod docker_helper;
+mod entry;
 mod lookup;
 
-pub(crate) use lookup::{OciCredential, OciCredentialStore};
+pub(crate) use credential::OciCredential;
+pub(crate) use lookup::OciCredentialStore;

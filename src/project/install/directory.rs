@@ -1,4 +1,4 @@
-//! `install` with addresses: puts providers unpacked into a filesystem mirror directory.
+//! `install` with addresses: unpacks providers into a filesystem mirror.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -6,16 +6,16 @@ use std::path::PathBuf;
 use crate::address::{PackageId, Platform, ProviderRequest};
 use crate::fs::{RootedPath, run_blocking};
 use crate::http::SpecifiedBy;
-use crate::mirror::MirrorRequirement;
 use crate::project::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
 use crate::provider::{
     CachedFetcher, LockedHashes, PackageError, PackageSource, PlatformChoice, Prepared,
-    ProviderFetcher, ProvidersDir, UnpackMode, VersionChoice, WorkerSlot, resolve,
-    run_largest_first,
+    ProviderFetcher, ProviderRequirement, ProvidersDir, UnpackMode, VersionChoice, WorkerSlot,
+    resolve, run_largest_first,
 };
 use crate::report::{Action, PackageOutcome, Summary, package_span};
 use crate::version::{LatestVersions, Prereleases};
 
+/// The providers and platforms to install into `dir`.
 #[derive(Debug, Clone)]
 pub(crate) struct InstallDirRequest {
     pub dir: PathBuf,
@@ -26,14 +26,14 @@ pub(crate) struct InstallDirRequest {
 }
 
 /// Installs the newest matching version of each provider for each platform. An installed package is
-/// kept if the package cache knows its files. Anything else in its place is replaced, whatever a
-/// note beside it says, because the directory may be hostile.
+/// kept if the package cache knows its files. Anything else at its path is replaced, because the
+/// directory is untrusted.
 pub(crate) async fn install_into_directory(
     source: &dyn PackageSource,
     fetcher: &ProviderFetcher<'_>,
     request: &InstallDirRequest,
 ) -> Summary {
-    let requirement = |request: &ProviderRequest| MirrorRequirement {
+    let requirement = |request: &ProviderRequest| ProviderRequirement {
         addr: request.addr.clone(),
         constraints: request.constraints.clone(),
         choice: VersionChoice::Newest(LatestVersions::ONE),
@@ -42,14 +42,14 @@ pub(crate) async fn install_into_directory(
         by: None,
         host_by: SpecifiedBy::User,
     };
-    let requirements: Vec<MirrorRequirement> = request.requests.iter().map(requirement).collect();
+    let requirements: Vec<ProviderRequirement> = request.requests.iter().map(requirement).collect();
     let platforms = PlatformChoice::Listed(request.platforms.clone());
     let prereleases = Prereleases::ExactOnly;
     let resolution = resolve(source, &requirements, &platforms, prereleases, request.jobs).await;
-    let store = ProvidersDir::for_mirror(RootedPath::new(&request.dir));
+    let providers_dir = ProvidersDir::for_mirror(RootedPath::new(&request.dir));
     let installer = ProviderInstaller {
         cached_fetcher: CachedFetcher { source, fetcher, unpack_mode: UnpackMode::Files },
-        store: &store,
+        providers_dir: &providers_dir,
         // A mirror must not depend on a directory that its user can empty at any time.
         plugin_cache: None,
     };
@@ -90,9 +90,9 @@ async fn prepare(
         return Ok(Prepared::Done(kept));
     }
     let job = installer.prepare(id.clone(), LockedHashes::Unlocked).await?;
-    let weight = job.meta.as_ref();
+    let meta = job.meta.as_ref();
     Ok(Prepared::Work {
-        size: weight.map_or(0, |meta| installer.cached_fetcher.fetcher.estimated_size(meta)),
+        size: meta.map_or(0, |meta| installer.cached_fetcher.fetcher.estimated_size(meta)),
         work: job,
     })
 }
@@ -105,7 +105,7 @@ async fn is_verified(
     let Some(cache) = installer.cached_fetcher.fetcher.cache.cloned() else {
         return Ok(false);
     };
-    let dir = installer.store.dir(id);
+    let dir = installer.providers_dir.dir(id);
     let h1 = run_blocking(move || {
         // A mirror must not depend on the target of a link.
         let is_real_dir = dir.checked_exists().unwrap_or(false);

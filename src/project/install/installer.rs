@@ -1,10 +1,10 @@
-//! Installs one package into a directory: obtains, unpacks and places it, and compares it with the
-//! lock file.
+//! Installs one package: fetches and unpacks it, checks it against the lock file, and moves it into
+//! a providers directory.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::address::{PackageId, Verdict};
+use crate::address::PackageId;
 use crate::cache::{CacheEntry, CacheError};
 use crate::fs::{TempFile, run_blocking, run_cpu_bound};
 use crate::hash::PackageHash;
@@ -15,11 +15,12 @@ use crate::provider::{
     PluginCache, ProvidersDir, SourceTrust, StagedPackage, WorkerSlot, tolerate_cache_error,
 };
 use crate::report::Stage;
+use crate::signature::Verdict;
 
 /// Installs packages into one directory.
 pub(crate) struct ProviderInstaller<'a> {
     pub(crate) cached_fetcher: CachedFetcher<'a>,
-    pub(crate) store: &'a ProvidersDir,
+    pub(crate) providers_dir: &'a ProvidersDir,
     /// Where the packages themselves are stored, if the user shares them between root modules.
     pub(crate) plugin_cache: Option<&'a PluginCache>,
 }
@@ -36,16 +37,16 @@ pub(crate) struct InstalledProvider {
     pub(crate) h1: PackageHash,
 }
 
-/// What is known about a package before it is installed.
+/// A package to install, with its metadata if that was needed.
 pub(crate) struct InstallJob {
     pub(crate) id: PackageId,
-    /// `None` if the source was not asked, because the cache may know enough.
+    /// `None` if the source was not queried, because the cache may have the package.
     pub(crate) meta: Option<PackageMeta>,
 }
 
 impl ProviderInstaller<'_> {
-    /// Collects what is needed to install package `id`. The source is not asked if the cache may
-    /// have the package and a locked hash can prove it.
+    /// Fetches the metadata of package `id`, unless it is locked and the cache has an archive for
+    /// it.
     pub(crate) async fn prepare(
         &self,
         id: PackageId,
@@ -58,8 +59,8 @@ impl ProviderInstaller<'_> {
         Ok(InstallJob { id, meta })
     }
 
-    /// Installs a package, replacing what is in its place. Makes no request if the cache has the
-    /// package and a locked hash proves it.
+    /// Installs a package, replacing any installed copy. Makes no request if a cached archive
+    /// matches a locked hash.
     pub(crate) async fn install(
         &self,
         job: InstallJob,
@@ -80,12 +81,12 @@ impl ProviderInstaller<'_> {
         if let PackageLocation::Directory(dir) = meta.location.clone() {
             return self.install_unpacked(meta, dir, locked_hashes).await;
         }
-        let target = self.store.dir(&meta.id);
+        let target = self.providers_dir.dir(&meta.id);
         let acquired = self.cached_fetcher.fetch(&meta, &target, slot).await?;
         self.install_archive(acquired, locked_hashes).await
     }
 
-    /// Installs package `id` without any request, if the cache has it and a locked hash proves it.
+    /// Installs package `id` without any request, if a cached archive matches a locked hash.
     pub(crate) async fn install_from_cache(
         &self,
         id: &PackageId,
@@ -103,11 +104,12 @@ impl ProviderInstaller<'_> {
         locked_hashes: LockedHashes<'_>,
     ) -> Result<InstalledProvider, PackageError> {
         let reporter = self.cached_fetcher.fetcher.reporter;
-        reporter.stage(acquired.package.id(), Stage::Unpacking);
-        let store = self.store.clone();
-        let plugin_cache = self.plugin_cache.filter(|_| acquired.owner == SourceTrust::Trusted);
+        reporter.on_stage(acquired.package.id(), Stage::Unpacking);
+        let providers_dir = self.providers_dir.clone();
+        let plugin_cache = self.plugin_cache.filter(|_| acquired.trust == SourceTrust::Trusted);
         let published = acquired.published.clone();
-        let (package, staged, cache_error) = run_cpu_bound(move || stage(&store, acquired)).await?;
+        let (package, staged, cache_error) =
+            run_cpu_bound(move || stage(&providers_dir, acquired)).await?;
         if let Some(cache_error) = cache_error {
             tolerate_cache_error::<()>(Err(cache_error))?;
         }
@@ -118,8 +120,14 @@ impl ProviderInstaller<'_> {
         )?;
         let h1 = staged.h1().clone();
         let id = package.id();
-        plugin_cache::install(plugin_cache, self.store, id, staged, self.cached_fetcher.fetcher)
-            .await?;
+        plugin_cache::install(
+            plugin_cache,
+            self.providers_dir,
+            id,
+            staged,
+            self.cached_fetcher.fetcher,
+        )
+        .await?;
         let published = self.cached_fetcher.fetcher.lockable_hashes(id, published);
         Ok(InstalledProvider {
             verdict: package.verdict().clone(),
@@ -138,11 +146,11 @@ impl ProviderInstaller<'_> {
         locked_hashes: LockedHashes<'_>,
     ) -> Result<InstalledProvider, PackageError> {
         let published = meta.published_hashes();
-        let (id, store) = (meta.id, self.store.clone());
+        let (id, providers_dir) = (meta.id, self.providers_dir.clone());
         let package = run_blocking(move || UnpackedPackage::open(id, dir)).await;
         let package = package.map_err(PackageError::Unpacked)?;
         let (package, staged) = run_blocking(move || {
-            let staged = store.stage_unpacked(&package);
+            let staged = providers_dir.stage_unpacked(&package);
             staged.map(|staged| (package, staged))
         })
         .await?;
@@ -163,18 +171,18 @@ impl ProviderInstaller<'_> {
 /// Adds the package to the cache, if there is one, and stages it from there. If the cache's disk
 /// fails, this stages the package from the archive and also returns the error.
 fn stage(
-    store: &ProvidersDir,
+    providers_dir: &ProvidersDir,
     acquired: AcquiredPackage,
 ) -> Result<(VerifiedPackage, StagedPackage, Option<CacheError>), CacheError> {
     let mut file = acquired.file;
     let staged = match &acquired.entry {
-        None => store.stage(&acquired.package).map(|staged| (staged, None)),
+        None => providers_dir.stage(&acquired.package).map(|staged| (staged, None)),
         Some(entry) => {
             let (package, published) = (&acquired.package, &acquired.published);
-            stage_via_cache(store, entry, package, published, &mut file)
+            stage_via_cache(providers_dir, entry, package, published, &mut file)
         }
     };
-    // In any case: what the cache did not take is no longer needed.
+    // The download is no longer needed if the cache did not take it.
     if let Some(file) = file {
         file.discard();
     }
@@ -183,7 +191,7 @@ fn stage(
 }
 
 fn stage_via_cache(
-    store: &ProvidersDir,
+    providers_dir: &ProvidersDir,
     entry: &Arc<CacheEntry>,
     package: &VerifiedPackage,
     published: &PublishedHashes,
@@ -191,9 +199,9 @@ fn stage_via_cache(
 ) -> Result<(StagedPackage, Option<CacheError>), CacheError> {
     let had_file = file.is_some();
     match entry.insert(package, published, file) {
-        Ok(cached) => Ok((store.stage_cached(package, cached, Arc::clone(entry))?, None)),
+        Ok(cached) => Ok((providers_dir.stage_cached(package, cached, Arc::clone(entry))?, None)),
         Err(error) if error.is_about_disk() && had_file == file.is_some() => {
-            Ok((store.stage(package)?, Some(error)))
+            Ok((providers_dir.stage(package)?, Some(error)))
         }
         Err(error) => Err(error),
     }

@@ -1,11 +1,16 @@
-//! `install` for providers: into root modules, or into a mirror directory.
+//! `install`: into root modules (`roots`), or into a filesystem mirror (`directory`).
+//!
+//! `root_install` holds the state of one root module, `packages` schedules the packages of all of
+//! them, and `installer` installs one package, through `plugin_cache` if the user has one.
 
 mod directory;
 mod installer;
 mod packages;
 mod plugin_cache;
+mod request;
 mod root_install;
 mod roots;
 
 pub(crate) use directory::{InstallDirRequest, install_into_directory};
-pub use roots::{InstallRequest, install_roots};
+pub use request::InstallRequest;
+pub use roots::install_roots;

@@ -50,7 +50,7 @@ pub(crate) async fn install_packages<'a>(
 struct MissingPackage<'a> {
     id: PackageId,
     missing: Vec<&'a RootInstall<'a>>,
-    /// What is known about the package, for the first of them.
+    /// The job that was prepared for the first of them.
     job: Result<InstallJob, PackageError>,
 }
 
@@ -71,7 +71,7 @@ impl FailuresByTool {
     }
 }
 
-/// What the work on all packages shares.
+/// The state that all package tasks share.
 struct InstallRun<'a> {
     fetcher: &'a ProviderFetcher<'a>,
     /// Limits how many installed packages are checked at once.
@@ -83,7 +83,7 @@ struct InstallRun<'a> {
 }
 
 impl InstallRun<'_> {
-    /// Checks where the package is already installed, and asks the source about it if it is missing
+    /// Checks where the package is already installed, and fetches its metadata if it is missing
     /// anywhere.
     async fn prepare<'s>(
         &self,
@@ -154,7 +154,7 @@ impl InstallRun<'_> {
 }
 
 /// Creates a cache in the first directory where that is possible. From there, files can be linked
-/// to their places. The next run looks for partial downloads in the same order.
+/// into the providers directories. The next run looks for partial downloads in the same order.
 fn create_temp_cache(dirs: &[PathBuf]) -> Option<PackageCache> {
     dirs.iter().find_map(|dir| {
         let created = PackageCache::temporary_in(dir);
@@ -178,7 +178,7 @@ async fn install_in_root(
     root.install(fetcher, job, slot).await
 }
 
-/// Uses what the lock file and the cache prove, without repeating a request that failed before.
+/// Installs a locked package from the cache, without repeating a request that failed before.
 async fn install_from_cache(
     root: &RootInstall<'_>,
     fetcher: &ProviderFetcher<'_>,

@@ -2,7 +2,7 @@
 //! adds packages that it had to download. If the cache cannot be written, packages are installed as
 //! if there were none.
 
-use crate::address::{PackageId, Verdict};
+use crate::address::PackageId;
 use crate::cache::{CacheError, PackageCache};
 use crate::fs::{poll_until_ready, run_blocking};
 use crate::hash::{HashScheme, PackageHash};
@@ -10,6 +10,7 @@ use crate::provider::{
     LockedHashes, PackageError, PluginCache, PluginCacheLock, ProviderFetcher, ProvidersDir,
     StagedPackage, UnlockedEntryPolicy, warn_cache_unusable,
 };
+use crate::signature::Verdict;
 
 /// The name of the cache in warnings.
 const CACHE_NAME: &str = "plugin cache";
@@ -18,16 +19,16 @@ const CACHE_NAME: &str = "plugin cache";
 pub(crate) struct LinkedPackage {
     /// Hash of its files.
     pub(crate) h1: PackageHash,
-    /// `None` if the lock file proves the package.
+    /// `None` if the entry matches a locked hash.
     pub(crate) verdict: Option<Verdict>,
 }
 
-/// Links package `id` in `store` to its entry in `cache`, if the tools would use that entry: either
-/// the lock file has the hash of its files, or it has no hashes and the user accepts any entry
-/// (facts/providers 9.8). Makes no requests.
+/// Links package `id` in `providers_dir` to its entry in `cache`, if the tools would use that
+/// entry: either the lock file has the hash of its files, or it has no hashes and the user accepts
+/// any entry (facts/providers 9.8). Makes no requests.
 pub(crate) async fn link_if_usable(
     cache: Option<&PluginCache>,
-    store: &ProvidersDir,
+    providers_dir: &ProvidersDir,
     id: &PackageId,
     locked_hashes: LockedHashes<'_>,
     fetcher: &ProviderFetcher<'_>,
@@ -38,7 +39,7 @@ pub(crate) async fn link_if_usable(
     let Some(filter) = EntryFilter::for_locked_hashes(locked_hashes, cache) else {
         return Ok(None);
     };
-    // A matching hash proves that the entry is complete. Otherwise the lock does.
+    // An entry with a matching hash is complete. Without a hash, wait for any writer.
     let lock = match filter {
         EntryFilter::OneOf(_) => None,
         EntryFilter::Any => match lock_entry(cache, id).await {
@@ -49,11 +50,11 @@ pub(crate) async fn link_if_usable(
             }
         },
     };
-    let (cache, store, package) = (cache.clone(), store.clone(), id.clone());
+    let (cache, providers_dir, package) = (cache.clone(), providers_dir.clone(), id.clone());
     let package_cache = fetcher.cache.cloned();
     let linked = run_blocking(move || {
         let _lock = lock;
-        filter.link_if_match(&cache, &store, &package, package_cache.as_ref())
+        filter.link_if_match(&cache, &providers_dir, &package, package_cache.as_ref())
     })
     .await?;
     if let Some(LinkedPackage { verdict: Some(_), .. }) = linked {
@@ -66,11 +67,11 @@ pub(crate) async fn link_if_usable(
     Ok(linked)
 }
 
-/// Installs a package: into `cache`, with a link to it in `store`, or directly into `store` if
-/// there is no plugin cache.
+/// Installs a package: into `cache`, with a link to it in `providers_dir`, or directly into
+/// `providers_dir` if there is no plugin cache.
 pub(crate) async fn install(
     cache: Option<&PluginCache>,
-    store: &ProvidersDir,
+    providers_dir: &ProvidersDir,
     id: &PackageId,
     package: StagedPackage,
     fetcher: &ProviderFetcher<'_>,
@@ -80,13 +81,13 @@ pub(crate) async fn install(
         return Ok(());
     };
     let lock = lock_entry(cache, id).await;
-    let (cache, store, id) = (cache.clone(), store.clone(), id.clone());
+    let (cache, providers_dir, id) = (cache.clone(), providers_dir.clone(), id.clone());
     let package_cache = fetcher.cache.cloned();
     let cache_error = run_blocking(move || {
         let inserted = lock
             .and_then(|lock| cache.insert(&id, &package, package_cache.as_ref()).map(|()| lock));
         match inserted {
-            Ok(_lock) => cache.link(&id, package.h1(), &store).map(|()| None),
+            Ok(_lock) => cache.link(&id, package.h1(), &providers_dir).map(|()| None),
             Err(cache_error) => package.install().map(|()| Some(cache_error)),
         }
     })
@@ -125,7 +126,7 @@ impl EntryFilter {
     fn link_if_match(
         &self,
         cache: &PluginCache,
-        store: &ProvidersDir,
+        providers_dir: &ProvidersDir,
         id: &PackageId,
         package_cache: Option<&PackageCache>,
     ) -> Result<Option<LinkedPackage>, CacheError> {
@@ -139,7 +140,7 @@ impl EntryFilter {
         if !is_usable {
             return Ok(None);
         }
-        cache.link(id, &h1, store)?;
+        cache.link(id, &h1, providers_dir)?;
         tracing::info!("linked {id} to the plugin cache");
         Ok(Some(LinkedPackage { h1, verdict }))
     }

@@ -1,4 +1,4 @@
-//! One root module during an installation: its account, and the place for its packages.
+//! The installation of one root module: its state, its providers directory and its lock file.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use crate::lockfile::{LOCK_FILE_NAME, ProviderLock};
 use crate::module::InstalledModules;
 use crate::project::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
 use crate::project::install::plugin_cache::link_if_usable;
-use crate::project::install::roots::InstallRequest;
+use crate::project::install::request::InstallRequest;
 use crate::project::roots::{
     Completeness, DependencyScope, RootContext, RootOptions, RootRequirements, RootState,
     UpgradePolicy, hashes_after_install, hashes_after_link, required_changes,
@@ -31,7 +31,7 @@ pub(crate) const VERB: &str = "install";
 pub(crate) struct RootInstall<'a> {
     pub(crate) state: RootState<'a>,
     lock_mode: LockMode,
-    store: ProvidersDir,
+    providers_dir: ProvidersDir,
 }
 
 /// The result for a package, and its new lock.
@@ -64,15 +64,15 @@ impl<'a> RootInstall<'a> {
         };
         let options = RootOptions { verb: VERB, scope: request.scope, versions, reporter };
         let mut state = RootState::open(root, options, required, results)?;
-        let store =
+        let providers_dir =
             ProvidersDir::new(module.data_dir.join("providers")).with_hardlink_pool(hardlink_pool);
-        require_installed_providers(&mut state, &store);
+        require_installed_providers(&mut state, &providers_dir);
         let overridden = exclude_dev_overrides(&mut state.required, root);
         if request.lock_mode == LockMode::Locked {
             ensure_lock_file_current(&state, &overridden)?;
         }
         remove_unused_locks(&state, &overridden);
-        Ok(Self { state, lock_mode: request.lock_mode, store })
+        Ok(Self { state, lock_mode: request.lock_mode, providers_dir })
     }
 
     pub(crate) fn tool(&self) -> Tool {
@@ -93,7 +93,8 @@ impl<'a> RootInstall<'a> {
             return Ok(Some((outcome, lock)));
         }
         let (cache, locked_hashes) = (self.state.root.plugin_cache, self.locked_hashes(id));
-        let Some(linked) = link_if_usable(cache, &self.store, id, locked_hashes, fetcher).await?
+        let Some(linked) =
+            link_if_usable(cache, &self.providers_dir, id, locked_hashes, fetcher).await?
         else {
             return Ok(None);
         };
@@ -110,19 +111,20 @@ impl<'a> RootInstall<'a> {
         cache: Option<&PackageCache>,
     ) -> Option<Arc<ProviderLock>> {
         let existing = self.state.existing_lock(id)?;
-        let (store, id, cache) = (self.store.clone(), id.clone(), cache.cloned());
+        let (providers_dir, id, cache) = (self.providers_dir.clone(), id.clone(), cache.cloned());
         // An unreadable or broken directory is installed again, as if it were missing.
-        let hash = run_blocking(move || store.hash(&id, cache.as_ref()).unwrap_or(None)).await?;
+        let hash =
+            run_blocking(move || providers_dir.hash(&id, cache.as_ref()).unwrap_or(None)).await?;
         existing.hashes.contains(&hash).then(|| existing.clone())
     }
 
     /// Files that did not come from an archive may lack the executable bit.
     async fn make_executable(&self, id: &PackageId) -> Result<(), PackageError> {
-        let (store, id) = (self.store.clone(), id.clone());
-        Ok(run_blocking(move || store.make_executable(&id)).await?)
+        let (providers_dir, id) = (self.providers_dir.clone(), id.clone());
+        Ok(run_blocking(move || providers_dir.make_executable(&id)).await?)
     }
 
-    /// Collects what is needed to install a package.
+    /// Prepares the job for a package with this root module's source and locked hashes.
     pub(crate) async fn prepare_job(
         &self,
         fetcher: &ProviderFetcher<'_>,
@@ -132,7 +134,7 @@ impl<'a> RootInstall<'a> {
         installer.prepare(id.clone(), self.locked_hashes(id)).await
     }
 
-    /// Installs a package, replacing what is in its place.
+    /// Installs a package, replacing any installed copy.
     pub(crate) async fn install(
         &self,
         fetcher: &ProviderFetcher<'_>,
@@ -146,7 +148,7 @@ impl<'a> RootInstall<'a> {
         Ok(self.package_result(id, installed))
     }
 
-    /// Installs a package without any request, if the lock file and the cache prove it.
+    /// Installs a package without any request, if a cached archive matches a locked hash.
     pub(crate) async fn install_from_cache(
         &self,
         fetcher: &ProviderFetcher<'_>,
@@ -164,7 +166,7 @@ impl<'a> RootInstall<'a> {
                 fetcher,
                 unpack_mode: UnpackMode::Files,
             },
-            store: &self.store,
+            providers_dir: &self.providers_dir,
             plugin_cache: self.state.root.plugin_cache,
         }
     }
@@ -210,9 +212,10 @@ impl<'a> RootInstall<'a> {
             || self.state.options.scope == DependencyScope::Modules;
         let is_outdated = !is_read_only && self.state.locks_on_disk.is_outdated_by(&new);
         let text = is_outdated.then(|| new.render(self.tool()));
-        let (store, path) = (self.store.clone(), self.state.required.lock_path.clone());
+        let (providers_dir, path) =
+            (self.providers_dir.clone(), self.state.required.lock_path.clone());
         let write = move || {
-            store.remove_ambiguous_dirs()?;
+            providers_dir.remove_ambiguous_dirs()?;
             text.map(|text| write_if_changed(&path, &text, WriteMode::Write)).transpose()
         };
         match run_blocking(write).await {
@@ -225,12 +228,12 @@ impl<'a> RootInstall<'a> {
 
 /// A state or module that was not read can require any locked provider. So those that may be
 /// installed are checked like required ones.
-fn require_installed_providers(state: &mut RootState<'_>, store: &ProvidersDir) {
+fn require_installed_providers(state: &mut RootState<'_>, providers_dir: &ProvidersDir) {
     if state.required.is_complete || state.options.scope == DependencyScope::Modules {
         return;
     }
     for (addr, lock) in &state.old_locks.providers {
-        if store.may_contain(addr) {
+        if providers_dir.may_contain(addr) {
             let required = state.required.requirements.entry(addr.clone());
             required.or_insert_with(|| lock.constraints.clone());
         }
@@ -300,9 +303,9 @@ fn lock_hint(outdated: Vec<String>, is_for_state: bool) -> Hint {
 /// The requirements of `root` and its installed modules, with a warning for each other module.
 fn read_installed_requirements(root: &RootModule) -> Result<RootRequirements, Diagnostic> {
     let required = root_requirements(root, Warnings::Show)?;
-    for UnresolvedCall { key, source, location: place, .. } in &required.not_installed {
+    for UnresolvedCall { key, source, location, .. } in &required.not_installed {
         tracing::warn!(
-            "module `{key}` from `{}` is not installed, so providers that only it requires are left out ({place})",
+            "module `{key}` from `{}` is not installed, so providers that only it requires are left out ({location})",
             source.redacted()
         );
     }

@@ -9,31 +9,20 @@ use std::path::Path;
 
 use tokio::task::yield_now;
 
-use crate::address::{PackageId, Platform};
+use crate::address::PackageId;
 use crate::configuration::RootModule;
 use crate::diagnostic::Diagnostic;
 use crate::fs;
 use crate::fs::{RootedPath, run_blocking};
 use crate::module::ModuleInstaller;
 use crate::project::install::packages::{InstallResolution, install_packages};
+use crate::project::install::request::InstallRequest;
 use crate::project::install::root_install::RootInstall;
 use crate::project::roots::{
     DependencyScope, RootContext, select_all_versions, warn_about_lost_platforms,
 };
-use crate::provider::{HardlinkPool, LockMode, ProviderFetcher};
+use crate::provider::{HardlinkPool, ProviderFetcher};
 use crate::report::Summary;
-
-#[derive(Debug)]
-pub struct InstallRequest<'s> {
-    /// The root modules, in the order of reports.
-    pub roots: Vec<RootContext<'s>>,
-    pub platform: Platform,
-    /// How strictly each lock file applies.
-    pub lock_mode: LockMode,
-    /// How many packages are processed at once.
-    pub jobs: usize,
-    pub scope: DependencyScope,
-}
 
 /// Removes leftovers of killed runs without a cache from data directories.
 fn remove_stale_temps(data_dirs: &[RootedPath]) {
@@ -103,7 +92,7 @@ async fn prepare_roots<'a>(
     installs
 }
 
-/// The installer for the module origins of `root`. Root modules with the same origins share it, so
+/// The module installer for `root`. Root modules with the same resolver share it, so
 /// that each package is fetched only once.
 fn installer_for<'i, 'a: 'i>(
     root: &'i RootContext<'a>,

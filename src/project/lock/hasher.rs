@@ -1,8 +1,8 @@
-//! The hashes of a package for lock files, with as few downloads as the rules allow.
+//! Finds the hashes of a package for a lock file, with as few downloads as possible.
 
 use std::path::Path;
 
-use crate::address::{PackageId, Tool, Verdict};
+use crate::address::{PackageId, Tool};
 use crate::cache::CacheError;
 use crate::fs::{RootedPath, TempDir, run_blocking, run_cpu_bound};
 use crate::hash::PackageHash;
@@ -14,9 +14,9 @@ use crate::provider::{
     WorkerSlot, tolerate_cache_error,
 };
 use crate::report::Stage;
-use crate::signature::GpgEnforcement;
+use crate::signature::{GpgEnforcement, Verdict};
 
-/// Determines the hashes of packages.
+/// Gets the hashes of packages from the cache, from registry metadata or by download.
 #[derive(Clone, Copy)]
 pub(crate) struct PackageHasher<'a> {
     pub(crate) cached_fetcher: CachedFetcher<'a>,
@@ -24,7 +24,7 @@ pub(crate) struct PackageHasher<'a> {
     pub(crate) temp_dir: &'a Path,
 }
 
-/// What a lock file may contain for a package.
+/// The hashes that may be locked for a package.
 pub(crate) struct HashedPackage {
     pub(crate) verdict: Verdict,
     /// The size of its archive, if known.
@@ -44,16 +44,17 @@ impl HashedPackage {
     }
 }
 
-/// What is known about a package before it is downloaded.
+/// The result of looking for a package's hashes without downloading it.
 pub(crate) enum HashLookup {
-    /// Everything that a lock file needs.
+    /// No download is needed.
     Known(HashedPackage),
+    /// The package has to be downloaded.
     Unknown(PackageMeta),
 }
 
 impl PackageHasher<'_> {
-    /// Takes the hashes from the cache, if a `locked` hash proves the cached package. Otherwise
-    /// asks the source.
+    /// Takes the hashes from the cache, if a `locked` hash matches the cached package. Otherwise
+    /// queries the source.
     pub(crate) async fn lookup(
         &self,
         tool: Tool,
@@ -145,7 +146,7 @@ impl PackageHasher<'_> {
         let verdict = registry.verdict()?;
         fetcher.enforce_verdict(&meta.id, &verdict)?;
         tracing::info!(
-            "{} is not downloaded, because its registry vouches for its hashes",
+            "{} is not downloaded, because its registry is trusted for its hashes",
             meta.id
         );
         Ok(Some(HashedPackage {
@@ -160,7 +161,7 @@ impl PackageHasher<'_> {
     async fn hash_archive(&self, acquired: AcquiredPackage) -> Result<HashedPackage, PackageError> {
         let fetcher = self.cached_fetcher.fetcher;
         let reporter = fetcher.reporter;
-        reporter.stage(acquired.package.id(), Stage::Verifying);
+        reporter.on_stage(acquired.package.id(), Stage::Verifying);
         let published = acquired.published.clone();
         let (package, contents, cache_error) =
             run_cpu_bound(move || inspect_and_cache(acquired)).await?;
@@ -182,7 +183,7 @@ impl PackageHasher<'_> {
 fn inspect_and_cache(
     acquired: AcquiredPackage,
 ) -> Result<(VerifiedPackage, ContentHashes, Option<CacheError>), PackageError> {
-    let AcquiredPackage { package, published, mut file, entry, owner: _ } = acquired;
+    let AcquiredPackage { package, published, mut file, entry, trust: _ } = acquired;
     let had_file = file.is_some();
     let inserted = entry.map(|entry| entry.insert_archive(&package, &published, &mut file));
     let (contents, cache_error) = match inserted {

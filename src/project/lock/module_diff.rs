@@ -2,7 +2,7 @@
 
 use crate::hash::PackageIdentity;
 use crate::lockfile::{LockedModule, ModuleLock};
-use crate::module::describe_identity as describe_package;
+use crate::module::describe_identity;
 use crate::version::ModuleVersion;
 
 /// The differences between the lock on disk and the one that `lock` would write.
@@ -44,14 +44,14 @@ fn describe_differences(old: &LockedModule, new: &LockedModule) -> String {
         let (old, new) = old.hash.differing_hashes(&new.hash);
         differences.push(format!("is locked with the hash `{old}`, but has `{new}`"));
     }
-    let actual = describe_package(&new.identity);
+    let actual = describe_identity(&new.identity);
     match &old.identity {
         old if *old == new.identity => {}
         PackageIdentity::Directory => {
-            differences.push(format!("is {actual}, but is not locked as that"));
+            differences.push(format!("is {actual}, but the lock has no `commit` or `archive`"));
         }
         PackageIdentity::Commit(_) | PackageIdentity::Archive(_) => {
-            let old = describe_package(&old.identity);
+            let old = describe_identity(&old.identity);
             differences.push(format!("is locked as {old}, but is {actual}"));
         }
     }

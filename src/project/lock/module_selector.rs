@@ -1,4 +1,4 @@
-//! The names by which users choose modules.
+//! The module calls and addresses that users can name in `lock --upgrade`.
 
 use std::fmt;
 
@@ -20,7 +20,7 @@ impl ModuleSelector {
         Some(Self::Call(key.replace(".module.", ".")))
     }
 
-    /// Whether `selectors` include one of the calls. Without names, all modules are meant.
+    /// Whether `selectors` include one of the calls. An empty list matches all modules.
     pub(crate) fn any_matches(selectors: &[Self], calls: &[ModuleOutcome]) -> bool {
         selectors.is_empty()
             || selectors.iter().any(|name| calls.iter().any(|it| name.matches_call(it)))

@@ -29,9 +29,10 @@ use crate::module::{
 };
 use crate::project::lock::module_diff::diff_module_locks;
 use crate::project::lock::module_selector::ModuleSelector;
-use crate::project::lock::providers::{LockRequest, VERB};
+use crate::project::lock::request::LockRequest;
 use crate::project::roots::{
-    Completeness, DependencyScope, RootContext, UpgradePolicy, WriteOutcome, write_if_changed,
+    Completeness, DependencyScope, LOCK_VERB, RootContext, UpgradePolicy, WriteOutcome,
+    write_if_changed,
 };
 use crate::provider::ProviderFetcher;
 use crate::report::{Action, ModuleOutcome, Reporter, WriteMode};
@@ -43,10 +44,10 @@ pub(crate) struct ModuleLocker<'l> {
     only: &'l [ModuleSelector],
     write_mode: WriteMode,
     scope: DependencyScope,
-    /// Otherwise modules are only read.
+    /// If `false`, modules are only read for their provider requirements.
     locks_modules: bool,
     jobs: usize,
-    /// For each tool's origins.
+    /// One for each module resolver, and so for each tool.
     fetchers: Vec<CachedModuleFetcher<'l>>,
     scratch: ScratchDir,
     /// The verb for error messages.
@@ -96,7 +97,7 @@ impl<'l> ModuleLocker<'l> {
             jobs: request.jobs,
             fetchers,
             scratch: ScratchDir::new(&request.temp_dir),
-            verb: VERB,
+            verb: LOCK_VERB,
             is_strict: false,
             reporter: fetcher.reporter,
         }
@@ -193,7 +194,7 @@ impl<'l> ModuleLocker<'l> {
     }
 }
 
-/// The packages from these origins.
+/// The fetcher that uses `resolver`.
 fn find_fetcher<'p, 'l>(
     fetchers: &'p [CachedModuleFetcher<'l>],
     resolver: &ModuleResolver,
@@ -216,13 +217,13 @@ impl ModuleVisitor for RootModuleLocker<'_, '_> {
 
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
         let open = self.tree.walk.advance();
-        let job = open.into_iter().map(|call| {
+        let jobs = open.into_iter().map(|call| {
             let locked = find_lock_entry(&self.old, &call);
             let previous = locked.and_then(|locked| locked.version.clone());
             let locked = locked.filter(|_| self.locker.keeps_lock(&call));
             ModuleJob { previous, ..ModuleJob::new(call, locked.cloned()) }
         });
-        Some(job.collect()).filter(|job: &Vec<_>| !job.is_empty())
+        Some(jobs.collect()).filter(|jobs: &Vec<_>| !jobs.is_empty())
     }
 
     async fn fetch(
@@ -253,7 +254,8 @@ impl ModuleVisitor for RootModuleLocker<'_, '_> {
                 if let Some(mismatch) = error.mismatch() {
                     self.tree.mismatches.insert(outcome.key.clone(), mismatch.to_string());
                 }
-                let error = error.of_call(self.locker.verb, &call, self.module_fetcher.resolver());
+                let error =
+                    self.module_fetcher.resolver().call_error(self.locker.verb, &call, error);
                 self.tree.outcomes.push(outcome.failed(error));
             }
         }
@@ -281,7 +283,7 @@ impl RootModuleLocker<'_, '_> {
         self.tree
     }
 
-    /// Reports what changed in the module lock, or would change.
+    /// Reports the changes to the module lock.
     fn report_changes(&mut self) {
         for outcome in &mut self.tree.outcomes {
             let (verb, reason) = match outcome.action {
@@ -315,7 +317,7 @@ impl RootModuleLocker<'_, '_> {
     }
 
     fn warn_about_uncached(&self, call: &UnresolvedCall) {
-        let (key, source, place) = (&call.key, call.source.redacted(), &call.location);
+        let (key, source, location) = (&call.key, call.source.redacted(), &call.location);
         let providers = match self.locker.scope {
             DependencyScope::Modules => "",
             DependencyScope::All | DependencyScope::Providers => {
@@ -323,7 +325,7 @@ impl RootModuleLocker<'_, '_> {
             }
         };
         tracing::warn!(
-            "module `{key}` from `{source}` is not in the package cache, so the locks of the modules that it calls are kept{providers} ({place})"
+            "module `{key}` from `{source}` is not in the package cache, so the locks of the modules that it calls are kept{providers} ({location})"
         );
     }
 
@@ -344,10 +346,10 @@ impl RootModuleLocker<'_, '_> {
         let failures = self.tree.walk.failures.iter();
         let unevaluated: Vec<_> =
             failures.map(|it| (it.key.clone(), it.location.clone())).collect();
-        for (key, place) in unevaluated {
+        for (key, location) in unevaluated {
             if self.keep_entries(&key) {
                 self.locker.reporter.note(&format!(
-                    "the locks of module `{key}` and of the modules that it calls are kept ({place})"
+                    "the locks of module `{key}` and of the modules that it calls are kept ({location})"
                 ));
             }
         }
@@ -402,7 +404,7 @@ impl RootModuleLocker<'_, '_> {
         Ok(HashedModule { dir, package, locked: choose_lock_entry(&downloaded, &hashes, new, old) })
     }
 
-    /// Enters the lock entry of a call.
+    /// Adds the lock entry of a call, and records its outcome.
     fn record_lock(&mut self, call: UnresolvedCall, locked: LockedModule) {
         let is_kept = self.old.calls.get(&call.key) == Some(&locked);
         let action = match (is_kept, self.locker.write_mode) {

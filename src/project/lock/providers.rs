@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 use tokio::task::yield_now;
 
-use crate::address::{PackageId, Platform, ProviderAddr, Tool, Verdict};
+use crate::address::{PackageId, Platform, ProviderAddr, Tool};
 use crate::cache::PackageCache;
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::fs;
@@ -23,10 +23,11 @@ use crate::project::lock::hasher::{HashLookup, HashedPackage, PackageHasher};
 use crate::project::lock::module_selector::ModuleSelector;
 use crate::project::lock::modules::{LockedModules, ModuleLocker};
 use crate::project::lock::provider_diff::diff_provider_locks;
+use crate::project::lock::request::LockRequest;
 use crate::project::roots::{
-    DependencyScope, RootContext, RootOptions, RootState, RootsSummary, UpgradePolicy,
-    VERB_OF_LOCK, WriteOutcome, configuration_requirements, hashes_after_install,
-    requirements_from_walk, select_all_versions, warn_about_lost_platforms, write_if_changed,
+    DependencyScope, LOCK_VERB, RootContext, RootOptions, RootState, RootsSummary, WriteOutcome,
+    configuration_requirements, hashes_after_install, requirements_from_walk, select_all_versions,
+    warn_about_lost_platforms, write_if_changed,
 };
 use crate::provider::{
     CachedFetcher, MissingPlatformPolicy, PackageError, PackageMeta, Prepared, ProviderFetcher,
@@ -35,49 +36,8 @@ use crate::provider::{
 use crate::report::{
     Action, PackageOutcome, Reporter, Summary, Warnings, WriteMode, package_error, package_span,
 };
+use crate::signature::Verdict;
 use crate::version::Version;
-
-/// The verb for error messages.
-pub(crate) const VERB: &str = VERB_OF_LOCK;
-
-#[derive(Debug)]
-pub(crate) struct LockRequest<'s> {
-    /// The root modules, in the order of reports.
-    pub roots: Vec<RootContext<'s>>,
-    pub platforms: BTreeSet<Platform>,
-    /// Only these providers; all required ones if empty.
-    pub only_providers: BTreeSet<ProviderAddr>,
-    /// With `--upgrade`, only these modules; all if empty.
-    pub only_modules: Vec<ModuleSelector>,
-    pub scope: DependencyScope,
-    pub versions: UpgradePolicy,
-    pub write_mode: WriteMode,
-    pub missing_platform: MissingPlatformPolicy,
-    /// How many packages are processed at once.
-    pub jobs: usize,
-    /// Directory for packages that no cache stores.
-    pub temp_dir: PathBuf,
-}
-
-impl LockRequest<'_> {
-    /// If only providers are named, modules are read for their requirements, but not locked.
-    pub(crate) fn locks_modules(&self) -> bool {
-        self.only_providers.is_empty() || !self.only_modules.is_empty()
-    }
-
-    /// Whether nothing was asked of a root module: the user named providers or modules, and it has
-    /// none of them.
-    fn skips(&self, state: &RootState<'_>) -> bool {
-        let has_selectors = !self.only_providers.is_empty() || !self.only_modules.is_empty();
-        has_selectors && state.required.requirements.is_empty()
-    }
-
-    /// If only modules are named, providers keep their versions.
-    fn provider_versions(&self) -> UpgradePolicy {
-        let selects_modules_only = self.only_providers.is_empty() && !self.only_modules.is_empty();
-        if selects_modules_only { UpgradePolicy::KeepLocked } else { self.versions }
-    }
-}
 
 /// The packages from each tool's source, with the root modules that need them.
 type LockResolution<'a> = BTreeMap<(Tool, PackageId), Vec<&'a RootState<'a>>>;
@@ -118,7 +78,7 @@ pub(crate) async fn lock_roots(
     }
     warn_about_lost_platforms(&readable);
     let results = states.into_iter().map(|state| state.map(RootState::into_summary));
-    RootsSummary::new(VERB, &request.roots, results.collect())
+    RootsSummary::new(LOCK_VERB, &request.roots, results.collect())
 }
 
 /// Reads the requirements and locks of `root`. `modules` is its module tree, if modules are locked,
@@ -148,7 +108,7 @@ fn open_root<'r>(
         required.requirements.clear();
     }
     let versions = request.provider_versions();
-    let options = RootOptions { verb: VERB, scope: request.scope, versions, reporter };
+    let options = RootOptions { verb: LOCK_VERB, scope: request.scope, versions, reporter };
     RootState::open(root, options, required, results)
 }
 
@@ -159,8 +119,8 @@ async fn remove_stale_temps(dir: PathBuf) {
     }
 }
 
-/// Fails if no root module requires a provider or calls a module that the user named, since the name
-/// is probably misspelled.
+/// Fails if no root module requires a provider or calls a module that the user named, since the
+/// name is probably misspelled.
 fn reject_unknown_selectors(
     states: &mut [Result<RootState<'_>, Diagnostic>],
     request: &LockRequest<'_>,
@@ -225,7 +185,7 @@ async fn previously_locked_platforms(
     })
 }
 
-/// What the work on all packages shares.
+/// The state that all package tasks share.
 struct LockRun<'a> {
     fetcher: &'a ProviderFetcher<'a>,
     temp_dir: &'a Path,
@@ -254,8 +214,8 @@ impl LockRun<'_> {
         let first = states[0];
         let hashed = match self.hasher(first).lookup(first.tool(), &id, &locked).await {
             Ok(HashLookup::Unknown(meta)) => {
-                let weight = self.fetcher.estimated_size(&meta);
-                return Prepared::Work { size: weight, work: UnhashedPackage { id, states, meta } };
+                let size = self.fetcher.estimated_size(&meta);
+                return Prepared::Work { size, work: UnhashedPackage { id, states, meta } };
             }
             Ok(HashLookup::Known(hashed)) => Ok(hashed),
             Err(failure) => Err(failure),
@@ -289,7 +249,7 @@ impl LockRun<'_> {
         id: &PackageId,
         hashed: Result<HashedPackage, PackageError>,
     ) {
-        let failed = |failure| package_error(VERB, id, failure);
+        let failed = |failure| package_error(LOCK_VERB, id, failure);
         match hashed.map_err(failed) {
             Ok(hashed) => states.iter().for_each(|state| self.record_hashes(state, id, &hashed)),
             Err(error) => states.iter().for_each(|state| self.record_error(state, id, &error)),
@@ -386,7 +346,7 @@ async fn write_lock_file(state: &RootState<'_>, write_mode: WriteMode) {
         return;
     };
     let path = &state.required.lock_path;
-    // `init` writes no file if nothing is required. After a failure, an empty one would claim that.
+    // `init` writes no file if nothing is required. After a failure, an empty one would be wrong.
     let needs_nothing = state.required.is_complete && state.required.requirements.is_empty();
     let may_be_absent = write_mode == WriteMode::DryRun || !needs_nothing;
     if new.providers.is_empty() && !path.exists() && may_be_absent {

@@ -14,7 +14,7 @@ use crate::lockfile::ModuleLock;
 use crate::module::{
     ModuleFetchError, ModuleInstallError, ModuleResolver, OfflineVersions, module_versions_error,
 };
-use crate::project::outdated::providers::{HeldBack, selected_version};
+use crate::project::outdated::selection::{HeldBack, selected_version};
 use crate::project::roots::CalledModule;
 use crate::report::labelled_span;
 use crate::version::{LatestVersions, ModuleConstraints, ModuleVersion, Prereleases};

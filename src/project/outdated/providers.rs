@@ -1,39 +1,16 @@
-//! `outdated`: finds providers and modules that are not locked at the newest version. Modules
-//! without a lock are compared with the installed version. Uses only metadata.
+//! `outdated` for providers: compares the locked version with the available ones.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures_util::{FutureExt, StreamExt, stream};
-use jiff::Timestamp;
-use tracing::Instrument;
-
-use crate::address::{ModuleAddr, ProviderAddr, Tool};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::module::read_module_lock;
-use crate::project::outdated::modules::{ModuleQuery, OutdatedModule, RegistryCall};
-use crate::project::roots::{
-    RootContext, adopt_terraform_locks, read_locks, requirements_and_calls,
-};
-use crate::provider::{
-    PackageSource, VersionCandidates, VersionSelection, report_registry_warnings, versions_error,
-};
+use crate::address::ProviderAddr;
+use crate::diagnostic::Diagnostic;
+use crate::project::outdated::selection::{HeldBack, selected_version};
+use crate::project::roots::{RootContext, adopt_terraform_locks, read_locks};
+use crate::provider::{PackageSource, VersionCandidates, report_registry_warnings, versions_error};
 use crate::registry::AvailableVersions;
-use crate::report::{Warnings, provider_span};
+use crate::report::Warnings;
 use crate::version::{LatestVersions, Prereleases, Version, VersionConstraints};
-
-#[derive(Debug, Default)]
-pub(crate) struct OutdatedReport {
-    /// One entry for each required provider of each root module, sorted by address.
-    pub providers: Vec<OutdatedProvider>,
-    /// One entry for each known call of a module from a registry. The calls in modules that are not
-    /// installed are unknown.
-    pub modules: Vec<OutdatedModule>,
-    /// How many called modules are not installed, so that their own requirements are unknown.
-    pub not_installed: usize,
-    /// Root modules that cannot be read, and providers and modules whose source does not answer.
-    pub failures: Vec<Diagnostic>,
-}
 
 /// A required provider, and its versions.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -52,30 +29,6 @@ pub(crate) struct OutdatedProvider {
     pub held_back: Option<HeldBack>,
     /// The version constraints of the root module.
     pub constraints: String,
-}
-
-/// A version that may not be selected yet.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct HeldBack {
-    pub version: String,
-    /// `None` if it was released after `not_after`.
-    pub until: Option<Timestamp>,
-}
-
-impl HeldBack {
-    pub(crate) fn from_selection<V>(selection: &VersionSelection<V>) -> Option<Self> {
-        let rejected = selection.held_back()?;
-        Some(Self { version: rejected.version.clone(), until: rejected.until() })
-    }
-}
-
-/// The chosen version. Warns if the rules allow none.
-pub(crate) fn selected_version<V>(selection: VersionSelection<V>) -> Option<V> {
-    let versions = selection.into_versions().unwrap_or_else(|rejected| {
-        tracing::warn!("{rejected}");
-        Vec::new()
-    });
-    versions.into_iter().next()
 }
 
 impl OutdatedProvider {
@@ -112,124 +65,26 @@ impl OutdatedProvider {
     }
 }
 
-impl OutdatedReport {
-    /// How many providers are not locked at the newest allowed version.
-    pub(crate) fn outdated_provider_count(&self) -> usize {
-        self.providers.iter().filter(|row| row.is_outdated()).count()
-    }
-
-    /// How many modules are not locked at the newest allowed version, or not installed at it if
-    /// they have no lock.
-    pub(crate) fn outdated_module_count(&self) -> usize {
-        self.modules.iter().filter(|row| row.is_outdated()).count()
-    }
-
-    /// How many of these are locked.
-    pub(crate) fn outdated_locked_module_count(&self) -> usize {
-        let outdated = self.modules.iter().filter(|row| row.is_outdated());
-        outdated.filter(|row| row.locked.is_some()).count()
-    }
-
-    /// The exit code of the most serious failure.
-    pub(crate) fn exit_code(&self) -> Option<ExitCode> {
-        ExitCode::gravest(self.failures.iter().map(Diagnostic::exit_code))
-    }
-}
-
-/// What a root module requires of one provider.
-struct RootConstraint {
+/// The constraints and the locked version of one provider in one root module.
+pub(super) struct RootConstraint {
     root: Option<String>,
     constraints: VersionConstraints,
     locked: Option<Version>,
 }
 
-/// What a root module requires of each provider.
-type RootConstraints = Vec<(ProviderAddr, RootConstraint)>;
+/// The providers that a root module requires.
+pub(super) type RootConstraints = Vec<(ProviderAddr, RootConstraint)>;
 
 /// A provider from one tool's source, and the requirements of the root modules.
-struct ProviderQuery<'s> {
-    addr: ProviderAddr,
-    source: &'s dyn PackageSource,
-    dependents: Vec<RootConstraint>,
+pub(super) struct ProviderQuery<'s> {
+    pub(super) addr: ProviderAddr,
+    pub(super) source: &'s dyn PackageSource,
+    pub(super) dependents: Vec<RootConstraint>,
 }
 
-/// All providers and modules to ask about, each once per tool.
-#[derive(Default)]
-struct VersionQueries<'s> {
-    providers: BTreeMap<(Tool, ProviderAddr), ProviderQuery<'s>>,
-    modules: BTreeMap<(Tool, ModuleAddr), ModuleQuery<'s>>,
-    not_installed: usize,
-}
-
-enum QueryResult {
-    Provider(Vec<OutdatedProvider>),
-    Module(Vec<OutdatedModule>),
-}
-
-/// Compares the locked and installed versions in `roots` with those in their sources. There is one
-/// question for each provider and module, and up to `jobs` are asked at once.
-pub(crate) async fn find_outdated(roots: &[RootContext<'_>], jobs: usize) -> OutdatedReport {
-    let mut report = OutdatedReport::default();
-    let mut queries = VersionQueries::default();
-    for root in roots {
-        let failures = queries.add(root);
-        let failures = failures.unwrap_or_else(|error| vec![error]).into_iter();
-        let failures = failures.map(|error| error.in_root("read", root.name.as_deref()));
-        report.failures.extend(failures);
-    }
-    let VersionQueries { providers, modules, not_installed } = queries;
-    report.not_installed = not_installed;
-    let providers = providers.into_values().map(|query| {
-        let span = provider_span(&query.addr);
-        let result = query_provider(query).instrument(span);
-        result.map(|rows| rows.map(QueryResult::Provider)).left_future()
-    });
-    let modules = modules.into_values().map(|query| {
-        let span = query.span();
-        let result = query.run().instrument(span);
-        result.map(|rows| rows.map(QueryResult::Module)).right_future()
-    });
-    let results = stream::iter(providers.chain(modules)).buffered(jobs).collect::<Vec<_>>().await;
-    for result in results {
-        match result {
-            Ok(QueryResult::Provider(rows)) => report.providers.extend(rows),
-            Ok(QueryResult::Module(rows)) => report.modules.extend(rows),
-            Err(error) => report.failures.push(error),
-        }
-    }
-    report.providers.sort();
-    report.modules.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
-    report
-}
-
-impl<'s> VersionQueries<'s> {
-    /// Adds the questions for `root`. Returns the module calls that cannot be followed.
-    fn add(&mut self, root: &RootContext<'s>) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let (all, called) = requirements_and_calls(&root.module)?;
-        self.not_installed += all.not_installed.len();
-        root.module_resolver.register_third_party_hosts(&all.third_party_hosts);
-        for module in &called {
-            root.module_resolver.register_call_host(&module.call);
-        }
-        let tool = root.module.tool;
-        for (addr, required) in read_root_constraints(root, all.requirements)? {
-            let query = self.providers.entry((tool, addr.clone()));
-            let new = || ProviderQuery { addr, source: root.source, dependents: Vec::new() };
-            query.or_insert_with(new).dependents.push(required);
-        }
-        let lock = read_module_lock(&root.module)?.unwrap_or_default();
-        let dependent =
-            |called| RegistryCall::from_called_module(called, &lock, root.name.as_ref());
-        for (addr, dependent) in called.into_iter().filter_map(dependent) {
-            let query = self.modules.entry((tool, addr.clone()));
-            let new = || ModuleQuery::new(addr, root.module_resolver);
-            query.or_insert_with(new).add(dependent);
-        }
-        Ok(all.failures)
-    }
-}
-
-async fn query_provider(query: ProviderQuery<'_>) -> Result<Vec<OutdatedProvider>, Diagnostic> {
+pub(super) async fn query_provider(
+    query: ProviderQuery<'_>,
+) -> Result<Vec<OutdatedProvider>, Diagnostic> {
     let addr = &query.addr;
     let available: Arc<AvailableVersions> = match query.source.available_versions(addr).await {
         Ok(available) => available,
@@ -252,7 +107,7 @@ async fn query_provider(query: ProviderQuery<'_>) -> Result<Vec<OutdatedProvider
 }
 
 /// The providers that `root` requires, with their locked versions.
-fn read_root_constraints(
+pub(super) fn read_root_constraints(
     root: &RootContext<'_>,
     requirements: BTreeMap<ProviderAddr, VersionConstraints>,
 ) -> Result<RootConstraints, Diagnostic> {

@@ -17,7 +17,7 @@ pub(crate) fn read_locks(root: &RootModule) -> Result<Locks, Diagnostic> {
     read_locks_with(root, NonCanonicalConstraints::Reject)
 }
 
-/// Like [`read_locks`], with a choice about `constraints`.
+/// Like [`read_locks`], but can accept `constraints` that are not in canonical form.
 pub(crate) fn read_locks_with(
     root: &RootModule,
     constraint_policy: NonCanonicalConstraints,
@@ -25,6 +25,8 @@ pub(crate) fn read_locks_with(
     Ok(read(&root.dir.join(LOCK_FILE_NAME), Some(&root.repository), root.tool, constraint_policy)?)
 }
 
+/// Reads the lock file at `path`. A missing file means no locks. If a symlink leads out of
+/// `read_root`, the file's text is kept out of errors and unknown blocks are dropped (promise 5).
 pub(crate) fn read_lock_file(
     path: &Path,
     read_root: Option<&ReadRoot>,
@@ -70,7 +72,7 @@ pub(crate) fn adopt_terraform_locks(mut locks: Locks, tool: Tool, warnings: Warn
     locks
 }
 
-/// What happened to a lock file.
+/// The result of [`write_if_changed`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum WriteOutcome {
     Unchanged,

@@ -1,5 +1,8 @@
-//! Root modules: what they require and what is locked, and the account that `install` and `lock`
-//! keep of each.
+//! The parts that commands on root modules share.
+//!
+//! `search` finds root modules, `requirements` reads their required providers, and
+//! `version_queries` selects versions. `root_state` tracks one root module during `install` or
+//! `lock`. `lock_hashes` decides which hashes to lock, and `lock_file` reads and writes the file.
 
 mod lock_file;
 mod lock_hashes;
@@ -23,7 +26,7 @@ pub(crate) use requirements::{
 pub use root_context::RootContext;
 pub use root_state::DependencyScope;
 pub(crate) use root_state::{
-    RootOptions, RootState, VERB_OF_LOCK, select_all_versions, warn_about_lost_platforms,
+    LOCK_VERB, RootOptions, RootState, select_all_versions, warn_about_lost_platforms,
 };
 pub(crate) use search::discover_root_modules;
 pub(crate) use version_queries::UpgradePolicy;

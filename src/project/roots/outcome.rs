@@ -5,6 +5,7 @@ use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::project::roots::root_context::RootContext;
 use crate::report::Summary;
 
+/// The results of a command for all of its root modules.
 #[derive(Debug, Default)]
 pub struct RootsSummary {
     /// In the order of the request.
@@ -14,6 +15,7 @@ pub struct RootsSummary {
 /// The result for one root module.
 #[derive(Debug)]
 pub struct RootOutcome {
+    /// The name in reports; empty if the run has only one root module.
     pub name: String,
     pub tool: Tool,
     pub summary: Summary,
@@ -45,6 +47,6 @@ impl RootsSummary {
     /// The exit code of the most serious failure; `None` if there was no failure.
     pub fn exit_code(&self) -> Option<ExitCode> {
         let errors = self.summaries().flat_map(Summary::errors);
-        ExitCode::gravest(errors.map(Diagnostic::exit_code))
+        ExitCode::most_severe(errors.map(Diagnostic::exit_code))
     }
 }

@@ -1,10 +1,10 @@
-//! What a root module requires, according to its configuration, its installed modules and its
-//! state.
+//! Reads the providers that a root module requires from its configuration, its installed modules
+//! and its state.
 //!
 //! Modules that are not installed are listed, and state in a remote backend is not read. The
 //! requirements are incomplete then (`RootRequirements::is_complete`), and callers must not remove
-//! what seems unused. A module call whose source cannot be evaluated is a failure, but does not
-//! stop the others.
+//! locks that seem unused. A module call whose source cannot be evaluated is a failure, but does
+//! not stop the others.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,15 +22,16 @@ use crate::project::roots::lock_file::{adopt_terraform_locks, read_locks};
 use crate::report::Warnings;
 use crate::version::{ModuleVersion, VersionConstraints};
 
+/// The providers that a root module requires, and how complete that list is.
 #[derive(Debug)]
 pub(crate) struct RootRequirements {
     /// Every required provider, with the constraints of all modules.
     pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
-    /// Where they are required.
+    /// Where the configuration requires each provider.
     pub locations: BTreeMap<ProviderAddr, Location>,
-    /// Those that only the state needs.
+    /// The providers that only the state needs.
     pub state_only: BTreeSet<ProviderAddr>,
-    /// The hosts of registries that only modules of others need.
+    /// The hosts of registries that only third-party modules need.
     pub third_party_hosts: BTreeSet<Hostname>,
     /// The root module's lock file; may not exist.
     pub lock_path: PathBuf,
@@ -144,10 +145,12 @@ fn completeness(not_installed: &[UnresolvedCall]) -> Completeness {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Completeness {
     Complete,
-    /// Callers report these.
+    /// Some are missing; the caller reports which.
     ModulesMissing,
 }
 
+/// The requirements of the modules in `walk` and of the local state. Fails if a module or a state
+/// file cannot be read.
 pub(crate) fn requirements_with_state(
     walk: ModuleWalk,
     completeness: Completeness,
@@ -167,8 +170,8 @@ pub(crate) fn requirements_with_state(
     Ok(required)
 }
 
-/// Only an exact constraint selects a prerelease, and a state has no constraints. So a provider that
-/// only the state needs keeps a locked prerelease.
+/// Only an exact constraint selects a prerelease, and a state has no constraints. So a provider
+/// that only the state needs keeps a locked prerelease.
 fn allow_locked_prereleases(
     required: &mut RootRequirements,
     root: &RootModule,

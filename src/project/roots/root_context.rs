@@ -8,6 +8,7 @@ use crate::configuration::RootModule;
 use crate::module::ModuleResolver;
 use crate::provider::{PackageSource, PluginCache};
 
+/// A root module with the sources and CLI configuration of its tool.
 #[derive(Debug)]
 pub struct RootContext<'s> {
     /// Name in reports; `None` if the run has only one root module.

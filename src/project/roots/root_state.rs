@@ -1,5 +1,5 @@
-//! The account of one root module during a run: what it requires, what is locked, the results so
-//! far, and the new locks.
+//! The state of one root module during a run: its requirements, its old and new locks, and the
+//! results so far.
 //!
 //! `install` and `lock` both select a version of each provider, collect the hashes of its packages
 //! and write the lock file last. They differ in what they do with a package.
@@ -22,9 +22,9 @@ use crate::report::{Action, ModuleOutcome, PackageOutcome, Reporter, Summary, Wa
 use crate::version::{Version, VersionConstraints};
 
 /// The verb in errors of `lock`, which have other hints than those of `install`.
-pub(crate) const VERB_OF_LOCK: &str = "lock";
+pub(crate) const LOCK_VERB: &str = "lock";
 
-/// What is installed or locked for a root module.
+/// Which kinds of dependencies to install or lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum DependencyScope {
     #[default]
@@ -56,6 +56,8 @@ pub(crate) struct RootOptions<'r> {
     pub(crate) reporter: &'r dyn Reporter,
 }
 
+/// A root module during `install` or `lock`. Register each package with `add_pending_package`,
+/// report it with one of the `record` methods, and get the new locks from `take_locks`.
 pub(crate) struct RootState<'r> {
     pub(crate) root: &'r RootContext<'r>,
     pub(crate) options: RootOptions<'r>,
@@ -106,8 +108,8 @@ impl<'r> RootState<'r> {
             state_only.for_each(|(_, constraints)| *constraints = VersionConstraints::default());
         }
         let tool = root.module.tool;
-        // `lock` writes the constraints anew, which repairs them.
-        let constraint_policy = if options.verb == VERB_OF_LOCK {
+        // `lock` rewrites the constraints, which repairs them.
+        let constraint_policy = if options.verb == LOCK_VERB {
             NonCanonicalConstraints::Accept
         } else {
             NonCanonicalConstraints::Reject
@@ -149,7 +151,7 @@ impl<'r> RootState<'r> {
                 root: self.root,
                 addr,
                 constraints,
-                places: &self.required.locations,
+                locations: &self.required.locations,
                 locked: locked_version(addr, constraints, locked, &self.root.source.policy().rules),
                 previous,
             }
@@ -235,7 +237,7 @@ impl<'r> RootState<'r> {
     fn with_context(&self, mut error: Diagnostic) -> Diagnostic {
         let lacks_registry = error.chain().any(|cause| cause.scope() == Some(&Scope::Host));
         // `lock` asks the registries unless a mirror is named.
-        if self.options.verb == VERB_OF_LOCK && lacks_registry {
+        if self.options.verb == LOCK_VERB && lacks_registry {
             error = error.hint("without access to the registry, use a mirror with `--from DIR`");
         }
         error.in_root(self.options.verb, self.root.name.as_deref())
@@ -267,12 +269,9 @@ impl<'r> RootState<'r> {
             });
         let mut current = current.providers;
         for (addr, lock) in &mut current {
-            let old_locks = self
-                .locks_on_disk
-                .providers
-                .get(addr)
-                .map_or(&[][..], |old_locks| &old_locks.hashes);
-            Arc::make_mut(lock).hashes.retain(|hash| !old_locks.contains(hash));
+            let old_hashes =
+                self.locks_on_disk.providers.get(addr).map_or(&[][..], |old| &old.hashes);
+            Arc::make_mut(lock).hashes.retain(|hash| !old_hashes.contains(hash));
         }
         current.retain(|_, lock| !lock.hashes.is_empty());
         current
@@ -296,15 +295,12 @@ impl<'r> RootState<'r> {
             lock.hashes.iter().filter(|hash| hash.scheme() == HashScheme::H1).count()
         };
         let has_lost_any = new.providers.iter().any(|(addr, new)| {
-            self.old_locks
-                .providers
-                .get(addr)
-                .is_some_and(|old_locks| platforms(old_locks) > platforms(new))
+            self.old_locks.providers.get(addr).is_some_and(|old| platforms(old) > platforms(new))
         });
         self.results.borrow_mut().has_lost_platforms |= has_lost_any;
     }
 
-    /// Takes back what was reported as locked, because the lock file does not change.
+    /// Changes `Locked` outcomes to `Skipped`, because the lock file does not change.
     pub(crate) fn revert_locked_outcomes(&self) {
         let packages = &mut self.results.borrow_mut().summary.packages;
         let locked = packages.iter_mut().filter(|outcome| outcome.action == Action::Locked);
@@ -369,7 +365,8 @@ pub(crate) fn warn_about_lost_platforms(states: &[&RootState<'_>]) {
     }
 }
 
-/// Selects the versions of all providers, each with the number of its root module.
+/// Selects the versions of all providers, each with the index of its root module in `states`. A
+/// failure is recorded in that root module's state.
 pub(crate) async fn select_all_versions(
     states: &[&RootState<'_>],
     jobs: usize,

@@ -10,8 +10,8 @@ use crate::configuration::{
 use crate::fs::run_blocking;
 use crate::settings::Environment;
 
-/// Finds the root modules in `top` and below, except in excluded directories, for `tool` or for the
-/// tool that is detected.
+/// Finds the root modules in `search_dir` and below, except in excluded directories, for `tool` or
+/// for the tool that is detected.
 pub(crate) async fn discover_root_modules(
     search_dir: &Path,
     tool: ToolChoice,

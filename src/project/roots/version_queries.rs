@@ -14,21 +14,22 @@ use crate::report::provider_span;
 use crate::settings::ReleaseRules;
 use crate::version::{Prereleases, Version, VersionConstraints};
 
-/// A provider that a root module requires, and what decides its version.
+/// A provider that a root module requires, with its constraints and locked version.
 pub(crate) struct VersionQuery<'r> {
-    /// The number of the root module.
+    /// The index of the root module in the run.
     pub(crate) root_index: usize,
     pub(crate) root: &'r RootContext<'r>,
     pub(crate) addr: &'r ProviderAddr,
     pub(crate) constraints: &'r VersionConstraints,
     /// Where the root module requires each of its providers.
-    pub(crate) places: &'r BTreeMap<ProviderAddr, Location>,
-    /// The version that the lock file selects; `None` if the source has to be asked.
+    pub(crate) locations: &'r BTreeMap<ProviderAddr, Location>,
+    /// The version that the lock file selects; `None` if the source has to be queried.
     pub(crate) locked: Result<Option<Version>, Diagnostic>,
     /// The version that is locked now, whether it stays or not.
     pub(crate) previous: Option<&'r Version>,
 }
 
+/// Whether locked versions may change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum UpgradePolicy {
     /// Locked versions stay.
@@ -37,7 +38,7 @@ pub(crate) enum UpgradePolicy {
     Upgrade,
 }
 
-/// The version of each required provider, or why there is none, by root module number and address.
+/// The version of each required provider, or why there is none, by root module index and address.
 pub(crate) type SelectedVersions<'r> =
     BTreeMap<(usize, &'r ProviderAddr), Result<Version, Diagnostic>>;
 
@@ -69,7 +70,7 @@ pub(crate) fn locked_version(
     }
 }
 
-/// Answers the questions of all root modules, with up to `jobs` requests at once.
+/// Selects a version for each query, with up to `jobs` requests at once.
 pub(crate) async fn select_versions<'r>(
     queries: impl Iterator<Item = VersionQuery<'r>>,
     jobs: usize,
@@ -153,19 +154,19 @@ fn warn_about_downgrade(query: &VersionQuery<'_>, selected: &Version) {
 impl VersionQuery<'_> {
     /// Adds where a provider that does not exist is required, which may be a typo.
     fn locate(&self, mut error: Diagnostic) -> Diagnostic {
-        let Some(place) = self.places.get(self.addr) else {
+        let Some(location) = self.locations.get(self.addr) else {
             return error;
         };
         if self.addr.is_implied() {
             error = error.hint_first(self.source_hint());
         }
-        error.context("cannot use the provider that is required").citing(place, Citation::In)
+        error.context("cannot use the provider that is required").citing(location, Citation::In)
     }
 
     /// The hint for an address that the tools assume if a module gives no `source`.
     fn source_hint(&self) -> String {
         let ty = self.addr.ty();
-        match self.places.keys().find(|other| other.ty() == ty && *other != self.addr) {
+        match self.locations.keys().find(|other| other.ty() == ty && *other != self.addr) {
             Some(other) => format!(
                 "if you mean `{other}`, add it to `required_providers` in this module too; modules do not inherit it"
             ),

@@ -1,9 +1,9 @@
 //! `verify` for root modules: compares the lock file with the packages that are unpacked in
 //! `.terraform/providers`. For modules, see `modules`.
 //!
-//! It passes after a successful `install`, so it asks for no more than `install` does. It believes
-//! the lock file, and ignores what the tools never run: other versions and platforms, providers that
-//! are not locked and not required, and providers under development.
+//! It passes after a successful `install`, so it requires no more than `install` does. It trusts
+//! the lock file, and ignores what the tools never run: other versions and platforms, providers
+//! that are not locked and not required, and providers under development.
 //!
 //! A directory only has an `h1` hash (facts/providers 3.12, 4.2), so all files are read. If several
 //! root modules have the very same files, through links or hard links, they are read once.
@@ -36,6 +36,7 @@ use crate::report::{
     package_span,
 };
 
+/// The root modules whose installed packages to verify.
 #[derive(Debug)]
 pub(crate) struct VerifyInstalledRequest<'s> {
     pub roots: Vec<RootContext<'s>>,
@@ -111,7 +112,7 @@ struct CheckPlan {
 /// A directory to read, and the lock of its package.
 struct DirCheck {
     id: PackageId,
-    store: ProvidersDir,
+    providers_dir: ProvidersDir,
     dir: PathBuf,
     lock: ProviderLock,
     /// The position of its root module in the request, and the name.
@@ -159,14 +160,15 @@ fn plan_checks(
         return Ok(CheckPlan::default());
     }
     let lock = ParsedLockFile::read(&location)?;
-    let store = ProvidersDir::new(root.module.data_dir.join("providers"));
-    let (mut checks, mut findings) = (Vec::new(), find_unexpected_dirs(&store)?);
+    let providers_dir = ProvidersDir::new(root.module.data_dir.join("providers"));
+    let (mut checks, mut findings) = (Vec::new(), find_unexpected_dirs(&providers_dir)?);
     let packages = lock.packages(platforms).into_iter();
     for (id, locked) in packages.filter(|(id, _)| !root.dev_overrides.contains_key(&id.addr)) {
-        let dir = store.dir(&id).unchecked().to_owned();
+        let dir = providers_dir.dir(&id).unchecked().to_owned();
         if dir.is_dir() {
-            let (store, lock, root) = (store.clone(), locked.clone(), root.name.clone());
-            checks.push(DirCheck { id, store, dir, lock, root_index, root });
+            let (providers_dir, lock, root) =
+                (providers_dir.clone(), locked.clone(), root.name.clone());
+            checks.push(DirCheck { id, providers_dir, dir, lock, root_index, root });
         } else if required.is_incomplete || required.providers.contains(&id.addr) {
             findings.push(missing_finding(&id, &dir));
         }
@@ -180,7 +182,7 @@ fn plan_checks(
 }
 
 /// Reports the directories that `install` removes. Blocks.
-fn find_unexpected_dirs(store: &ProvidersDir) -> Result<Vec<Finding>, Diagnostic> {
+fn find_unexpected_dirs(providers_dir: &ProvidersDir) -> Result<Vec<Finding>, Diagnostic> {
     let to_finding = |(id, dir): (Option<PackageId>, RootedPath)| {
         let reason = match id {
             Some(_) => {
@@ -191,7 +193,7 @@ fn find_unexpected_dirs(store: &ProvidersDir) -> Result<Vec<Finding>, Diagnostic
         let subject = id.as_ref().map(FindingSubject::from).unwrap_or_default();
         Finding::new(FindingKind::UnexpectedFile, subject).at(dir.unchecked()).because(reason)
     };
-    Ok(store.find_ambiguous_dirs()?.into_iter().map(to_finding).collect())
+    Ok(providers_dir.find_ambiguous_dirs()?.into_iter().map(to_finding).collect())
 }
 
 fn missing_finding(id: &PackageId, dir: &Path) -> Finding {
@@ -229,15 +231,15 @@ fn find_identical_dir(
     seen: &mut Vec<(BTreeMap<String, FileFingerprint>, PathBuf)>,
     dir: PathBuf,
 ) -> PathBuf {
-    let stamps = fs::fingerprint_files(&dir).unwrap_or_default();
-    // Without an inode number, a stamp does not prove that it is the same file.
-    if stamps.is_empty() || stamps.values().any(|stamp| stamp.inode == 0) {
+    let fingerprints = fs::fingerprint_files(&dir).unwrap_or_default();
+    // Without an inode number, a fingerprint does not identify a file.
+    if fingerprints.is_empty() || fingerprints.values().any(|fingerprint| fingerprint.inode == 0) {
         return dir;
     }
-    if let Some((_, known)) = seen.iter().find(|(known, _)| *known == stamps) {
+    if let Some((_, known)) = seen.iter().find(|(known, _)| *known == fingerprints) {
         return known.clone();
     }
-    seen.push((stamps, dir.clone()));
+    seen.push((fingerprints, dir.clone()));
     dir
 }
 
@@ -281,8 +283,7 @@ fn is_corruption(error: &DirectoryHashError) -> bool {
         DirectoryHashError::Read { path, .. } => path.is_symlink(),
         DirectoryHashError::NotRegularFile { .. }
         | DirectoryHashError::TooLarge { .. }
-        | DirectoryHashError::InvalidName { .. }
-        | DirectoryHashError::Module(_) => error.exit_code() == ExitCode::Verification,
+        | DirectoryHashError::InvalidName { .. } => error.exit_code() == ExitCode::Verification,
     }
 }
 
@@ -302,13 +303,13 @@ impl DirCheck {
 
 /// Reports a package whose files are correct but whose plugin is not executable.
 fn check_executable(check: &DirCheck) -> Option<Finding> {
-    let plugin = check.store.non_executable_plugin(&check.id)?;
+    let plugin = check.providers_dir.non_executable_plugin(&check.id)?;
     let finding = check.finding(FindingKind::NotExecutable).at(plugin.unchecked());
     Some(finding.because("the files are correct, but the tools cannot start the plugin"))
 }
 
-/// Checks a directory whose hash `h1` is not locked. `install --locked` leaves such a directory if the
-/// lock file only has a hash of the archive, so the archive decides.
+/// Checks a directory whose hash `h1` is not locked. `install --locked` leaves such a directory if
+/// the lock file only has a hash of the archive, so the archive decides.
 async fn compare_by_archive(
     fetcher: &ProviderFetcher<'_>,
     request: &VerifyInstalledRequest<'_>,

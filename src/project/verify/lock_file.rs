@@ -50,7 +50,7 @@ pub(crate) struct ParsedLockFile {
 }
 
 impl ParsedLockFile {
-    /// Reads a lock file. Blocks.
+    /// Reads a lock file. A missing file is an error; invalid syntax yields findings. Blocks.
     pub(crate) fn read(location: &LockFileLocation) -> Result<Self, Diagnostic> {
         if !location.path.exists() {
             return Err(no_lock_file(&location.path));
@@ -94,7 +94,7 @@ impl ParsedLockFile {
         packages.collect()
     }
 
-    /// Adds the name of this lock file to a problem.
+    /// Adds the name of this lock file to a finding.
     pub(crate) fn label(&self, finding: Finding) -> Finding {
         Finding { lock_name: self.location.name.clone(), ..finding }
     }
@@ -115,7 +115,7 @@ fn lint_locks(locks: &Locks, path: &Path) -> Vec<Finding> {
             Finding::new(FindingKind::UnpublishedHash, subject())
                 .at(path)
                 .actual(hash)
-                .because("no package can have this hash")
+                .because("this hash is malformed")
         }));
         let sorted = lock.sorted_hashes();
         if !lock.hashes.iter().eq(sorted.iter().copied()) {
@@ -128,7 +128,7 @@ fn lint_locks(locks: &Locks, path: &Path) -> Vec<Finding> {
     findings
 }
 
-/// Lists hashes in a report.
+/// Joins hashes with spaces; `none` if there are none.
 pub(crate) fn format_hashes(hashes: &[&PackageHash]) -> String {
     if hashes.is_empty() {
         return "none".to_owned();

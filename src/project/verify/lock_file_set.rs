@@ -2,16 +2,14 @@
 //! each package.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 
 use crate::address::{PackageId, Platform};
 use crate::diagnostic::Diagnostic;
-use crate::fs::run_blocking;
 use crate::lockfile::ProviderLock;
-use crate::mirror::{MirrorStore, NamedLock, find_unpublished_hashes};
 use crate::project::verify::lock_file::{LockFileLocation, ParsedLockFile};
 use crate::report::Finding;
 
+/// The lock files to compare with a registry or a mirror.
 #[derive(Debug, Clone)]
 pub(crate) struct VerifyLocksRequest {
     pub locks: Vec<LockFileLocation>,
@@ -21,16 +19,8 @@ pub(crate) struct VerifyLocksRequest {
     pub jobs: usize,
 }
 
-#[derive(Debug, Clone)]
-pub(crate) enum MirrorToVerify {
-    Directory(MirrorStore),
-    /// A network mirror, whose packages have to be downloaded.
-    Network {
-        /// Directory for temporary files.
-        temp_dir: PathBuf,
-    },
-}
-
+/// The lock files that could be read, with the findings about their text, and the errors for the
+/// others.
 pub(crate) struct LockFileSet {
     pub(crate) locks: Vec<ParsedLockFile>,
     pub(crate) findings: Vec<Finding>,
@@ -41,6 +31,7 @@ pub(crate) struct LockFileSet {
 pub(crate) type PackageLocks<'l> = Vec<(&'l ParsedLockFile, &'l ProviderLock)>;
 
 impl LockFileSet {
+    /// Reads and lints all lock files. Blocks.
     pub(crate) fn read(request: &VerifyLocksRequest) -> Self {
         let (mut locks, mut findings, mut failures) = (Vec::new(), Vec::new(), Vec::new());
         for location in &request.locks {
@@ -53,22 +44,6 @@ impl LockFileSet {
             }
         }
         Self { locks, findings, failures }
-    }
-
-    /// Locked hashes that the records in a mirror directory disprove.
-    pub(crate) async fn find_unpublished_hashes(&self, mirror: &MirrorToVerify) -> Vec<Finding> {
-        let MirrorToVerify::Directory(store) = mirror else {
-            return Vec::new();
-        };
-        let named_locks = |lock: &ParsedLockFile| {
-            let providers = lock.locks.iter().flat_map(|locks| &locks.providers);
-            let name = lock.location.name.clone();
-            let entries = providers.map(|(addr, lock)| (name.clone(), addr.clone(), lock.clone()));
-            entries.collect::<Vec<NamedLock>>()
-        };
-        let locks: Vec<NamedLock> = self.locks.iter().flat_map(named_locks).collect();
-        let store = store.clone();
-        run_blocking(move || find_unpublished_hashes(&store, &locks)).await
     }
 
     /// Every locked package, with its locks.

@@ -1,5 +1,9 @@
-//! `verify` in all its forms: installed packages, a mirror by itself, and lock files against
-//! mirrors and registries. Also `--fix`.
+//! `verify` for root modules.
+//!
+//! `installed` and `modules` compare lock files with the installed providers and modules.
+//! `registry`, `registry_hashes` and `registry_modules` compare them with the published packages.
+//! `lock_file`, `lock_file_set` and `results` also serve the checks against a mirror, which are in
+//! `mirror::verify`.
 
 mod installed;
 mod lock_file;
@@ -8,8 +12,10 @@ mod modules;
 mod registry;
 mod registry_hashes;
 mod registry_modules;
+mod results;
 
 pub(crate) use installed::{VerifyInstalledRequest, verify_installed};
 pub(crate) use lock_file::{LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes};
-pub(crate) use lock_file_set::{LockFileSet, MirrorToVerify, PackageLocks, VerifyLocksRequest};
+pub(crate) use lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
 pub(crate) use registry::{VerifyPublishedRequest, verify_published};
+pub(crate) use results::{VerifyResults, finding_kind};

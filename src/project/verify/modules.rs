@@ -29,7 +29,7 @@ use crate::report::{Action, Finding, FindingKind, FindingSubject, ModuleOutcome,
 use crate::secret::redact_url;
 use crate::version::ModuleVersion;
 
-const WRONG_DIRECTORY: &str = "`modules.json` leads the tools to another directory";
+const WRONG_DIRECTORY: &str = "`modules.json` points to another directory";
 
 /// The results for the modules of one root module.
 #[derive(Default)]
@@ -231,7 +231,7 @@ struct ModuleTreeCheck<'i> {
     modules_dir: &'i ModulesDir,
 }
 
-/// What the walk over the calls of a root module has found.
+/// The result of walking the calls of a root module.
 #[derive(Default)]
 struct WalkResult {
     /// The calls that match their lock entries.

@@ -1,7 +1,7 @@
 //! `verify --registry`: compares lock files with what is published today. Finds hashes that belong
 //! to no published package, versions that were withdrawn, and platforms that are missing.
 //!
-//! This is the check for pull requests, so it believes nothing in the checkout (promise 3). It reads
+//! This is the check for pull requests, so it trusts nothing in the checkout (promise 3). It reads
 //! no installed package, and a package cache there only supplies bytes that match a signed digest.
 
 use std::collections::BTreeMap;
@@ -13,13 +13,13 @@ use tracing::Instrument;
 use crate::address::{PackageId, ProviderAddr};
 use crate::diagnostic::{Classify, ExitCode, with_causes};
 use crate::http::AccessRules;
-use crate::mirror::{Results, finding_kind};
 use crate::project::lock::PackageHasher;
 use crate::project::roots::{RootContext, trusted_hosts};
 use crate::project::verify::lock_file::ParsedLockFile;
 use crate::project::verify::lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
 use crate::project::verify::registry_hashes::{LockedRelease, check_metadata};
 use crate::project::verify::registry_modules::verify_published_modules;
+use crate::project::verify::results::{VerifyResults, finding_kind};
 use crate::provider::{
     CachedFetcher, PackageError, PackageMeta, PackageSource, Prepared, ProviderFetcher,
     SourceError, UnpackMode, run_largest_first,
@@ -30,6 +30,7 @@ use crate::report::{
 };
 use crate::version::Version;
 
+/// The lock files and module locks for `verify --registry`.
 #[derive(Debug)]
 pub(crate) struct VerifyPublishedRequest<'s> {
     pub providers: VerifyLocksRequest,
@@ -56,45 +57,48 @@ pub(crate) async fn verify_published(
         results.failures.extend(verified.failures);
         outcomes.extend(verified.outcomes);
     }
-    let mut verification = VerifyReport::new(results.looked_at, results.findings, results.failures);
+    let mut verification = VerifyReport::new(results.checked, results.findings, results.failures);
     verification.summary.modules = outcomes;
     verification
 }
 
-async fn verify_providers(hasher: PackageHasher<'_>, request: &VerifyLocksRequest) -> Results {
+async fn verify_providers(
+    hasher: PackageHasher<'_>,
+    request: &VerifyLocksRequest,
+) -> VerifyResults {
     let mut lock_files = LockFileSet::read(request);
-    let mut account = Results {
+    let mut results = VerifyResults {
         findings: std::mem::take(&mut lock_files.findings),
         failures: std::mem::take(&mut lock_files.failures),
-        ..Results::default()
+        ..VerifyResults::default()
     };
     let releases =
-        fetch_locked_releases(hasher.cached_fetcher, &lock_files, request, &mut account).await;
+        fetch_locked_releases(hasher.cached_fetcher, &lock_files, request, &mut results).await;
     let prepare = async |work| Prepared::Work { work, size: 0 };
     let verify =
         async |(_, release): (_, LockedRelease<'_>), slot| release.verify(hasher, &slot).await;
-    let results = run_largest_first(
+    let verified = run_largest_first(
         releases,
         request.jobs,
         |((addr, version), _)| release_span(addr, version),
         prepare,
         verify,
     );
-    for result in results.await {
+    for result in verified.await {
         match result {
-            Ok(findings) => account.findings.extend(findings),
-            Err(failures) => account.failures.extend(failures),
+            Ok(findings) => results.findings.extend(findings),
+            Err(failures) => results.failures.extend(failures),
         }
     }
-    account
+    results
 }
 
-/// The locked versions with valid metadata. Adds the problems of the others to `account`.
+/// The locked versions with valid metadata. Adds the problems of the others to `results`.
 async fn fetch_locked_releases<'l>(
     CachedFetcher { source, fetcher, .. }: CachedFetcher<'_>,
     lock_files: &'l LockFileSet,
     request: &VerifyLocksRequest,
-    results: &mut Results,
+    results: &mut VerifyResults,
 ) -> BTreeMap<(ProviderAddr, Version), LockedRelease<'l>> {
     for lock in &lock_files.locks {
         register_hosts(lock, fetcher.http.access_rules());
@@ -124,7 +128,8 @@ async fn fetch_locked_releases<'l>(
     releases
 }
 
-/// The lock file of a root module also has the registries that only modules of others need.
+/// The lock file of a root module also has the registries that only third-party modules need.
+/// Registers which hosts the user chose, and which a third party.
 fn register_hosts(lock: &ParsedLockFile, rules: &AccessRules) {
     let (Some(root), Some(locks)) = (&lock.location.root, &lock.locks) else {
         return;
@@ -154,12 +159,12 @@ async fn fetch_metadata(
 
 /// Records a published package, and returns whether its metadata is valid.
 fn record_published(
-    results: &mut Results,
+    results: &mut VerifyResults,
     meta: &PackageMeta,
     locks: &PackageLocks<'_>,
     fetcher: &ProviderFetcher<'_>,
 ) -> bool {
-    results.looked_at.insert(meta.id.clone(), CheckedDetails { verdict: None, size: meta.size });
+    results.checked.insert(meta.id.clone(), CheckedDetails { verdict: None, size: meta.size });
     let Err(failure) = check_metadata(meta, fetcher) else {
         return true;
     };
@@ -168,18 +173,18 @@ fn record_published(
     false
 }
 
-fn record_unlisted(results: &mut Results, id: &PackageId, locks: &PackageLocks<'_>) {
+fn record_unlisted(results: &mut VerifyResults, id: &PackageId, locks: &PackageLocks<'_>) {
     let to_finding = |lock: &ParsedLockFile| {
         let subject = FindingSubject::version(&id.addr, &id.version);
         let finding = Finding::new(FindingKind::NotPublished, subject);
         lock.label(finding.because("the registry no longer lists it"))
     };
     results.findings.extend(locks.iter().map(|(lock, _)| to_finding(lock)));
-    results.looked_at.insert(id.clone(), CheckedDetails::default());
+    results.checked.insert(id.clone(), CheckedDetails::default());
 }
 
 fn record_source_error(
-    results: &mut Results,
+    results: &mut VerifyResults,
     id: PackageId,
     locks: &PackageLocks<'_>,
     error: SourceError,
@@ -207,7 +212,7 @@ fn record_source_error(
     let to_finding =
         |lock: &ParsedLockFile| lock.label(Finding::new(kind, subject.clone()).because(&text));
     results.findings.extend(locks.iter().map(|(lock, _)| to_finding(lock)));
-    results.looked_at.insert(id, CheckedDetails::default());
+    results.checked.insert(id, CheckedDetails::default());
 }
 
 #[cfg(test)]

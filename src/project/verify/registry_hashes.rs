@@ -1,8 +1,8 @@
 //! Finds the published package that each locked hash of a provider version belongs to (promise 3).
 //!
 //! A lock file does not say which platform a hash is for. Registries publish `zh:` hashes, but most
-//! `h1:` hashes are only known after a download. So packages are downloaded one after the other, the
-//! likely platforms first, until every locked hash is found or no platform is left.
+//! `h1:` hashes are only known after a download. So packages are downloaded one after the other,
+//! the likely platforms first, until every locked hash is found or no platform is left.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,7 +29,7 @@ pub(crate) struct LockedRelease<'l> {
 }
 
 impl LockedRelease<'_> {
-    /// Returns the problems of the locks, or the failures that leave the question open.
+    /// Returns the problems of the locks, or the errors that prevented a conclusive check.
     pub(crate) async fn verify(
         &self,
         hasher: PackageHasher<'_>,

@@ -3,7 +3,7 @@
 //!
 //! The versions are the union of what all methods for a provider offer. A package comes from the
 //! first method that has it. Methods without the package are skipped. Any other failure ends the
-//! search, so that an attacker who makes one source fail cannot make another one answer instead.
+//! search, so that an attacker who makes one source fail cannot force a fallback to another one.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -12,14 +12,16 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt};
 use jiff::Timestamp;
 
-use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::address::{PackageId, ProviderAddr};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
-use crate::provider::source::package_source::{PackageMeta, PackageSource, SourceTrust};
+use crate::provider::source::package_meta::{PackageMeta, SourceTrust};
+use crate::provider::source::package_source::PackageSource;
 use crate::registry::{AvailableVersion, AvailableVersions};
 use crate::settings::InstallationMethod;
+use crate::signature::Verdict;
 use crate::version::Version;
 
 /// A source and the providers that it serves.
@@ -45,7 +47,7 @@ pub enum SourceFilter {
     NotInLocalMirrors(Vec<PathBuf>),
 }
 
-/// Whether a link serves a provider, and why.
+/// Whether a source serves a provider, and why.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FilterDecision {
     pub is_served: bool,
@@ -67,7 +69,7 @@ impl SourceChain {
         Self { sources, config_location }
     }
 
-    /// The links in the order in which they are queried.
+    /// The sources in the order in which they are queried.
     pub fn sources(&self) -> &[ChainedSource] {
         &self.sources
     }
@@ -107,7 +109,7 @@ impl SourceChain {
         let mut not_found = Vec::new();
         for source in &matching {
             match source.source.available_versions(addr).await {
-                // The usual case is a single registry, whose answer need not be copied.
+                // The usual case is a single registry, whose response need not be copied.
                 Ok(available) if matching.len() == 1 && !hides_registry => {
                     return Ok(available);
                 }
@@ -174,6 +176,7 @@ impl SourceChain {
 }
 
 impl SourceFilter {
+    /// Whether the method serves `addr`, and why. May search the implied local mirrors.
     pub async fn evaluate(&self, addr: &ProviderAddr) -> FilterDecision {
         match self {
             Self::Patterns(method) => {
@@ -215,7 +218,7 @@ async fn check_local_mirrors(dirs: &[PathBuf], addr: &ProviderAddr) -> FilterDec
     FilterDecision { is_served: true, reason: "no implied local mirror has it".to_owned() }
 }
 
-/// The combined answers of several sources.
+/// The union of the versions of several sources.
 #[derive(Debug, Default)]
 struct MergedVersions {
     versions: BTreeMap<Version, AvailableVersion>,
@@ -264,7 +267,7 @@ fn provider_not_found(
     not_found: Vec<SourceError>,
 ) -> SourceError {
     single_cause(matching, not_found).unwrap_or_else(|_| {
-        SourceError::ProviderNotFound(nowhere(&format!("`{addr}`"), addr, matching))
+        SourceError::ProviderNotFound(not_in_any_source(&format!("`{addr}`"), addr, matching))
     })
 }
 
@@ -274,7 +277,7 @@ fn package_not_found(
     not_found: Vec<SourceError>,
 ) -> SourceError {
     single_cause(matching, not_found).unwrap_or_else(|not_found| {
-        let error = nowhere(&id.to_string(), &id.addr, matching);
+        let error = not_in_any_source(&id.to_string(), &id.addr, matching);
         if not_found.iter().any(SourceError::is_missing_platform) {
             return SourceError::PlatformNowhere(error);
         }
@@ -303,8 +306,8 @@ fn single_cause(
     }
 }
 
-/// The error for something of the provider `addr` that none of the sources has.
-fn nowhere(what: &str, addr: &ProviderAddr, matching: &[&ChainedSource]) -> Diagnostic {
+/// The error for a provider or package, described by `what`, that none of the sources has.
+fn not_in_any_source(what: &str, addr: &ProviderAddr, matching: &[&ChainedSource]) -> Diagnostic {
     let source_names: Vec<&str> = matching.iter().map(|source| &*source.name).collect();
     ExitCode::NotFound
         .error(format!("{what} was not found; searched: {}", source_names.join(", ")))
@@ -335,7 +338,7 @@ impl PackageSource for SourceChain {
     }
 
     /// Ignores the rules that search local mirrors. Any source that may serve the provider may have
-    /// proved the package.
+    /// verified the package.
     fn accepts_cached_verdict(
         &self,
         id: &PackageId,

@@ -8,7 +8,7 @@ use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
 use crate::fs::DiskError;
 use crate::registry::ProviderRegistryError;
 
-/// Why a source has no answer.
+/// Why a source cannot list versions or describe a package.
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
     /// The source does not have the provider or the version, or hides it.
@@ -51,7 +51,7 @@ impl SourceError {
     }
 
     /// The error for a package of which a mirror has no valid record.
-    pub fn unproved(id: &PackageId, reason: impl Display) -> Self {
+    pub fn no_valid_record(id: &PackageId, reason: impl Display) -> Self {
         let hint = hint!("list all problems of the mirror with ", ["verify", "--mirror", "DIR"])
             .and(hint!(["mirror", "--check"], " downloads such packages again"));
         let message = format!("the mirror has no valid record of {id}: {reason}");

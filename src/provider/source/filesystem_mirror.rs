@@ -7,20 +7,21 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt};
 
-use crate::address::{PackageId, ProviderAddr, Verdict, parse_packed_name};
+use crate::address::{PackageId, ProviderAddr, parse_packed_name};
 use crate::diagnostic::{ExitCode, hint};
 use crate::fs::{FileTree, MirrorProtocol, ReadRoot, RootedPath, TreeFile, run_blocking};
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_search::{LocalLayout, LocalPackage, find_packages};
-use crate::provider::source::package_source::{
-    ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, PackageSource, SourceTrust,
-    single_zh_digest,
+use crate::provider::source::package_meta::{
+    ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust, single_zh_digest,
 };
+use crate::provider::source::package_source::PackageSource;
 use crate::registry::{ArchiveEntry, AvailableVersion, AvailableVersions, VersionDocument};
+use crate::signature::Verdict;
 
-/// For the list of a version's packages.
-const DOCUMENT_CAP: u64 = 8 << 20;
+/// The size limit for `VERSION.json`, which lists a version's packages.
+const MAX_VERSION_DOCUMENT_BYTES: u64 = 8 << 20;
 
 /// Which layouts the caller can use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -137,7 +138,7 @@ impl FilesystemMirrorSource {
         let host = id.addr.hostname().for_comparison();
         let dir = Path::new(host).join(id.addr.namespace()).join(id.addr.ty());
         let (tree, path) = (Arc::clone(&self.tree), dir.join(format!("{}.json", id.version)));
-        let document = run_blocking(move || tree.read(&path, DOCUMENT_CAP)).await?;
+        let document = run_blocking(move || tree.read(&path, MAX_VERSION_DOCUMENT_BYTES)).await?;
         let document = document.and_then(|it| VersionDocument::parse(&it).ok());
         let entry = document.and_then(|mut it| it.archives.remove(&id.platform));
         Ok(entry.map_or(ExpectedChecksums::Nothing, |ArchiveEntry { hashes, .. }| {
@@ -149,8 +150,8 @@ impl FilesystemMirrorSource {
         }))
     }
 
-    /// The archive without links. An untrusted mirror may contain some to files that only this machine
-    /// can read.
+    /// Resolves symlinks in the archive's path, and fails if they leave the mirror. An untrusted
+    /// mirror could otherwise expose local files.
     fn resolve_within_root(
         &self,
         id: &PackageId,
@@ -160,7 +161,7 @@ impl FilesystemMirrorSource {
             return Ok(archive);
         };
         let resolved = ReadRoot::new(&self.root()).resolve(&path);
-        resolved.map(TreeFile::from).map_err(|error| SourceError::unproved(id, error))
+        resolved.map(TreeFile::from).map_err(|error| SourceError::no_valid_record(id, error))
     }
 }
 
@@ -200,7 +201,7 @@ impl PackageSource for FilesystemMirrorSource {
         self.meta(id).boxed()
     }
 
-    /// A filesystem mirror makes no claims, so any earlier proof is at least as good.
+    /// A filesystem mirror publishes no checksums, so any cached verdict is at least as good.
     fn accepts_cached_verdict(
         &self,
         _id: &PackageId,

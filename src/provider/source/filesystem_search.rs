@@ -28,7 +28,8 @@ pub(crate) enum LocalLayout {
     Unpacked(PathBuf),
 }
 
-/// All packages of `addr` in a mirror, in the order in which `terraform` and `tofu` find them. Blocks.
+/// All packages of `addr` in a mirror, in the order in which `terraform` and `tofu` find them.
+/// Blocks.
 pub(crate) fn find_packages(
     tree: &Arc<dyn FileTree>,
     addr: &ProviderAddr,
@@ -100,8 +101,8 @@ fn list_provider_packages(
     Ok(packages)
 }
 
-/// The `OS_ARCH` directories of a version. Links to directories count, too. In a bucket, where no tool
-/// finds them, these are the archives that our own mirrors keep there.
+/// The `OS_ARCH` directories of a version. Links to directories count, too. In a bucket, where no
+/// tool finds them, these are the archives that our own mirrors keep there.
 fn list_version_packages(
     tree: &Arc<dyn FileTree>,
     dir: &Path,

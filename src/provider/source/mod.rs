@@ -1,4 +1,9 @@
-//! Where provider packages come from: the origin registry, network mirrors and filesystem mirrors.
+//! Where provider packages come from.
+//!
+//! `package_source` defines the `PackageSource` trait, and `package_meta` its result. `origin`,
+//! `network_mirror` and `filesystem_mirror` implement it. `chain` combines sources as
+//! `provider_installation` does, `policy_source` adds the release policy, and `offline` replaces a
+//! remote source under `--offline`.
 
 mod chain;
 mod error;
@@ -7,6 +12,7 @@ mod filesystem_search;
 mod network_mirror;
 mod offline;
 mod origin;
+mod package_meta;
 mod package_source;
 mod policy_source;
 mod release_checksums;
@@ -17,7 +23,8 @@ pub use filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
 pub use network_mirror::NetworkMirrorSource;
 pub use offline::OfflineSource;
 pub use origin::{OriginPolicy, OriginSource};
-pub(crate) use package_source::{ExpectedChecksums, PackageMeta};
-pub use package_source::{HashTrust, PackageLocation, PackageSource, SourceTrust};
+pub(crate) use package_meta::{ExpectedChecksums, PackageMeta};
+pub use package_meta::{HashTrust, PackageLocation, SourceTrust};
+pub use package_source::PackageSource;
 pub(crate) use policy_source::PolicySource;
 pub(crate) use release_checksums::ReleaseChecksums;

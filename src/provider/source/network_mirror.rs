@@ -4,14 +4,15 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt};
 
-use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::address::{PackageId, ProviderAddr};
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
-use crate::provider::source::package_source::{
-    ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, PackageSource, SourceTrust,
-    single_zh_digest,
+use crate::provider::source::package_meta::{
+    ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust, single_zh_digest,
 };
+use crate::provider::source::package_source::PackageSource;
 use crate::registry::{AvailableVersion, AvailableVersions, NetworkMirrorClient};
+use crate::signature::Verdict;
 
 /// The number of invalid versions whose text is reported.
 const MAX_REPORTED_VERSIONS: usize = 5;
@@ -30,7 +31,7 @@ impl NetworkMirrorSource {
 
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
         let index = self.client.index(addr).await?;
-        let unreadable = || index.unparsable.iter();
+        let unparsable = || index.unparsable.iter();
         let entry = |version| AvailableVersion {
             version,
             protocols: Vec::new(),
@@ -39,8 +40,8 @@ impl NetworkMirrorSource {
         };
         Ok(Arc::new(AvailableVersions {
             versions: index.versions.iter().cloned().map(entry).collect(),
-            unparsable: unreadable().take(MAX_REPORTED_VERSIONS).cloned().collect(),
-            unparsable_count: unreadable().count(),
+            unparsable: unparsable().take(MAX_REPORTED_VERSIONS).cloned().collect(),
+            unparsable_count: unparsable().count(),
             ..AvailableVersions::default()
         }))
     }
@@ -79,7 +80,7 @@ impl PackageSource for NetworkMirrorSource {
         self.meta(id).boxed()
     }
 
-    /// A mirror need not list any hashes, so any earlier proof is at least as good.
+    /// A mirror need not list any hashes, so any cached verdict is at least as good.
     fn accepts_cached_verdict(
         &self,
         _id: &PackageId,

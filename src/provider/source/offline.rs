@@ -4,15 +4,16 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt, ready};
 
-use crate::address::{PackageId, ProviderAddr, Tool, Verdict};
+use crate::address::{PackageId, ProviderAddr, Tool};
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::origin::origin_accepts_cached_verdict;
-use crate::provider::source::package_source::{PackageMeta, PackageSource};
+use crate::provider::source::package_meta::PackageMeta;
+use crate::provider::source::package_source::PackageSource;
 use crate::registry::AvailableVersions;
-use crate::signature::GpgEnforcement;
+use crate::signature::{GpgEnforcement, Verdict};
 
-/// Answers every query with [`SourceError::Offline`].
+/// Fails every query with [`SourceError::Offline`].
 #[derive(Debug)]
 pub struct OfflineSource {
     replaces: ReplacedSource,

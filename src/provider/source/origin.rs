@@ -7,27 +7,29 @@ use std::time::SystemTime;
 use futures_util::future::{BoxFuture, FutureExt, TryFutureExt};
 use jiff::Timestamp;
 
-use crate::address::{PackageId, Platform, ProviderAddr, SigningKey, Tool, Verdict};
+use crate::address::{PackageId, Platform, ProviderAddr, Tool};
 use crate::diagnostic::ResultExt;
 use crate::http::SingleFlightCache;
-use crate::mirror::ChecksumsDocument;
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
-use crate::provider::source::package_source::{
-    ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceTrust,
+use crate::provider::source::package_meta::{
+    ExpectedChecksums, PackageLocation, PackageMeta, SourceTrust,
 };
+use crate::provider::source::package_source::PackageSource;
 use crate::provider::source::release_checksums::ReleaseChecksums;
 use crate::registry::{AvailableVersions, ProviderRegistryClient, RegistryPackageMeta};
+use crate::secret::RedactedUrl;
 use crate::signature::{
-    FilenamePolicy, GpgEnforcement, RevokedKeys, Shasums, SigningPolicy, VerifiedChecksums,
-    revoked_keys,
+    FilenamePolicy, GpgEnforcement, RevokedKeys, Shasums, SigningKey, SigningPolicy, Verdict,
+    VerifiedChecksums, revoked_keys,
 };
 use crate::version::Version;
 
-/// Platforms share a proof if their answers have the same documents and keys.
+/// Platforms share a verified SHA256SUMS document if their metadata names the same documents and
+/// keys.
 type ChecksumsKey = (String, String, Vec<SigningKey>);
 
-/// The rules for checking a registry's answers.
+/// The rules for checking a registry's responses.
 #[derive(Debug, Clone)]
 pub struct OriginPolicy {
     /// The tool whose signing rules apply.
@@ -55,7 +57,7 @@ impl OriginSource {
     }
 
     /// The latest of the known dates of a version, since a publisher can back-date a signature. Its
-    /// packages can have different documents, so [`PolicySource`](crate::provider::source::policy_source::PolicySource) looks at
+    /// packages can have different documents, so `PolicySource` checks
     /// the date of each.
     async fn fetch_release_date(
         &self,
@@ -145,8 +147,8 @@ impl OriginSource {
             .with_context(|| format!("{document_name} is not authentic"))
             .map_err(SourceError::Signature)?;
         Ok(ReleaseChecksums {
-            url: ChecksumsDocument::redact_url(&package.shasums_url),
-            signature_url: ChecksumsDocument::redact_url(&package.signature_url),
+            url: RedactedUrl::new(&package.shasums_url).to_string(),
+            signature_url: RedactedUrl::new(&package.signature_url).to_string(),
             parsed: Shasums::parse(verified.document()),
             verified,
             signature,
@@ -204,8 +206,8 @@ impl PackageSource for OriginSource {
 }
 
 /// Whether the origin registry of package `id` could have given it this verdict under the rules of
-/// `tool`. If not, because another tool or setting accepted it or only a mirror vouched for it, the
-/// registry is asked again.
+/// `tool`. If not, because another tool or setting accepted it or it came from a mirror, the
+/// registry is queried again.
 pub(crate) fn origin_accepts_cached_verdict(
     tool: Tool,
     enforcement: GpgEnforcement,

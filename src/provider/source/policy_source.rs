@@ -1,26 +1,27 @@
-//! A source with rules for the releases that may be chosen from it.
+//! Wraps a source with the release policy.
 //!
-//! Attacks on the minimum age, and the answer to each:
+//! The signed document of each package has to meet the minimum age. That stops two attacks:
 //! - a package for one more platform, signed later than the others of its version;
-//! - an old document for the package that the date of a version is taken from, and the right one for
-//!   the others: the signed document of each package has to be old enough.
+//! - an old document for the package that dates the version, and a new one for the others.
 
 use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt};
 use jiff::Timestamp;
 
-use crate::address::{PackageId, ProviderAddr, Verdict};
+use crate::address::{PackageId, ProviderAddr};
 use crate::package::TrustSource;
 use crate::provider::release_policy::ReleasePolicy;
 use crate::provider::source::error::SourceError;
-use crate::provider::source::package_source::{PackageMeta, PackageSource};
+use crate::provider::source::package_meta::PackageMeta;
+use crate::provider::source::package_source::PackageSource;
 use crate::registry::AvailableVersions;
 use crate::settings::BlockedRelease;
+use crate::signature::Verdict;
 use crate::version::Version;
 
-/// A source with rules. The code that selects a version applies them, since it knows what is locked.
-/// Each package of a version that is old enough has to be old enough, too, which is checked here.
+/// A source with a release policy. Version selection applies the policy to versions, since it knows
+/// which are locked. This type checks the age of each package.
 #[derive(Debug)]
 pub(crate) struct PolicySource {
     source: Box<dyn PackageSource>,

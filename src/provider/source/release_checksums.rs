@@ -1,12 +1,11 @@
 //! A version's SHA256SUMS document with its signature, keys and URLs.
 
-use crate::address::SigningKey;
-use crate::signature::{Shasums, VerifiedChecksums};
+use crate::signature::{Shasums, SigningKey, VerifiedChecksums};
 
 /// A SHA256SUMS document that was checked once for all platforms of a version.
 #[derive(Debug, Clone)]
 pub struct ReleaseChecksums {
-    /// The URL of the document, as a record keeps it. Nothing reads it, so nothing may depend on it.
+    /// The URL of the document, with secrets masked. Only for display and for a mirror's catalog.
     pub url: String,
     /// The URL of its signature, likewise.
     pub signature_url: String,

@@ -1,8 +1,9 @@
 //! Service discovery: finds out once per process which services a host offers (facts/providers 1).
 //!
-//! Hostile input: the document and the redirects of any host that an address names. The answer is
+//! Hostile input: the document and the redirects of any host that an address names. The response is
 //! capped at 1 MiB, must have a JSON content type, and must be a single JSON object. Redirects are
-//! counted and never lead to http on another host (`http`). The token is sent only to the host itself.
+//! counted and never lead to http on another host (`http`). The token is sent only to the host
+//! itself.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,9 +22,9 @@ use crate::secret::{RedactedUrl, Secret, register_path_tokens};
 use crate::settings::{HostServices, ServiceValue};
 
 /// `terraform` and `tofu` refuse longer documents (facts/providers 1.9).
-const DOCUMENT_CAP: u64 = 1 << 20;
+const MAX_DOCUMENT_SIZE: u64 = 1 << 20;
 
-/// Asks hosts for their services and caches the answers.
+/// Fetches `/.well-known/terraform.json` from hosts, and caches the results.
 #[derive(Debug)]
 pub struct DiscoveryClient {
     http: Client,
@@ -113,7 +114,7 @@ impl DiscoveryClient {
             bearer: token.as_ref(),
             max_redirects: self.max_redirects,
             retry: self.retry,
-            ..GetRequest::new(url, DOCUMENT_CAP)
+            ..GetRequest::new(url, MAX_DOCUMENT_SIZE)
         };
         let specified_by = self.http.access_rules().registry_specified_by(&host.url("/"));
         let http = self.http.with_specified_by(specified_by);
@@ -136,8 +137,9 @@ fn parse_response(host: &Hostname, response: &Response) -> Result<Services, Diag
         200 => {}
         404 => return Ok(Services::new(host.clone(), base, BTreeMap::new())),
         status => {
-            let message =
-                format!("`{host}` answered {status} to the service discovery request `{url}`");
+            let message = format!(
+                "`{host}` responded with status {status} to the service discovery request `{url}`"
+            );
             if matches!(status, 401 | 403) {
                 return Err(ExitCode::Authentication.error(message).hint(token_hint(host)));
             }

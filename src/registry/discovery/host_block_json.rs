@@ -2,8 +2,7 @@
 
 use serde_json::{Map, Number, Value};
 
-use crate::hcl::v1::Body;
-use crate::hcl::{Value as Setting, ValueKind};
+use crate::hcl::v1::{Body, Value as Setting, ValueKind};
 use crate::settings::ServiceValue;
 
 /// The value of a service. A list with one object is converted to that object, since the JSON form

@@ -1,7 +1,6 @@
 //! The value of `login.v1`: where and how users log in to a host (facts/login 1).
 //!
-//! The value comes from the host or an attacker in its place. Known attacks, and the answer to
-//! each:
+//! The value comes from the host and may be hostile. Attacks and defences:
 //! - *Endpoints that would reveal codes and tokens over plain http*: refused, unless they are on
 //!   this machine.
 //! - *System ports for the callback*: refused.
@@ -14,10 +13,9 @@ use serde_json::Value;
 use url::Url;
 
 use crate::address::Hostname;
+use crate::http::is_https_or_loopback;
 use crate::json;
-use crate::registry::discovery::service_url::{
-    ServiceUrlError, is_https_or_loopback, resolve_service_url,
-};
+use crate::registry::discovery::service_url::{ServiceUrlError, resolve_service_url};
 use crate::secret::RedactedUrl;
 
 /// Lower ports are reserved for system services.
@@ -86,6 +84,7 @@ pub enum Grant {
     },
 }
 
+/// Why the value of `login.v1` is unusable.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LoginServiceError {
     #[error("`login.v1` must be an object")]
@@ -121,7 +120,7 @@ pub enum LoginServiceError {
     PortsOutOfRange,
     #[error("`scopes` of `login.v1` must be a list of strings")]
     ScopesNotStrings,
-    #[error("`login.v1` offers no supported way to log in, only {}", describe(offered))]
+    #[error("`login.v1` offers no supported login method, only {}", describe(offered))]
     NoSupportedGrantType {
         /// The keywords of the offered grant types.
         offered: Vec<String>,

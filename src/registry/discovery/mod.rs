@@ -1,4 +1,7 @@
-//! Service discovery: which services a host offers, and at which URLs.
+//! Service discovery: which services a host offers, and at which URLs (facts/providers 1).
+//!
+//! `client` fetches the document, `services` holds its entries, and `login_service` parses
+//! `login.v1`.
 
 mod client;
 mod host_block_json;
@@ -12,6 +15,5 @@ pub(crate) use login_service::Grant;
 pub use login_service::{LoginService, LoginServiceError};
 pub(crate) use media_type::parse_media_type;
 pub use service_url::ServiceUrlError;
-pub(crate) use service_url::{is_https_or_loopback, is_loopback};
 pub(crate) use services::RegistryKind;
 pub use services::{ServiceId, Services};

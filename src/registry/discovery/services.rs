@@ -7,11 +7,11 @@ use url::Url;
 
 use crate::address::Hostname;
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::http::is_safe_reference;
+use crate::http::{is_https_or_loopback, is_safe_reference};
 use crate::json;
 use crate::json::JsonError;
 use crate::registry::discovery::login_service::{LoginService, LoginServiceError};
-use crate::registry::discovery::service_url::{is_https_or_loopback, resolve_service_url};
+use crate::registry::discovery::service_url::resolve_service_url;
 use crate::secret::{RedactedUrl, excerpt};
 
 /// The only service whose value is not just a URL.
@@ -77,7 +77,8 @@ pub struct Services {
 }
 
 impl Services {
-    /// Collects what was found for `host`. `None` stands for a value that is not a string.
+    /// `values` maps service ids to URLs, which may be relative to `base`. `None` stands for a
+    /// value that is not a string.
     pub fn new(host: Hostname, base: Url, values: BTreeMap<String, Option<String>>) -> Self {
         Self { host, base, values, redirect_chain: Vec::new(), login: None }
     }
@@ -129,7 +130,8 @@ impl Services {
         matches!(self.values.get(service.as_str()), Some(Some(_)))
     }
 
-    /// The URL of `service`, with relative values resolved and the fragment dropped.
+    /// The URL of `service`, with relative values resolved and the fragment dropped. Fails with
+    /// exit code `NotFound` if the host does not offer it, and `Remote` if the URL is invalid.
     pub fn url(&self, service: ServiceId) -> Result<Url, Diagnostic> {
         match self.values.get(service.as_str()) {
             Some(Some(value)) => self.resolve(service, value),
@@ -147,7 +149,8 @@ impl Services {
         };
         let url = resolve_service_url(&self.base, value).map_err(|bad| url_error(bad.reason()))?;
         // A user may configure a service without TLS in a `host` block. A document received over
-        // https may only announce one on its own host, because the service gets the token (promise 5).
+        // https may only announce one on its own host, because the service gets the token (promise
+        // 5).
         if !self.redirect_chain.is_empty()
             && !is_https_or_loopback(&url)
             && !is_safe_reference(&self.host.url("/"), &url)

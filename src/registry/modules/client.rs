@@ -1,14 +1,14 @@
 //! The module registry protocol, version 1 (facts/modules 2).
 //!
-//! Hostile input: answers from any registry that an address names. `document` caps the size of
-//! documents and checks the types in them. Attacks and answers:
+//! Hostile input: responses from any registry that an address names. Their size is limited, and
+//! `response` checks their types. Attacks and defences:
 //! - *A location on the local disk* (`file:`, also after `git::`), which `terraform` and `tofu`
 //!   accept: refused.
 //! - *A location that is a local path or refers to another registry*: refused, as in `terraform`
 //!   and `tofu`.
 //! - *A location with `..` in its subdirectory*: refused.
 //! - *A stolen token*: the token goes only to API calls of the module's own host. It goes to a
-//!   location only if the answer's body asks for that and the location has the scheme, host and
+//!   location only if the response's body asks for that and the location has the scheme, host and
 //!   port of the API itself.
 
 use std::sync::Arc;
@@ -31,14 +31,14 @@ use crate::registry::specified_module::SpecifiedModule;
 use crate::secret::{RedactedUrl, Secret, excerpt, redact_known_secrets, redact_url};
 use crate::version::ModuleVersion;
 
-/// Real `versions` answers have a few hundred kilobytes, including the readme texts.
-const VERSIONS_CAP: u64 = 16 << 20;
-/// A `download` answer contains one URL.
-const DOWNLOAD_CAP: u64 = 1 << 20;
+/// Real `versions` responses have a few hundred kilobytes, including the readme texts.
+const MAX_VERSIONS_SIZE: u64 = 16 << 20;
+/// A `download` response contains one URL.
+const MAX_DOWNLOAD_RESPONSE_SIZE: u64 = 1 << 20;
 /// The header with the location, in lower case.
 const LOCATION_HEADER: &str = "x-terraform-get";
 
-/// Where a package is, according to the registry.
+/// The location of a module package, from the registry's `download` response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ModuleLocation {
     /// A module source as in a configuration.
@@ -53,6 +53,7 @@ pub struct DirectArchive {
     pub url: Url,
     /// The token of the registry's host, if the archive requires it.
     pub bearer: Option<Secret>,
+    /// Who chose the URL, which decides the credentials and networks that the download may use.
     pub specified_by: SpecifiedBy,
 }
 
@@ -95,7 +96,7 @@ impl ModuleRegistryClient {
     }
 
     /// The location of a version's package. Requested once per process and tool, since `terraform`
-    /// and `tofu` read different parts of the answer (facts 2.3).
+    /// and `tofu` read different parts of the response (facts 2.3).
     pub async fn location(
         &self,
         addr: &ModuleAddr,
@@ -107,7 +108,8 @@ impl ModuleRegistryClient {
         self.locations.get_or_try_init(key, fetch).await
     }
 
-    /// When a version was published, as far as the registry says. Requested once per process.
+    /// When a version was published; `None` if the registry does not report it. Requested once per
+    /// process.
     pub async fn published_at(
         &self,
         addr: &ModuleAddr,
@@ -118,7 +120,8 @@ impl ModuleRegistryClient {
         Ok(*self.publication_dates.get_or_try_init(key, fetch).await?)
     }
 
-    /// The path of the provider registry of `host`, if it is on the host itself and has no token in it.
+    /// The path of the provider registry of `host`, if it is on the host itself and has no token in
+    /// it.
     pub async fn providers_service_path(&self, host: &Hostname) -> Option<ServicePath> {
         let services = self.api.discovery.services(host).await.ok()?;
         let url = services.url(ServiceId::PROVIDERS_V1).ok()?;
@@ -132,7 +135,7 @@ impl ModuleRegistryClient {
         addr: &ModuleAddr,
     ) -> Result<AvailableModuleVersions, Diagnostic> {
         let description = format!("the versions of module `{addr}`");
-        let response = self.get(addr, "versions", description, VERSIONS_CAP).await?;
+        let response = self.get(addr, "versions", description, MAX_VERSIONS_SIZE).await?;
         if response.is_not_found() {
             let (host, url) = (addr.hostname(), response.url());
             let message =
@@ -149,7 +152,7 @@ impl ModuleRegistryClient {
         }
         parsed.ok_or_else(|| {
             protocol_violation(format!(
-                "the registry's answer for module `{addr}` contains no module"
+                "the registry's response for module `{addr}` contains no module"
             ))
         })
     }
@@ -176,7 +179,7 @@ impl ModuleRegistryClient {
     ) -> Result<ModuleLocation, Diagnostic> {
         let description = format!("the location of module `{addr}` {version}");
         let path = format!("{version}/download");
-        let response = self.get(addr, &path, description, DOWNLOAD_CAP).await?;
+        let response = self.get(addr, &path, description, MAX_DOWNLOAD_RESPONSE_SIZE).await?;
         if response.is_not_found() {
             let message = format!("the registry has no package of module `{addr}` {version}");
             return Err(protocol_violation(message).with_exit_code(ExitCode::NotFound));
@@ -230,14 +233,14 @@ impl ModuleRegistryClient {
         addr: &ModuleAddr,
         path: &str,
         description: String,
-        cap: u64,
+        max_size: u64,
     ) -> Result<ApiResponse, Diagnostic> {
         let (namespace, name) = (addr.namespace(), addr.name());
         let request = ApiRequest {
             host: addr.hostname(),
             path: format!("{namespace}/{name}/{}/{path}", addr.target_system()),
             description,
-            cap,
+            max_size,
         };
         self.api.send(request).await
     }
@@ -262,8 +265,8 @@ fn warn_unparsable_versions(addr: &ModuleAddr, versions: &AvailableModuleVersion
     }
 }
 
-/// Reads the location. `terraform` uses only the header. `tofu` uses the body of a 200 answer, and
-/// the header if the body has no location (facts 2.3).
+/// Reads the location. `terraform` uses only the header. `tofu` uses the body of a 200 response,
+/// and the header if the body has no location (facts 2.3).
 fn parse_download_response(
     response: &Response,
     tool: Tool,
@@ -278,8 +281,8 @@ fn parse_download_response(
     Ok(ModuleDownloadResponse { location: header_location, direct: None })
 }
 
-/// Resolves a location relative to the URL of the request, before redirects. The URL that has `final_url`
-/// decides whether plain http is allowed.
+/// Resolves a location relative to the URL of the request, before redirects. `final_url`, the URL
+/// after redirects, decides whether plain http is allowed.
 fn resolve_location(
     request_url: &Url,
     final_url: &Url,

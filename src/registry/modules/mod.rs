@@ -1,4 +1,5 @@
-//! The module registry protocol, `modules.v1`.
+//! The module registry protocol, `modules.v1`. `client` makes the requests, and `response` has the
+//! JSON documents.
 
 mod client;
 mod response;

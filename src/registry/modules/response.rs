@@ -59,7 +59,7 @@ pub struct AvailableModuleVersions {
 }
 
 impl AvailableModuleVersions {
-    /// Reads a [`ModuleVersionsResponse`]. Returns `None` if it has no modules.
+    /// Parses a `versions` response. Returns `None` if it has no modules.
     pub fn parse(body: &[u8]) -> Result<Option<Self>, JsonError> {
         let ModuleVersionsResponse { modules } = json::from_first_value(body)?;
         let Some(module) = modules.into_iter().next().flatten() else {
@@ -81,20 +81,20 @@ impl AvailableModuleVersions {
         Ok(Some(available))
     }
 
-    /// The list of a mirror.
+    /// The list for a mirror, with `versions` in ascending order.
     pub fn for_mirror(mut versions: Vec<ModuleVersion>) -> Self {
         let by_text = |a: &ModuleVersion, b: &ModuleVersion| a.to_string().cmp(&b.to_string());
         versions.sort_by(|a, b| a.total_cmp(b).then_with(|| by_text(a, b)));
         Self { versions, ..Self::default() }
     }
 
-    /// Reads a mirror's list, unless [`Self::render`] would write it differently.
+    /// Parses a mirror's list. Fails unless [`Self::render`] would write the same bytes.
     pub fn parse_canonical(document: &[u8]) -> Result<Self, JsonError> {
         let list = Self::parse(document).ok().flatten().unwrap_or_default();
         if document == list.render().as_bytes() { Ok(list) } else { Err(JsonError::NotCanonical) }
     }
 
-    /// The text of a mirror's list.
+    /// The `versions` response as compact JSON.
     pub fn render(&self) -> String {
         let entry =
             |it: &ModuleVersion| ListedModuleVersion { version: it.to_string(), discovered: None };
@@ -110,13 +110,14 @@ pub struct ModuleDownloadResponse {
     /// The location of the package, or empty if only the header contains it.
     #[serde(deserialize_with = "json::null_as_default")]
     pub location: String,
-    /// `use_registry_credentials`: the location is downloaded directly, using the host's token if
-    /// true (facts/modules 2.4).
+    /// `use_registry_credentials`: if set, the location is downloaded directly, with the host's
+    /// token if true (facts/modules 2.4).
     #[serde(rename = "use_registry_credentials", skip_serializing_if = "Option::is_none")]
     pub direct: Option<bool>,
 }
 
 impl ModuleDownloadResponse {
+    /// Parses the first JSON value of `body`, and ignores the rest.
     pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
         json::from_first_value(body)
     }

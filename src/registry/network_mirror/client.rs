@@ -1,9 +1,9 @@
 //! The network mirror protocol (facts/providers 8).
 //!
-//! Hostile input: the answers of a mirror that the user configured, possibly changed by someone on
-//! the network path.
-//! - Documents are capped and must have a JSON content type. `document` checks the types in them; a
-//!   null archive is an error.
+//! Hostile input: the responses of a mirror that the user configured, possibly changed by someone
+//! on the network path.
+//! - Documents are capped and must have a JSON content type. `index` and `version` check their
+//!   types; a null archive is an error.
 //! - The token of the mirror's host is sent only with the two JSON calls. It is dropped when a
 //!   redirect changes scheme, host or port (`http`).
 //! - An archive's URL may point to any host (facts 8.6), but not to a file. Plain http, where
@@ -31,13 +31,13 @@ use crate::registry::providers::{ProviderRegistryError, token_hint};
 use crate::secret::{RedactedUrl, excerpt, register_path_tokens};
 
 /// 10,000 versions take about 200 KiB.
-const INDEX_CAP: u64 = 8 << 20;
+const MAX_INDEX_SIZE: u64 = 8 << 20;
 /// A version has a few dozen archives with a few hashes each.
-const VERSION_CAP: u64 = 4 << 20;
+const MAX_VERSION_DOCUMENT_SIZE: u64 = 4 << 20;
 /// See facts/providers 8.4.
 const MAX_REDIRECTS: usize = 5;
 
-/// What a mirror offers for one package.
+/// The URL and hashes of one package in a network mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MirroredPackage {
     pub id: PackageId,
@@ -45,6 +45,7 @@ pub struct MirroredPackage {
     pub url: Url,
     /// The hashes listed for this platform. If empty, the mirror claims nothing about the archive.
     pub hashes: Vec<PackageHash>,
+    /// The hashes listed for all platforms of this version.
     pub all_platform_hashes: Vec<PackageHash>,
 }
 
@@ -86,7 +87,7 @@ impl NetworkMirrorClient {
         self.indexes.get_or_try_init(addr.clone(), fetch).await
     }
 
-    /// What the mirror offers for package `id`.
+    /// Looks up package `id` in its version document, which is requested once per process.
     pub async fn package(&self, id: &PackageId) -> Result<MirroredPackage, ProviderRegistryError> {
         let key = (id.addr.clone(), id.version.to_string());
         let fetch = || self.fetch_version_document(id);
@@ -115,7 +116,7 @@ impl NetworkMirrorClient {
 
     async fn fetch_index(&self, addr: &ProviderAddr) -> Result<MirrorIndex, ProviderRegistryError> {
         let description = format!("the versions of `{addr}`");
-        let response = self.get(addr, "index.json", &description, INDEX_CAP).await?;
+        let response = self.get(addr, "index.json", &description, MAX_INDEX_SIZE).await?;
         if response.status == 404 {
             return Err(ProviderRegistryError::NotFound(not_found(
                 &format!("`{addr}`"),
@@ -136,7 +137,7 @@ impl NetworkMirrorClient {
     ) -> Result<(VersionDocument, Url), ProviderRegistryError> {
         let description = format!("the archives of `{}` {}", id.addr, id.version);
         let name = format!("{}.json", id.version);
-        let response = self.get(&id.addr, &name, &description, VERSION_CAP).await?;
+        let response = self.get(&id.addr, &name, &description, MAX_VERSION_DOCUMENT_SIZE).await?;
         if response.status == 404 {
             return Err(self.not_found_error(id, &response.final_url).await);
         }
@@ -152,8 +153,9 @@ impl NetworkMirrorClient {
         match self.index(&id.addr).await {
             Ok(index) if index.versions.contains(&id.version) => {
                 let url = RedactedUrl::new(url);
-                let message =
-                    format!("the network mirror lists {release} but answers 404 for it (`{url}`)");
+                let message = format!(
+                    "the network mirror lists {release} but responds with status 404 for it (`{url}`)"
+                );
                 protocol_violation(message).into()
             }
             Ok(_) => ProviderRegistryError::NoVersionDocument(not_found(&release, url)),
@@ -167,7 +169,7 @@ impl NetworkMirrorClient {
         addr: &ProviderAddr,
         name: &str,
         description: &str,
-        cap: u64,
+        max_size: u64,
     ) -> Result<Response, Diagnostic> {
         let url = self.document_url(addr, name)?;
         let credentials = match mirror_host(&self.base) {
@@ -179,7 +181,7 @@ impl NetworkMirrorClient {
             bearer: credentials.as_ref().map(|credentials| &credentials.token),
             max_redirects: MAX_REDIRECTS,
             retry: self.retry,
-            ..GetRequest::new(url, cap)
+            ..GetRequest::new(url, max_size)
         };
         // The mirror's CA certificate and credentials apply to its packages, too.
         self.http.access_rules().add_user_origin(&self.base);
@@ -229,7 +231,7 @@ fn require_json_success(response: Response, description: &str) -> Result<Respons
         }
         status => {
             let message = format!(
-                "the network mirror answered {status} for {description} (`{url}`), expected 200"
+                "the network mirror responded with status {status} for {description} (`{url}`), expected 200"
             );
             return Err(ExitCode::Remote.error(message).hint(match status {
                 429 => "the mirror limits requests; try again later or with a lower `--jobs`",
@@ -241,13 +243,13 @@ fn require_json_success(response: Response, description: &str) -> Result<Respons
     let declared = response.content_type.as_deref();
     let is_json = declared
         .and_then(parse_media_type)
-        .is_some_and(|media_type_name| media_type_name.eq_ignore_ascii_case("application/json"));
+        .is_some_and(|media_type| media_type.eq_ignore_ascii_case("application/json"));
     if is_json {
         return Ok(response);
     }
     let got = declared.map_or_else(|| "none".to_owned(), |value| format!("`{value}`"));
     let message = format!(
-        "the answer of the network mirror from `{url}` must have content type `application/json`, got {got}"
+        "the network mirror's response from `{url}` must have content type `application/json`, got {got}"
     );
     Err(ExitCode::Remote.error(message).hint(
         "the mirror's web server must send `Content-Type: application/json` for its `.json` files",
@@ -268,7 +270,7 @@ fn protocol_violation(message: String) -> Diagnostic {
 fn malformed_error(response: &Response, description: &str, cause: &JsonError) -> Diagnostic {
     let url = RedactedUrl::new(&response.final_url);
     protocol_violation(format!(
-        "the network mirror's answer for {description} (`{url}`) is malformed"
+        "the network mirror's response for {description} (`{url}`) is malformed"
     ))
     .caused_by(cause)
 }

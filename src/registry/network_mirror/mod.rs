@@ -1,4 +1,5 @@
-//! The network mirror protocol.
+//! The provider network mirror protocol (facts/providers 8). `client` makes the requests; `index`
+//! and `version` are the documents `index.json` and `VERSION.json`.
 
 mod client;
 mod index;

@@ -1,12 +1,12 @@
 //! `VERSION.json` of a network mirror, which lists the archives of a version (facts/providers 7.7,
 //! 8.5, 8.7).
 //!
-//! It is read from untrusted mirrors. Known attacks, and the answer to each:
+//! It is read from untrusted mirrors. Attacks and defences:
 //!
-//! - *A null in place of an archive*, which crashes the tools: an error with the platform.
+//! - *A null instead of an archive*, which crashes the tools: an error with the platform.
 //! - *A platform that leaves its directory*: only keys that are valid platforms count as archives.
-//! - *A `url` that leads elsewhere*: kept as text and never used as a path. The downloader decides
-//!   whether to use it.
+//! - *A `url` that points outside of the mirror*: kept as text and never used as a path. The
+//!   downloader decides whether to use it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

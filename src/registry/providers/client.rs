@@ -1,7 +1,7 @@
 //! The provider registry protocol, version 1 (facts/providers 2).
 //!
-//! Hostile input: answers from any registry that an address names. Every document is capped,
-//! `document` checks the types in it, and its URLs must be http(s). Tokens are sent only with the
+//! Hostile input: responses from any registry that an address names. Every document is capped,
+//! `response` checks the types in it, and its URLs must be http(s). Tokens are sent only with the
 //! two API calls of the provider's own host (facts/providers 2.8).
 
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use url::Url;
 
-use crate::address::{PackageId, Platform, ProviderAddr, SigningKey};
+use crate::address::{PackageId, Platform, ProviderAddr};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::hash::Sha256Digest;
 use crate::http::{Client, RetryPolicy, SingleFlightCache};
@@ -24,15 +24,16 @@ use crate::registry::providers::response::{
     AvailableVersion, AvailableVersions, PackageResponse, ReportedPackage,
 };
 use crate::secret::excerpt;
-use crate::signature::Shasums;
+use crate::signature::{Shasums, SigningKey};
 use crate::version::Version;
 
-/// Real `versions` answers stay below 1 MiB; 10,000 releases for ten platforms take about 4 MiB.
-const VERSIONS_CAP: u64 = 8 << 20;
-/// A `download` answer contains URLs and a few keys.
-const PACKAGE_CAP: u64 = 4 << 20;
+/// Real `versions` responses stay below 1 MiB; 10,000 releases for ten platforms take about 4 MiB.
+const MAX_VERSIONS_SIZE: u64 = 8 << 20;
+/// A `download` response contains URLs and a few keys.
+const MAX_PACKAGE_RESPONSE_SIZE: u64 = 4 << 20;
 
-/// What a registry offers for one package. Everything is checked that can be without the archive.
+/// The validated `download` response for one package. Its signature and digest are not verified
+/// yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RegistryPackageMeta {
     pub id: PackageId,
@@ -88,7 +89,8 @@ impl ProviderRegistryClient {
         self.versions.get_or_try_init(addr.clone(), fetch).await
     }
 
-    /// What the registry offers for package `id`.
+    /// Requests and validates the metadata of package `id`. Fails with `NotFound` if the provider
+    /// or version is missing, and with `NoPlatform` if only the platform is.
     pub async fn package(
         &self,
         id: &PackageId,
@@ -102,7 +104,7 @@ impl ProviderRegistryClient {
             id.platform.os(),
             id.platform.arch()
         );
-        let response = self.get(&id.addr, path, description, PACKAGE_CAP).await?;
+        let response = self.get(&id.addr, path, description, MAX_PACKAGE_RESPONSE_SIZE).await?;
         if response.is_not_found() {
             return Err(self.not_found_error(id).await);
         }
@@ -113,7 +115,7 @@ impl ProviderRegistryClient {
         Ok(validate_package(id, parsed, &response.response.final_url)?)
     }
 
-    /// When the registry published a version, as far as it says.
+    /// When a version was published; `None` if the registry does not report it.
     pub async fn published_at(
         &self,
         addr: &ProviderAddr,
@@ -142,7 +144,7 @@ impl ProviderRegistryClient {
     ) -> Result<AvailableVersions, ProviderRegistryError> {
         let description = format!("the versions of `{addr}`");
         let path = format!("{}/{}/versions", addr.namespace(), addr.ty());
-        let response = self.get(addr, path, description, VERSIONS_CAP).await?;
+        let response = self.get(addr, path, description, MAX_VERSIONS_SIZE).await?;
         if response.is_not_found() {
             return Err(no_such_provider(addr, &response));
         }
@@ -156,9 +158,9 @@ impl ProviderRegistryClient {
         addr: &ProviderAddr,
         path: String,
         description: String,
-        cap: u64,
+        max_size: u64,
     ) -> Result<ApiResponse, Diagnostic> {
-        let request = ApiRequest { host: addr.hostname(), path, description, cap };
+        let request = ApiRequest { host: addr.hostname(), path, description, max_size };
         self.api.send(request).await
     }
 
@@ -245,7 +247,8 @@ fn no_such_version(id: &PackageId, newest: Option<Version>) -> ProviderRegistryE
     ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
 }
 
-/// `published` are the platforms of this version, and `newest` is the newest version for this platform.
+/// `published` are the platforms of this version, and `newest` is the newest version for this
+/// platform.
 fn platform_not_published(
     id: &PackageId,
     published: &[Platform],
@@ -277,7 +280,7 @@ fn other_platforms(platforms: &[Platform], missing: &Platform) -> Vec<Platform> 
     others.cloned().collect()
 }
 
-/// Checks the answer in the order of facts/providers 2.10.
+/// Checks the response in the order of facts/providers 2.10.
 fn validate_package(
     id: &PackageId,
     response: PackageResponse,
@@ -286,7 +289,7 @@ fn validate_package(
     if response.os != id.platform.os() || response.arch != id.platform.arch() {
         let got = format!("{}_{}", response.os, response.arch);
         return Err(protocol_violation(format!(
-            "asked the registry for {id}, but it answered for `{got}`"
+            "requested {id}, but the registry's response is for `{got}`"
         )));
     }
     let download_url = resolve_url(id, base, "download_url", &response.download_url)?;
@@ -316,8 +319,8 @@ fn resolve_url(
     value: &str,
 ) -> Result<Url, Diagnostic> {
     let url = base.join(value).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-    // A missing URL would resolve to the answer itself, which `terraform` and `tofu` then treat as
-    // an archive. Refuse it early instead.
+    // A missing URL would resolve to the response itself, which `terraform` and `tofu` then treat
+    // as an archive. Refuse it early instead.
     url.filter(|_| !value.is_empty()).ok_or_else(|| {
         let got = excerpt(value, 200);
         protocol_violation(format!(

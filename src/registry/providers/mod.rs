@@ -1,4 +1,5 @@
-//! The provider registry protocol, `providers.v1`.
+//! The provider registry protocol, `providers.v1`. `client` makes the requests, and `response` has
+//! the JSON documents.
 
 mod client;
 mod error;

@@ -7,7 +7,7 @@ use crate::version::{Prereleases, Version, VersionConstraints};
 pub(crate) const SUPPORTED_PROTOCOLS: &str = ">= 5.0.0, < 7.0.0";
 
 /// Whether a package with these `protocols` can be used. An empty list is accepted; otherwise at
-/// least one entry must be supported.
+/// least one entry must be supported. The error is the first entry that is not a version.
 pub(crate) fn is_supported(protocols: &[String]) -> Result<bool, String> {
     let supported: VersionConstraints = SUPPORTED_PROTOCOLS.parse().expect("a valid constraint");
     let mut usable = protocols.is_empty();

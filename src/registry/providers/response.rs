@@ -12,10 +12,11 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::address::{PackageId, Platform, SigningKey};
+use crate::address::{PackageId, Platform};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::json;
 use crate::json::JsonError;
+use crate::signature::SigningKey;
 use crate::version::Version;
 
 /// The maximum number of warnings and invalid versions that are kept.
@@ -82,12 +83,12 @@ pub struct AvailableVersions {
     pub warnings: Vec<String>,
     /// The total number of warnings.
     pub warning_count: usize,
-    /// The local directories because of which the registry was not asked, as shown in messages.
+    /// The local directories that were used instead of the registry, formatted for messages.
     pub shadowed_by: Vec<String>,
 }
 
 impl AvailableVersions {
-    /// Reads a [`VersionsResponse`]. Invalid versions are counted and skipped.
+    /// Parses a `versions` response. Invalid versions are counted and skipped.
     pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
         let VersionsResponse { versions, mut warnings } = json::from_first_value(body)?;
         let warning_count = warnings.len();
@@ -114,7 +115,7 @@ impl AvailableVersions {
         Ok(available)
     }
 
-    /// What the registry offers for a version.
+    /// The entry for exactly this version, if it is listed.
     pub fn get(&self, version: &Version) -> Option<&AvailableVersion> {
         let index = self.versions.binary_search_by(|entry| entry.version.cmp(version));
         self.versions.get(index.ok()?)
@@ -206,6 +207,7 @@ impl From<SigningKeys> for Vec<SigningKey> {
 }
 
 impl PackageResponse {
+    /// Parses the first JSON value of `body`. Missing fields are empty; the client validates them.
     pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
         json::from_first_value(body)
     }

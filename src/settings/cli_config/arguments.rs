@@ -1,7 +1,6 @@
-//! The arguments of a block in which a mistake drops only this block.
+//! Reads the arguments of blocks in which a mistake drops only the block, not the whole file.
 
-use crate::hcl::v1::Body;
-use crate::hcl::{Item, Value, ValueKind};
+use crate::hcl::v1::{Body, Item, Value, ValueKind};
 use crate::settings::cli_config::decode::{as_string, type_mismatch_message};
 
 /// The names of arguments are case-insensitive.

@@ -1,8 +1,7 @@
 //! Converts values and blocks of the HCL 1 tree to the types that settings need (facts/login 6.4).
 
 use crate::diagnostic::Position;
-use crate::hcl::v1::Body;
-use crate::hcl::{Item, Key, Value, ValueKind};
+use crate::hcl::v1::{Body, Item, Key, Value, ValueKind};
 
 /// A value of the wrong type. It makes the tools ignore the whole file.
 #[derive(Debug, Clone, PartialEq, Eq)]

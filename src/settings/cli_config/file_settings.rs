@@ -1,12 +1,11 @@
-//! The settings of one file: from the HCL 1 tree to typed values (facts/login 6.3, 6.4).
+//! Decodes the settings of one file from its HCL 1 tree (facts/login 6.3, 6.4).
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::address::{Hostname, HostnameError, Tool};
 use crate::diagnostic::Position;
-use crate::hcl::v1::Body;
-use crate::hcl::{Item, Value, ValueKind};
+use crate::hcl::v1::{Body, Item, Value, ValueKind};
 use crate::secret::Secret;
 use crate::settings::cli_config::decode::{
     LabelledBlock, TypeError, as_string, labelled_blocks, objects, read_bool, type_error,
@@ -68,45 +67,44 @@ struct Reader<'f> {
 
 impl Reader<'_> {
     /// Reads a top-level item. Names are case-insensitive.
-    fn read_item(&mut self, read_item: &Item) -> Result<(), TypeError> {
-        let name = read_item.keys[0].text.to_ascii_lowercase();
+    fn read_item(&mut self, item: &Item) -> Result<(), TypeError> {
+        let name = item.keys[0].text.to_ascii_lowercase();
         match (name.as_str(), self.tool) {
-            ("host", _) => self.read_hosts(read_item),
-            ("credentials", _) => self.read_credentials(read_item),
-            ("credentials_helper", _) => self.read_helpers(read_item),
+            ("host", _) => self.read_hosts(item),
+            ("credentials", _) => self.read_credentials(item),
+            ("credentials_helper", _) => self.read_helpers(item),
             // Unlike all other names, these are case-sensitive in the tools.
-            ("provider_installation", _) if read_item.keys[0].text == name => {
-                self.read_installations(read_item);
+            ("provider_installation", _) if item.keys[0].text == name => {
+                self.read_installations(item);
                 Ok(())
             }
             // Users of `terraform` get packages from OCI registries through this program.
-            ("oci_credentials", _) if read_item.keys[0].text == name => {
-                self.read_oci(|reader| reader.read_credentials(read_item));
+            ("oci_credentials", _) if item.keys[0].text == name => {
+                self.read_oci(|reader| reader.read_credentials(item));
                 Ok(())
             }
-            ("oci_default_credentials", _) if read_item.keys[0].text == name => {
-                self.read_oci(|reader| reader.read_defaults(read_item));
+            ("oci_default_credentials", _) if item.keys[0].text == name => {
+                self.read_oci(|reader| reader.read_defaults(item));
                 Ok(())
             }
-            ("plugin_cache_dir", _) => self.read_plugin_cache_dir(read_item),
+            ("plugin_cache_dir", _) => self.read_plugin_cache_dir(item),
             ("plugin_cache_may_break_dependency_lock_file", _) => {
                 let name = "plugin_cache_may_break_dependency_lock_file";
-                self.settings.plugin_cache_may_break_dependency_lock_file |=
-                    read_bool(name, read_item)?;
+                self.settings.plugin_cache_may_break_dependency_lock_file |= read_bool(name, item)?;
                 Ok(())
             }
             ("disable_checkpoint" | "disable_checkpoint_signature", Tool::Terraform) => {
-                read_bool(&name, read_item).map(drop)
+                read_bool(&name, item).map(drop)
             }
             ("registry_protocols", Tool::Tofu) => {
                 self.settings.unsupported.push(UnsupportedSetting {
                     setting: TofuSetting::RegistryProtocols,
-                    location: self.location(read_item.position()),
+                    location: self.location(item.position()),
                 });
                 Ok(())
             }
             (_, _) => {
-                self.warn_unknown(&name, read_item);
+                self.warn_unknown(&name, item);
                 Ok(())
             }
         }

@@ -20,6 +20,7 @@ pub struct ProviderInstallation {
     pub location: SettingLocation,
 }
 
+/// One method of a `provider_installation` block, with the providers that it applies to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InstallationMethod {
     pub kind: InstallationMethodKind,
@@ -30,22 +31,20 @@ pub struct InstallationMethod {
     pub location: SettingLocation,
 }
 
+/// Where a method gets packages from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum InstallationMethodKind {
+    /// The provider's origin registry.
     Direct,
     /// A directory as written. Relative paths start from the root module's directory.
-    FilesystemMirror {
-        path: PathBuf,
-    },
+    FilesystemMirror { path: PathBuf },
     NetworkMirror {
         url: Url,
         /// Whether all hashes listed for a version may be locked once one of them has matched.
         trust_all_hashes: bool,
     },
     /// A mirror in an OCI registry.
-    OciMirror {
-        template: RepositoryTemplate,
-    },
+    OciMirror { template: RepositoryTemplate },
 }
 
 /// Why a method does or does not serve a provider.
@@ -104,6 +103,7 @@ impl fmt::Display for MatchReason<'_> {
 }
 
 impl InstallationMethodKind {
+    /// The name of its block, e.g. `network_mirror`.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Direct => "direct",

@@ -3,6 +3,7 @@
 use crate::address::{OciNameError, ProviderAddrError, ProviderPatternError};
 use crate::settings::cli_config::arguments::IgnoredSetting;
 
+/// A mistake in `provider_installation`. Its message says what is ignored because of it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InstallationProblem {
     /// `provider_installation` or one of its methods is written with `=`, or is not an object.

@@ -1,4 +1,4 @@
-//! From the HCL 1 tree to `provider_installation` (facts/providers 9.3 to 9.6).
+//! Decodes `provider_installation` blocks from the HCL 1 tree (facts/providers 9.3 to 9.6).
 //!
 //! Unlike in other settings, a mistake here drops only the method that it is in. As in the tools,
 //! names of methods are case-sensitive and names of arguments are not. JSON needs care: the tools
@@ -15,8 +15,7 @@ use crate::address::{
 };
 use crate::diagnostic::Position;
 use crate::fs::normalize_path;
-use crate::hcl::v1::Body;
-use crate::hcl::{Item, Value};
+use crate::hcl::v1::{Body, Item, Value};
 use crate::secret::RedactedUrl;
 use crate::settings::cli_config::arguments::{BlockArguments, IgnoredSetting};
 use crate::settings::cli_config::decode::{as_string, type_mismatch_message};
@@ -85,34 +84,34 @@ impl InstallationReader<'_> {
         block
     }
 
-    fn read_item(&mut self, read_item: &Item, block: &mut ProviderInstallation) {
-        let name = read_item.keys[0].text.as_str();
-        let is_assigned = self.syntax == Syntax::Native && read_item.assigned;
+    fn read_item(&mut self, item: &Item, block: &mut ProviderInstallation) {
+        let name = item.keys[0].text.as_str();
+        let is_assigned = self.syntax == Syntax::Native && item.assigned;
         let bodies = match self.syntax {
-            Syntax::Native => read_item.value.kind.as_object().map(|body| vec![body]),
-            Syntax::Json => bodies(&read_item.value),
+            Syntax::Native => item.value.kind.as_object().map(|body| vec![body]),
+            Syntax::Json => bodies(&item.value),
         };
         let Some(bodies) = bodies.filter(|_| !is_assigned) else {
-            self.warn(read_item.position(), InstallationProblem::NotABlock(name.into()));
+            self.warn(item.position(), InstallationProblem::NotABlock(name.into()));
             return;
         };
-        if read_item.keys.len() > 1 {
-            self.warn(read_item.position(), InstallationProblem::UnexpectedLabel(name.into()));
+        if item.keys.len() > 1 {
+            self.warn(item.position(), InstallationProblem::UnexpectedLabel(name.into()));
         }
         for body in bodies {
             if name == "dev_overrides" {
-                self.read_dev_overrides(read_item.position(), body, block);
+                self.read_dev_overrides(item.position(), body, block);
                 continue;
             }
-            match self.read_method(name, read_item.position(), body) {
+            match self.read_method(name, item.position(), body) {
                 Ok(method) => {
                     let is_oci = matches!(method.kind, InstallationMethodKind::OciMirror { .. });
                     if is_oci && self.tool == Tool::Terraform {
-                        self.warn(read_item.position(), InstallationProblem::TofuOnly);
+                        self.warn(item.position(), InstallationProblem::TofuOnly);
                     }
                     block.methods.push(method);
                 }
-                Err(problem) => self.warn(read_item.position(), problem),
+                Err(problem) => self.warn(item.position(), problem),
             }
         }
     }
@@ -185,7 +184,8 @@ impl InstallationReader<'_> {
         }
     }
 
-    /// If the method serves only some providers, the template may leave out parts of their addresses.
+    /// If the method serves only some providers, the template may leave out parts of their
+    /// addresses.
     fn read_template(
         &self,
         arguments: &BlockArguments<'_>,

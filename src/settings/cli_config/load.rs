@@ -13,7 +13,7 @@ use crate::settings::cli_config::file_settings::{FileSettings, decode_settings};
 use crate::settings::cli_config::installation::ProviderInstallation;
 use crate::settings::cli_config::installation_reader::Syntax;
 use crate::settings::cli_config::oci_settings::OciSettings;
-use crate::settings::cli_config::paths::{CliConfigSearch, OsFamily};
+use crate::settings::cli_config::paths::{CliConfigSearch, OsFamily, list_tfrc_files};
 use crate::settings::cli_config::setting::{
     CredentialsEntry, HelperSetting, HostServices, UnsupportedSetting,
 };
@@ -54,7 +54,8 @@ impl CliConfig {
     /// Finds, reads and merges the configuration of `tool`.
     ///
     /// `home` is the user's home directory, used if the environment does not set one. Relative file
-    /// names in the environment start from `cwd`, the directory before `--chdir`.
+    /// names in the environment start from `cwd`, the directory before `--chdir`. Never fails:
+    /// problems are collected in [`Self::warnings`].
     pub fn load(tool: Tool, environment: &Environment, home: Option<&Path>, cwd: &Path) -> Self {
         let search = CliConfigSearch { tool, os: OsFamily::current(), environment, home, cwd };
         let location = search.locate(Path::exists);
@@ -206,24 +207,6 @@ impl<'e> Loader<'e> {
         }
         self.config
     }
-}
-
-/// The `*.tfrc` and `*.tfrc.json` files of a directory in byte order, including hidden ones. Empty
-/// if the directory does not exist.
-pub(super) fn list_tfrc_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
-    let entries = match std::fs::read_dir(directory) {
-        Ok(entries) => entries,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-        Err(error) => return Err(error),
-    };
-    let names = entries.map(|entry| Ok(entry?.file_name()));
-    let mut names = names.collect::<io::Result<Vec<_>>>()?;
-    names.retain(|name| {
-        let name = name.as_encoded_bytes();
-        name.ends_with(b".tfrc") || name.ends_with(b".tfrc.json")
-    });
-    names.sort();
-    Ok(names.into_iter().map(|name| directory.join(name)).collect())
 }
 
 #[cfg(test)]

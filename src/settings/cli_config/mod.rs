@@ -4,8 +4,11 @@
 //! A mistake in it never stops a command. It becomes a warning, and a file with a syntax or type
 //! error is treated as empty. Warnings never contain tokens.
 //!
-//! The files belong to the user. `document::hcl1` protects against oversized, deeply nested and
+//! The files belong to the user. `hcl::v1` protects against oversized, deeply nested and
 //! malformed text.
+//!
+//! `paths` finds the files, `file_settings` decodes one, and `load` merges them into [`CliConfig`].
+//! `tool_dirs` has the paths of the credentials file and of credentials helpers.
 
 mod arguments;
 mod decode;

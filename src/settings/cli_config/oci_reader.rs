@@ -1,4 +1,5 @@
-//! From the HCL 1 tree to the settings for OCI registries (facts/providers 10.9).
+//! Decodes `oci_credentials` and `oci_default_credentials` blocks from the HCL 1 tree
+//! (facts/providers 10.9).
 //!
 //! As in `tofu`, a mistake drops only the block or the argument that it is in.
 
@@ -7,7 +8,7 @@ use std::path::Path;
 use url::Url;
 
 use crate::diagnostic::Position;
-use crate::hcl::Item;
+use crate::hcl::v1::Item;
 use crate::secret::Secret;
 use crate::settings::cli_config::arguments::{BlockArguments, IgnoredSetting};
 use crate::settings::cli_config::decode::{LabelledBlock, labelled_blocks, objects};
@@ -103,7 +104,7 @@ impl OciReader<'_> {
         }
     }
 
-    /// Where to search for other logins.
+    /// Reads where to look for ambient credentials.
     fn read_defaults_block(
         &mut self,
         position: Position,

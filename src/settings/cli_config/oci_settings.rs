@@ -1,4 +1,4 @@
-//! Logins for OCI registries, and where to find others (facts/providers 10.9).
+//! The settings for credentials of OCI registries (facts/providers 10.9).
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use crate::secret::Secret;
 use crate::settings::cli_config::setting::SettingLocation;
 
+/// The OCI blocks of all files. Of two blocks for the same thing, the first is kept.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct OciSettings {
     /// `oci_credentials` blocks by label, which is `DOMAIN` or `DOMAIN/PATH`.
@@ -20,6 +21,7 @@ pub struct OciCredentials {
     pub location: SettingLocation,
 }
 
+/// How an `oci_credentials` block authenticates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum OciAuthMethod {
     Password {
@@ -36,7 +38,7 @@ pub enum OciAuthMethod {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OciDefaults {
-    /// The files of Docker and similar programs to read. `None` for those in the usual places.
+    /// The files of Docker and similar programs to read. `None` for those at the default paths.
     pub files: Option<Vec<PathBuf>>,
     /// The name of the helper for all other registries.
     pub helper: Option<String>,

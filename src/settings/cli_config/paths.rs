@@ -1,5 +1,6 @@
 //! The location of the CLI configuration (facts/login 4.1, 6.1).
 
+use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::address::Tool;
@@ -123,6 +124,24 @@ impl CliConfigSearch<'_> {
         let directory = data.join("terraform.d");
         CliConfigPaths { main_file: Some(main), is_explicit: false, directory: Some(directory) }
     }
+}
+
+/// The `*.tfrc` and `*.tfrc.json` files of a directory in byte order, including hidden ones. Empty
+/// if the directory does not exist.
+pub(super) fn list_tfrc_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
+    let entries = match std::fs::read_dir(directory) {
+        Ok(entries) => entries,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+        Err(error) => return Err(error),
+    };
+    let names = entries.map(|entry| Ok(entry?.file_name()));
+    let mut names = names.collect::<io::Result<Vec<_>>>()?;
+    names.retain(|name| {
+        let name = name.as_encoded_bytes();
+        name.ends_with(b".tfrc") || name.ends_with(b".tfrc.json")
+    });
+    names.sort();
+    Ok(names.into_iter().map(|name| directory.join(name)).collect())
 }
 
 #[cfg(test)]

@@ -1,14 +1,14 @@
-//! The settings as values for other modules.
+//! The types of `host`, `credentials` and `credentials_helper` blocks, and of unsupported settings.
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 
 use crate::diagnostic::Position;
-use crate::hcl::Value;
+use crate::hcl::v1::Value;
 use crate::secret::Secret;
 
-/// The location of a setting.
+/// The location of a setting. Displays as `FILE:LINE`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SettingLocation {
     pub file: PathBuf,
@@ -30,6 +30,7 @@ pub struct HostServices {
     pub location: SettingLocation,
 }
 
+/// The value of one service in a `host` block.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ServiceValue {
     /// A URL, which may be relative to the host's discovery URL.
@@ -46,6 +47,7 @@ pub struct CredentialsEntry {
     pub location: SettingLocation,
 }
 
+/// A `credentials_helper` block.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HelperSetting {
     /// The label. The program is called `terraform-credentials-NAME`.
@@ -62,6 +64,7 @@ pub struct UnsupportedSetting {
     pub location: SettingLocation,
 }
 
+/// The settings of OpenTofu that have no effect here.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TofuSetting {
     /// `registry_protocols`: retries and timeouts of registry requests.

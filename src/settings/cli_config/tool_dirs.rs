@@ -3,8 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::address::{Platform, Tool};
-use crate::settings::cli_config::load::list_tfrc_files;
-use crate::settings::cli_config::paths::{CliConfigSearch, OsFamily};
+use crate::settings::cli_config::paths::{CliConfigSearch, OsFamily, list_tfrc_files};
 use crate::settings::environment;
 use crate::settings::environment::Environment;
 

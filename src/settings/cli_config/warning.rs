@@ -6,6 +6,7 @@ use crate::diagnostic::Position;
 use crate::settings::cli_config::arguments::IgnoredSetting;
 use crate::settings::cli_config::installation_problem::InstallationProblem;
 
+/// A problem with its location. Never contains a token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CliConfigWarning {
     /// The file, or the environment variable that has the setting.
@@ -24,6 +25,7 @@ impl std::fmt::Display for CliConfigWarning {
     }
 }
 
+/// A mistake in the CLI configuration. `Syntax` and `Type` make the whole file count as empty.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CliConfigProblem {
     #[error("the CLI configuration file set in the environment does not exist")]

@@ -1,4 +1,4 @@
-//! Ages, as options and the project file have them.
+//! Parses ages such as `7d`, for command-line options and the project file.
 
 use std::time::Duration;
 

@@ -1,11 +1,11 @@
-//! How old a release has to be before it is chosen.
+//! The `min_age` and `not_after` rules: how old a release must be before it is selected.
 
 use std::time::Duration;
 
 use jiff::Timestamp;
 
-use crate::settings::project_file::blocked_release::BlockReason;
-use crate::settings::project_file::release_rules::ReleasePattern;
+use crate::settings::project_file::blocked_release::{AgeScope, BlockReason};
+use crate::settings::project_file::release_pattern::ReleasePattern;
 
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct AgeRules {
@@ -16,20 +16,12 @@ pub struct AgeRules {
     pub not_after: Option<Timestamp>,
 }
 
-/// What the rules require of the date of a release.
+/// The minimum age and the cutoff date that apply to one release.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AgeLimit {
     min_age: Duration,
     scope: AgeScope,
     not_after: Option<Timestamp>,
-}
-
-/// For which releases a minimum age was set.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum AgeScope {
-    All,
-    /// By a `provider` or `module` block, which `--min-age` does not replace.
-    SomePackages,
 }
 
 impl AgeRules {

@@ -7,9 +7,8 @@ use jiff::Timestamp;
 use jiff::tz::Offset;
 
 use crate::diagnostic::{Classification, Classify, ExitCode, hint};
-use crate::settings::project_file::age_rules::AgeScope;
 
-/// A release that must not be chosen.
+/// A release that is denied or held back. It is also the error for requiring that release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BlockedRelease {
     pub addr: String,
@@ -19,8 +18,10 @@ pub struct BlockedRelease {
     pub needed_by: BTreeSet<String>,
 }
 
+/// The rule that blocks a release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum BlockReason {
+    /// A `deny` block matches.
     Denied {
         reason: Option<String>,
         /// The path of the project file.
@@ -30,6 +31,14 @@ pub enum BlockReason {
     TooNew { until: Timestamp, scope: AgeScope },
     /// Released after `not_after`.
     AfterCutoff { released: Timestamp, not_after: Timestamp },
+}
+
+/// For which releases a minimum age was set.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum AgeScope {
+    All,
+    /// By a `provider` or `module` block, which `--min-age` does not replace.
+    SomePackages,
 }
 
 impl BlockedRelease {
@@ -47,12 +56,12 @@ impl BlockedRelease {
         (&self.addr, &self.version, &self.reason) == (&other.addr, &other.version, &other.reason)
     }
 
-    /// Whether it is refused whatever its age.
+    /// Whether a `deny` block matches, as opposed to an age rule.
     pub fn is_denied(&self) -> bool {
         matches!(self.reason, BlockReason::Denied { .. })
     }
 
-    /// When it may be used; `None` if age does not change that.
+    /// When it reaches the minimum age. `None` if waiting does not unblock it.
     pub fn until(&self) -> Option<Timestamp> {
         match self.reason {
             BlockReason::TooNew { until, .. } => Some(until),
@@ -61,7 +70,7 @@ impl BlockedRelease {
     }
 }
 
-/// A time in UTC, to the minute.
+/// Formats a time as `2026-12-01 12:00 UTC`.
 pub(crate) fn format_utc_minute(time: Timestamp) -> String {
     let time = Offset::UTC.to_datetime(time);
     format!("{} {:02}:{:02} UTC", time.date(), time.hour(), time.minute())

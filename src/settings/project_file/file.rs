@@ -1,4 +1,4 @@
-//! The content of a project file as values.
+//! The parsed contents of a project file.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use crate::version::{LatestVersions, ModuleConstraints, VersionConstraints};
 
 pub(crate) const PROJECT_FILE_NAME: &str = "provender.hcl";
 
-/// Everything is optional, and options on the command line replace it.
+/// The settings in `provender.hcl`. All are optional, and command-line options override them.
 #[derive(Debug, Clone, Default)]
 pub struct ProjectFile {
     pub tool: Option<Tool>,
@@ -21,7 +21,8 @@ pub struct ProjectFile {
     pub(super) modules: Vec<MirrorEntry<ModuleAddr, ModuleConstraints>>,
 }
 
-/// What a mirror has of a package besides the needs of root modules.
+/// A `provider` or `module` block: versions to mirror in addition to those that root modules
+/// require.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MirrorEntry<A, C> {
     pub addr: PerTool<A>,
@@ -35,7 +36,7 @@ impl ProjectFile {
         !(self.providers.is_empty() && self.modules.is_empty())
     }
 
-    /// The wishes for providers, by their addresses for `tool`.
+    /// The mirror entries for providers, by their addresses for `tool`.
     pub fn providers(
         &self,
         tool: Tool,
@@ -43,7 +44,7 @@ impl ProjectFile {
         by_addr(&self.providers, tool)
     }
 
-    /// The wishes for modules, by their addresses for `tool`.
+    /// The mirror entries for modules, by their addresses for `tool`.
     pub fn modules(
         &self,
         tool: Tool,
@@ -52,7 +53,7 @@ impl ProjectFile {
     }
 }
 
-/// Of several wishes for one address, the last one counts.
+/// If several entries have the same address, the last one wins.
 fn by_addr<A: Ord, C>(
     entries: &[MirrorEntry<A, C>],
     tool: Tool,

@@ -1,15 +1,15 @@
 //! Finds and reads the project file, `provender.hcl`.
 //!
-//! Unless the user names it, it comes from a repository that may be untrusted. Known attacks, and
-//! the answer to each:
+//! Unless the user names it, it comes from a repository that may be untrusted. Attacks and their
+//! defences:
 //! - *A link to a file of this machine*, so that messages quote it: problems of a file outside the
 //!   repository are not shown.
 //! - *A file in a directory that all users share*, such as `/tmp`: only the directory itself and
 //!   the repository around it are searched.
-//! - *Thousands of rules or patterns*, each of which takes memory, and time for every version: the size
-//!   of the file is limited.
-//! - *A `tool` that makes other rules apply*: it counts like any sign of a tool in the repository
-//!   ([`ChosenBy::ProjectFile`](crate::configuration::ChosenBy)).
+//! - *Thousands of rules or patterns*, each of which takes memory, and time for every version: the
+//!   size of the file is limited.
+//! - *A `tool` that makes other rules apply*: it is trusted no more than other tool hints in the
+//!   repository (`ChosenBy::ProjectFile`).
 
 use std::path::{Path, PathBuf};
 
@@ -21,7 +21,7 @@ use crate::settings::project_file::file::{PROJECT_FILE_NAME, ProjectFile};
 /// Enough for more than a thousand rules.
 const MAX_BYTES: u64 = 128 << 10;
 
-/// A project file and its place.
+/// A parsed project file and its path.
 #[derive(Debug)]
 pub(crate) struct LoadedProjectFile {
     pub path: PathBuf,

@@ -1,4 +1,7 @@
-//! The project file, `provender.hcl`: what a repository or company has decided for all runs.
+//! The project file, `provender.hcl`: default options, packages to mirror, and rules for releases.
+//!
+//! `find` locates the file, and `read` parses it into a [`ProjectFile`]. `release_rules` applies
+//! its `allow` and `deny` blocks, and `age_rules` its `min_age` and `not_after`.
 
 mod age;
 mod age_rules;
@@ -6,6 +9,7 @@ mod blocked_release;
 mod file;
 mod find;
 mod read;
+mod release_pattern;
 mod release_rules;
 mod suggestion;
 
@@ -15,4 +19,5 @@ pub(crate) use blocked_release::{BlockReason, BlockedRelease, format_utc_minute}
 pub(crate) use file::PROJECT_FILE_NAME;
 pub use file::ProjectFile;
 pub(crate) use find::LoadedProjectFile;
-pub(crate) use release_rules::{KnownProviders, ReleaseRules, Rule, RuleAction};
+pub(crate) use release_pattern::KnownProviders;
+pub(crate) use release_rules::{ReleaseRules, Rule, RuleAction};

@@ -1,7 +1,7 @@
 //! Reads a project file and reports all of its problems.
 //!
-//! The text comes from a repository that may be untrusted. Known attacks, and the answer to each,
-//! besides those in [`hcl_file`](crate::hcl::constant_file):
+//! The text comes from a repository that may be untrusted. Attacks and their defences,
+//! besides those in `hcl::constant_file`:
 //!
 //! - *A typo that switches a rule off*, such as `dney`: unknown names are refused.
 //! - *A name in another case*, to escape a `deny`: patterns compare names as registries do.
@@ -21,13 +21,12 @@ use crate::diagnostic::Classify;
 use crate::hcl::{Attribute, Block, HclFileError, HclMessage, HclProblems, read_hcl_file};
 use crate::settings::project_file::age::parse_age;
 use crate::settings::project_file::file::{MirrorEntry, ProjectFile};
-use crate::settings::project_file::release_rules::{
-    ReleasePattern, ReleaseRules, Rule, RuleAction,
-};
+use crate::settings::project_file::release_pattern::ReleasePattern;
+use crate::settings::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
 use crate::settings::project_file::suggestion::unknown_name_message;
 use crate::version::{LatestVersions, VersionGrouping};
 
-/// Each directory of the repository is compared with all.
+/// The maximum number of `exclude` patterns. Each directory is matched against all of them.
 const MAX_EXCLUSIONS: usize = 1000;
 
 const ARGUMENTS: [&str; 5] = ["tool", "platforms", "exclude", "min_age", "not_after"];
@@ -38,19 +37,24 @@ const WILDCARD_MESSAGE: &str =
     "an address with `*` can only have `min_age`, because registries do not list what it matches";
 
 impl ProjectFile {
-    /// Reads the text of the project file at `path`.
+    /// Parses the text of a project file. `path` is only used in messages. Unknown blocks and
+    /// arguments are errors.
     pub fn parse(text: &str, path: &str) -> Result<Self, HclFileError> {
-        read_hcl_file(text, "keep one side, or both".into(), |body, problems| {
-            let rules = ReleaseRules { file: path.to_owned(), ..ReleaseRules::none() };
-            let mut reader = Reader { file: Self::default(), rules, problems };
-            for argument in &body.attributes {
-                reader.read_argument(argument);
-            }
-            for block in &body.blocks {
-                reader.read_block(block);
-            }
-            Self { rules: reader.rules, ..reader.file }
-        })
+        read_hcl_file(
+            text,
+            "resolve the conflict by keeping one side or both".into(),
+            |body, problems| {
+                let rules = ReleaseRules { file: path.to_owned(), ..ReleaseRules::none() };
+                let mut reader = Reader { file: Self::default(), rules, problems };
+                for argument in &body.attributes {
+                    reader.read_argument(argument);
+                }
+                for block in &body.blocks {
+                    reader.read_block(block);
+                }
+                Self { rules: reader.rules, ..reader.file }
+            },
+        )
     }
 }
 
@@ -77,7 +81,7 @@ impl<C: Default> PackageArguments<C> {
         MirrorEntry { addr, constraints: self.constraints.unwrap_or_default(), latest }
     }
 
-    /// Whether the block says what to mirror, rather than only how old it has to be.
+    /// Whether the block selects versions to mirror, rather than only setting `min_age`.
     fn is_mirror_entry(&self) -> bool {
         let has_choice = self.constraints.is_some() || self.count.is_some() || self.per.is_some();
         has_choice || self.min_age.is_none()
@@ -140,7 +144,7 @@ impl Reader<'_> {
         C: FromStr<Err: Classify> + Default,
     {
         let arguments = self.read_package_arguments(block);
-        let pattern = self.label(block, |text| PerTool::read(|tool| pattern(text, tool)))?;
+        let pattern = self.label(block, |text| PerTool::parse(|tool| pattern(text, tool)))?;
         if let Some(age) = arguments.min_age {
             self.rules.age.min_age_overrides.push((releases(pattern, C::default()), age));
         }
@@ -151,7 +155,7 @@ impl Reader<'_> {
             if text.contains('*') {
                 return Err(WILDCARD_MESSAGE.into());
             }
-            PerTool::read(|tool| addr(text, tool))
+            PerTool::parse(|tool| addr(text, tool))
         })?;
         Some(arguments.into_mirror_entry(addr))
     }
@@ -183,7 +187,7 @@ impl Reader<'_> {
             match argument.name {
                 "versions" => arguments.constraints = problems.decode_value(argument, parse),
                 "latest" => arguments.count = problems.decode_value(argument, read_count),
-                "per" => arguments.per = problems.decode_value(argument, read_series),
+                "per" => arguments.per = problems.decode_value(argument, read_grouping),
                 "min_age" => arguments.min_age = problems.decode_value(argument, parse_age),
                 name => problems.add(
                     argument.offset,
@@ -225,7 +229,7 @@ fn parse<T: FromStr<Err: Classify>>(text: &str) -> Result<T, HclMessage> {
     text.parse().map_err(|error| HclMessage::from_error(&error))
 }
 
-/// `parse`, with its errors as refusals.
+/// Wraps `parse` so that its errors become `HclMessage`s.
 fn with_hcl_errors<T, E: Classify>(
     parse: fn(&str, Tool) -> Result<T, E>,
 ) -> impl Fn(&str, Tool) -> Result<T, HclMessage> {
@@ -241,18 +245,19 @@ fn read_releases(text: &str) -> Result<ReleasePattern, HclMessage> {
     if constraints.is_some_and(|constraints| constraints.trim().is_empty()) {
         return Err(format!("`{text}` has nothing after the `@`").into());
     }
-    Ok(if ModuleAddr::resembles(address) {
-        let pattern = PerTool::read(|tool| with_hcl_errors(ModulePattern::parse)(address, tool))?;
+    Ok(if ModuleAddr::looks_like(address) {
+        let pattern = PerTool::parse(|tool| with_hcl_errors(ModulePattern::parse)(address, tool))?;
         let constraints = constraints.map(parse).transpose()?;
         ReleasePattern::Module(pattern, constraints.unwrap_or_default())
     } else {
-        let pattern = PerTool::read(|tool| with_hcl_errors(ProviderPattern::parse)(address, tool))?;
+        let pattern =
+            PerTool::parse(|tool| with_hcl_errors(ProviderPattern::parse)(address, tool))?;
         let constraints = constraints.map(parse).transpose()?;
         ReleasePattern::Provider(pattern, constraints.unwrap_or_default())
     })
 }
 
-/// Each denied version keeps the reason.
+/// The length is limited, because each denied version gets a copy of the reason.
 fn read_reason(text: &str) -> Result<String, HclMessage> {
     const MAX_LEN: usize = 1000;
     if text.len() > MAX_LEN {
@@ -270,7 +275,7 @@ fn read_count(text: &str) -> Result<NonZeroUsize, HclMessage> {
     text.parse().map_err(|_| "expected a whole number of at least 1 in `latest`".into())
 }
 
-fn read_series(text: &str) -> Result<VersionGrouping, HclMessage> {
+fn read_grouping(text: &str) -> Result<VersionGrouping, HclMessage> {
     match text {
         "major" => Ok(VersionGrouping::Major),
         "minor" => Ok(VersionGrouping::Minor),

@@ -1,15 +1,14 @@
-//! Which releases may be chosen.
+//! The `allow` and `deny` rules of a project file, and their precedence over its age rules.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::address::{ModuleAddr, ModulePattern, PerTool, ProviderAddr, ProviderPattern};
+use crate::address::{ModuleAddr, ProviderAddr};
 use crate::settings::project_file::age_rules::{AgeLimit, AgeRules};
 use crate::settings::project_file::blocked_release::{BlockReason, BlockedRelease};
-use crate::settings::project_file::suggestion::find_similar_provider;
-use crate::version::{ModuleConstraints, ModuleVersion, Prereleases, Version, VersionConstraints};
+use crate::settings::project_file::release_pattern::{KnownProviders, ReleasePattern};
+use crate::version::{ModuleVersion, Version};
 
-/// People do not write more blocks, but a stranger could, and each is compared with all providers.
+/// Each rule is compared with all providers, and an untrusted file can have many rules.
 const MAX_RULES_CHECKED_FOR_TYPOS: usize = 1000;
 
 /// The rules of a project file for the releases of providers and modules. The default allows all.
@@ -36,19 +35,9 @@ pub struct Rule {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RuleAction {
-    /// In spite of an earlier `deny`, and whatever its age.
+    /// Overrides earlier `deny` blocks and all age rules.
     Allow,
     Deny,
-}
-
-/// Providers with their versions, as far as these are known.
-pub(crate) type KnownProviders = BTreeMap<ProviderAddr, Option<BTreeSet<Version>>>;
-
-/// Releases of providers or modules.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ReleasePattern {
-    Provider(PerTool<ProviderPattern>, VersionConstraints),
-    Module(PerTool<ModulePattern>, ModuleConstraints),
 }
 
 impl ReleaseRules {
@@ -75,8 +64,8 @@ impl ReleaseRules {
         self.check(addr, version, |releases| releases.matches_module(addr, version))
     }
 
-    /// Describes the blocks that seem to have a typo. `known` has the providers of a mirror, with all versions
-    /// of those whose registry was asked.
+    /// Describes the blocks that seem to have a typo. `known` has the providers of a mirror, with
+    /// all versions of those whose registry was queried.
     pub fn likely_typos(&self, known: &KnownProviders) -> Vec<String> {
         let rules = self.rules.iter().take(MAX_RULES_CHECKED_FOR_TYPOS);
         let typos = rules.filter_map(|Rule { releases, label, line, .. }| {
@@ -86,12 +75,12 @@ impl ReleaseRules {
         typos.collect()
     }
 
-    /// The block of the project file that decides on a version of a provider.
+    /// The last rule that matches a version of a provider.
     pub fn provider_rule(&self, addr: &ProviderAddr, version: &Version) -> Option<&Rule> {
         self.find_rule(|releases| releases.matches_provider(addr, version))
     }
 
-    /// Whether any block is about versions of a module.
+    /// Whether any rule matches the module, in any version.
     pub fn has_rule_for_module(&self, addr: &ModuleAddr) -> bool {
         self.rules.iter().any(|rule| match &rule.releases {
             ReleasePattern::Module(pattern, _) => pattern.any(|pattern| pattern.matches(addr)),
@@ -99,7 +88,7 @@ impl ReleaseRules {
         })
     }
 
-    /// The block of the project file that decides on a version of a module.
+    /// The last rule that matches a version of a module.
     pub fn module_rule(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&Rule> {
         self.find_rule(|releases| releases.matches_module(addr, version))
     }
@@ -138,45 +127,5 @@ impl ReleaseRules {
 
     fn find_rule(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {
         self.rules.iter().rfind(|rule| is_match(&rule.releases))
-    }
-}
-
-impl ReleasePattern {
-    /// What the pattern matches nothing of, if that is probably a mistake. A denial of other providers, or of all
-    /// versions after one, may be a precaution.
-    fn likely_typo(&self, label: &str, known: &KnownProviders) -> Option<String> {
-        let Self::Provider(pattern, constraints) = self else {
-            return None;
-        };
-        let mut matching =
-            known.iter().filter(|(addr, _)| pattern.any(|it| it.matches(addr))).peekable();
-        if matching.peek().is_none() {
-            let similar = find_similar_provider(label, known.keys())?;
-            return Some(format!("provider of the mirror; did you mean `{similar}`?"));
-        }
-        let allows = |version: &Version| constraints.allows(version, Prereleases::Included);
-        let is_met =
-            matching.any(|(_, known)| known.as_ref().is_none_or(|it| it.iter().any(allows)));
-        let is_typo = !is_met && !allows(&Version::new(u64::MAX, 0, 0));
-        is_typo.then(|| "published version".to_owned())
-    }
-
-    pub fn matches_provider(&self, addr: &ProviderAddr, version: &Version) -> bool {
-        match self {
-            Self::Provider(pattern, constraints) => {
-                pattern.any(|pattern| pattern.matches(addr))
-                    && constraints.allows(version, Prereleases::Included)
-            }
-            Self::Module(..) => false,
-        }
-    }
-
-    pub fn matches_module(&self, addr: &ModuleAddr, version: &ModuleVersion) -> bool {
-        match self {
-            Self::Module(pattern, constraints) => {
-                pattern.any(|pattern| pattern.matches(addr)) && constraints.allows(version)
-            }
-            Self::Provider(..) => false,
-        }
     }
 }

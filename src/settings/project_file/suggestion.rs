@@ -1,4 +1,4 @@
-//! The known name that somebody probably meant.
+//! "Did you mean" suggestions for misspelt names and provider addresses.
 
 use crate::address::ProviderAddr;
 

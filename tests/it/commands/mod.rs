@@ -1,7 +1,7 @@
-//! The program as its users run it: the built binary in a sealed place, against a registry inside the test process.
+//! Tests of the commands: the binary runs in an isolated directory against an in-process registry.
 //!
-//! Each test arranges by a builder, runs, and compares exit code, stdout and stderr with an inline snapshot; then it looks at files
-//! and at what the registry was asked.
+//! Each test arranges with a builder, runs the binary, and compares exit code, stdout and stderr
+//! with an inline snapshot. Then it checks files and the registry's request log.
 
 mod fixture;
 #[cfg(unix)]

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use provender::address::{PackageId, ProviderAddr, Tool, Verdict};
+use provender::address::{PackageId, ProviderAddr, Tool};
 use provender::credentials::Credentials;
 use provender::provider::{HashTrust, NetworkMirrorSource, PackageSource, SourceError};
 use provender::registry::NetworkMirrorClient;
@@ -15,6 +15,7 @@ use super::installation::{InstallSpec, client, fast_retry, install};
 use super::registry_client::block_on;
 use super::support::{Report, cases, check_eq, flag, text, texts};
 use crate::support::{Reply, TestServer, vectors};
+use provender::signature::Verdict;
 
 const INDEX: &str = "/registry.terraform.io/acme/demo/index.json";
 const VERSION: &str = "/registry.terraform.io/acme/demo/1.0.0.json";

@@ -6,8 +6,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use provender::address::SigningKey;
-use provender::signature::{InvalidKeyReason, SignatureError, Signer, verify_detached};
+use provender::signature::{InvalidKeyReason, SignatureError, Signer, SigningKey, verify_detached};
 use serde_json::Value;
 
 use super::support::data_dir;

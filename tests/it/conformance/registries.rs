@@ -8,7 +8,7 @@
 use std::fs;
 use std::path::Path;
 
-use provender::address::{Tool, Verdict};
+use provender::address::Tool;
 use provender::configuration::{RootModule, ToolChoice};
 use provender::diagnostic::{Diagnostic, ExitCode};
 use provender::lockfile::Locks;
@@ -19,7 +19,9 @@ use provender::provider::{
 };
 use provender::report::{SilentReporter, Summary};
 use provender::settings::Environment;
-use provender::signature::{ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, RevokedKeys};
+use provender::signature::{
+    ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, RevokedKeys, Verdict,
+};
 use serde_json::Value;
 
 use super::installation::install_root;

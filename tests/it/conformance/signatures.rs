@@ -7,8 +7,9 @@
 
 use std::time::{Duration, SystemTime};
 
-use provender::address::SigningKey;
-use provender::signature::{KeyExpiry, KeyParseError, SignatureError, Signer, verify_detached};
+use provender::signature::{
+    KeyExpiry, KeyParseError, SignatureError, Signer, SigningKey, verify_detached,
+};
 use serde_json::Value;
 
 use super::support::{Report, cases, check_eq};

@@ -98,7 +98,10 @@ fn full_disk_of_the_cache_is_skipped() {
         let option = format!("--cache-dir={}", cache.display());
         let arguments = [install_arguments(), args([&option])].concat();
         let outcome = fixture.measure(&arguments).outcome.expect_code(0);
-        assert!(outcome.stderr.contains("going on without the package cache"), "{size}: {outcome}");
+        assert!(
+            outcome.stderr.contains("continuing without the package cache"),
+            "{size}: {outcome}"
+        );
         let names = tree::names(&cache.join("v1"));
         let is_left = |name: &&String| !name.ends_with('/') && !name.starts_with("locks/");
         let left: Vec<_> =
@@ -178,7 +181,7 @@ fn file_in_the_place_of_a_directory_is_reported_and_stays() {
     ] {
         let file = fixture.cx.write(place, "theirs");
         let outcome = fixture.measure(&arguments).outcome.expect_code(1);
-        assert!(outcome.stderr.contains("\nhint: a file is in the place of"), "{outcome}");
+        assert!(outcome.stderr.contains("\nhint: a file exists where a directory"), "{outcome}");
         assert_eq!(fixture.cx.read(place), "theirs");
         fs::remove_file(file).expect("it is there");
         fixture.measure(&arguments).outcome.expect_code(0);

@@ -43,8 +43,8 @@ fn permanent_faults_fail_and_are_reported() {
             Fault::Truncate { after: 10 },
             tells("the connection ended", "proxies and firewalls"),
         ),
-        ("500", Fault::status(500), tells("answered 500", "has a problem")),
-        ("429", Fault::status(429), tells("answered 429", "lower `--jobs`")),
+        ("500", Fault::status(500), tells("responded with status 500", "has a problem")),
+        ("429", Fault::status(429), tells("responded with status 429", "lower `--jobs`")),
         (
             "stall",
             Fault::Stall { after: 10 },

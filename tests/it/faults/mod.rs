@@ -1,7 +1,7 @@
-//! Servers, networks, disks and neighbours at their worst, and the built binary among them.
+//! Runs the binary against failing servers, networks and disks, and beside concurrent runs.
 //!
-//! For every fault: the right exit code, a message with advice, nothing under a final name that is not whole, bounded
-//! memory and time, and a next run that completes once the fault is gone.
+//! Each fault must give the right exit code and a hint, leave no partial file under a final name,
+//! and take bounded memory and time. The next run must complete once the fault is gone.
 
 mod fixture;
 mod matrix;

@@ -153,14 +153,14 @@ fn error_statuses_are_retried_or_reported() {
             ARCHIVE,
             always,
             Fault::status(429),
-            tells("status 429 after 3 tries", "fewer `--jobs`"),
+            tells("status 429 after 3 attempts", "fewer `--jobs`"),
         ),
         case(
             "504 always",
             ARCHIVE,
             always,
             Fault::status(504),
-            tells("status 504 after 3 tries", "try again later"),
+            tells("status 504 after 3 attempts", "try again later"),
         ),
         case(
             "404",

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use provender::address::{PackageId, Verdict};
+use provender::address::PackageId;
 use provender::cache::{
     CacheContents, CacheCorruption, CacheFinding, CachedModule, ModuleCacheKey,
 };
@@ -13,6 +13,7 @@ use provender::diagnostic::ExitCode;
 use provender::hash::PackageIdentity;
 use provender::provider::{PackageError, SignatureRequirement};
 use provender::report::{Action, PackageOutcome, Summary};
+use provender::signature::Verdict;
 use serde_json::Value;
 
 fn section(title: &str) -> Section {
@@ -36,7 +37,7 @@ fn every_exit_code_is_in_the_manual() {
 /// The constants of the one file that reads the environment are the variables that there are.
 #[test]
 fn every_variable_is_in_the_manual() {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/config/environment.rs");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/settings/environment.rs");
     let source = fs::read_to_string(file).unwrap();
     let named: BTreeSet<&str> = source
         .split("pub const ")

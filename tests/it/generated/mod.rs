@@ -1,7 +1,7 @@
-//! Man pages, completions and `docs/reference` are generated from the definition of the command line.
+//! Man pages, completions and `docs/reference` are generated from the clap definition.
 //!
-//! `PROVENDER_UPDATE=1 cargo test --test it generated::` writes them; otherwise the tests compare. The pages
-//! that people write are checked for dead links and for options that do not exist.
+//! `PROVENDER_UPDATE=1 cargo test --test it generated::` writes them; otherwise the tests compare
+//! them. Hand-written pages are checked for dead links and for options that do not exist.
 
 mod citations;
 mod committed;
@@ -25,7 +25,7 @@ fn command() -> Command {
 #[test]
 fn man_pages_are_current() {
     let mut pages = Directory::new("man");
-    for page in man_pages().unwrap() {
+    for page in man_pages(Cli::command()).unwrap() {
         pages.add(&page.name, page.text);
     }
     pages.write_or_compare();
@@ -41,7 +41,7 @@ fn completions_are_current() {
         (Shell::PowerShell, "_provender.ps1"),
         (Shell::Zsh, "_provender"),
     ] {
-        scripts.add(name, completion_script(shell));
+        scripts.add(name, completion_script(Cli::command(), shell));
     }
     scripts.write_or_compare();
 }

@@ -1,12 +1,12 @@
-//! Whatever strangers write, no parser panics, and what it accepts it keeps: seeds are the conformance vectors,
-//! mutated by chance.
+//! Fuzzes the parsers with random mutations of the conformance vectors. No parser may panic, and
+//! accepted input must survive a round trip. To fuzz each parser for a minute:
 //!
 //! ```sh
 //! PROVENDER_FUZZ_SECONDS=60 cargo test --release --test it hostile_input
 //! ```
 //!
-//! mutates by chance and longer: a minute for each parser. A failure names its seed; `PROVENDER_SEED=...` finds it again.
-//! The package in `fuzz` gives the same parsers to libFuzzer, which looks at the code that an input reaches.
+//! A failure prints its seed; `PROVENDER_SEED=...` reproduces it. The package in `fuzz` runs the
+//! same targets under the coverage-guided libFuzzer.
 
 mod fuzz_package;
 mod fuzz_runs;

@@ -1,8 +1,10 @@
-//! What the real `terraform` makes of the results of this program, and what it would have made itself.
+//! Checks that the real `terraform` and `tofu` accept our results, and compares them with their
+//! own.
 //!
-//! Each test is skipped with a message where no `terraform` is on `PATH`; with `PROVENDER_REQUIRE_TERRAFORM=1` it
-//! fails there instead. The same holds for `tofu` and `PROVENDER_REQUIRE_TOFU=1`. What the tools install of our results
-//! is tried with each of `support::terraform::all`.
+//! A test is skipped with a message if `terraform` is not on `PATH`; with
+//! `PROVENDER_REQUIRE_TERRAFORM=1` it fails instead. The same holds for `tofu` and
+//! `PROVENDER_REQUIRE_TOFU=1`. Tests that install from our results use each tool of
+//! `support::terraform::all`.
 
 mod fixture;
 mod root_pair;

@@ -1,4 +1,4 @@
-//! Provider packages as publishers make them, and the two hashes of a package.
+//! Builds provider archives, and computes their `zh:` and `h1:` hashes.
 
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read, Write};
@@ -51,7 +51,7 @@ pub fn release_entries(
     vec![license, ArchiveEntry { name, mode: 0o755, content }]
 }
 
-/// A script that fails, followed by so many bytes that hardly compress and that depend on the name alone.
+/// A script that fails, padded with incompressible bytes that depend only on the name.
 fn executable(name: &str, payload: usize) -> Vec<u8> {
     let mut content = b"#!/bin/sh\nexit 1\n".to_vec();
     let end = content.len() + payload;
@@ -69,9 +69,10 @@ pub fn zh(archive: &[u8]) -> String {
     format!("zh:{}", hex(&Sha256::digest(archive)))
 }
 
-/// `h1:` hash: SHA-256 over the sorted list of files and their SHA-256; `None` for bytes that are no readable zip.
+/// `h1:` hash: SHA-256 over the sorted list of files and their SHA-256; `None` if the zip is
+/// unreadable.
 ///
-/// Written apart from the program's own, so that the two check each other.
+/// Independent of the implementation in `src`, so that the two check each other.
 pub fn h1(archive: &[u8]) -> Option<String> {
     let mut zip = ZipArchive::new(Cursor::new(archive)).ok()?;
     let mut files = BTreeMap::new();

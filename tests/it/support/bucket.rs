@@ -1,5 +1,5 @@
-//! An object store that speaks the protocols of S3 and Google as far as mirrors need them. Like the real one, it reads a `+` in the
-//! path of a request as a space.
+//! A fake object store with the parts of the S3 and Google protocols that mirrors need. Like S3, it
+//! reads `+` in a request path as a space.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -16,7 +16,7 @@ use super::server::TestServer;
 /// The name of the bucket.
 const NAME: &str = "mirrors";
 
-/// How many keys a listing names, so that tests need not write thousands.
+/// The page size of listings; small, so that tests need not write thousands of keys.
 const PAGE_SIZE: usize = 50;
 
 /// Which requests are refused.
@@ -29,7 +29,7 @@ struct Rejection {
 
 /// A running store with one bucket.
 pub struct TestBucket {
-    /// Its log has the requests, and it can be told to misbehave.
+    /// The HTTP server, for the request log and for injecting faults.
     pub server: TestServer,
     objects: Arc<Mutex<Objects>>,
 }
@@ -58,7 +58,7 @@ struct Objects {
 }
 
 impl TestBucket {
-    /// Starts an empty store, and sets the environment that leads `cx` to it.
+    /// Starts an empty store, and sets the environment variables that point the context to it.
     pub fn start(cx: &mut TestContext) -> Self {
         let (server, objects) = (TestServer::empty(), Arc::<Mutex<Objects>>::default());
         let shared = Arc::clone(&objects);
@@ -87,7 +87,7 @@ impl TestBucket {
         lock(&self.objects).by_key.get(key).cloned()
     }
 
-    /// Writes an object, as somebody else could.
+    /// Writes an object directly, as another client could.
     pub fn put(&self, key: &str, body: impl Into<Bytes>) {
         let body = body.into();
         let object = Object { etag: entity_tag(&body), body, ..Object::default() };
@@ -110,12 +110,13 @@ impl TestBucket {
         lock(&self.objects).rejection = None;
     }
 
-    /// From now on, sends the header that `terraform` needs for modules of registries, as a CDN can.
+    /// From now on, sends the header that `terraform` needs for modules of registries, as a CDN
+    /// can.
     pub fn enable_location_header(&self) {
         lock(&self.objects).sends_location_header = true;
     }
 
-    /// Whether uploads have begun that neither finished nor were given up.
+    /// Whether any multipart upload is neither completed nor aborted.
     pub fn has_open_uploads(&self) -> bool {
         !lock(&self.objects).uploads.is_empty()
     }

@@ -1,4 +1,4 @@
-//! One connection of the test server: read a request, ask the server's state for the script, perform it.
+//! One connection of the test server: reads each request and performs the script for it.
 
 use std::io;
 use std::sync::Arc;
@@ -35,20 +35,20 @@ impl SocketStream for TlsStream<TcpStream> {
     }
 }
 
-/// Accepts connections until the runtime ends; without an acceptor in plain HTTP.
+/// Accepts connections until the runtime ends. Without an acceptor, speaks plain HTTP.
 pub(super) async fn accept(
     listener: TcpListener,
     acceptor: Option<TlsAcceptor>,
     state: Arc<State>,
 ) {
     while let Ok((stream, _)) = listener.accept().await {
-        // Head and body are written one after the other; without this each answer waits for the client's
-        // delayed acknowledgement. A socket that refuses is only slower.
+        // Head and body are separate writes; without this, each response waits for the client's
+        // delayed ACK. If it fails, the socket is only slower.
         let _only_slower = stream.set_nodelay(true);
         let (acceptor, state) = (acceptor.clone(), Arc::clone(&state));
         tokio::spawn(async move {
             let connection = state.connection_opened();
-            // Whatever goes wrong here is the client's to notice: the tests look at what it does then.
+            // Errors are ignored: the tests check how the client reacts to them.
             let _ended = match acceptor {
                 None => serve(stream, &state, connection.number()).await,
                 Some(acceptor) => match acceptor.accept(stream).await {
@@ -72,7 +72,7 @@ async fn serve<S: SocketStream>(mut stream: S, state: &State, connection: usize)
     stream.shutdown().await
 }
 
-/// What becomes of the connection after an answer.
+/// What happens to the connection after a response.
 #[derive(PartialEq, Eq)]
 enum Disposition {
     KeepAlive,
@@ -114,7 +114,7 @@ async fn pause<S: SocketStream>(stream: &mut S, time: Duration) -> io::Result<()
     Ok(())
 }
 
-/// Waits for the release. A client that says or closes anything meanwhile has given up.
+/// Waits until stalled responses resume. A client that sends or closes meanwhile has given up.
 async fn hold<S: SocketStream>(stream: &mut S, state: &State) -> io::Result<()> {
     stream.flush().await?;
     let mut byte = [0];
@@ -124,10 +124,11 @@ async fn hold<S: SocketStream>(stream: &mut S, state: &State) -> io::Result<()> 
     }
 }
 
-/// Flushes, then lets the kernel send RST instead of FIN; dropping the stream by the error skips the TLS farewell.
+/// Flushes, then makes the kernel send RST instead of FIN. The returned error drops the stream
+/// without a TLS `close_notify`.
 ///
-/// A reset overtakes data, so the client gets a moment to read what was sent. A slow client loses some of it
-/// nevertheless: that is what a reset is.
+/// A reset discards unread data, so the client gets a moment to read. A slow client still loses
+/// some.
 async fn reset<S: SocketStream>(stream: &mut S) -> io::Result<Disposition> {
     pause(stream, RESET_DELAY).await?;
     stream.socket().set_zero_linger()?;

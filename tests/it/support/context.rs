@@ -1,7 +1,8 @@
-//! A sealed place to run programs in: own home, own cache, empty environment, the test authority trusted.
+//! An isolated environment for programs: its own home and cache, no inherited variables, and trust
+//! in the test CA.
 //!
 //! ```ignore
-//! let registry = TestRegistry::of([ProviderSpec::new("acme/net").version("1.0.0")]);
+//! let registry = TestRegistry::new([ProviderSpec::new("acme/net").version("1.0.0")]);
 //! let mut context = TestContext::new(env!("CARGO_BIN_EXE_provender"));
 //! context.config(&registry.host_block("registry.example.test"));
 //! let outcome = context.run(["mirror", "registry.example.test/acme/net", "--to", "mirror"]).expect_code(0);
@@ -21,7 +22,7 @@ use super::process::{Outcome, RunningProcess};
 use super::terraform;
 use super::tls::CaFile;
 
-/// The sealed place. Everything in it is deleted on drop.
+/// The isolated environment. Its files are deleted on drop.
 pub struct TestContext {
     root: TempDir,
     binary: PathBuf,
@@ -32,7 +33,8 @@ pub struct TestContext {
 }
 
 impl TestContext {
-    /// A new place for runs of `binary`: `env!("CARGO_BIN_EXE_provender")` in tests, [`built_binary`] in examples.
+    /// A new context for `binary`: `env!("CARGO_BIN_EXE_provender")` in tests, [`built_binary`] in
+    /// examples.
     pub fn new(binary: impl Into<PathBuf>) -> Self {
         let root =
             TempDir::with_prefix("provender-test-").expect("a temporary directory can be made");
@@ -61,7 +63,8 @@ impl TestContext {
         self.env("PATH", self.search_path());
     }
 
-    /// `PATH` without the directories of `terraform` and `tofu`, as what is installed there chooses between them.
+    /// `PATH` without the directories of `terraform` and `tofu`, which would affect the tool
+    /// choice.
     fn search_path(&self) -> OsString {
         let path = env::var_os("PATH").unwrap_or_default();
         let has = |dir: &Path, name: &str| {
@@ -69,7 +72,7 @@ impl TestContext {
         };
         let (hidden, kept): (Vec<_>, Vec<_>) =
             env::split_paths(&path).partition(|dir| has(dir, "terraform") || has(dir, "tofu"));
-        // `git` may lie beside them.
+        // `git` may be in the same directories.
         #[cfg(unix)]
         for dir in hidden.iter().filter(|dir| has(dir, "git")) {
             drop(std::os::unix::fs::symlink(dir.join("git"), self.path("bin/git")));
@@ -78,7 +81,7 @@ impl TestContext {
         env::join_paths(dirs).expect("they come from such a list")
     }
 
-    /// A path below the root of the place.
+    /// A path below the root of the context.
     pub fn path(&self, relative: &str) -> PathBuf {
         self.root.path().join(relative)
     }
@@ -146,7 +149,7 @@ impl TestContext {
         RunningProcess::start(self.command(arguments), self.filters.clone())
     }
 
-    /// Starts the binary with its streams at hand.
+    /// Starts the binary with piped streams, for interaction.
     pub fn spawn_interactive<S: AsRef<OsStr>>(
         &self,
         arguments: impl IntoIterator<Item = S>,
@@ -154,7 +157,7 @@ impl TestContext {
         InteractiveProcess::start(self.command(arguments))
     }
 
-    /// The outcome with paths and names of this place replaced, as all others are.
+    /// The outcome with this context's paths and names replaced by placeholders.
     pub fn apply_filters(&self, outcome: &Outcome) -> Outcome {
         Outcome {
             code: outcome.code,
@@ -163,7 +166,8 @@ impl TestContext {
         }
     }
 
-    /// Runs the real `terraform` here; `None` where there is none, then the test is to return.
+    /// Runs the real `terraform` here. Returns `None` if it is not installed; the test should then
+    /// return.
     pub fn terraform<S: AsRef<OsStr>>(
         &self,
         arguments: impl IntoIterator<Item = S>,
@@ -192,7 +196,8 @@ impl TestContext {
     }
 }
 
-/// The `provender` beside the running program, where Cargo does not tell its path: examples lie in a directory beside it.
+/// The `provender` binary for examples, to which Cargo does not pass its path. It is found relative
+/// to the running program.
 pub fn built_binary() -> PathBuf {
     let current_exe = env::current_exe().expect("a program knows its own path");
     let directory =

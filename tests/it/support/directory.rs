@@ -1,11 +1,11 @@
-//! A directory served as a plain web server serves it: what network mirrors are in practice.
+//! Serves a directory like a static web server, as network mirrors are served in practice.
 
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
 use super::reply::Reply;
 
-/// The file that `path` of a URL names below `root`, as an answer; `None` where there is none.
+/// The response with the file at the URL path `path` below `root`; `None` if there is no such file.
 pub(super) fn reply(root: &Path, path: &str) -> Option<Reply> {
     let relative = PathBuf::from(percent_decode(path).trim_start_matches('/'));
     if relative.components().any(|component| !matches!(component, Component::Normal(_))) {
@@ -30,7 +30,7 @@ fn content_type(name: &Path) -> &'static str {
     }
 }
 
-/// `path` with `%XX` replaced by what it stands for; malformed ones stay.
+/// Percent-decodes `path`. Malformed escapes stay.
 pub fn percent_decode(path: &str) -> String {
     let bytes = path.as_bytes();
     let mut decoded = Vec::with_capacity(bytes.len());

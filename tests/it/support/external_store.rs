@@ -1,5 +1,4 @@
-//! Other implementations of object stores than ours, where the machine has them: MinIO for S3, and
-//! Microsoft's `azurite-blob` for Azure.
+//! Real object stores, if installed: MinIO for S3, and Microsoft's `azurite-blob` for Azure.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -31,8 +30,8 @@ pub struct ExternalStore {
 }
 
 impl ExternalStore {
-    /// Starts a store for S3, and sets the environment that leads `cx` to it. If it is not there, says that a test is
-    /// skipped.
+    /// Starts an S3 store, and sets the environment variables that point the context to it. Reports
+    /// a skipped test if it is not installed.
     pub fn s3(cx: &mut TestContext) -> Option<Self> {
         let mut minio = Command::new(programs::find("minio")?);
         minio.args(["server", "--address", "127.0.0.1:0"]).arg(cx.path("minio")).env_clear();
@@ -85,7 +84,7 @@ impl ExternalStore {
             .map_while(Result::ok)
             .find_map(|line| Some(line.split_once("http://")?.1.trim().to_owned()));
         store.address = address.expect("the store prints its address");
-        // It would wait for somebody to read what it prints.
+        // It would block if nobody read its output.
         thread::spawn(move || log.for_each(drop));
         store
     }

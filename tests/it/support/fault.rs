@@ -1,4 +1,4 @@
-//! The ways in which a server can go wrong, and when it does.
+//! The faults that the test server can inject, and the requests that they apply to.
 
 use std::io::Write;
 use std::time::Duration;
@@ -11,12 +11,12 @@ use super::reply::Reply;
 use super::request::Request;
 use super::script::{self, BodyLength, Script, Step};
 
-/// Which of the requests that match a route are spoiled, counted from 1 since the fault was set.
+/// Which requests to a route get the fault, counted from 1 since it was set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum When {
     /// All.
     Always,
-    /// The first so many.
+    /// The first N.
     First(usize),
     /// Only that one.
     Nth(usize),
@@ -25,7 +25,7 @@ pub enum When {
 }
 
 impl When {
-    /// Whether the request with that number is meant.
+    /// Whether the request with that number gets the fault.
     pub fn applies_to(self, number: usize) -> bool {
         match self {
             Self::Always => true,
@@ -36,56 +36,57 @@ impl When {
     }
 }
 
-/// One way to spoil the honest answer of a route. Byte counts are of the body of that very answer: where a client
-/// resumes, a fault spoils the remainder.
+/// A change to the normal response of a route. Byte counts refer to the body of that response: if a
+/// client resumes, they count within the remainder.
 #[derive(Clone, Debug)]
 pub enum Fault {
-    /// Sends so many bytes of the body, then resets the connection. A client that has not read them yet loses them:
-    /// where a test counts on the number, [`Fault::Truncate`] is the one to take.
+    /// Sends part of the body, then resets the connection. The client loses what it has not read
+    /// yet, so use [`Fault::Truncate`] if a test depends on the count.
     Reset {
         /// Bytes sent before.
         after: usize,
     },
-    /// Announces the full length, sends so many bytes, closes the connection in an orderly way.
+    /// Announces the full length, sends part of the body, and closes the connection cleanly.
     Truncate {
         /// Bytes sent before.
         after: usize,
     },
-    /// Closes the connection without any answer.
+    /// Closes the connection without a response.
     HangUp,
-    /// The body without any word on its length, and no farewell of TLS after so many bytes of it; all if there are
-    /// fewer.
+    /// Sends the body without a length, and closes without a TLS `close_notify` after at most this
+    /// many bytes.
     NoContentLength {
         /// Bytes sent before.
         after: usize,
     },
-    /// A body with so many more bytes than the honest one, announced truthfully.
+    /// A longer body, with a matching `Content-Length`.
     Longer {
         /// Bytes added.
         extra: usize,
     },
-    /// The honest `Content-Length`, and so many bytes more than it says.
+    /// The normal `Content-Length`, followed by more bytes than it announces.
     Overrun {
         /// Bytes added.
         extra: usize,
     },
-    /// Sends so many bytes of the body, then nothing until [`TestServer::resume_stalled`] or until the client goes away.
+    /// Sends part of the body, then stalls until [`TestServer::resume_stalled`] or until the client
+    /// disconnects.
     ///
-    /// [`TestServer::resume_stalled`]: super::server::TestServer::release
+    /// [`TestServer::resume_stalled`]: super::server::TestServer::resume_stalled
     Stall {
         /// Bytes sent before.
         after: usize,
     },
     /// As [`Fault::Stall`], before even the status line.
     StallBeforeHead,
-    /// The honest body in small pieces with a pause before each.
+    /// The normal body in small pieces, with a pause before each.
     Slow {
         /// Size of a piece.
         chunk: usize,
         /// Time between them.
         pause: Duration,
     },
-    /// One bit of the body is other than it should be.
+    /// Flips one bit of the body.
     WrongBytes,
     /// Another file under the same name: its own bytes, its own entity tag, ranges served.
     Changed(Bytes),
@@ -98,9 +99,9 @@ pub enum Fault {
     },
     /// 302 to another URL; to itself makes a loop.
     Redirect(String),
-    /// Answers a range request by the whole file, as servers without ranges do.
+    /// Responds to a range request with the whole file, like a server without range support.
     NoRanges,
-    /// Answers a range request by 206 with a range that starts one byte too early.
+    /// Responds to a range request with 206 and a range that starts one byte too early.
     WrongRange,
     /// `first`, then `then` for ever, in chunks.
     Endless {
@@ -109,14 +110,15 @@ pub enum Fault {
         /// Sent again and again.
         then: Bytes,
     },
-    /// `Content-Encoding: gzip`, asked for or not, of a body that inflates to so many zero bytes.
+    /// A gzip-encoded body that inflates to zero bytes of the given size, whether the client
+    /// accepts gzip or not.
     GzipBomb {
         /// Size after inflating.
         inflated: usize,
     },
     /// Another content type; `None` for none at all.
     ContentType(Option<String>),
-    /// Any other answer.
+    /// Any other response.
     Reply(Reply),
 }
 
@@ -139,7 +141,7 @@ impl Fault {
         }
     }
 
-    /// The spoiled answer to `request` where the honest one would be `reply`.
+    /// The faulty response to `request`, whose normal response is `reply`.
     pub(super) fn script(&self, reply: Reply, request: &Request) -> Script {
         match self {
             Self::Reset { after } => truncated(&reply.for_request(request), *after, Step::Reset),
@@ -168,7 +170,7 @@ impl Fault {
         }
     }
 
-    /// Another answer that is sent by the rules of the protocol.
+    /// A different response that is still valid HTTP.
     fn modify_reply(&self, reply: Reply) -> Reply {
         match self {
             Self::Longer { extra } => Reply { body: append_bytes(&reply.body, *extra), ..reply },
@@ -261,8 +263,8 @@ fn endless(reply: &Reply, first: &[u8], then: &[u8]) -> Script {
     ]
 }
 
-/// The part asked for, but one byte too early, and labelled as what it is: a client that does not read the label
-/// joins the wrong bytes.
+/// The requested range, starting one byte too early, with a truthful `Content-Range`. A client that
+/// ignores the header joins the wrong bytes.
 fn wrong_range(reply: Reply, request: &Request) -> Reply {
     let size = reply.body.len();
     let whole = reply.body.clone();

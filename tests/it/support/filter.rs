@@ -1,4 +1,4 @@
-//! Makes output the same in every run: paths, ports and durations, which differ, become words.
+//! Makes output reproducible by replacing paths, ports and durations with placeholders.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! A program that asks its user to do something while it runs.
+//! Drives a running program that prompts for input.
 
 use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::process::{Child, ChildStdin, Command, Stdio};
@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use super::process::Outcome;
 
-/// Longer than any program under test takes for its next word.
+/// Longer than any program under test takes to print its next line.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A program with all of its streams at hand; killed when dropped.
+/// A running program with piped streams; killed when dropped.
 pub struct InteractiveProcess {
     child: Child,
     stdin: Option<ChildStdin>,
@@ -34,7 +34,7 @@ impl InteractiveProcess {
             for line in stderr.lines().map_while(Result::ok) {
                 all.push_str(&line);
                 all.push('\n');
-                // The test may have heard enough.
+                // The test may have stopped reading.
                 let _sent = sender.send(line);
             }
             all
@@ -47,7 +47,7 @@ impl InteractiveProcess {
         Self { stdin: child.stdin.take(), child, lines, stderr: Some(stderr), stdout: Some(stdout) }
     }
 
-    /// Waits for a line of stderr that fits.
+    /// Waits for a matching line on stderr.
     pub fn wait_for_line(&self, predicate: impl Fn(&str) -> bool) -> String {
         loop {
             let line = self.lines.recv_timeout(TIMEOUT);
@@ -96,7 +96,7 @@ impl InteractiveProcess {
 
 impl Drop for InteractiveProcess {
     fn drop(&mut self) {
-        // Both fail only where the program has ended already, which is what is wanted.
+        // Both fail only if the program has already exited.
         let _killed = self.child.kill();
         let _ended = self.child.wait();
     }

@@ -1,11 +1,12 @@
-//! A desktop session of its own, with an unlocked keyring that lies in the sealed home.
+//! A private desktop session with an unlocked keyring in the test's home directory.
 
 use std::process::Command;
 
 use super::context::TestContext;
 use super::programs;
 
-/// A shell script in such a session, ready to run; `None`, said aloud, where the programs for it are not installed.
+/// A shell script in such a session, ready to run. Returns `None` and reports a skipped test if the
+/// required programs are not installed.
 pub fn session(context: &TestContext, script: &str) -> Option<Command> {
     let (session, _) =
         (programs::find("dbus-run-session")?, programs::find("gnome-keyring-daemon")?);

@@ -1,26 +1,27 @@
-//! What integration tests and the demo stand on: a provider registry inside the process, over real TLS and with real
-//! OpenPGP signatures, that can also misbehave in chosen ways; and a sealed home in which programs run against it.
+//! Support code for the integration tests and the demo: an in-process provider registry with real
+//! TLS, real OpenPGP signatures and fault injection, and an isolated home directory in which
+//! programs run against it.
 //!
-//! Declare it as `pub mod support;`, not `mod support;`: items of a public module count as used, so that the demo, which
-//! needs only a part of this code, raises no warning about the rest.
+//! Declare it as `pub mod support;`, not `mod support;`: items of a public module count as used, so
+//! that the demo, which needs only a part of this code, raises no warning about the rest.
 //!
 //! | module | holds |
 //! |---|---|
-//! | `tls` | the test authority and the certificates of its servers |
+//! | `tls` | the test CA and its server certificates |
 //! | `server`, `state`, `connection` | the HTTP/1.1 server: routes, request log, faults on the wire |
-//! | `request`, `reply`, `fault`, `script` | what was asked, the honest answer, its spoiled form, the bytes to send |
+//! | `request`, `reply`, `fault`, `script` | requests, responses, injected faults, bytes to send |
 //! | `directory` | a directory served as a plain web server would |
 //! | `archive`, `signing` | provider zips with their hashes; throw-away OpenPGP keys |
-//! | `provider`, `release`, `registry` | what a publisher releases, made ready to serve; the registry that serves it |
+//! | `provider`, `release`, `registry` | provider specs, their signed files, the registry |
 //! | `vectors` | registries described by the conformance vectors |
 //! | `bucket` | an object store that speaks the protocol of S3 |
 //! | `oci` | an OCI registry |
 //! | `oauth` | an authorization server that checks PKCE, and a browser for it |
-//! | `conversation` | a program that asks its user to do something while it runs |
-//! | `nginx`, `other_store` | a real web server with settings that the program made; other object stores |
+//! | `interactive` | a running program that prompts for input |
+//! | `nginx`, `external_store` | a real web server; real object stores |
 //! | `programs` | finding other programs, and reporting what is skipped without them |
-//! | `desktop` | a session with a keyring of its own |
-//! | `context`, `process`, `filter`, `tree`, `terraform` | running programs, and looking at what they did |
+//! | `keyring_session` | a desktop session with its own keyring |
+//! | `context`, `process`, `filter`, `tree`, `terraform` | running programs, checking results |
 
 #![expect(
     clippy::missing_panics_doc,

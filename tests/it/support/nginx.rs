@@ -1,4 +1,4 @@
-//! A real nginx with a configuration made by the program, where the machine has one.
+//! Runs a real nginx, if installed, with a configuration that `provender` generated.
 
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
@@ -10,8 +10,8 @@ use super::tls::Authority;
 /// Set to `1` where the absence of nginx is a failure, as in CI.
 const REQUIRE: &str = "PROVENDER_REQUIRE_NGINX";
 
-/// Where nginx is; distributions put it where ordinary users do not look. If it is nowhere, says that a test is
-/// skipped.
+/// The path of nginx, which is often not on a user's `PATH`. Reports a skipped test if it is not
+/// installed.
 pub fn find() -> Option<PathBuf> {
     let path = env::var_os("PATH").unwrap_or_default();
     let system = ["/usr/sbin", "/usr/local/sbin"].map(PathBuf::from);
@@ -36,8 +36,9 @@ pub struct Nginx {
 }
 
 impl Nginx {
-    /// Starts `program` with `include` in its `http` block, in which `/etc/nginx/mirror.pem` and `.key` stand for a
-    /// certificate of the test authority for `names`; waits until it listens on `port`. Its files lie in `dir`.
+    /// Starts `program` with `include` in its `http` block, in which `/etc/nginx/mirror.pem` and
+    /// `.key` stand for a certificate of the test authority for `names`; waits until it listens on
+    /// `port`. Its files lie in `dir`.
     pub fn start(program: &Path, include: &str, names: &[String], port: u16, dir: &Path) -> Self {
         let (certificate, key) = Authority::shared().server_pem(names);
         let write = |name: &str, text: &str| {
@@ -86,7 +87,7 @@ impl Nginx {
         }
     }
 
-    /// What it has to complain about.
+    /// Its error log.
     pub fn errors(&self) -> String {
         fs::read_to_string(&self.log).unwrap_or_default()
     }

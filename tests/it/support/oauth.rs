@@ -1,4 +1,4 @@
-//! An authorization server inside the process that checks what a client must prove, and a browser for it.
+//! An in-process OAuth authorization server that checks PKCE, and a fake browser for it.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -24,7 +24,7 @@ pub const CLIENT_ID: &str = "provender tests/1";
 /// The path of the token endpoint on the host itself.
 pub const TOKEN_PATH: &str = "/oauth/token";
 
-/// What the server gives, and what it was given.
+/// The server's configuration, and the requests that it has seen.
 #[derive(Debug, Default)]
 struct OAuthState {
     /// Challenge and redirect URI by code.
@@ -35,14 +35,15 @@ struct OAuthState {
     issued: usize,
 }
 
-/// An authorization server: its page on plain loopback, as a browser reaches it, its token endpoint on the host.
+/// An authorization server. Its login page is on plain loopback HTTP, and its token endpoint is on
+/// the host.
 pub struct OAuthServer {
     page: TestServer,
     oauth: Arc<Mutex<OAuthState>>,
 }
 
 impl OAuthServer {
-    /// A server that gives `token` and nothing more.
+    /// A server that issues only `token`.
     pub fn new(token: &str) -> Self {
         let oauth = Arc::new(Mutex::new(OAuthState {
             token_response: json!({ "access_token": token, "token_type": "bearer" }),
@@ -54,7 +55,7 @@ impl OAuthServer {
         Self { page, oauth }
     }
 
-    /// Adds members to the answers of the token endpoint.
+    /// Adds fields to the responses of the token endpoint.
     pub fn extend_token_response(&self, fields: &Value) {
         let mut oauth = lock(&self.oauth);
         for (name, value) in fields.as_object().expect("members of an object") {
@@ -82,7 +83,7 @@ impl OAuthServer {
         })
     }
 
-    /// Writes the record of a user who has confirmed that logins to `host` lead to this server's page.
+    /// Records that the user has confirmed this server's page for logins to `host`.
     pub fn confirm_origins(&self, host: &TestServer, home: &Path) {
         let page = self.page.url("");
         let origins = json!({
@@ -96,7 +97,7 @@ impl OAuthServer {
             .expect("the temporary directory can be filled");
     }
 
-    /// Announces the login beside `services` at `host`, and answers its token endpoint.
+    /// Announces the login service beside `services` at `host`, and serves its token endpoint.
     pub fn serve_at(&self, host: &TestServer, services: &Value) {
         let mut document = services.clone();
         document["login.v1"] = self.login_service();
@@ -116,7 +117,7 @@ fn parse_form(text: &[u8]) -> BTreeMap<String, String> {
     form_urlencoded::parse(text).into_owned().collect()
 }
 
-/// The authorization endpoint. What a client must not leave out is insisted on.
+/// The authorization endpoint. Checks that all required parameters are present.
 fn authorize(oauth: &mut OAuthState, request: &Request) -> Reply {
     let query = request.target.split_once('?').map_or("", |(_, query)| query);
     let params = parse_form(query.as_bytes());
@@ -172,7 +173,7 @@ fn token(oauth: &mut OAuthState, request: &Request) -> Reply {
     Reply::json(&json!({ "error": "invalid_grant" })).with_status(400)
 }
 
-/// Opens a page as a browser does: redirects are followed, the last answer is returned with its head.
+/// Opens a page like a browser: follows redirects, and returns the last response with its head.
 pub fn browse(url: &str) -> String {
     let mut url: Url = url.parse().expect("a URL to open");
     loop {
@@ -203,7 +204,7 @@ fn get(url: &Url) -> String {
     write!(stream, "GET {target} HTTP/1.1\r\nHost: {host}:{port}\r\nConnection: close\r\n\r\n")
         .expect("the request is read");
     let mut response = Vec::new();
-    // A browser takes what it got when the other side is cut off.
+    // A browser keeps what it has received if the connection breaks.
     let _until_error = stream.read_to_end(&mut response);
     String::from_utf8_lossy(&response).into_owned()
 }

@@ -1,5 +1,5 @@
-//! An OCI registry, as far as mirrors need it. It checks what Docker's checks: a manifest may only lead to what is
-//! there.
+//! A fake OCI registry with the features that mirrors need. Like Docker's, it rejects a manifest
+//! that refers to missing content.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -14,12 +14,12 @@ use super::reply::{Reply, hex};
 use super::request::Request;
 use super::server::TestServer;
 
-/// How many tags a page has, so that tests need not push thousands.
+/// The page size of tag lists; small, so that tests need not push thousands of tags.
 const PAGE_SIZE: usize = 10;
 
 /// A running registry.
 pub struct TestOciRegistry {
-    /// Its log has the requests, and it can be told to misbehave.
+    /// The HTTP server, for the request log and for injecting faults.
     pub server: TestServer,
     state: Arc<Mutex<State>>,
 }
@@ -87,7 +87,7 @@ impl TestOciRegistry {
         lock(&self.state).repositories.keys().cloned().collect()
     }
 
-    /// The manifest that a tag or digest leads to.
+    /// The manifest for a tag or digest.
     pub fn manifest(&self, repository: &str, reference: &str) -> Value {
         let state = lock(&self.state);
         let (_, bytes) = state.repositories[repository].manifest(reference).expect(reference);
@@ -104,7 +104,7 @@ impl TestOciRegistry {
         }
     }
 
-    /// Breaks the next part of an upload off.
+    /// Interrupts the next chunk of an upload.
     pub fn fail_next_chunk(&self) {
         lock(&self.state).fail_next_chunk = true;
     }
@@ -118,14 +118,14 @@ impl TestOciRegistry {
         lock(&self.state).forbids_delete = false;
     }
 
-    /// Loses a blob, as a registry does that collects its garbage at the wrong time.
+    /// Deletes a blob, like a garbage collection at the wrong time.
     pub fn remove_blob(&self, repository: &str, digest: &str) {
         let mut state = lock(&self.state);
         let blobs = &mut state.repositories.get_mut(repository).expect(repository).blobs;
         blobs.remove(digest).expect(digest);
     }
 
-    /// Pushes a package as others do, with nothing but what OpenTofu needs.
+    /// Pushes a package like other tools do, with only what OpenTofu needs.
     pub fn push_package(
         &self,
         repository: &str,
@@ -167,7 +167,7 @@ impl TestOciRegistry {
         }
     }
 
-    /// Changes the manifest that a tag leads to.
+    /// Edits the manifest of a tag.
     pub fn edit_manifest(
         &self,
         repository: &str,
@@ -184,7 +184,7 @@ impl TestOciRegistry {
         target.manifests.insert(digest(bytes.as_bytes()), (media_type, bytes.into()));
     }
 
-    /// Lets a tag lead to where another one leads, or removes it.
+    /// Points a tag to the manifest of another tag, or removes it.
     pub fn retag(&self, repository: &str, tag: &str, to: Option<&str>) {
         let mut state = lock(&self.state);
         let tags = &mut state.repositories.get_mut(repository).expect(repository).tags;
@@ -204,7 +204,7 @@ impl TestOciRegistry {
         target.manifests.insert(digest(bytes.as_bytes()), (image.to_owned(), bytes.into()));
     }
 
-    /// Copies a tag with all to which it leads, as `oras cp` does.
+    /// Copies a tag with everything that it refers to, as `oras cp` does.
     pub fn copy(&self, repository: &str, tag: &str, to: &Self, name: &str) {
         let from = lock(&self.state).repositories[repository].clone();
         let mut state = lock(&to.state);
@@ -291,7 +291,7 @@ impl State {
         (sent != expected).then(rejection)
     }
 
-    /// The token says what it is for.
+    /// The token contains its scope.
     fn token(&self, request: &Request) -> Reply {
         let OciAuth::Token(login) = &self.auth else {
             return error(404, "NOT_FOUND");
@@ -407,7 +407,7 @@ impl State {
     }
 }
 
-/// What a manifest leads to.
+/// The content that a manifest refers to.
 fn references(manifest: &[u8]) -> Vec<String> {
     let manifest: Value = serde_json::from_slice(manifest).expect("a manifest is JSON");
     let lists = ["layers", "manifests"].iter().filter_map(|name| manifest[*name].as_array());

@@ -1,4 +1,4 @@
-//! A program under test: started, perhaps interrupted, and what it left on its streams.
+//! Starts and signals a program under test, and captures its output.
 
 use std::io::Read;
 use std::process::{Child, Command, Stdio};
@@ -11,10 +11,11 @@ use super::filter::Filters;
 /// Longer than any program under test runs.
 const TIMEOUT: Duration = Duration::from_secs(180);
 
-/// How a program ended. It displays as one block for `insta::assert_snapshot!`, the same in every run.
+/// How a program ended. It displays as one block for `insta::assert_snapshot!`, the same in every
+/// run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
-    /// Exit code; 128 and the number of the signal where one ended the program.
+    /// Exit code, or 128 plus the number of the signal that ended the program.
     pub code: i32,
     /// Standard output, filtered.
     pub stdout: String,
@@ -23,7 +24,7 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Insists on that exit code, and shows everything if it is another.
+    /// Asserts the exit code, and prints all output if it differs.
     #[expect(clippy::return_self_not_must_use, reason = "the check may be all that is wanted")]
     pub fn expect_code(self, code: i32) -> Self {
         assert_eq!(self.code, code, "unexpected exit code\n{self}");
@@ -107,8 +108,8 @@ impl RunningProcess {
         status.is_some()
     }
 
-    /// The most memory that it held so far, in KiB; `None` once it has ended, and where the system does not
-    /// say.
+    /// Its peak memory so far, in KiB. `None` once it has exited, or if the system does not report
+    /// it.
     pub fn peak_memory(&self) -> Option<u64> {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.child.id())).ok()?;
         // Until the program has started, the process has the memory and the name of the test.
@@ -135,7 +136,7 @@ impl RunningProcess {
 
 impl Drop for RunningProcess {
     fn drop(&mut self) {
-        // Both fail only where the program has ended already, which is what is wanted.
+        // Both fail only if the program has already exited.
         let _killed = self.child.kill();
         let _ended = self.child.wait();
     }
@@ -147,7 +148,7 @@ fn drain(mut stream: impl Read + Send + 'static) -> Receiver<Vec<u8>> {
     thread::spawn(move || {
         let mut bytes = Vec::new();
         let _until_error = stream.read_to_end(&mut bytes);
-        // Nobody listens any more after a test has failed.
+        // The receiver is gone if the test has failed.
         let _received = sender.send(bytes);
     });
     receiver

@@ -1,4 +1,4 @@
-//! What a publisher releases: a provider, its versions, and in which ways each of them is odd.
+//! Describes a provider for the test registry: its versions and their defects.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ pub enum Signing {
     UntrustedKey,
     /// By the publisher, in ASCII armor.
     Armored,
-    /// Bytes that are no signature.
+    /// Bytes that are not a signature.
     Garbage,
 }
 
@@ -94,7 +94,8 @@ impl VersionSpec {
 
 /// A provider with its versions.
 ///
-/// What is set before the first [`version`](Self::version) holds for all versions, what is set after one for that one.
+/// A setting before the first [`version`](Self::version) applies to all versions; a later one
+/// applies to the preceding version.
 #[derive(Clone)]
 #[must_use]
 pub struct ProviderSpec {
@@ -126,7 +127,7 @@ impl ProviderSpec {
         self
     }
 
-    /// Lists a text as a version without anything behind it, such as one that is no version at all.
+    /// Lists a version without packages, which need not be a valid version.
     pub fn only_listed(mut self, text: &str) -> Self {
         self.only_listed.push(text.to_owned());
         self
@@ -153,7 +154,7 @@ impl ProviderSpec {
         self.set(|spec| spec.protocols = protocols.map(str::to_owned).to_vec())
     }
 
-    /// The list spells this version otherwise: `1.0` for `1.0.0`.
+    /// Spells this version differently in the list, e.g. `1.0` for `1.0.0`.
     pub fn listed_as(self, text: &str) -> Self {
         self.set(|spec| spec.listed_as = Some(text.to_owned()))
     }
@@ -174,7 +175,8 @@ impl ProviderSpec {
         self.set(|spec| spec.executable = false)
     }
 
-    /// Publishes these very bytes for a platform, correctly summed and signed: for hostile archives.
+    /// Publishes exactly these bytes for a platform, with a valid checksum and signature. For
+    /// hostile archives.
     pub fn archive(self, platform: &str, bytes: impl Into<Bytes>) -> Self {
         let bytes = bytes.into();
         self.set(|spec| {
@@ -195,7 +197,7 @@ impl ProviderSpec {
         self.set(|spec| spec.age = age)
     }
 
-    /// The metadata's `shasum` is of nothing; SHA256SUMS is right.
+    /// The metadata has a wrong `shasum`; SHA256SUMS is correct.
     pub fn wrong_shasum(self) -> Self {
         self.set(|spec| spec.wrong_shasum = true)
     }

@@ -20,7 +20,7 @@ use super::release::{Release, split_platform};
 use super::reply::Reply;
 use super::server::{TestServer, Transport};
 
-/// Whose registry it resembles.
+/// Which public registry it imitates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Dialect {
     /// The published protocol.
@@ -38,7 +38,7 @@ pub enum UrlStyle {
     Absolute,
 }
 
-/// Where things lie on a registry. Addresses are `NAMESPACE/TYPE`.
+/// URL paths on a registry. Addresses are `NAMESPACE/TYPE`.
 pub mod paths {
     /// The discovery document.
     pub const DISCOVERY: &str = "/.well-known/terraform.json";
@@ -79,7 +79,7 @@ pub mod paths {
     }
 }
 
-/// How a registry is to be made.
+/// Configures a test registry.
 #[must_use]
 pub struct RegistryBuilder {
     providers: Vec<ProviderSpec>,
@@ -120,7 +120,7 @@ impl RegistryBuilder {
         self
     }
 
-    /// Answers the registry protocol only to requests with this bearer token.
+    /// Serves the registry protocol only to requests with this bearer token.
     pub fn bearer_token(self, token: &str) -> Self {
         Self { token: Some(token.to_owned()), ..self }
     }
@@ -173,7 +173,8 @@ fn require_token(server: &TestServer, token: &str) {
     });
 }
 
-/// A running registry. It is also its server: routes, faults and the request log are reached through it.
+/// A running registry. It is also its server: routes, faults and the request log are reached
+/// through it.
 pub struct TestRegistry {
     server: TestServer,
     downloads: Option<TestServer>,
@@ -192,7 +193,7 @@ impl Deref for TestRegistry {
 }
 
 impl TestRegistry {
-    /// A registry with choices to make.
+    /// A builder with the default settings.
     pub fn builder() -> RegistryBuilder {
         RegistryBuilder {
             providers: Vec::new(),
@@ -216,7 +217,7 @@ impl TestRegistry {
         self.downloads.as_ref().unwrap_or(&self.server)
     }
 
-    /// Publishes a provider, in place of what was published under its address before.
+    /// Publishes a provider, replacing any with the same address.
     pub fn publish(&self, provider: &ProviderSpec) {
         self.server.route(
             &paths::versions(&provider.address()),
@@ -249,7 +250,7 @@ impl TestRegistry {
         );
     }
 
-    /// What the metadata calls `path` of the file server.
+    /// The URL of `path` on the file server, as it appears in the metadata.
     fn download_url(&self, path: String) -> String {
         match (&self.downloads, self.urls) {
             (Some(server), _) => server.numeric_url() + &path,
@@ -288,7 +289,7 @@ impl TestRegistry {
     }
 }
 
-/// The answer to `.../versions`.
+/// The response to `.../versions`.
 fn versions_response(provider: &ProviderSpec) -> Value {
     let platform = |platform: &String| {
         let (os, arch) = split_platform(platform);

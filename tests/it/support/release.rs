@@ -1,4 +1,4 @@
-//! A version made ready to serve: archives, SHA256SUMS, signature, and the metadata that points to them.
+//! The files of a published version: archives, SHA256SUMS, signature and package metadata.
 
 use std::collections::BTreeMap;
 
@@ -42,7 +42,8 @@ impl<'a> Release<'a> {
         if self.spec.tampered { flip_bit(archive) } else { archive.clone() }
     }
 
-    /// The answer to `.../VERSION/download/OS/ARCH`; `url` turns a path of the file server into what is announced.
+    /// The response to `.../VERSION/download/OS/ARCH`. `url` turns a path on the file server into
+    /// the announced URL.
     pub(super) fn metadata(
         &self,
         platform: &str,

@@ -1,4 +1,4 @@
-//! An honest answer: status, headers, body, and byte ranges (RFC 9110 section 14) of bodies that are files.
+//! A normal HTTP response: status, headers, body, and byte ranges of files (RFC 9110 section 14).
 
 use std::fmt::Write;
 use std::ops::Range;
@@ -14,11 +14,11 @@ use super::request::Request;
 pub enum Ranges {
     /// `Range` is honoured, `Accept-Ranges` and `ETag` are sent.
     Served,
-    /// `Range` is overlooked.
+    /// `Range` is ignored.
     Ignored,
 }
 
-/// How the end of the body is told.
+/// How the end of the body is marked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Framing {
     /// By `Content-Length`.
@@ -27,7 +27,7 @@ pub enum Framing {
     Chunked,
 }
 
-/// One answer of the server.
+/// One response of the server.
 #[derive(Clone, Debug)]
 #[must_use]
 pub struct Reply {
@@ -39,7 +39,7 @@ pub struct Reply {
     pub body: Bytes,
     /// Whether ranges of it are served.
     pub ranges: Ranges,
-    /// How its end is told.
+    /// How the end of the body is marked.
     pub framing: Framing,
 }
 
@@ -88,7 +88,7 @@ impl Reply {
         Self { status, ..self }
     }
 
-    /// Overlooks `Range`.
+    /// Ignores `Range`.
     pub fn without_ranges(self) -> Self {
         Self { ranges: Ranges::Ignored, ..self }
     }
@@ -104,7 +104,7 @@ impl Reply {
         set.map_or_else(|| entity_tag(&self.body), |(_, value)| value.clone())
     }
 
-    /// The answer to this very request: the part asked for, where ranges are served.
+    /// The response to this request: the requested range, if ranges are supported.
     pub fn for_request(self, request: &Request) -> Self {
         if self.ranges == Ranges::Ignored || self.status != 200 {
             return self;
@@ -153,7 +153,7 @@ enum RangeHeader {
     Invalid,
 }
 
-/// Reads a single range; several at once are answered by the whole, which the protocol allows.
+/// Parses a single range. Several ranges get the whole body, which HTTP allows.
 fn parse_range(value: &str, size: usize) -> RangeHeader {
     let Some((first, last)) = value.strip_prefix("bytes=").and_then(|range| range.split_once('-'))
     else {

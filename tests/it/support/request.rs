@@ -1,4 +1,4 @@
-//! A request as the test server received it, and the reading of it from the wire.
+//! Parses the HTTP requests that the test server receives.
 
 use std::io;
 
@@ -13,7 +13,7 @@ const MAX_HEAD: usize = 64 * 1024;
 pub struct Request {
     /// Number of the request on this server, from 1, in order of arrival.
     pub number: usize,
-    /// Other requests that the server was answering when this one arrived.
+    /// Other requests that were in flight when this one arrived.
     pub concurrent: usize,
     /// Number of the connection that it came on, from 1.
     pub connection: usize,
@@ -33,7 +33,8 @@ impl Request {
         self.target.split('?').next().unwrap_or_default()
     }
 
-    /// Method and target, the form of the conformance vectors: `GET /v1/providers/acme/net/versions`.
+    /// Method and target, the form of the conformance vectors:
+    /// `GET /v1/providers/acme/net/versions`.
     pub fn line(&self) -> String {
         format!("{} {}", self.method, self.target)
     }
@@ -44,13 +45,13 @@ impl Request {
         found.map(|(_, value)| value.as_str())
     }
 
-    /// Whether the client wants the connection to end after the answer.
+    /// Whether the client wants the connection closed after the response.
     pub fn wants_close(&self) -> bool {
         self.header("connection").is_some_and(|value| value.eq_ignore_ascii_case("close"))
     }
 }
 
-/// Reads the next request of a connection; `None` at its orderly end.
+/// Reads the next request of a connection; `None` if it was closed cleanly.
 pub(super) async fn read<S: AsyncRead + Unpin>(
     stream: &mut S,
     buffer: &mut Vec<u8>,

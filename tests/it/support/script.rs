@@ -1,5 +1,5 @@
-//! The bytes that go on the wire for one answer, as steps. Writing them by hand, not through an HTTP library, is the
-//! point: a library does not let a server break the promise of its own `Content-Length`.
+//! One response as a list of steps on the socket. No HTTP library is used, because it would not let
+//! the server violate its own `Content-Length`.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use super::reply::{Framing, Reply};
 
-/// One act of the server.
+/// One action of the server.
 #[derive(Clone, Debug)]
 pub enum Step {
     /// Send these bytes.
@@ -20,13 +20,13 @@ pub enum Step {
     Hold,
     /// Reset the connection.
     Reset,
-    /// Close the connection without the farewell of TLS.
+    /// Close the connection without a TLS `close_notify`.
     Abort,
     /// Close the connection in an orderly way.
     Close,
 }
 
-/// The whole answer; a connection whose script neither resets nor closes it lives on.
+/// The whole response. The connection stays open unless a step resets or closes it.
 pub type Script = Vec<Step>;
 
 /// Body length as the head announces it.
@@ -61,7 +61,7 @@ pub fn chunk(bytes: &[u8]) -> Bytes {
     Bytes::from(framed)
 }
 
-/// The honest script of `reply`.
+/// The script that sends `reply` without faults.
 pub fn well_formed(reply: &Reply) -> Script {
     match reply.framing {
         Framing::Length if is_bodiless(reply.status) => head_only(reply),
@@ -80,12 +80,12 @@ pub fn well_formed(reply: &Reply) -> Script {
     }
 }
 
-/// The script that answers `HEAD`: the head alone.
+/// The script for `HEAD`: only the head.
 pub fn head_only(reply: &Reply) -> Script {
     vec![Step::Send(head(reply, BodyLength::Bytes(reply.body.len())))]
 }
 
-/// Statuses whose answers end with the head; a body after it would be taken for the next answer.
+/// Statuses whose responses have no body; one would be read as the next response.
 fn is_bodiless(status: u16) -> bool {
     matches!(status, 204 | 304)
 }

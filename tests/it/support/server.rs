@@ -1,7 +1,8 @@
-//! The test server: routes, faults and the log of requests, on a thread of its own, gone when dropped.
+//! The test HTTP server, with routes, faults and a request log. It runs on its own thread until it
+//! is dropped.
 //!
-//! A route's key is `PATH`, `PATH?QUERY`, or one of them after `METHOD `; the most exact key wins. Keys without a
-//! method stand for every method, but faults under them leave `HEAD` requests alone.
+//! A route's key is `PATH`, `PATH?QUERY`, or one of them after `METHOD `; the most exact key wins.
+//! Keys without a method stand for every method, but faults under them leave `HEAD` requests alone.
 
 use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
@@ -29,7 +30,7 @@ pub enum Transport {
     Plain,
 }
 
-/// How a server is to be made.
+/// Configures a test server.
 #[must_use]
 pub struct ServerBuilder {
     transport: Transport,
@@ -76,12 +77,12 @@ pub struct TestServer {
 }
 
 impl TestServer {
-    /// A server with choices to make.
+    /// A builder with the default settings.
     pub fn builder() -> ServerBuilder {
         ServerBuilder { transport: Transport::Tls, names: Vec::new(), directory: None }
     }
 
-    /// A TLS server that answers 404 until routes are set.
+    /// A TLS server that responds with 404 until routes are set.
     pub fn empty() -> Self {
         Self::builder().start()
     }
@@ -133,37 +134,37 @@ impl TestServer {
         self.ca.path()
     }
 
-    /// Sets the answer of a route, replacing an earlier one.
+    /// Sets the response of a route, replacing an earlier one.
     pub fn route(&self, key: &str, reply: Reply) {
         self.route_fn(key, move |_| reply.clone());
     }
 
-    /// Sets a route whose answer depends on the request.
+    /// Sets a route whose response depends on the request.
     pub fn route_fn(&self, key: &str, handler: impl Fn(&Request) -> Reply + Send + Sync + 'static) {
         self.state.lock().routes.insert(key.to_owned(), Arc::new(handler));
     }
 
-    /// Asks `guard` before any route; what it answers is sent instead.
+    /// Calls `intercept` before any route. If it returns a response, that is sent instead.
     pub fn intercept(&self, intercept: impl Fn(&Request) -> Option<Reply> + Send + Sync + 'static) {
         self.state.lock().interceptor = Some(Arc::new(intercept));
     }
 
-    /// Spoils every answer of a route.
+    /// Injects a fault into every response of a route.
     pub fn fault(&self, key: &str, fault: Fault) {
         self.fault_when(key, When::Always, fault);
     }
 
-    /// Spoils some answers of a route. Of several faults the first set that applies acts.
+    /// Injects a fault into some responses of a route. If several apply, the one set first wins.
     pub fn fault_when(&self, key: &str, when: When, fault: Fault) {
         self.state.lock().add_fault(key, when, fault);
     }
 
-    /// Makes the server honest again.
+    /// Removes all faults.
     pub fn clear_faults(&self) {
         self.state.lock().faults.clear();
     }
 
-    /// Lets all stalled answers, present and future, go on.
+    /// Resumes all stalled responses, present and future.
     pub fn resume_stalled(&self) {
         self.state.resume_stalled();
     }
@@ -209,7 +210,7 @@ impl TestServer {
         self.state.lock().connections.peak
     }
 
-    /// The most requests that were being answered at once.
+    /// The most requests that were in flight at once.
     pub fn peak_requests(&self) -> usize {
         self.state.lock().in_flight.peak
     }
@@ -219,7 +220,8 @@ impl Drop for TestServer {
     fn drop(&mut self) {
         drop(self.stop.take());
         if let Some(thread) = self.thread.take() {
-            // A panic there has been printed already; a second one here would abort the test program.
+            // A panic there has been printed already; a second one here would abort the test
+            // program.
             let _ended = thread.join();
         }
     }

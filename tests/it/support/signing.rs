@@ -42,13 +42,13 @@ impl Signer {
         Self { secret, armor, key_id }
     }
 
-    /// The publisher that registries list; one per process, for key generation is not free.
+    /// The publisher that registries list. One per process, because generating a key takes time.
     pub fn publisher() -> &'static Self {
         static PUBLISHER: OnceLock<Signer> = OnceLock::new();
         PUBLISHER.get_or_init(|| Self::generate("publisher"))
     }
 
-    /// Somebody whom no registry lists.
+    /// A signer that no registry lists.
     pub fn untrusted() -> &'static Self {
         static UNTRUSTED: OnceLock<Signer> = OnceLock::new();
         UNTRUSTED.get_or_init(|| Self::generate("stranger"))
@@ -60,7 +60,7 @@ impl Signer {
         EXPIRED.get_or_init(|| Self::generate("expired").expiring_after_one_day())
     }
 
-    /// Replaces the key's signature on itself by one that says how long it lasts.
+    /// Replaces the key's self-signature by one with an expiry time.
     fn expiring_after_one_day(mut self) -> Self {
         let key = &self.secret.primary_key;
         let mut config = SignatureConfig::v4(

@@ -1,4 +1,5 @@
-//! What the connections of a test server share: routes, planned faults, the log of requests, and counts.
+//! What the connections of a test server share: routes, planned faults, the log of requests, and
+//! counts.
 
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -13,7 +14,7 @@ use super::reply::Reply;
 use super::request::Request;
 use super::script::{self, Script};
 
-/// Longer than any honest test waits for a request.
+/// Longer than any passing test waits for a request.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 type Handler = Arc<dyn Fn(&Request) -> Reply + Send + Sync>;
@@ -27,7 +28,7 @@ pub(super) struct PlannedFault {
     seen: usize,
 }
 
-/// How many of something there are, were at most, and were in all.
+/// A counter with its current, peak and total value.
 #[derive(Default)]
 pub(super) struct Gauge {
     pub(super) current: usize,
@@ -71,7 +72,7 @@ impl State {
         Self { inner: Mutex::default(), arrived: Condvar::new(), release, directory }
     }
 
-    /// The books, locked; a panic of another thread does not hide them.
+    /// Locks the mutable state, even if another thread has panicked.
     pub(super) fn lock(&self) -> MutexGuard<'_, Inner> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -95,19 +96,20 @@ impl State {
         assert!(!waited.timed_out(), "no {count} requests for `{path}` within {TIMEOUT:?}");
     }
 
-    /// Lets stalled answers go on, for good.
+    /// Resumes stalled responses permanently.
     pub(super) fn resume_stalled(&self) {
         self.release.send_replace(true);
     }
 
-    /// Waits until stalled answers may go on.
+    /// Waits until stalled responses may resume.
     pub(super) async fn wait_for_resume(&self) {
         let mut gate = self.release.subscribe();
         // An error would say that the sender is gone, but it lives as long as `self`.
         let _open = gate.wait_for(|open| *open).await;
     }
 
-    /// Logs the request and decides what is sent; the request counts as in flight while the second result lives.
+    /// Logs the request and decides what is sent; the request counts as in flight while the second
+    /// result lives.
     pub(super) fn respond(&self, mut request: Request) -> (Script, InFlight<'_>) {
         let mut inner = self.lock();
         inner.received += 1;
@@ -195,7 +197,7 @@ impl Drop for OpenConnection {
     }
 }
 
-/// A request that is being answered.
+/// A request in flight.
 pub(super) struct InFlight<'a>(&'a State);
 
 impl Drop for InFlight<'_> {

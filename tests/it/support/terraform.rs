@@ -1,4 +1,4 @@
-//! The real `terraform`, where the machine has one, and further tools beside it.
+//! Finds the real `terraform` and `tofu`, if they are installed.
 
 use std::env;
 use std::path::PathBuf;

@@ -1,5 +1,5 @@
-//! The certificate authority of the tests: one per process, made at run time, so that no key lies in the repository
-//! and nothing expires there. All servers of a process are trusted through the same CA file.
+//! The certificate authority of the tests. Each process generates its own, so the repository has no
+//! key and no certificate that expires. One CA file covers all servers of a process.
 
 use std::io::Write;
 use std::path::Path;
@@ -14,7 +14,7 @@ use tempfile::NamedTempFile;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::crypto::ring;
 
-/// Names that every server certificate bears.
+/// The names in every server certificate.
 const NAMES: [&str; 7] = [
     "localhost",
     "127.0.0.1",
@@ -37,7 +37,7 @@ impl Authority {
         Self::with_name("unknown test authority")
     }
 
-    /// Authorities need names of their own: by the name a client finds whom to believe.
+    /// Each authority needs a distinct name, because clients find the issuer by name.
     fn with_name(name: &str) -> Self {
         let mut params = CertificateParams::default();
         params.distinguished_name = common_name(name);
@@ -72,7 +72,8 @@ impl Authority {
         Arc::new(config)
     }
 
-    /// A fresh certificate for the usual names and `extra_names`, and its key, as PEM texts for another server.
+    /// A fresh certificate for the usual names and `extra_names`, and its key, as PEM texts for
+    /// another server.
     pub fn server_pem(&self, extra_names: &[String]) -> (String, String) {
         let (certificate, key) = self.issue(extra_names);
         (certificate.pem(), key.serialize_pem())

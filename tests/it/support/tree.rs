@@ -1,4 +1,4 @@
-//! Looks at directories: what is there, as lines to compare.
+//! Lists directory trees as lines that tests can compare.
 
 use std::fs;
 use std::path::Path;
@@ -7,7 +7,8 @@ use sha2::{Digest, Sha256};
 
 use super::reply::hex;
 
-/// Files with their sizes, links with their targets, empty directories with a final slash; sorted, paths from `root`.
+/// Files with their sizes, links with their targets, empty directories with a final slash; sorted,
+/// paths from `root`.
 pub fn tree(root: &Path) -> Vec<String> {
     list_entries(root, &|content| content.len().to_string())
 }
@@ -45,7 +46,7 @@ fn list_entries(root: &Path, describe: &dyn Fn(&[u8]) -> String) -> Vec<String> 
     if root.is_dir() {
         walk(root, "", describe, &mut lines);
     }
-    // Notes of a mirror, which change with the time and with everything else.
+    // Bookkeeping files of a mirror, which change with every run.
     lines.retain(|line| !line.starts_with("wanted/"));
     lines.sort();
     lines

@@ -1,7 +1,9 @@
-//! Registries and mirrors as the conformance vectors describe them: `routes` of a case, put on a server.
+//! Registries and mirrors as the conformance vectors describe them: `routes` of a case, put on a
+//! server.
 //!
-//! A route is `{status, headers?, json? | file? | body? | body_note?}`; its key is a path or `METHOD path`. An unknown
-//! field is an error, so that a vector is never served as something else than it says.
+//! A route is `{status, headers?, json? | file? | body? | body_note?}`; its key is a path or
+//! `METHOD path`. An unknown field is an error, so that a vector is never served differently than
+//! it specifies.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,8 +15,8 @@ use super::registry::paths;
 use super::reply::Reply;
 use super::server::TestServer;
 
-/// The place of a file of the vectors: below `PROVENDER_VECTORS` if that directory has it, otherwise
-/// its copy in `tests/vectors`.
+/// The path of a vector file: in `PROVENDER_VECTORS` if that directory has it, otherwise in
+/// `tests/vectors`.
 pub fn path(file: &str) -> PathBuf {
     let copy = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors").join(file);
     let newer = std::env::var_os("PROVENDER_VECTORS").map(|newer| Path::new(&newer).join(file));
@@ -60,7 +62,8 @@ pub fn serve_hang_ups(path: &str) -> TestServer {
     server
 }
 
-/// `text` with `HOST:PORT` or `HOST` replaced by the server's; only outside routes, which need none.
+/// `text` with `HOST:PORT` or `HOST` replaced by the server's; only outside routes, which need
+/// none.
 pub fn substitute_host(text: &str, server: &TestServer) -> String {
     text.replace("HOST:PORT", "HOST").replace("HOST", &server.host())
 }
@@ -77,7 +80,7 @@ pub fn environment(case: &Value) -> Vec<(String, String)> {
     variables.map(|(name, value)| (name.clone(), text(value).to_owned())).collect()
 }
 
-/// The answer that a route describes.
+/// The response that a route describes.
 pub fn reply(key: &str, route: &Value) -> Reply {
     let fields = route.as_object().expect("a route is an object");
     let status = fields["status"]

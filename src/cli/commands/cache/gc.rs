@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 use clap::Args;
 
 use crate::cache::{CacheGcOutcome, CacheGcRequest, collect_cache_garbage};
-use crate::cli::commands::cache::CacheDir;
+use crate::cli::commands::cache::dir::CacheDir;
 use crate::cli::output::{CacheReport, JsonReport, cache_totals, cached_module_lines, plan_lines};
 use crate::cli::print_summary::report;
 use crate::cli::session::Session;
@@ -48,7 +48,7 @@ impl CacheGcArgs {
         };
         if session.printer.is_json() {
             let cache = CacheReport {
-                summary: Some(&outcome.summarize),
+                summary: Some(&outcome.summary),
                 ..CacheReport::new(&cache.dir, &outcome.kept)
             };
             let report = JsonReport::from_cache("cache gc", &cache);
@@ -56,13 +56,13 @@ impl CacheGcArgs {
             return Ok(None);
         }
         if self.dry_run {
-            if !outcome.summarize.packages.is_empty() {
-                session.printer.output(plan_lines(&outcome.summarize));
+            if !outcome.summary.packages.is_empty() {
+                session.printer.output(plan_lines(&outcome.summary));
             }
             let modules = cached_module_lines(&outcome.removed.modules);
             session.printer.output(modules);
         }
-        let code = report(session, "cache gc", &outcome.summarize);
+        let code = report(session, "cache gc", &outcome.summary);
         let label = if self.dry_run { "would remain" } else { "remaining" };
         let totals = cache_totals(&cache.dir, &outcome.kept);
         session.printer.note(&format!("{label}: {totals}"));

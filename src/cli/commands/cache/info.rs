@@ -1,7 +1,7 @@
 //! `provender cache info`.
 
 use crate::cache::PackageCache;
-use crate::cli::commands::cache::CacheDir;
+use crate::cli::commands::cache::dir::CacheDir;
 use crate::cli::output::{CacheReport, JsonReport, cache_lines, cache_totals};
 use crate::cli::session::Session;
 use crate::diagnostic::{Diagnostic, ExitCode};

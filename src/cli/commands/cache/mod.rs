@@ -1,16 +1,16 @@
 //! `provender cache`: inspect and clean up the package cache.
 
+mod dir;
 mod gc;
 mod info;
 mod verify;
 
-use std::path::PathBuf;
-
 use clap::{Args, Subcommand};
 
-use crate::cache::PackageCache;
+use crate::cli::args::not_a_directory;
+use crate::cli::commands::cache::dir::CacheDir;
 use crate::cli::commands::cache::gc::CacheGcArgs;
-use crate::cli::session::{Session, not_a_directory};
+use crate::cli::session::Session;
 use crate::diagnostic::{Diagnostic, ExitCode};
 
 #[derive(Debug, Args)]
@@ -64,10 +64,4 @@ impl CacheArgs {
             CacheCommand::Gc(_) => "cache gc",
         }
     }
-}
-
-pub(crate) struct CacheDir {
-    pub(crate) dir: PathBuf,
-    /// `None` if nothing has been cached yet.
-    pub(crate) packages: Option<PackageCache>,
 }

@@ -1,7 +1,7 @@
 //! `provender cache verify`.
 
 use crate::cache::{CacheContents, CacheVerification, verify_cache};
-use crate::cli::commands::cache::CacheDir;
+use crate::cli::commands::cache::dir::CacheDir;
 use crate::cli::output::{CacheReport, JsonReport, Lines, cache_finding_line, cache_totals};
 use crate::cli::session::Session;
 use crate::diagnostic::{Diagnostic, ExitCode};

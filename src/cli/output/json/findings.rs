@@ -1,4 +1,4 @@
-//! The problems in the JSON document: the member `findings`.
+//! The field `findings` of the JSON document.
 
 use serde::Serialize;
 

@@ -1,4 +1,5 @@
-//! The document that `--json` prints.
+//! The document that `--json` prints. `report` has the top level; `cli::manual` describes the
+//! fields for users.
 
 mod cache;
 mod findings;

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+/// An element of `outdated`: a provider or a module call in one root module.
 #[derive(Debug, Serialize)]
 pub struct OutdatedJsonRow {
     /// `provider` or `module`.
@@ -32,6 +33,7 @@ pub struct OutdatedJsonRow {
     pub behind: bool,
 }
 
+/// A version that `min_age` or `not_after` holds back.
 #[derive(Debug, Serialize)]
 pub struct HeldBackJson {
     pub version: String,

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use serde::Serialize;
 
-use crate::address::Verdict;
 use crate::cli::output::error_report::ErrorReport;
 use crate::cli::output::json::cache::{CacheReport, JsonCache};
 use crate::cli::output::json::findings::JsonFindings;
@@ -15,7 +14,10 @@ use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::Yanked;
 use crate::project::{RootOutcome, RootsSummary};
 use crate::report::{Action, ModuleOutcome, PackageOutcome, Summary, VerifyReport};
+use crate::signature::Verdict;
 
+/// The document that `--json` prints. All commands have `packages` and `summary`; the other fields
+/// appear only for the commands that they belong to.
 #[derive(Debug, Serialize)]
 pub struct JsonReport {
     format_version: &'static str,
@@ -44,6 +46,7 @@ pub struct JsonReport {
     error: Option<JsonError>,
 }
 
+/// An element of `versions`. `protocols` and `platforms` are empty for a module.
 #[derive(Debug, Serialize)]
 pub struct VersionRow {
     pub address: String,
@@ -54,20 +57,20 @@ pub struct VersionRow {
     pub platforms: Vec<String>,
 }
 
-/// What a mirror says about a version of a provider, whether clients see it or not.
+/// An element of `mirrored`: a version in a mirror, whether clients can see it or not.
 #[derive(Debug, Serialize)]
 pub struct MirroredRow {
     pub address: String,
     pub version: String,
     pub signed: Option<Timestamp>,
-    /// The day on which a run last wanted it.
+    /// The day on which `mirror` last requested it, as `YYYY-MM-DD` in UTC.
     pub wanted: Option<String>,
-    /// What needs it.
+    /// The root modules, files and modules that require it.
     pub wanted_by: Vec<String>,
     pub withheld: Option<Yanked>,
 }
 
-/// What a root module has of a provider or module.
+/// An element of `listed`: the locked and installed versions of a provider or module.
 #[derive(Debug, Serialize)]
 pub struct ListedRow {
     /// `provider` or `module`.
@@ -82,6 +85,7 @@ pub struct ListedRow {
     pub installed: Vec<String>,
 }
 
+/// An element of `packages`: what happened to a provider package or a module.
 #[derive(Debug, Serialize)]
 pub struct JsonPackage {
     kind: &'static str,
@@ -141,6 +145,7 @@ impl JsonReport {
         Self::from_summaries(command, &[summary])
     }
 
+    /// The report of a run over several root modules, with `roots`.
     pub fn from_tree(command: &'static str, tree: &RootsSummary) -> Self {
         let summaries: Vec<&Summary> = tree.summaries().collect();
         Self {
@@ -213,7 +218,7 @@ impl JsonReport {
 
     /// Lists all cached packages as kept, unless the command has a summary.
     pub fn from_cache(command: &'static str, report: &CacheReport<'_>) -> Self {
-        let cached = Summary::from_cache_contents(report.contents, Action::Kept);
+        let cached = report.contents.to_summary(Action::Kept);
         let findings = report.findings;
         Self {
             cache: Some(JsonCache::new(report)),
@@ -262,7 +267,7 @@ impl JsonReport {
 fn most_serious_error<'e, I: Iterator<Item = &'e Diagnostic>>(
     errors: impl Fn() -> I,
 ) -> Option<JsonError> {
-    let code = ExitCode::gravest(errors().map(Diagnostic::exit_code));
+    let code = ExitCode::most_severe(errors().map(Diagnostic::exit_code));
     let most_serious = errors().find(|error| Some(error.exit_code()) == code);
     most_serious.map(JsonError::new)
 }
@@ -309,7 +314,7 @@ impl JsonPackage {
         }
     }
 
-    /// What distinguishes it from other packages.
+    /// The address, version and platform.
     fn identity(&self) -> (&str, Option<&String>, Option<&String>) {
         (&self.address, self.version.as_ref(), self.platform.as_ref())
     }

@@ -16,7 +16,7 @@ pub struct CredentialsRow {
     /// `variable`, `file`, `helper`, or null.
     source: Option<&'static str>,
     /// The name of the variable or helper, or the file with its line.
-    place: Option<String>,
+    location: Option<String>,
     has_token: bool,
     /// Seconds since 1970.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -32,7 +32,7 @@ impl CredentialsRow {
         Self {
             host: status.host.to_string(),
             source: status.source.as_ref().map(source_kind),
-            place: status.source.as_ref().map(source_location),
+            location: status.source.as_ref().map(source_location),
             has_token: status.has_token,
             expires_at: None,
             account: None,
@@ -52,7 +52,7 @@ impl CredentialsRow {
         Self {
             host: outcome.host.to_string(),
             source: Some(source),
-            place: Some(location),
+            location: Some(location),
             has_token: true,
             expires_at: outcome.expires_in.map(|seconds| now.saturating_add(seconds)),
             account: outcome.account.clone(),
@@ -65,7 +65,7 @@ impl CredentialsRow {
         Self {
             host: outcome.host.to_string(),
             source: outcome.remaining.as_ref().map(source_kind),
-            place: outcome.remaining.as_ref().map(source_location),
+            location: outcome.remaining.as_ref().map(source_location),
             has_token: outcome.remaining.is_some(),
             expires_at: None,
             account: None,

@@ -7,13 +7,15 @@ use crate::cli::output::format::pluralize;
 use crate::cli::output::lines::Lines;
 use crate::provider::{ExplainedHost, ExplainedMethod, Explanation};
 
+/// The result of `explain`.
 #[derive(Debug)]
 pub struct ExplanationReport<'e> {
     pub explanation: &'e Explanation,
-    /// The hosts that the installation methods ask.
+    /// The hosts that the installation methods contact.
     pub hosts: Vec<HostReport>,
 }
 
+/// How `explain` reaches a host, and with which credentials.
 #[derive(Debug)]
 pub struct HostReport {
     pub host: Hostname,
@@ -37,12 +39,12 @@ pub(crate) struct JsonExplanation {
 #[derive(Debug, Serialize)]
 struct JsonMethod {
     method: String,
-    asked: bool,
+    queried: bool,
     reason: String,
     versions: Option<usize>,
     failure: Option<String>,
-    serves: Option<String>,
-    stops_the_tools: bool,
+    package_location: Option<String>,
+    fails_in_tools: bool,
 }
 
 #[derive(Debug, Serialize)]
@@ -92,14 +94,14 @@ pub(crate) fn explanation_lines(report: &ExplanationReport<'_>) -> Lines {
 
 fn method_line(method: &ExplainedMethod) -> String {
     if !method.is_applicable {
-        return format!("{}: not asked, {}", method.name, method.reason);
+        return format!("{}: not queried, {}", method.name, method.reason);
     }
     let result = match (method.version_count, &method.failure) {
         (Some(count), _) => pluralize(count, "version"),
         (None, Some(failure)) => failure.clone(),
-        (None, None) => "no answer".to_owned(),
+        (None, None) => "no response".to_owned(),
     };
-    format!("{}: asked, {}; {result}", method.name, method.reason)
+    format!("{}: queried, {}; {result}", method.name, method.reason)
 }
 
 fn host_lines(host: &HostReport) -> Vec<String> {
@@ -144,12 +146,12 @@ impl JsonMethod {
     fn new(method: &ExplainedMethod) -> Self {
         Self {
             method: method.name.clone(),
-            asked: method.is_applicable,
+            queried: method.is_applicable,
             reason: method.reason.clone(),
             versions: method.version_count,
             failure: method.failure.clone(),
-            serves: method.package_location.clone(),
-            stops_the_tools: method.fails_in_tools,
+            package_location: method.package_location.clone(),
+            fails_in_tools: method.fails_in_tools,
         }
     }
 }

@@ -3,12 +3,12 @@
 //! Hashes and paths are too long for columns, so they get lines of their own. If the terminal is
 //! too narrow for the table, each problem starts with a wrapped line instead of a row.
 
-use crate::address::Verdict;
 use crate::cli::output::format::{format_bytes, pluralize};
 use crate::cli::output::lines::Lines;
 use crate::cli::output::table::Table;
 use crate::report::{Action, Finding, Summary, VerifiedAgainst, VerifyReport};
 use crate::secret::redact;
+use crate::signature::Verdict;
 
 const INDENT: usize = 4;
 
@@ -209,7 +209,7 @@ mismatch  registry.example.com/acme/net  1.0.0    linux_amd64
         for width in [None, Some(80)] {
             assert_eq!(finding_lines(&[finding()], width).to_string(), expected);
         }
-        assert!(finding_lines(&[], None).is_empty());
+        assert_eq!(finding_lines(&[], None), Lines::default());
     }
 
     #[test]

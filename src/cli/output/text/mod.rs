@@ -1,4 +1,6 @@
-//! The text that each command prints.
+//! The text that commands print: `summary` for `install`, `lock` and `mirror`, `findings` for
+//! `verify`, `credentials` for `login`, `logout` and `auth`, and a file each for `cache`, `explain`
+//! and `outdated`.
 
 mod cache;
 mod credentials;

@@ -1,14 +1,14 @@
-//! The table of `outdated`: one row for each provider or module, and one more for root modules that have
-//! another version of it.
+//! The table of `outdated`: one row for each provider or module, and one more for root modules that
+//! have another version of it.
 
 use std::collections::BTreeSet;
 
-use crate::cli::commands::{DisplayVersion, OutdatedEntry};
 use crate::cli::output::format::pluralize;
 use crate::cli::output::lines::Lines;
+use crate::cli::output::outdated_entry::{DisplayVersion, OutdatedEntry};
 use crate::cli::output::table::Table;
 
-/// The lines with the same address and versions.
+/// The entries with the same address and versions.
 struct Row<'l> {
     entries: &'l [&'l OutdatedEntry],
     cells: [String; 4],

@@ -14,11 +14,12 @@ use crate::project::{RootOutcome, RootsSummary};
 use crate::report::{Action, Summary};
 
 /// What a command counts in its summary.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(crate) enum SummaryFormat {
     /// `install`: providers, and the time since its start.
     Providers { since: Instant },
     /// Other commands: packages and their sizes.
+    #[default]
     Packages,
 }
 
@@ -44,7 +45,7 @@ impl SummaryFormat {
     }
 
     /// The summary of a run over several root modules, with `-v` after one for each.
-    pub(crate) fn tree_lines(self, tree: &RootsSummary, verbosity: Verbosity) -> Lines {
+    pub(crate) fn roots_lines(self, tree: &RootsSummary, verbosity: Verbosity) -> Lines {
         let line = |root: &RootOutcome| {
             format!("`{}`: {}", root.name, join_parts(&self.parts(&[&root.summary])))
         };
@@ -66,7 +67,7 @@ impl SummaryFormat {
         needs_summary_line.then(|| join_parts(&parts)).into_iter().chain(written).collect()
     }
 
-    /// Where the most important action was done, and how fast.
+    /// The suffix that names the root modules of the first action, and the duration.
     fn location_and_duration(self, roots: &[(Option<&str>, &Summary)]) -> String {
         let is_done = |action: &Action| roots.iter().any(|(_, it)| has_any(it, *action));
         let Some(action) = ACTIONS.iter().map(|(action, _)| *action).find(is_done) else {
@@ -165,7 +166,7 @@ pub(crate) fn plan_lines(summary: &Summary) -> Lines {
     plan_lines_with(summary, &[], |_| Vec::new())
 }
 
-/// The same with more columns for packages.
+/// Like [`plan_lines`], with extra columns for provider packages.
 pub(crate) fn plan_lines_with(
     summary: &Summary,
     extra_headers: &[&str],

@@ -2,15 +2,12 @@
 
 use std::sync::Arc;
 
+use crate::configuration::eval::conversion::type_mismatch;
 use crate::configuration::eval::cost_limit::CostLimit;
 use crate::configuration::eval::error::EvalError;
 use crate::configuration::eval::file_access::FileAccess;
 use crate::configuration::eval::value::{MappingKind, ObjectMap, SequenceKind, Value};
 use crate::hcl::Number;
-
-use crate::configuration::eval::conversion::type_mismatch;
-
-pub(super) type EvalResult = Result<Value, EvalError>;
 
 /// The arguments of a call, converted to the types that the function needs.
 #[derive(Clone, Copy)]

@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::configuration::eval::conversion::type_mismatch;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::evaluator::INEXACT_RESULT;
-use crate::configuration::eval::functions::arguments::{Arguments, EvalResult};
+use crate::configuration::eval::error::{EvalError, INEXACT_RESULT};
+use crate::configuration::eval::functions::arguments::Arguments;
+use crate::configuration::eval::functions::definition::{Function, VARIADIC};
 use crate::configuration::eval::functions::strings::to_string_sequence;
-use crate::configuration::eval::functions::table::{Function, VARIADIC};
 use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::{MappingKind, ObjectMap, SequenceKind, Value};
+use crate::configuration::eval::value::{EvalResult, MappingKind, ObjectMap, SequenceKind, Value};
 use crate::hcl::Number;
 
 pub(super) const FUNCTIONS: &[Function] = &[
@@ -233,10 +232,10 @@ fn lookup(arguments: &Arguments<'_>) -> EvalResult {
     let map_type = Type::for_value(map);
     let default = if matches!(map_type, Type::Object(_)) {
         default.clone()
-    } else if let Type::Map(map_type) = map_type
-        && !map_type.part_contains(Type::is_unknown)
+    } else if let Type::Map(element_type) = map_type
+        && !element_type.any_part(Type::is_unknown)
     {
-        default.convert(&map_type)?
+        default.convert(&element_type)?
     } else {
         return Err(EvalError::Unsupported("the type of an empty map"));
     };
@@ -261,7 +260,7 @@ fn merge(arguments: &Arguments<'_>) -> EvalResult {
     let are_equal = types.windows(2).all(|pair| pair[0] == pair[1]);
     let kind = if !types.iter().all(|it| matches!(it, Type::Map(_))) || types.is_empty() {
         MappingKind::Object
-    } else if types.len() > 1 && types.iter().any(|it| it.part_contains(Type::is_unknown)) {
+    } else if types.len() > 1 && types.iter().any(|it| it.any_part(Type::is_unknown)) {
         MappingKind::Ambiguous
     } else if are_equal {
         MappingKind::Map

@@ -1,10 +1,10 @@
 //! Functions that convert values, and those for sensitive and ephemeral values.
 
 use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::{Arguments, EvalResult};
-use crate::configuration::eval::functions::table::Function;
+use crate::configuration::eval::functions::arguments::Arguments;
+use crate::configuration::eval::functions::definition::Function;
 use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::Value;
+use crate::configuration::eval::value::{EvalResult, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("ephemeralasnull", 1..=1, |it| Ok(it.values[0].clone())),

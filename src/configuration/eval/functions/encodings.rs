@@ -11,9 +11,9 @@ use sha2::{Digest, Sha256, Sha512};
 
 use crate::address::escape_query;
 use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::{Arguments, EvalResult};
-use crate::configuration::eval::functions::table::Function;
-use crate::configuration::eval::value::Value;
+use crate::configuration::eval::functions::arguments::Arguments;
+use crate::configuration::eval::functions::definition::Function;
+use crate::configuration::eval::value::{EvalResult, Value};
 use crate::json::{JsonTree, to_go_string};
 
 pub(super) const FUNCTIONS: &[Function] = &[

@@ -6,8 +6,8 @@ use sha2::{Digest, Sha256, Sha512};
 
 use crate::configuration::eval::error::EvalError;
 use crate::configuration::eval::functions::arguments::Arguments;
+use crate::configuration::eval::functions::definition::Function;
 use crate::configuration::eval::functions::encodings::{decode_utf8, hex};
-use crate::configuration::eval::functions::table::Function;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use md5::Md5;

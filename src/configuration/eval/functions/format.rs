@@ -2,12 +2,10 @@
 
 use crate::configuration::eval::conversion::type_mismatch;
 use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::{
-    Arguments, EvalResult, NON_ASCII_TEXT, is_plain_ascii,
-};
+use crate::configuration::eval::functions::arguments::{Arguments, NON_ASCII_TEXT, is_plain_ascii};
+use crate::configuration::eval::functions::definition::{Function, VARIADIC};
 use crate::configuration::eval::functions::encodings::encode_json;
-use crate::configuration::eval::functions::table::{Function, VARIADIC};
-use crate::configuration::eval::value::{SequenceKind, Value};
+use crate::configuration::eval::value::{EvalResult, SequenceKind, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("format", 1..=VARIADIC, |it| Ok(format_values(it, &it.string(0)?, &it.values[1..])?.into())),

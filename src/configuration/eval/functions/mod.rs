@@ -1,5 +1,6 @@
-//! The functions of the tools whose results only depend on their arguments and on files in the
-//! repository.
+//! The built-in functions whose results depend only on their arguments and on files in the
+//! repository. Each file has a table `FUNCTIONS` for one group, and `table::call` searches them
+//! all.
 //!
 //! A call of any other function, such as `timestamp`, makes the value unknown. Results are never
 //! guessed.
@@ -7,6 +8,7 @@
 mod arguments;
 mod collections;
 mod conversions;
+mod definition;
 mod encodings;
 mod files;
 mod format;

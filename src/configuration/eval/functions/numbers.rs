@@ -3,11 +3,10 @@
 use std::cmp::Ordering;
 
 use crate::configuration::eval::conversion::type_mismatch;
-use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::evaluator::INEXACT_RESULT;
-use crate::configuration::eval::functions::arguments::{Arguments, EvalResult};
-use crate::configuration::eval::functions::table::{Function, VARIADIC};
-use crate::configuration::eval::value::Value;
+use crate::configuration::eval::error::{EvalError, INEXACT_RESULT};
+use crate::configuration::eval::functions::arguments::Arguments;
+use crate::configuration::eval::functions::definition::{Function, VARIADIC};
+use crate::configuration::eval::value::{EvalResult, Value};
 use crate::hcl::Number;
 
 pub(super) const FUNCTIONS: &[Function] = &[

@@ -1,5 +1,5 @@
-//! `regex` and related functions. Patterns differ between Go and Rust in many places, so only those
-//! that [`PORTABLE_PATTERN`] accepts are evaluated.
+//! `regex` and related functions. Patterns differ between Go and Rust in many details, so only
+//! those that [`PORTABLE_PATTERN`] accepts are evaluated.
 //!
 //! The time of a match is proportional to the length of the text multiplied by that of the pattern,
 //! so this is charged in advance. Patterns that need much memory are refused.
@@ -9,12 +9,10 @@ use std::sync::LazyLock;
 use regex::{Captures, Regex, RegexBuilder};
 
 use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::{
-    Arguments, EvalResult, NON_ASCII_TEXT, is_plain_ascii,
-};
-use crate::configuration::eval::functions::table::Function;
+use crate::configuration::eval::functions::arguments::{Arguments, NON_ASCII_TEXT, is_plain_ascii};
+use crate::configuration::eval::functions::definition::Function;
 use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::{SequenceKind, Value};
+use crate::configuration::eval::value::{EvalResult, SequenceKind, Value};
 
 /// The maximum size of a compiled pattern in bytes.
 const MAX_COMPILED_BYTES: usize = 1 << 18;
@@ -33,7 +31,8 @@ static PORTABLE_PATTERN: LazyLock<Regex> = LazyLock::new(|| {
     repetition_regex(&format!(r"(?:{LETTER}|\.|{CLASS}){COUNT}|{GROUP}|[|^$]"))
 });
 
-/// Replacements that both interpret alike. Groups can be written as `$1` and `${1}`. For Go, `$1é` is one name.
+/// Replacements that both interpret alike. Groups can be written as `$1` and `${1}`. For Go, `$1é`
+/// is one name.
 static PORTABLE_REPLACEMENT: LazyLock<Regex> =
     LazyLock::new(|| repetition_regex(r"[[:ascii:]&&[^$]]|\$[0-9](?-u:\b)|\$\{[0-9]\}"));
 

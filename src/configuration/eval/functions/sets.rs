@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::configuration::eval::functions::arguments::{Arguments, EvalResult};
+use crate::configuration::eval::functions::arguments::Arguments;
 use crate::configuration::eval::functions::collections::unified_items;
-use crate::configuration::eval::functions::table::{Function, VARIADIC};
+use crate::configuration::eval::functions::definition::{Function, VARIADIC};
 use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::{SequenceKind, Value};
+use crate::configuration::eval::value::{EvalResult, SequenceKind, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("setintersection", 1..=VARIADIC, |it| {

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use crate::configuration::eval::error::EvalError;
 use crate::configuration::eval::functions::arguments::Arguments;
-use crate::configuration::eval::functions::table::Function;
+use crate::configuration::eval::functions::definition::{Function, VARIADIC};
+use crate::configuration::eval::functions::regexes;
 use crate::configuration::eval::types::Type;
-use crate::configuration::eval::value::{SequenceKind, Value};
+use crate::configuration::eval::value::{EvalResult, SequenceKind, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("chomp", 1..=1, |it| Ok(it.string(0)?.trim_end_matches(['\r', '\n']).into())),
@@ -17,14 +18,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         it.limit.charge(spaces)?;
         replace_literal(it, &it.string(1)?, "\n", &format!("\n{}", " ".repeat(spaces)))
     }),
-    ("join", 2..=usize::MAX, join),
+    ("join", 2..=VARIADIC, join),
     ("lower", 1..=1, |it| Ok(it.ascii_string(0)?.to_ascii_lowercase().into())),
     ("replace", 3..=3, |it| {
         let (text, old, new) = (it.string(0)?, it.string(1)?, it.string(2)?);
         match old.strip_prefix('/').and_then(|it| it.strip_suffix('/')) {
-            Some(pattern) => {
-                crate::configuration::eval::functions::regexes::replace(it, &text, pattern, &new)
-            }
+            Some(pattern) => regexes::replace(it, &text, pattern, &new),
             None => replace_literal(it, &text, &old, &new),
         }
     }),
@@ -59,18 +58,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ("upper", 1..=1, |it| Ok(it.ascii_string(0)?.to_ascii_uppercase().into())),
 ];
 
-fn replace_literal(
-    arguments: &Arguments<'_>,
-    text: &str,
-    old: &str,
-    new: &str,
-) -> Result<Value, EvalError> {
+fn replace_literal(arguments: &Arguments<'_>, text: &str, old: &str, new: &str) -> EvalResult {
     let count = text.matches(old).count();
     arguments.limit.charge(count.saturating_mul(new.len()))?;
     Ok(text.replace(old, new).into())
 }
 
-fn join(arguments: &Arguments<'_>) -> Result<Value, EvalError> {
+fn join(arguments: &Arguments<'_>) -> EvalResult {
     let separator = arguments.string(0)?;
     let mut parts = Vec::new();
     for index in 1..arguments.values.len() {
@@ -85,7 +79,7 @@ fn join(arguments: &Arguments<'_>) -> Result<Value, EvalError> {
 }
 
 /// A negative offset is counted from the end. A length of -1 means the rest of the text.
-fn substr(arguments: &Arguments<'_>) -> Result<Value, EvalError> {
+fn substr(arguments: &Arguments<'_>) -> EvalResult {
     let text = arguments.ascii_string(0)?;
     let (offset, length) = (arguments.integer(1)?, arguments.integer(2)?);
     if length < -1 || length == 0 && offset < 0 {
@@ -115,7 +109,7 @@ fn title_case(text: &str) -> String {
 }
 
 /// Converts items to strings.
-pub(super) fn to_string_sequence(items: &[Value], kind: SequenceKind) -> Result<Value, EvalError> {
+pub(super) fn to_string_sequence(items: &[Value], kind: SequenceKind) -> EvalResult {
     let text = |item: &Value| item.to_text().map(Value::String);
     let texts: Option<Vec<Value>> = items.iter().map(text).collect();
     let texts = texts.ok_or_else(|| EvalError::invalid("an item is not a string"))?;

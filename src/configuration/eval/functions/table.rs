@@ -1,21 +1,14 @@
-//! The table of functions and the number of their arguments.
-
-use std::ops::RangeInclusive;
+//! Looks up a function by name, checks the number of arguments and calls it.
 
 use crate::configuration::eval::cost_limit::CostLimit;
 use crate::configuration::eval::error::EvalError;
 use crate::configuration::eval::file_access::FileAccess;
-use crate::configuration::eval::functions::arguments::{Arguments, EvalResult};
+use crate::configuration::eval::functions::arguments::Arguments;
+use crate::configuration::eval::functions::definition::Function;
 use crate::configuration::eval::functions::{
     collections, conversions, encodings, files, format, numbers, regexes, sets, strings, yaml,
 };
-use crate::configuration::eval::value::Value;
-
-/// The name of a function, its number of arguments, and its implementation.
-pub(super) type Function = (&'static str, RangeInclusive<usize>, fn(&Arguments<'_>) -> EvalResult);
-
-/// For functions with any number of arguments.
-pub(super) const VARIADIC: usize = usize::MAX;
+use crate::configuration::eval::value::{EvalResult, Value};
 
 const TABLES: [&[Function]; 10] = [
     collections::FUNCTIONS,

@@ -15,9 +15,9 @@ use serde_saphyr::{
 
 use crate::configuration::eval::cost_limit::CostLimit;
 use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::{Arguments, EvalResult};
-use crate::configuration::eval::functions::table::Function;
-use crate::configuration::eval::value::Value;
+use crate::configuration::eval::functions::arguments::Arguments;
+use crate::configuration::eval::functions::definition::Function;
+use crate::configuration::eval::value::{EvalResult, Value};
 use crate::hcl::Number;
 
 pub(super) const FUNCTIONS: &[Function] = &[("yamldecode", 1..=1, yamldecode)];
@@ -37,7 +37,8 @@ fn yamldecode(arguments: &Arguments<'_>) -> EvalResult {
     }
     let text = text.strip_prefix('\u{feff}').unwrap_or(&text);
     let root = parse(text)?;
-    // The tools indent a block at the top in another way, and add no line break to one at the end.
+    // The tools indent a top-level block scalar differently, and add no line break to one at the
+    // end.
     if has_block_scalar(text)
         && (matches!(root.0.value, Content::Text(_)) || may_end_in_block(text))
     {
@@ -71,8 +72,9 @@ fn parse(text: &str) -> Result<Node, EvalError> {
     })
 }
 
-/// Whether the parser of the tools certainly reads the same in a text. It ends lines at more characters, and has
-/// its own rules for comments after quotes, for the escape `\/`, for keys in braces, and for the names of anchors.
+/// Whether the YAML parser of the tools certainly agrees with ours about a text. It ends lines at
+/// more characters, and has its own rules for comments after quotes, for the escape `\/`, for keys
+/// in braces, and for the names of anchors.
 fn is_portable(text: &str) -> bool {
     const SPECIAL_CHARS: [char; 5] = ['\u{7f}', '\u{85}', '\u{2028}', '\u{2029}', '\u{feff}'];
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
@@ -105,7 +107,7 @@ fn has_block_scalar(text: &str) -> bool {
     })
 }
 
-/// The rests of the words that begin with `mark`.
+/// The words that begin with `mark`, without it.
 fn words_after(text: &str, mark: char) -> impl Iterator<Item = &str> {
     let words = text.split(|c: char| c.is_whitespace() || "[]{},".contains(c));
     words.filter_map(move |word| word.strip_prefix(mark))
@@ -115,7 +117,8 @@ fn is_anchor_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || "-_".contains(c)
 }
 
-/// Whether the last line has no line break, and may be in a block such as that of `a: |`, or start one.
+/// Whether the last line has no line break, and may be in a block such as that of `a: |`, or start
+/// one.
 fn may_end_in_block(text: &str) -> bool {
     let last = text.rsplit(['\n', '\r']).next().unwrap_or_default();
     let is_outside = last.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '-')
@@ -128,7 +131,7 @@ type Node = Tagged<Spanned<Content>>;
 
 enum Content {
     Null,
-    /// What the parser takes for a boolean or number. The tools may disagree.
+    /// A boolean or number according to the parser. The tools may disagree.
     Literal,
     Text(String),
     Sequence(Vec<Node>),

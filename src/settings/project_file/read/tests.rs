@@ -1,4 +1,4 @@
-//! What project files mean, and what is refused.
+//! Valid and invalid project files, and the rules that they define.
 
 use crate::settings::project_file::age_rules::AgeLimit;
 use crate::settings::project_file::blocked_release::BlockReason;
@@ -172,7 +172,7 @@ allow "a/b@" {}
         "5: expected an age, e.g. `30d`, `2h` or `30m`",
         "6: expected a day or a time in `not_after`, e.g. `2026-12-01` or `2026-12-01T12:00:00Z`",
         "7: unknown block `dney`; did you mean `deny`?",
-        "8: `x` is not a version constraint: `x` has a wildcard in place of a number",
+        "8: `x` is not a version constraint: `x` has a wildcard instead of a number",
         "9: a `deny` block must have one label, an address, not 2",
         "10: unknown argument `raeson`; did you mean `reason`?",
         "11: an address with `*` can only have `min_age`, because registries do not list what it matches",

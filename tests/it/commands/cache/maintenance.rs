@@ -97,7 +97,7 @@ fn verify_finds_every_damage_and_drops_what_is_damaged() {
     }
     assert_eq!(
         without_digests(&outcome).stderr,
-        "error: the package cache is damaged in 3 places
+        "error: the package cache has 3 problems
 
 hint: no action is needed: damaged entries were removed and will be restored when they are next needed
 "

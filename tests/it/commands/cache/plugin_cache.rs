@@ -358,7 +358,7 @@ fn plugin_cache_that_cannot_be_written_is_skipped() {
         fs::remove_dir(plugins(&fixture)).unwrap();
         fs::write(plugins(&fixture), "").unwrap();
         let outcome = fixture.install_in("a", ["--tool", tool]).expect_code(0);
-        let warning = "warning: going on without the plugin cache: cannot create the directory `[TEMP]/plugins`";
+        let warning = "warning: continuing without the plugin cache: cannot create the directory `[TEMP]/plugins`";
         assert!(outcome.stderr.contains(warning), "{outcome}");
         assert!(!install_dir(&fixture, "a").is_symlink());
         assert!(install_dir(&fixture, "a").join(EXECUTABLE).is_file());

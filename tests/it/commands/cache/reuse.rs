@@ -96,7 +96,7 @@ fn link_method_is_reported_with_verbose() {
     let outcome = fixture.install_in("b", ["-v"]).expect_code(0);
     let ways = ["reflink", "copy"];
     let told = |way: &&str| {
-        let line = format!("placed the files of `{HOST}/acme/net` 1.0.0 for `{LINUX}` by {way}");
+        let line = format!("installed the files of `{HOST}/acme/net` 1.0.0 for `{LINUX}` by {way}");
         outcome.stderr.contains(&line)
     };
     assert_eq!(ways.iter().filter(|way| told(way)).count(), 1, "{outcome}");

@@ -26,7 +26,7 @@ fn host_that_refuses_connections() {
     error: cannot find the versions of `localhost:[PORT]/acme/net`
       caused by: cannot find the provider registry of `localhost:[PORT]`
       caused by: cannot discover the services of `localhost:[PORT]`
-      caused by: no complete response from `https://localhost:[PORT]/.well-known/terraform.json` after 2 tries
+      caused by: no complete response from `https://localhost:[PORT]/.well-known/terraform.json` after 2 attempts
       caused by: the connection was refused
       caused by: Connection refused (os error 111)
 
@@ -53,7 +53,7 @@ fn dead_host_is_asked_once_and_reported_once() {
     {
         server.clear_requests();
         let outcome = fixture.cx.run(arguments).expect_code(13);
-        let causes = outcome.stderr.matches("answered 503").count();
+        let causes = outcome.stderr.matches("responded with status 503").count();
         assert_eq!(causes, 1, "{outcome}");
         for name in names {
             let provider = format!("`localhost:[PORT]/acme/{name}`");
@@ -214,7 +214,7 @@ fn malformed_response_of_a_registry() {
     --- stdout
     --- stderr
     error: cannot find the versions of `registry.example.test/acme/net`
-      caused by: the registry's answer for the versions of `registry.example.test/acme/net` (`https://localhost:[PORT]/v1/providers/acme/net/versions`) is malformed
+      caused by: the registry's response for the versions of `registry.example.test/acme/net` (`https://localhost:[PORT]/v1/providers/acme/net/versions`) is malformed
       caused by: not valid JSON
       caused by: expected value at line 1 column 1
 
@@ -231,7 +231,7 @@ fn registry_with_server_errors() {
     --- stdout
     --- stderr
     error: cannot find the versions of `registry.example.test/acme/net`
-      caused by: the registry answered 502 for the versions of `registry.example.test/acme/net` (`https://localhost:[PORT]/v1/providers/acme/net/versions`), expected 200
+      caused by: the registry responded with status 502 for the versions of `registry.example.test/acme/net` (`https://localhost:[PORT]/v1/providers/acme/net/versions`), expected 200
 
     hint: the registry has a problem; try again later
     ");

@@ -27,7 +27,7 @@ fn registry_is_shown_with_its_host_block_and_the_variable_of_its_token() {
     code: 0
     --- stdout
     `registry.example.test/acme/net`
-    1. the provider's registry: asked, no implied local mirror has it; 3 versions
+    1. the provider's registry: queried, no implied local mirror has it; 3 versions
     version 1.1.0 comes from 1: `https://[HOST]/archives/acme/net/1.1.0/terraform-provider-net_1.1.0_linux_amd64.zip`
     services of `registry.example.test` come from the `host` block in `[TEMP]/cli.tfrc:1`
     provider registry of `registry.example.test`: `https://[HOST]/v1/providers/`
@@ -86,13 +86,13 @@ provider_installation {{
     assert_eq!(explanation["dev_override"], "/opt/net");
     assert_eq!(explanation["version"], "1.0.0");
     let methods = explanation["methods"].as_array().expect("a list");
-    let asked: Vec<&Value> = methods.iter().map(|method| &method["asked"]).collect();
+    let asked: Vec<&Value> = methods.iter().map(|method| &method["queried"]).collect();
     assert_eq!(asked, [&json!(false), &json!(true), &json!(false)]);
     assert_eq!(methods[0]["reason"], format!("`exclude` has `{HOST}/*/*`"));
     assert_eq!(methods[2]["reason"], "`include` has no pattern for it");
     let name = methods[1]["method"].as_str().expect("text");
     assert!(name.contains("cli.tfrc:"), "{name}");
-    let place = methods[1]["serves"].as_str().expect("text");
+    let place = methods[1]["package_location"].as_str().expect("text");
     assert!(place.starts_with("https://localhost:[PORT]/"), "{place}");
     let hosts = explanation["hosts"].as_array().expect("a list");
     assert_eq!(hosts.len(), 1);

@@ -195,7 +195,7 @@ fn json_reports_where_the_token_is() {
     let row = &document["credentials"][0];
     assert_eq!(row["host"], fixture.host());
     assert_eq!(row["source"], "file");
-    assert_eq!(row["place"], fixture.file().to_str().unwrap());
+    assert_eq!(row["location"], fixture.file().to_str().unwrap());
     assert!(row["expires_at"].as_u64().unwrap() > 1_700_000_000, "{row}");
     assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
 }

@@ -91,7 +91,7 @@ fn login_method_is_chosen_as_by_the_tools() {
         (
             json!({ "login.v1": { "client": "c", "token": "/t", "grant_types": ["password"] }, "tfe.v2": "/api/v2/" }),
             13,
-            "no supported way to log in, only `password`",
+            "no supported login method, only `password`",
         ),
     ] {
         fixture.announce_all(&services);

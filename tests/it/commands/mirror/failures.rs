@@ -204,7 +204,7 @@ fn server_that_never_recovers_is_given_up() {
     failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: cannot download the package
-      caused by: `https://localhost:[PORT]/archives/acme/net/1.0.0/terraform-provider-net_1.0.0_linux_amd64.zip` responded with status 503 after 2 tries
+      caused by: `https://localhost:[PORT]/archives/acme/net/1.0.0/terraform-provider-net_1.0.0_linux_amd64.zip` responded with status 503 after 2 attempts
 
     hint: the server has a problem; try again later
     ");
@@ -228,6 +228,6 @@ fn directory_that_cannot_be_written_is_reported() {
       caused by: cannot create the directory `[TEMP]/place/mirror`
       caused by: File exists (os error 17)
 
-    hint: a file is in the place of a directory; move the file, or choose another directory
+    hint: a file exists where a directory is needed; move the file, or choose another directory
     ");
 }

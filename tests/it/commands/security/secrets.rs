@@ -774,7 +774,7 @@ fn authorization_code_of_another_server_is_not_forwarded() {
         let outcome = login.wait().expect_code(code);
         let asked = fixture.registry.requests_for(TOKEN_PATH).len();
         assert_eq!(asked, usize::from(code == 0), "{outcome}");
-        let words = "was answered by `https://bank.example`";
+        let words = "comes from the issuer `https://bank.example`";
         assert_eq!(outcome.stderr.contains(words), code == 4, "{outcome}");
     }
 }

@@ -287,7 +287,7 @@ fn implied_mirror_hides_the_registry() {
     --- stderr
     error: no version of `registry.example.test/acme/net` in the implied local mirror `[TEMP]/home/.local/share/terraform/plugins` matches `~> 2.0`
 
-    hint: the registry is not asked for providers in an implied local mirror; delete this one there to use the registry
+    hint: an implied local mirror hides the registry's versions; delete the provider from that directory to use the registry
     ");
     // With an address, the registry's newest version is wanted, even if the mirror has an older one.
     let address = format!("{HOST}/acme/net");

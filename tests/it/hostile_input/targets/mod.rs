@@ -1,8 +1,9 @@
-//! Every parser of hostile input, as a function that takes any bytes, with the seeds to begin from.
+//! The fuzz targets: a function over arbitrary bytes and a seed corpus for each parser of untrusted
+//! input.
 //!
-//! `tests/it/hostile_input` mutates the seeds by chance; the package in `fuzz` gives the same functions to
-//! libFuzzer. A function ends quietly whatever it is given, and checks that what a parser accepts and writes
-//! is read again as the same: a panic is a finding.
+//! `tests/it/hostile_input` mutates the seeds randomly, and the package in `fuzz` runs the same
+//! functions under libFuzzer. A target must not panic on any input. It also checks that accepted
+//! input survives a round trip.
 mod configurations;
 mod corpus;
 mod documents;

@@ -1,4 +1,4 @@
-//! Asks for the size of a package, without its content.
+//! Gets the size of a package with a HEAD request.
 
 use reqwest::Method;
 use reqwest::header::HeaderMap;
@@ -13,8 +13,8 @@ use crate::http::retry::RetryPolicy;
 use crate::http::retry_loop::Attempts;
 
 impl Client {
-    /// The size of the package at `url`, if its server announces it. May use what a download of it
-    /// may use, and tries once.
+    /// The size of the package at `url`, if its server announces it. Uses the same credentials as a
+    /// download, and does not retry.
     pub async fn content_length(
         &self,
         url: &Url,

@@ -1,9 +1,10 @@
-//! `--fix` of `provender verify`: sets up the network access to download and install packages.
+//! `verify --fix`: repairs mirrors and reinstalls packages.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::address::Platform;
+use crate::cli::commands::verify::target::NamedRoot;
 use crate::cli::output::ProgressReporter;
 use crate::cli::session::{Session, SourceSelection, clients_by_tool};
 use crate::configuration::RootModule;
@@ -26,7 +27,7 @@ pub(crate) struct Fixer<'a> {
 }
 
 impl Fixer<'_> {
-    /// Repairs a mirror.
+    /// Repairs the providers and modules of a mirror. Returns the errors of those that failed.
     pub(crate) async fn repair_mirror(
         &self,
         store: &MirrorStore,
@@ -43,7 +44,7 @@ impl Fixer<'_> {
         let cache = self.session.existing_cache();
         let fetcher = clients.fetcher(self.reporter, cache.as_ref());
         let request = FixMirrorRequest {
-            // A clone would show until the end of the program that this run is changing the mirror.
+            // A clone would keep the mirror marked as being changed until the program ends.
             store: MirrorStore::from_tree(Arc::clone(store.tree()))
                 .with_trust_policy(Arc::clone(&self.rules)),
             signers: self.session.signer_files(None),
@@ -55,9 +56,9 @@ impl Fixer<'_> {
         let temporary = temp_dir(self.session.environment);
         let modules_request =
             MirrorModulesRequest::empty(self.session.tool, self.session.jobs, temporary);
-        let (origins, store) = (&clients.modules, &request.store);
+        let (resolver, store) = (&clients.modules, &request.store);
         failures.extend(
-            fix_modules(origins, store, self.reporter, &modules_request, verification).await,
+            fix_modules(resolver, store, self.reporter, &modules_request, verification).await,
         );
         Ok(failures)
     }
@@ -66,7 +67,7 @@ impl Fixer<'_> {
     /// files.
     pub(crate) async fn reinstall(
         &self,
-        modules: &[(Option<String>, RootModule)],
+        modules: &[NamedRoot],
         platforms: &BTreeSet<Platform>,
         verification: &VerifyReport,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
@@ -88,7 +89,7 @@ impl Fixer<'_> {
             };
             let roots: Vec<_> = modules.iter().filter(|(name, _)| has_findings(name)).collect();
             failures.extend(
-                self.reinstall_kind(
+                self.reinstall_scope(
                     &roots,
                     &one_platform,
                     DependencyScope::Modules,
@@ -100,7 +101,7 @@ impl Fixer<'_> {
         if any_needs_reinstall(false) {
             let is_locked = |module: &RootModule| module.dir.join(LOCK_FILE_NAME).is_file();
             let roots: Vec<_> = modules.iter().filter(|(_, module)| is_locked(module)).collect();
-            let installed = self.reinstall_kind(
+            let installed = self.reinstall_scope(
                 &roots,
                 platforms,
                 DependencyScope::Providers,
@@ -111,11 +112,11 @@ impl Fixer<'_> {
         Ok(failures)
     }
 
-    async fn reinstall_kind(
+    async fn reinstall_scope(
         &self,
-        modules: &[&(Option<String>, RootModule)],
+        modules: &[&NamedRoot],
         platforms: &BTreeSet<Platform>,
-        kinds: DependencyScope,
+        scope: DependencyScope,
         lock_mode: LockMode,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
         let mut failures = Vec::new();
@@ -132,7 +133,7 @@ impl Fixer<'_> {
                 platform: platform.clone(),
                 lock_mode,
                 jobs: self.session.jobs,
-                scope: kinds,
+                scope,
             };
             let Some(clients) = tool_clients.values().next() else {
                 continue;

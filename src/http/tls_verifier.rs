@@ -32,7 +32,8 @@ impl CertificateVerifier {
 
     pub(crate) fn trust(&mut self, certificate: CertificateDer<'static>) -> Result<(), Error> {
         if !self.trusted.contains(&certificate) {
-            // `webpki` lets every root issue certificates, so the others are only parsed (promise 5).
+            // `webpki` lets every root issue certificates, so the others are only parsed (promise
+            // 5).
             let mut discarded = RootCertStore::empty();
             let roots = if is_ca(&certificate) { &mut self.roots } else { &mut discarded };
             roots.add(certificate.clone())?;
@@ -195,7 +196,7 @@ mod tests {
     use rustls_pki_types::pem::PemObject;
 
     use super::*;
-    use crate::http::algorithms::crypto_provider;
+    use crate::http::tls_algorithms::crypto_provider;
 
     fn accepts(trusted: &CertificateDer<'static>, leaf: &CertificateDer<'_>, name: &str) -> bool {
         let mut verifier =

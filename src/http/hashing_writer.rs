@@ -13,11 +13,11 @@ use tokio::task::{JoinHandle, spawn_blocking};
 use crate::fs::{DiskError, ReadBuffer, TempFile};
 use crate::hash::Sha256Digest;
 
-/// How many pieces may wait. The HTTP library returns up to about 400 KiB at once, so this limits
+/// How many chunks may wait. The HTTP library returns up to about 400 KiB at once, so this limits
 /// the memory of a download.
 const QUEUE_LEN: usize = 4;
 
-/// Smaller pieces are combined into writes of this size.
+/// Smaller chunks are combined into writes of this size.
 const WRITE_SIZE: usize = 256 << 10;
 
 enum Command {
@@ -40,8 +40,8 @@ impl HashingWriter {
         Self::resume(target, 0).map(|(writer, _)| writer)
     }
 
-    /// Continues at the end of `target`, and returns its current size. If it has more than `max_size`
-    /// bytes, it cannot be the beginning of the package, so it is emptied first.
+    /// Continues at the end of `target`, and returns its current size. If it has more than
+    /// `max_size` bytes, it cannot be the beginning of the package, so it is emptied first.
     pub(crate) fn resume(target: &TempFile, max_size: u64) -> Result<(Self, u64), DiskError> {
         let path = target.path().to_owned();
         let open = || {
@@ -68,8 +68,8 @@ impl HashingWriter {
         self.send(Command::Append(bytes)).await
     }
 
-    /// Discards everything written so far. Returns once the file is empty, because somebody may read it
-    /// as it grows.
+    /// Discards everything written so far. Returns once the file is empty, because another task may
+    /// read it as it grows.
     pub(crate) async fn restart(&mut self) -> Result<(), DiskError> {
         self.send(Command::Restart).await?;
         self.current_digest().await.map(drop)
@@ -91,8 +91,8 @@ impl HashingWriter {
         join_worker(self.worker).await.map_err(DiskError::wrap("write", &self.path))
     }
 
-    async fn send(&mut self, send: Command) -> Result<(), DiskError> {
-        if self.commands.send(send).await.is_ok() {
+    async fn send(&mut self, command: Command) -> Result<(), DiskError> {
+        if self.commands.send(command).await.is_ok() {
             return Ok(());
         }
         Err(self.worker_error().await)
@@ -117,7 +117,7 @@ fn stopped_error() -> io::Error {
     io::Error::other("an earlier write has failed")
 }
 
-/// Hashes the existing contents of the file, then processes the orders.
+/// Hashes the existing contents of the file, then processes the commands.
 fn run_worker(mut file: File, mut queue: Receiver<Command>) -> io::Result<Sha256Digest> {
     let mut hasher = Sha256::new();
     hash_rest(&mut file, &mut hasher)?;

@@ -6,11 +6,11 @@ use std::ffi::OsString;
 
 use clap::{Args, Command, CommandFactory};
 
-use crate::cli::args::Cli;
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::GlobalArgs;
+use crate::cli::definition::Cli;
 use crate::diagnostic::{Hint, hint};
 
-/// The command line in the words of this program.
+/// Rewrites `terraform`-style arguments into ours. Other command lines are returned unchanged.
 pub(crate) fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
     let args = translate_chdir(args);
     let Some(start) = command_index(&args) else {
@@ -69,7 +69,7 @@ fn translate_mirror(rest: &[OsString]) -> Vec<OsString> {
     command.into_iter().chain(options.iter().filter_map(translate_option)).chain(target).collect()
 }
 
-/// An option of `terraform providers` as one of ours. `None` if there is nothing to choose here.
+/// Translates an option of `terraform providers`. Returns `None` for one that has no effect here.
 fn translate_option(arg: &OsString) -> Option<OsString> {
     let text = arg_to_string(arg);
     let Some(option) = text.strip_prefix('-') else {
@@ -89,7 +89,7 @@ fn translate_option(arg: &OsString) -> Option<OsString> {
     Some(renamed.into())
 }
 
-/// What to type instead of the words of another tool.
+/// Suggests what to type instead of a command or option that only other tools have.
 pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
     let words = command_index(args).map(|start| &args[start..]).unwrap_or_default();
     let words: Vec<String> = words.iter().map(arg_to_string).collect();

@@ -1,0 +1,156 @@
+//! Random access to the bytes of an archive file, which may still be downloading.
+
+use std::fs::File;
+use std::io::{self, Read, Seek, SeekFrom};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::sleep;
+use std::time::Duration;
+
+use bytes::Bytes;
+
+/// How often the reader checks for new bytes.
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+
+/// Signals to the reader of a growing file that its download has ended. Clones share the state.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct DownloadState(Arc<DownloadFlags>);
+
+#[derive(Debug, Default)]
+struct DownloadFlags {
+    is_complete: AtomicBool,
+    is_cancelled: AtomicBool,
+}
+
+impl DownloadState {
+    /// Signals that no more bytes will arrive.
+    pub(crate) fn mark_complete(&self) {
+        self.0.is_complete.store(true, Ordering::Release);
+    }
+
+    /// Makes the reader fail, because the download failed or starts over.
+    pub(crate) fn cancel(&self) {
+        self.0.is_cancelled.store(true, Ordering::Release);
+    }
+}
+
+/// The bytes of an archive, which may still have to arrive.
+#[derive(Debug)]
+pub(crate) struct ArchiveBytes {
+    file: File,
+    size: u64,
+    /// During a download: the tail of the archive, and the state of the download.
+    streaming: Option<(Bytes, DownloadState)>,
+}
+
+impl ArchiveBytes {
+    pub(crate) fn from_file(file: File) -> io::Result<Self> {
+        let size = file.metadata()?.len();
+        Ok(Self { file, size, streaming: None })
+    }
+
+    /// A file that grows to `size` bytes and will end with `tail`.
+    pub(crate) fn from_download(
+        file: File,
+        size: u64,
+        tail: Bytes,
+        download: DownloadState,
+    ) -> Self {
+        Self { file, size, streaming: Some((tail, download)) }
+    }
+
+    /// A reader that starts at `position`.
+    pub(crate) fn reader(&self, position: u64) -> ArchiveCursor<'_> {
+        ArchiveCursor { bytes: self, position }
+    }
+
+    /// Waits for the end of the file, and compares it with the tail that was fetched first.
+    pub(crate) fn check_tail(&self) -> io::Result<()> {
+        let Some((tail, download)) = &self.streaming else { return Ok(()) };
+        let (mut got, mut count) = (vec![0; tail.len()], 0);
+        while count < got.len() {
+            let offset = self.size - (got.len() - count) as u64;
+            count += self.read_when_available(&mut got[count..], offset, download)?;
+        }
+        if got == *tail {
+            Ok(())
+        } else {
+            Err(io::Error::other("the prefetched end of the file differs from the download"))
+        }
+    }
+
+    /// Reads at least one byte of the file, once it is there.
+    fn read_when_available(
+        &self,
+        buffer: &mut [u8],
+        offset: u64,
+        download: &DownloadState,
+    ) -> io::Result<usize> {
+        while !download.0.is_cancelled.load(Ordering::Acquire) {
+            // The last bytes may arrive between the two.
+            let is_complete = download.0.is_complete.load(Ordering::Acquire);
+            let count = read_at(&self.file, buffer, offset)?;
+            if count > 0 || buffer.is_empty() {
+                return Ok(count);
+            }
+            if is_complete {
+                return Err(io::Error::other("the file is shorter than announced"));
+            }
+            sleep(POLL_INTERVAL);
+        }
+        Err(io::Error::other("the download has ended"))
+    }
+
+    fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
+        if offset >= self.size {
+            return Ok(0);
+        }
+        let Some((tail, download)) = &self.streaming else {
+            return read_at(&self.file, buffer, offset);
+        };
+        let start = self.size - tail.len() as u64;
+        let Some(skipped) = offset.checked_sub(start) else {
+            return self.read_when_available(buffer, offset, download);
+        };
+        let rest = usize::try_from(skipped).ok().and_then(|skipped| tail.get(skipped..));
+        rest.unwrap_or_default().read(buffer)
+    }
+}
+
+/// A cursor over [`ArchiveBytes`]. Reading blocks until the bytes have arrived.
+#[derive(Debug)]
+pub(crate) struct ArchiveCursor<'a> {
+    bytes: &'a ArchiveBytes,
+    position: u64,
+}
+
+impl Read for ArchiveCursor<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.bytes.read_at(buffer, self.position)?;
+        self.position += count as u64;
+        Ok(count)
+    }
+}
+
+impl Seek for ArchiveCursor<'_> {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        let position = match to {
+            SeekFrom::Start(offset) => Some(offset),
+            SeekFrom::End(offset) => self.bytes.size.checked_add_signed(offset),
+            SeekFrom::Current(offset) => self.position.checked_add_signed(offset),
+        };
+        self.position = position.ok_or(io::ErrorKind::InvalidInput)?;
+        Ok(self.position)
+    }
+}
+
+#[cfg(unix)]
+fn read_at(file: &File, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
+    std::os::unix::fs::FileExt::read_at(file, buffer, offset)
+}
+
+#[cfg(not(unix))]
+fn read_at(mut file: &File, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
+    file.seek(SeekFrom::Start(offset))?;
+    file.read(buffer)
+}

@@ -1,0 +1,192 @@
+//! Decides from the arguments what `verify` checks, and finds its root modules and lock files.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use crate::cli::args::{has_file_access, truncate_url};
+use crate::cli::commands::verify::args::VerifyArgs;
+use crate::cli::session::{SearchMode, Session, find_root_modules};
+use crate::configuration::RootModule;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::real_path;
+use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use crate::mirror::MirrorStore;
+use crate::project::{LockFileLocation, discover_root_modules, requires_providers};
+
+/// A root module, with its name in reports.
+pub(super) type NamedRoot = (Option<String>, RootModule);
+
+/// What is verified, and against what.
+pub(super) enum VerifyTarget<'a> {
+    /// Root modules, each with its lock file and installed packages.
+    Installed(Vec<NamedRoot>),
+    /// A mirror, checked for consistency.
+    Mirror(MirrorStore),
+    /// Lock files, compared with a mirror.
+    Locks(Vec<LockFileLocation>, &'a str),
+    /// Lock files and the root modules with a module lock, compared with what is published.
+    Published(Vec<LockFileLocation>, Vec<NamedRoot>),
+}
+
+impl VerifyTarget<'_> {
+    pub(super) fn has_signatures(&self) -> bool {
+        match self {
+            Self::Mirror(_) | Self::Published(..) => true,
+            Self::Installed(_) | Self::Locks(..) => false,
+        }
+    }
+
+    /// The mirror, if its files can be read from here.
+    pub(super) fn store(&self, session: &Session<'_>) -> Option<MirrorStore> {
+        match self {
+            Self::Mirror(store) => Some(store.clone()),
+            Self::Locks(_, mirror) if has_file_access(mirror) => {
+                session.existing_mirror(Path::new(mirror)).ok()
+            }
+            Self::Installed(_) | Self::Locks(..) | Self::Published(..) => None,
+        }
+    }
+
+    /// Whether `--fix` can change anything: mirrors and registries on other servers cannot be
+    /// repaired from here.
+    pub(super) fn is_repairable(&self) -> bool {
+        match self {
+            Self::Installed(_) | Self::Mirror(_) => true,
+            Self::Locks(_, mirror) => has_file_access(mirror),
+            Self::Published(..) => false,
+        }
+    }
+}
+
+impl VerifyArgs {
+    pub(super) async fn resolve_target<'a>(
+        &'a self,
+        session: &Session<'_>,
+    ) -> Result<VerifyTarget<'a>, Diagnostic> {
+        Ok(match &self.mirror {
+            Some(mirror) if self.has_lock_targets() => {
+                let roots = self.root_modules(session, SearchMode::Strict).await?;
+                VerifyTarget::Locks(self.lock_file_locations(session, &roots), mirror)
+            }
+            Some(mirror) => VerifyTarget::Mirror(open_mirror(session, mirror)?),
+            None if self.registry => {
+                let mut roots = self.root_modules(session, SearchMode::Strict).await?;
+                roots.extend(self.find_hidden_roots(session, &roots).await?);
+                let lock_files = self.lock_file_locations(session, &roots);
+                roots.retain(|(_, root)| root.dir.join(MODULE_LOCK_NAME).exists());
+                VerifyTarget::Published(lock_files, roots)
+            }
+            None if !self.lock.is_empty() => {
+                return Err(ExitCode::Usage.error("`--lock` needs something to compare the lock file with").hint("add `--mirror DIR` or `--registry`; to check installed packages, use `--chdir DIR` instead of `--lock`"));
+            }
+            None => VerifyTarget::Installed(self.root_modules(session, SearchMode::Lenient).await?),
+        })
+    }
+
+    fn has_lock_targets(&self) -> bool {
+        self.recursive || !self.lock.is_empty()
+    }
+
+    /// The providers' lock files: those of `--lock`, or else those that the root modules have or
+    /// should have.
+    fn lock_file_locations(
+        &self,
+        session: &Session<'_>,
+        roots: &[NamedRoot],
+    ) -> Vec<LockFileLocation> {
+        if self.lock.is_empty() {
+            let needs_lock_file = |root: &RootModule| {
+                root.dir.join(LOCK_FILE_NAME).exists() || requires_providers(root).unwrap_or(true)
+            };
+            let expected = roots.iter().filter(|(_, root)| needs_lock_file(root));
+            return expected
+                .map(|(name, root)| LockFileLocation::for_root(name.clone(), root))
+                .collect();
+        }
+        let location = |file: &PathBuf| LockFileLocation {
+            name: self.lock_file_label(file),
+            path: session.resolve_path(file),
+            tool: session.tool,
+            root: None,
+            // Promise 5: the checkout may have put a link to any file there.
+            read_root: session.checkout.find_untrusted_symlink(&session.resolve_path(file)).map(
+                |_| session.root_module(session.dir.clone(), session.tool_choice()).repository,
+            ),
+        };
+        let is_module_lock = |file: &Path| {
+            self.registry && file.ends_with(MODULE_LOCK_NAME) && session.resolve_path(file).exists()
+        };
+        self.lock.iter().filter(|file| !is_module_lock(file)).map(location).collect()
+    }
+
+    /// The name of a file of `--lock` in reports.
+    fn lock_file_label(&self, file: &Path) -> Option<String> {
+        (self.lock.len() > 1).then(|| file.display().to_string())
+    }
+
+    /// The root modules with a lock file that are missing from `discovered`, because the project
+    /// file excludes them or they are behind a symlink. A pull request could hide a lock file like
+    /// this (promise 3).
+    async fn find_hidden_roots(
+        &self,
+        session: &Session<'_>,
+        discovered: &[NamedRoot],
+    ) -> Result<Vec<NamedRoot>, Diagnostic> {
+        if !self.recursive {
+            return Ok(Vec::new());
+        }
+        let excluded =
+            if session.project.is_explicit { &session.excluded } else { &self.exclude.exclude };
+        let all = discover_root_modules(
+            &session.dir,
+            session.default_tool,
+            session.environment,
+            excluded,
+        )
+        .await?;
+        let is_inside =
+            |dir: &Path| real_path(dir).is_ok_and(|dir| session.checkout.contains(&dir));
+        let linked = all.linked.into_iter().filter(|root| is_inside(&root.dir));
+        let hidden = all.roots.into_iter().chain(linked).filter(|root| {
+            [LOCK_FILE_NAME, MODULE_LOCK_NAME].iter().any(|lock| root.dir.join(lock).exists())
+                && discovered.iter().all(|(name, _)| name.as_ref() != Some(&root.name))
+        });
+        Ok(hidden.map(|it| (Some(it.name), session.root_module(it.dir, it.tool))).collect())
+    }
+
+    /// The root modules of `--recursive`, those with the files of `--lock`, or else the one in
+    /// `--chdir`.
+    async fn root_modules(
+        &self,
+        session: &Session<'_>,
+        mode: SearchMode,
+    ) -> Result<Vec<NamedRoot>, Diagnostic> {
+        if self.recursive {
+            let roots = find_root_modules(session, mode).await?.into_iter();
+            return Ok(roots
+                .map(|it| (Some(it.name), session.root_module(it.dir, it.tool)))
+                .collect());
+        }
+        let mut dirs = BTreeMap::new();
+        for file in &self.lock {
+            let dir = session.resolve_path(file.parent().unwrap_or(file));
+            dirs.entry(dir).or_insert_with(|| self.lock_file_label(file));
+        }
+        if dirs.is_empty() {
+            dirs.insert(session.dir.clone(), None);
+        }
+        let root = |(dir, name)| (name, session.root_module(dir, session.tool_choice()));
+        Ok(dirs.into_iter().map(root).collect())
+    }
+}
+
+/// The mirror to verify without a lock file.
+fn open_mirror(session: &Session<'_>, mirror: &str) -> Result<MirrorStore, Diagnostic> {
+    if !has_file_access(mirror) {
+        let mirror = truncate_url(mirror);
+        return Err(ExitCode::Usage
+            .error(format!("`{mirror}` is a URL, which can only be verified against a lock file"))
+            .hint("add the lock file: `--lock .terraform.lock.hcl`"));
+    }
+    session.existing_mirror(Path::new(mirror))
+}

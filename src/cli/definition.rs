@@ -1,0 +1,232 @@
+//! The whole command line as one clap definition. Help, man pages and completions come from it.
+
+use std::path::PathBuf;
+use std::time::Instant;
+
+use clap::{Parser, Subcommand};
+
+use crate::cli::args::GlobalArgs;
+use crate::cli::commands::{
+    AuthArgs, CacheArgs, CompletionsArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs, LoginArgs,
+    LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PruneArgs, VerifyArgs, VersionsArgs,
+};
+use crate::cli::manual::ADDRESS_HELP;
+use crate::cli::output::SummaryFormat;
+use crate::cli::session::CommandOptions;
+
+/// Vendor providers and modules for Terraform and OpenTofu
+#[derive(Debug, Parser)]
+#[command(name = "provender", version, max_term_width = 100, propagate_version = true)]
+#[command(about = "Install, mirror and verify Terraform and OpenTofu providers and modules")]
+#[command(
+    long_about = "Installs providers and modules for Terraform and OpenTofu, and mirrors them for \
+                  machines without internet access. Downloads run in parallel, and every package is \
+                  verified before it is used. `provender` never runs providers, and needs neither \
+                  `terraform` nor `tofu` installed."
+)]
+#[command(after_help = ADDRESS_HELP)]
+pub struct Cli {
+    /// Options of every command
+    #[command(flatten)]
+    pub global: GlobalArgs,
+
+    /// Command to run
+    #[command(subcommand)]
+    pub command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Install the modules and providers of a root module, or single providers or modules
+    ///
+    /// Without addresses, installs what `terraform init` or `tofu init` would, for the root module
+    /// in `--chdir`. Reads the configuration, a local state and the lock file, installs into
+    /// `.terraform/modules` and `.terraform/providers`, and writes `modules.json` and
+    /// `.terraform.lock.hcl`. A later `init` then finds everything in place. With `--recursive`,
+    /// does the same for every root module in `--chdir` and below.
+    ///
+    /// Modules in `.provender.lock.hcl` are installed at their locked version. A module whose
+    /// contents have changed since it was locked is refused.
+    ///
+    /// With provider addresses, installs the providers unpacked into a filesystem mirror directory.
+    /// With a module address, installs the files of that module directly into `--dir`, which must
+    /// be empty or not exist yet. Other modules in the same package are left out.
+    Install(InstallArgs),
+    /// Create or update a mirror of providers and modules
+    ///
+    /// The directory works as a filesystem mirror, and as a network mirror when a web server serves
+    /// it. It also keeps the checksums and signatures, so that every package can be verified again
+    /// without the registry. Packages that are already there and intact are not downloaded again.
+    ///
+    /// Select what to mirror with addresses, with `--root` or `--recursive`, and with `--lock`. You
+    /// can combine them. Without any of these, mirrors what the project file describes, and what
+    /// all root modules in `--chdir` and below require.
+    Mirror(MirrorArgs),
+    /// Remove unneeded provider versions from a mirror
+    ///
+    /// Keeps what runs of `provender mirror` wanted in the last 90 days, whichever repository they
+    /// were for, and what the project file, the root modules and `--lock` files need. Only prints the
+    /// rest without `--apply`. A removed version is no longer listed, but its files stay for two
+    /// weeks: until then, a run of `provender mirror` that wants it brings it back.
+    Prune(PruneArgs),
+    /// Lock providers, for several platforms at once, and modules
+    ///
+    /// Providers: writes exactly what `terraform providers lock` or `tofu providers lock` would,
+    /// for the root module in `--chdir`. Locked versions are kept, and hashes are added but never
+    /// removed. Packages come from their registries, whatever the CLI configuration says, or from a
+    /// mirror with `--from`. Each package is downloaded once, into the package cache. If a package
+    /// is not published for a platform, that is reported, and the rest is written.
+    ///
+    /// Modules, unless you name providers: records every module that is not local in
+    /// `.provender.lock.hcl`, with its source, version, commit or archive digest, and file hash.
+    /// `install` and `verify` refuse a module that no longer matches. Modules that are already
+    /// locked are kept without asking their registries. Modules that are not installed as locked
+    /// are downloaded to a temporary directory, because they may require providers.
+    Lock(LockArgs),
+    /// Show which providers and modules have newer versions
+    ///
+    /// Prints one line for each provider that the configuration requires, and for each registry
+    /// module that it calls, if a newer version is allowed or there is a new major version: the
+    /// current version, the newest version that the constraints allow, and the newest version of
+    /// all. The current version is the locked one, or for a module that is not
+    /// locked, the installed one. Calls inside modules that are not installed are left out. Nothing
+    /// is downloaded or changed.
+    Outdated(OutdatedArgs),
+    /// List what a root module has locked and installed, or what a mirror holds
+    ///
+    /// Reads only names, lock files and the mirror's records, without hashing packages. Use
+    /// `verify` to check them.
+    List(ListArgs),
+    /// Verify lock files, installed packages and mirrors
+    ///
+    /// Without `--mirror` and `--registry`, compares the lock file in `--chdir` with the providers
+    /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
+    /// Lists every problem with its kind, and the actual and expected values. Changes nothing
+    /// without `--fix`.
+    Verify(VerifyArgs),
+    /// List the available versions of a provider or module
+    ///
+    /// Prints one line per version, newest first, with plugin protocols and platforms. With a
+    /// constraint, lists only matching versions; without one, prereleases are listed too.
+    Versions(VersionsArgs),
+    /// Show where a provider would be downloaded from, and why
+    ///
+    /// Checks all installation methods of the CLI configuration. Shows which of them `install`
+    /// would query, which one would supply the package, how the registry's host is discovered, and
+    /// which credentials would be used.
+    Explain(ExplainArgs),
+    /// Inspect, verify and clean up the package cache
+    ///
+    /// `install` keeps every package that it downloads in the user's cache directory. All later
+    /// runs share it, so nothing is downloaded, unpacked or hashed twice. `mirror` reads from the
+    /// cache but does not add to it.
+    Cache(CacheArgs),
+    /// Log in to a host and store the token where `terraform` and `tofu` find it
+    ///
+    /// Logs in with the browser if the host supports it (`login.v1`). Otherwise, asks you to create
+    /// a token on the host's web page and paste it. The token is stored by the credentials helper
+    /// if one is configured, or else in `credentials.tfrc.json`. Does not ask for confirmation.
+    Login(LoginArgs),
+    /// Remove the stored token of a host
+    ///
+    /// Removes the token from where `login` stores it, and reports any other source that still
+    /// provides one. The token itself stays valid on the server.
+    Logout(LogoutArgs),
+    /// Show credentials, print a token for scripts, install the credentials helper
+    Auth(AuthArgs),
+    /// Print the completion script for a shell
+    Completions(CompletionsArgs),
+    /// Print the manual page, or write all pages into a directory
+    Man(ManArgs),
+}
+
+impl Command {
+    /// The part of the command that configures the session.
+    pub(super) fn options(&self) -> CommandOptions<'_> {
+        match self {
+            Self::Install(args) => CommandOptions {
+                variables: &args.variables.variables,
+                is_recursive: args.recursive,
+                excluded: &args.exclude.exclude,
+                keys: args.keys,
+                summary_format: if args.addresses.is_empty() {
+                    SummaryFormat::Providers { since: Instant::now() }
+                } else {
+                    SummaryFormat::Packages
+                },
+                ..CommandOptions::default()
+            },
+            Self::Mirror(args) => CommandOptions {
+                variables: &args.variables.variables,
+                is_recursive: args.is_recursive(),
+                excluded: &args.exclude.exclude,
+                keys: args.keys,
+                root_module: args.root.first().map(PathBuf::as_path),
+                allows_both_tools: true,
+                ..CommandOptions::default()
+            },
+            Self::Prune(args) => CommandOptions {
+                variables: &args.variables.variables,
+                is_recursive: args.is_recursive(),
+                excluded: &args.exclude.exclude,
+                ..CommandOptions::default()
+            },
+            Self::Lock(args) => CommandOptions {
+                variables: &args.variables.variables,
+                is_recursive: args.recursive,
+                excluded: &args.exclude.exclude,
+                keys: args.keys,
+                ..CommandOptions::default()
+            },
+            Self::Verify(args) => CommandOptions {
+                variables: &args.variables.variables,
+                is_recursive: args.recursive,
+                excluded: &args.exclude.exclude,
+                keys: args.keys,
+                ..CommandOptions::default()
+            },
+            Self::Outdated(args) => CommandOptions {
+                variables: &args.variables.variables,
+                is_recursive: args.recursive,
+                excluded: &args.exclude.exclude,
+                ..CommandOptions::default()
+            },
+            Self::List(args) => CommandOptions {
+                is_recursive: args.recursive,
+                excluded: &args.exclude.exclude,
+                ..CommandOptions::default()
+            },
+            // A broken project file must not keep a shell from starting, or the cache from being
+            // emptied.
+            Self::Cache(_) | Self::Completions(_) | Self::Man(_) => {
+                CommandOptions { ignores_project_file: true, ..CommandOptions::default() }
+            }
+            Self::Versions(_)
+            | Self::Explain(_)
+            | Self::Login(_)
+            | Self::Logout(_)
+            | Self::Auth(_) => CommandOptions::default(),
+        }
+    }
+
+    /// The name of the command in reports, e.g. `cache gc`.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Install(_) => "install",
+            Self::Mirror(_) => "mirror",
+            Self::Prune(_) => "prune",
+            Self::Lock(_) => "lock",
+            Self::Outdated(_) => "outdated",
+            Self::Verify(_) => "verify",
+            Self::Versions(_) => "versions",
+            Self::Explain(_) => "explain",
+            Self::List(_) => "list",
+            Self::Cache(args) => args.name(),
+            Self::Login(_) => "login",
+            Self::Logout(_) => "logout",
+            Self::Auth(args) => args.name(),
+            Self::Completions(_) => "completions",
+            Self::Man(_) => "man",
+        }
+    }
+}

@@ -1,0 +1,12 @@
+//! The type of an entry in the tables of functions.
+
+use std::ops::RangeInclusive;
+
+use crate::configuration::eval::functions::arguments::Arguments;
+use crate::configuration::eval::value::EvalResult;
+
+/// The name of a function, its number of arguments, and its implementation.
+pub(super) type Function = (&'static str, RangeInclusive<usize>, fn(&Arguments<'_>) -> EvalResult);
+
+/// For functions with any number of arguments.
+pub(super) const VARIADIC: usize = usize::MAX;

@@ -1,0 +1,73 @@
+//! A called module whose directory is known, so that it can be read.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::address::{CallKey, ModuleSource, Organisation};
+use crate::configuration::eval::InputValue;
+use crate::configuration::module_call_error::ModuleCallErrorKind;
+use crate::configuration::module_walk::ancestor::Ancestor;
+use crate::diagnostic::{ExitCode, Location};
+use crate::fs::ReadRoot;
+use crate::version::ModuleVersion;
+
+/// The maximum number of callers above a module.
+pub(super) const MAX_DEPTH: usize = 64;
+
+#[derive(Debug)]
+pub(super) struct ReadyModule {
+    pub(super) key: CallKey,
+    pub(super) source: Option<ModuleSource>,
+    pub(super) version: Option<ModuleVersion>,
+    /// The package that it was downloaded with. Nothing in it may lead out of the package.
+    pub(super) package: Option<ReadRoot>,
+    pub(super) dir: String,
+    /// See [`Ancestor::is_external`].
+    pub(super) is_external: bool,
+    /// The source and constraint as written, or `None` for a local module.
+    pub(super) call_id: Option<String>,
+    pub(super) location: Location,
+    pub(super) arguments: BTreeMap<String, InputValue>,
+    pub(super) parent: Arc<Ancestor>,
+}
+
+impl ReadyModule {
+    /// This module as a caller of others.
+    pub(super) fn to_ancestor(&self) -> Result<Ancestor, ModuleCallErrorKind> {
+        let ancestor = Ancestor {
+            call_id: self.call_id.clone(),
+            package: self.package.clone(),
+            dir: self.dir.clone(),
+            is_callable: false,
+            depth: self.parent.depth + 1,
+            is_first_party: self.parent.is_first_party && self.is_on_disk(),
+            organisation: self.user_named_organisation(),
+            is_external: self.is_external,
+            parent: Some(Arc::clone(&self.parent)),
+        };
+        if ancestor.depth > MAX_DEPTH {
+            let message = format!("it is nested more than {MAX_DEPTH} modules deep");
+            return Err(ExitCode::Local.error(message).into());
+        }
+        self.parent.check_cycle(None, Some(&self.dir))?;
+        Ok(ancestor)
+    }
+
+    fn user_named_organisation(&self) -> Option<Organisation> {
+        match &self.source {
+            None | Some(ModuleSource::Local(_)) => self.parent.organisation.clone(),
+            Some(source) => {
+                Organisation::from_source(source).filter(|_| self.parent.is_user_named(source))
+            }
+        }
+    }
+
+    /// Whether the source of its call is on this machine's disk.
+    fn is_on_disk(&self) -> bool {
+        match &self.source {
+            None | Some(ModuleSource::Local(_)) => true,
+            Some(ModuleSource::Remote(module)) => module.is_local_path(),
+            Some(ModuleSource::Registry(_)) => false,
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! [`Classify`], which gives a typed error its exit code and hints.
+
+use std::error::Error;
+use std::sync::Arc;
+
+use crate::diagnostic::exit_code::ExitCode;
+use crate::diagnostic::hint::Hint;
+use crate::diagnostic::value::Diagnostic;
+
+/// The exit code and the hints of a typed error.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Classification {
+    /// The exit code if this is the only failure.
+    pub exit_code: ExitCode,
+    pub hints: Vec<Hint>,
+}
+
+impl ExitCode {
+    /// This exit code with one hint.
+    pub fn hint(self, hint: impl Into<Hint>) -> Classification {
+        self.hints([hint])
+    }
+
+    /// This exit code with any number of hints.
+    pub fn hints(self, hints: impl IntoIterator<Item: Into<Hint>>) -> Classification {
+        Classification { exit_code: self, hints: hints.into_iter().map(Into::into).collect() }
+    }
+}
+
+/// Without hints.
+impl From<ExitCode> for Classification {
+    fn from(exit_code: ExitCode) -> Self {
+        Self { exit_code, hints: Vec::new() }
+    }
+}
+
+/// A typed error that `?` converts to a [`Diagnostic`].
+pub trait Classify: Error {
+    /// The exit code and the hints.
+    fn classify(&self) -> Classification;
+
+    /// The exit code if this is the only failure.
+    fn exit_code(&self) -> ExitCode {
+        self.classify().exit_code
+    }
+
+    /// What the user can do.
+    fn hints(&self) -> Vec<Hint> {
+        self.classify().hints
+    }
+
+    /// Copies message, causes, exit code and hints. Override it to add a location, or to keep that
+    /// of a [`Diagnostic`] in a transparent variant.
+    fn to_diagnostic(&self) -> Diagnostic {
+        let Classification { exit_code, hints } = self.classify();
+        Diagnostic::from_error(exit_code, &self).with_hints(hints)
+    }
+}
+
+impl<E: Classify> Classify for Box<E> {
+    fn classify(&self) -> Classification {
+        E::classify(self)
+    }
+
+    fn to_diagnostic(&self) -> Diagnostic {
+        E::to_diagnostic(self)
+    }
+}
+
+impl<E: Classify> Classify for Arc<E> {
+    fn classify(&self) -> Classification {
+        E::classify(self)
+    }
+
+    fn to_diagnostic(&self) -> Diagnostic {
+        E::to_diagnostic(self)
+    }
+}
+
+impl Diagnostic {
+    /// Exit code and hints, for a typed error that wraps this one.
+    pub fn classify(&self) -> Classification {
+        self.exit_code().hints(self.hints())
+    }
+}
+
+impl<E: Classify> From<E> for Diagnostic {
+    fn from(error: E) -> Self {
+        error.to_diagnostic()
+    }
+}

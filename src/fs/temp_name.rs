@@ -1,0 +1,36 @@
+//! The names of temporary files, temporary directories and partial downloads.
+
+use std::path::Path;
+
+/// The prefix of all temporary files and directories. `terraform` and `tofu` ignore such names.
+pub(super) const TEMP_PREFIX: &str = ".provender-";
+
+/// The suffix of temporary files, which distinguishes them from our other hidden files.
+pub(super) const TEMP_SUFFIX: &str = ".tmp";
+
+/// The suffix of partial downloads.
+pub(super) const PART_SUFFIX: &str = ".part";
+
+/// The naming scheme of temporary files and directories.
+pub(super) fn temp_builder() -> tempfile::Builder<'static, 'static> {
+    let mut builder = tempfile::Builder::new();
+    builder.prefix(TEMP_PREFIX).suffix(TEMP_SUFFIX).rand_bytes(10);
+    builder
+}
+
+/// Whether a path is one of our temporary files or partial downloads. The name alone is not enough,
+/// since a directory with such a name could hide files.
+pub(crate) fn is_temp_file(path: &Path) -> bool {
+    is_temp_name(&path.file_name().unwrap_or_default().to_string_lossy())
+        && path.symlink_metadata().is_ok_and(|metadata| metadata.is_file())
+}
+
+/// Whether `name` is that of a temporary file or a partial download.
+pub(super) fn is_temp_name(name: &str) -> bool {
+    let rest = name.strip_prefix(TEMP_PREFIX);
+    let stem = rest.and_then(|rest| {
+        let part = rest.strip_suffix(PART_SUFFIX);
+        part.or_else(|| rest.strip_suffix(TEMP_SUFFIX))
+    });
+    stem.is_some_and(|stem| stem.chars().all(|c| c.is_ascii_alphanumeric()))
+}

@@ -1,0 +1,310 @@
+//! Decides how git accesses a repository: with the user's settings, or without credentials.
+//!
+//! For files that stay on this machine, git always has the user's settings and applies its own
+//! rules (promise 5). `mirror` publishes what it fetches, so it gives them only to sources that the
+//! user names or allows, and treats each redirect as a new source (promise 6).
+
+use std::net::{IpAddr, Ipv4Addr};
+
+use url::Url;
+
+use crate::diagnostic::ExitCode;
+use crate::git::client::GitClient;
+use crate::git::command::{CommandKind, GitInput};
+use crate::git::error::GitError;
+use crate::git::prompt::PromptGuard;
+use crate::git::remote::{FOREIGN_URL_MARKER, GitCredentials, GitRemote, is_http};
+use crate::git::source::{GitSource, SCHEMES};
+use crate::git::source_errors;
+use crate::git::user_config::{GitUserConfig, quote};
+use crate::http::{AccessLevel, Client, DownloadPurpose, SpecifiedBy, host_and_port};
+use crate::secret::{RedactedUrl, Secret};
+
+const MAX_REDIRECTS: usize = 5;
+
+/// The path that git requests to list the branches and tags of a repository.
+const INFO_REFS_PATH: &str = "/info/refs";
+
+/// The attempts to reach a repository. Another one follows a redirect, or lets git prompt.
+pub(crate) struct FetchAttempts<'g> {
+    git: &'g GitClient,
+    remote: GitRemote,
+    redirects: usize,
+    prompt: Option<PromptGuard>,
+}
+
+impl FetchAttempts<'_> {
+    /// The remote for the next attempt.
+    pub(crate) fn remote(&self) -> &GitRemote {
+        &self.remote
+    }
+
+    /// Prepares the next attempt after `error`, or returns the error if none would help.
+    pub(crate) async fn retry(&mut self, error: GitError) -> Result<(), GitError> {
+        if error.is_redirect() && self.git.publishing_client().is_some() {
+            return self.follow_redirect(error).await;
+        }
+        match (self.remote.credentials, &self.git.terminal) {
+            (GitCredentials::User, Some(terminal)) if error.may_need_prompt() => {
+                self.prompt = Some(terminal.acquire().await);
+                self.remote.credentials = GitCredentials::Interactive;
+                Ok(())
+            }
+            (GitCredentials::Anonymous, _) if error.is_auth_error() => {
+                let url = self.remote.source.fetch_url();
+                Err(url.map_or(error, |url| GitError::credentials_not_allowed(&url)))
+            }
+            (GitCredentials::User | GitCredentials::Interactive | GitCredentials::Anonymous, _) => {
+                Err(error)
+            }
+        }
+    }
+
+    async fn follow_redirect(&mut self, error: GitError) -> Result<(), GitError> {
+        if self.redirects == MAX_REDIRECTS {
+            return Err(source_errors::too_many_redirects(MAX_REDIRECTS).into());
+        }
+        let target = self.git.redirect_target(&self.remote).await?.ok_or(error)?;
+        self.remote = self.git.prepare_remote(&self.remote.source.redirected_to(&target)?).await?;
+        self.redirects += 1;
+        self.prompt.take();
+        Ok(())
+    }
+}
+
+impl GitClient {
+    /// Prepares the first attempt, with the address of `source`.
+    pub(crate) async fn start_attempts(
+        &self,
+        source: &GitSource,
+    ) -> Result<FetchAttempts<'_>, GitError> {
+        Ok(FetchAttempts {
+            git: self,
+            remote: self.prepare_remote(source).await?,
+            redirects: 0,
+            prompt: None,
+        })
+    }
+
+    /// The HTTP client with the access rules, if the files will be published.
+    pub(crate) fn publishing_client(&self) -> Option<&Client> {
+        self.http.as_ref().filter(|http| http.access_rules().purpose() != DownloadPurpose::LocalUse)
+    }
+
+    /// Decides which settings and credentials git gets for `source`.
+    pub(crate) async fn prepare_remote(&self, source: &GitSource) -> Result<GitRemote, GitError> {
+        if self.http.is_none() && !source.is_local() {
+            return Err(GitError::Offline);
+        }
+        let user_remote = GitRemote::with_user_credentials(source);
+        let Some(http) = self.publishing_client() else {
+            return Ok(user_remote);
+        };
+        if source.is_local() {
+            return match source.specified_by {
+                SpecifiedBy::User => Ok(user_remote),
+                SpecifiedBy::ThirdParty => Err(source_errors::local_path_in_download().into()),
+            };
+        }
+        let url = source.fetch_url().ok_or_else(source_errors::bad_url)?;
+        if !http.access_rules().allows_git_credentials(source.specified_by, &url) {
+            return self.anonymous_remote(http, source, url).await;
+        }
+        let rewritten = self.apply_instead_of(&user_remote).await?;
+        let restriction =
+            restrict_to_url_config(rewritten.expose(), Some(self.user_config().await?));
+        Ok(user_remote.with_config(&restriction))
+    }
+
+    /// The address after the user's `url.*.insteadOf`. Makes no request.
+    async fn apply_instead_of(&self, remote: &GitRemote) -> Result<Secret, GitError> {
+        if remote.credentials == GitCredentials::Anonymous {
+            return Ok(remote.address.clone());
+        }
+        let workspace = self.create_workspace(Some(remote)).await?;
+        let arguments = ["ls-remote", "--get-url", "--", remote.address.expose()];
+        let address = workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await?;
+        Ok(Secret::new(String::from_utf8_lossy(&address).trim_end()))
+    }
+
+    /// Prepares a source that the user has neither named nor allowed.
+    async fn anonymous_remote(
+        &self,
+        http: &Client,
+        source: &GitSource,
+        url: Url,
+    ) -> Result<GitRemote, GitError> {
+        let source = GitSource { credentials: None, ssh_key: None, ..source.clone() };
+        let rewritten = self.apply_instead_of(&GitRemote::with_user_credentials(&source)).await?;
+        let user_config = self.user_config().await?;
+        let mut config = user_config.render_network_config(self.home.as_deref());
+        // A replacement counts only if it needs no credentials, as for a company's copy of a public
+        // server.
+        let replacement = Url::parse(rewritten.expose()).ok();
+        let replacement = replacement.filter(|it| is_http(it) && !it.authority().contains('@'));
+        let address = match replacement {
+            None if is_local_path(rewritten.expose()) => rewritten.expose().to_owned(),
+            Some(replacement)
+                if replacement.host() != url.host() && user_config.rewrites_to(&replacement) =>
+            {
+                replacement.into()
+            }
+            // The source has chosen the host, or a part of its name.
+            replacement => {
+                let url = replacement.unwrap_or(url);
+                config.push_str(&self.check_and_pin_addresses(http, &url).await?);
+                url.into()
+            }
+        };
+        // Git would log in with the user's Kerberos ticket.
+        config.push_str("[http]\n\temptyAuth = false\n");
+        config.push_str(&restrict_to_url_config(&address, None));
+        let (address, config) = (Secret::new(address), Secret::new(config));
+        Ok(GitRemote { source, address, credentials: GitCredentials::Anonymous, config })
+    }
+
+    /// Fails if `url` leads to a private network that the user has not named. Returns the settings
+    /// that pin git to the IP addresses that were checked.
+    async fn check_and_pin_addresses(&self, http: &Client, url: &Url) -> Result<String, GitError> {
+        // Git can only be denied credentials and pinned to IP addresses over http(s).
+        if !is_http(url) {
+            return Err(GitError::credentials_not_allowed(url));
+        }
+        let admitted = http.check_access(url, SpecifiedBy::ThirdParty).await;
+        let (access, mut addresses) = admitted.map_err(source_errors::request_failed)?;
+        if access == AccessLevel::PublicNetwork {
+            self.require_address_pinning(url).await?;
+            if addresses.is_empty() {
+                // Only a proxy can find the host, and git may ignore it. Then git must not connect.
+                addresses.push(Ipv4Addr::BROADCAST.into());
+            }
+        }
+        Ok(pin_addresses_config(url, &addresses))
+    }
+
+    /// Fails if git would look up the address of `url` again, and could find one in the user's
+    /// network.
+    async fn require_address_pinning(&self, url: &Url) -> Result<(), GitError> {
+        let workspace = self.create_workspace(None).await?;
+        let version = workspace.git(CommandKind::Local, &["version"], GitInput::Nothing).await?;
+        let version = String::from_utf8_lossy(&version).trim_end().to_owned();
+        if supports_address_pinning(&version) {
+            return Ok(());
+        }
+        let (url, host) = (RedactedUrl::new(url), host_and_port(url).unwrap_or_default());
+        let error = format!("mirroring `{url}` needs git 2.37 or newer, found {version}");
+        let hint = format!("update git, or pass `--allow-host {host}` if you trust that host");
+        Err(ExitCode::Local.error(error).hint(hint).into())
+    }
+
+    /// The repository to which the server of `remote` redirects.
+    async fn redirect_target(&self, remote: &GitRemote) -> Result<Option<Url>, GitError> {
+        let Ok(mut url) = Url::parse(self.apply_instead_of(remote).await?.expose()) else {
+            return Ok(None);
+        };
+        // A relative location would keep the login. Both calls succeed for a URL with a host.
+        let _ = (url.set_username(""), url.set_password(None));
+        let workspace = self.create_workspace(Some(remote)).await?;
+        let trace = workspace.trace(&["ls-remote", "--", workspace.address(), "HEAD"]).await?;
+        let headers = trace.lines().filter_map(|line| line.split_once("Recv header: "));
+        let mut fields = headers.filter_map(|(_, header)| header.split_once(':'));
+        let location = fields.rfind(|(name, _)| name.eq_ignore_ascii_case("location"));
+        let next = location.and_then(|(_, location)| url.join(location.trim()).ok());
+        let Some(mut next) = next.filter(|next| next.path().ends_with(INFO_REFS_PATH)) else {
+            return Ok(None);
+        };
+        let path = next.path().trim_end_matches(INFO_REFS_PATH).to_owned();
+        next.set_path(&path);
+        next.set_query(None);
+        if next.scheme() != "https" && next.scheme() != url.scheme() {
+            let reason = if is_http(&next) {
+                "it leads from https to an unencrypted connection"
+            } else {
+                "it is not a web address"
+            };
+            return Err(source_errors::refused_redirect(
+                &RedactedUrl::new(&next).to_string(),
+                reason,
+            )
+            .into());
+        }
+        Ok(Some(next))
+    }
+}
+
+/// The settings that make git fail before it sends a request to another address than `address`.
+///
+/// Redirects are left to [`FetchAttempts`]. A server can also list addresses of further packs
+/// (`packfile-uris`), which git downloads even if it has not asked for them, and no setting turns
+/// that off. So a setting for FTP gets an invalid value, which git only skips if it has already
+/// read one for a matching URL.
+fn restrict_to_url_config(address: &str, user_config: Option<&GitUserConfig>) -> String {
+    // Git prefers the setting with the longest matching URL.
+    let scopes = user_config.into_iter().flat_map(|it| it.http_urls_with("followredirects"));
+    let sections = scopes.map(|url| format!("http {}", quote(url))).chain(["http".to_owned()]);
+    let lines = sections.flat_map(|it| ["[".into(), it, "]\n\tfollowRedirects = false\n".into()]);
+    let redirects: String = lines.collect();
+    if uses_remote_helper(address) {
+        // The user's program chooses the addresses.
+        return redirects;
+    }
+    let address = quote(address);
+    format!(
+        "{redirects}[http {address}]\n\tnoEPSV = false\n[http]\n\tnoEPSV = {FOREIGN_URL_MARKER}\n"
+    )
+}
+
+fn is_local_path(address: &str) -> bool {
+    address.starts_with("file:") || address.starts_with('/')
+}
+
+/// Whether git passes the address to another program, as it does for `NAME::ADDRESS` and unknown
+/// schemes.
+fn uses_remote_helper(address: &str) -> bool {
+    address.split_once(':').is_some_and(|(name, rest)| {
+        let is_unknown = rest.starts_with("//") && !SCHEMES.contains(&&*name.to_ascii_lowercase());
+        !name.contains('[') && (rest.starts_with(':') || is_unknown)
+    })
+}
+
+/// The settings that let git connect to the server of `url` only at `addresses`, if there are any.
+fn pin_addresses_config(url: &Url, addresses: &[IpAddr]) -> String {
+    let (Some(host), Some(port), [_, ..]) =
+        (url.host_str(), url.port_or_known_default(), addresses)
+    else {
+        return String::new();
+    };
+    let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
+    // Settings for a host also apply to its name with a final dot, which is looked up separately.
+    let dotted =
+        url.domain().map(|host| host.strip_suffix('.').map_or(format!("{host}."), str::to_owned));
+    let resolve_entry =
+        |host| format!("[http]\n\tcurloptResolve = {host}:{port}:{}\n", addresses.join(","));
+    [host].into_iter().chain(dotted.as_deref()).map(resolve_entry).collect()
+}
+
+/// Whether git with this version knows `http.curloptResolve`.
+fn supports_address_pinning(version: &str) -> bool {
+    let numbers = version.strip_prefix("git version ").unwrap_or_default().split('.');
+    let mut numbers = numbers.map_while(|number| number.parse::<u32>().ok());
+    (numbers.next(), numbers.next()) >= (Some(2), Some(37))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn address_pinning_needs_git_2_37() {
+        for (version, expected) in [
+            ("git version 2.39.5", true),
+            ("git version 2.37.0.windows.1", true),
+            ("git version 3.0", true),
+            ("git version 2.36.9 (Apple Git-140)", false),
+            ("git version 2.9.5", false),
+            ("", false),
+        ] {
+            assert_eq!(supports_address_pinning(version), expected, "{version}");
+        }
+    }
+}

@@ -1,0 +1,25 @@
+//! One repository of a checkout: the main one, or a submodule.
+
+use crate::git::source::GitSource;
+
+/// A repository that still has to be checked out.
+#[derive(Debug, Clone)]
+pub struct CheckoutJob {
+    /// The repository and the requested ref.
+    pub source: GitSource,
+    /// The directory of a submodule; `None` for the main repository.
+    pub(super) submodule_path: Option<String>,
+    /// The number of repositories above this one.
+    pub(super) depth: usize,
+}
+
+impl CheckoutJob {
+    /// The job for the main repository.
+    pub fn root(source: GitSource) -> Self {
+        Self { source, submodule_path: None, depth: 0 }
+    }
+
+    pub fn is_submodule(&self) -> bool {
+        self.submodule_path.is_some()
+    }
+}

@@ -1,0 +1,279 @@
+//! [`GitClient`]: the options for running git, and the private workspaces that it creates.
+
+use std::ffi::OsString;
+use std::fs;
+use std::path::{Component, Path, PathBuf};
+use std::sync::{Arc, Once};
+use std::time::Duration;
+
+use tokio::sync::OnceCell;
+
+use crate::fs::{DiskError, RootedPath, TempDir, run_blocking};
+use crate::git::command::{
+    CLONE_DIR, CommandKind, GitInput, GitWorkspace, ServerAccess, write_private,
+};
+use crate::git::error::GitError;
+use crate::git::local_repository::create_sanitized_view;
+use crate::git::prompt::PromptTerminal;
+use crate::git::remote::{GitCredentials, GitRemote};
+use crate::git::user_config::{
+    ConfigEntry, GitUserConfig, parse_config_list, quote, secrets_in_address,
+};
+use crate::http::Client;
+use crate::secret::Secret;
+
+const LIST_ARGUMENTS: [&str; 3] = ["config", "--null", "--list"];
+
+/// Runs the `git` program. The default value is offline and never prompts.
+#[derive(Debug, Clone)]
+pub struct GitClient {
+    /// The client whose access rules apply to git's servers; `None` with `--offline`.
+    pub http: Option<Client>,
+    /// Where the user runs the command. Relative paths in the user's settings start here.
+    pub working_dir: PathBuf,
+    /// The user's home directory, to expand `~/` in settings for an anonymous git.
+    pub home: Option<PathBuf>,
+    /// `GIT_SSH_COMMAND`, to which the `sshkey` of a source is added.
+    pub ssh_command: Option<String>,
+    /// Passwords from `.netrc` and from the proxy variables, to mask in git's messages.
+    pub secrets: Vec<Secret>,
+    /// `None` if git cannot prompt.
+    pub terminal: Option<PromptTerminal>,
+    /// The user's git settings, loaded on first use. Clones share them.
+    pub user_config: Arc<OnceCell<GitUserConfig>>,
+    /// The directory for temporary repositories.
+    pub temp_dir: PathBuf,
+    /// How long a server may send nothing.
+    pub stall_timeout: Duration,
+    /// The maximum size of a repository with its history, in bytes.
+    pub max_repository_size: u64,
+}
+
+impl Default for GitClient {
+    fn default() -> Self {
+        Self {
+            http: None,
+            working_dir: std::env::temp_dir(),
+            home: None,
+            ssh_command: None,
+            secrets: Vec::new(),
+            terminal: None,
+            user_config: Arc::default(),
+            temp_dir: std::env::temp_dir(),
+            stall_timeout: Duration::from_secs(30),
+            // GitHub strongly recommends staying below this size.
+            max_repository_size: 5 << 30,
+        }
+    }
+}
+
+impl GitClient {
+    /// Creates a workspace, prepared to fetch from `remote` if there is one.
+    pub(crate) async fn create_workspace(
+        &self,
+        remote: Option<&GitRemote>,
+    ) -> Result<GitWorkspace, GitError> {
+        let mut workspace = self.create_empty_workspace().await?;
+        let filters = self.user_config().await?.keys_with_prefix("filter.");
+        let disabled = |key: &str| {
+            format!(
+                "{key}={}",
+                if key.rsplit('.').next() == Some("required") { "false" } else { "" }
+            )
+        };
+        workspace.disabled_filters = filters.map(disabled).collect();
+        if let Some(remote) = remote {
+            self.prepare(&mut workspace, remote).await?;
+        }
+        Ok(workspace)
+    }
+
+    /// Prepares `workspace` for fetching from `remote`.
+    pub(crate) async fn prepare(
+        &self,
+        workspace: &mut GitWorkspace,
+        remote: &GitRemote,
+    ) -> Result<(), GitError> {
+        let user_config = self.user_config().await?;
+        let config = match remote.credentials {
+            GitCredentials::User | GitCredentials::Interactive => {
+                user_config.render_checkout_config()
+            }
+            GitCredentials::Anonymous => String::new(),
+        };
+        let (client, remote, dir) = (self.clone(), remote.clone(), workspace.dir.path().clone());
+        workspace.access =
+            run_blocking(move || client.write_server_access(&remote, config, &dir)).await?;
+        workspace.access.secrets.extend(user_config.secrets());
+        Ok(())
+    }
+
+    /// Creates a workspace without loading the user's settings.
+    pub(crate) async fn create_empty_workspace(&self) -> Result<GitWorkspace, GitError> {
+        let client = self.clone();
+        run_blocking(move || client.create_workspace_blocking()).await
+    }
+
+    fn create_workspace_blocking(&self) -> Result<GitWorkspace, GitError> {
+        static CLEANED: Once = Once::new();
+        let temp_dir = std::path::absolute(&self.temp_dir);
+        let temp_dir = RootedPath::new(&temp_dir.map_err(DiskError::wrap("use", &self.temp_dir))?);
+        CLEANED.call_once(|| {
+            if let Err(error) = crate::fs::remove_stale_temps(&temp_dir) {
+                tracing::info!("{error}: {}", error.source);
+            }
+        });
+        let dir = TempDir::create_private_in(&temp_dir)?;
+        crate::fs::create_dir_all(&dir.path().join(CLONE_DIR))?;
+        // Promise 1: `git clone` prefers a directory such as `https:/HOST/PATH` to the server.
+        let has_no_colon = fs::read_dir(&self.working_dir).map(|entries| {
+            entries.flatten().all(|entry| !entry.file_name().as_encoded_bytes().contains(&b':'))
+        });
+        let is_safe = has_no_colon.unwrap_or(false);
+        Ok(GitWorkspace {
+            working_dir: if is_safe {
+                self.working_dir.clone()
+            } else {
+                dir.path().unchecked().to_path_buf()
+            },
+            dir,
+            access: ServerAccess::default(),
+            stall_timeout: self.stall_timeout,
+            max_repository_size: self.max_repository_size,
+            disabled_filters: Vec::new(),
+            lfs_config: Vec::new(),
+        })
+    }
+
+    /// Writes the configuration file and the ssh key for `remote` to the private directory `dir`.
+    /// The file starts with `config`.
+    fn write_server_access(
+        &self,
+        remote: &GitRemote,
+        mut config: String,
+        dir: &RootedPath,
+    ) -> Result<ServerAccess, GitError> {
+        let mut address = remote.address.clone();
+        config.push_str(remote.config.expose());
+        if address.expose().starts_with("https:") {
+            // Keeps a server from redirecting to an unencrypted connection.
+            config.push_str("[protocol \"http\"]\n\tallow = user\n");
+        }
+        let view = dir.join("view");
+        crate::fs::remove_dir_all(&view)?;
+        if create_sanitized_view(&remote.source, &view)? {
+            let url = format!("file://{}", view.unchecked().to_string_lossy().replace('%', "%25"));
+            // The longest match wins, so the user's `insteadOf` does not apply to the view.
+            let unchanged = format!("[url {0}]\n\tinsteadOf = {0}\n", quote(&url));
+            config.push_str(&unchanged);
+            address = Secret::new(url);
+        }
+        let file = dir.join("settings");
+        write_private(&file, &config)?;
+        Ok(ServerAccess {
+            secrets: [self.secrets.clone(), secrets_in_address(address.expose())].concat(),
+            address: Some(address),
+            credentials: Some(remote.credentials),
+            config_file: Some(file.unchecked().to_owned()),
+            environment: self.remote_environment(remote, dir)?,
+        })
+    }
+
+    fn remote_environment(
+        &self,
+        remote: &GitRemote,
+        dir: &RootedPath,
+    ) -> Result<Vec<(&'static str, OsString)>, DiskError> {
+        let mut environment = Vec::new();
+        if let Some(key) = &remote.source.ssh_key {
+            let file = dir.join("key");
+            write_private(&file, key.expose())?;
+            let file = file.unchecked().to_string_lossy().replace('\'', r"'\''");
+            let ssh = self.ssh_command.as_deref().unwrap_or("ssh");
+            environment.push(("GIT_SSH_COMMAND", format!("{ssh} -i '{file}'").into()));
+        }
+        if self.http.is_none() {
+            environment.push(("GIT_ALLOW_PROTOCOL", "file".into()));
+        }
+        if remote.credentials == GitCredentials::Anonymous {
+            let home = dir.join("home");
+            crate::fs::create_dir_all(&home)?;
+            let homes =
+                ["HOME", "XDG_CONFIG_HOME"].map(|name| (name, home.unchecked().as_os_str().into()));
+            environment.extend(homes);
+            environment.push(("GIT_CONFIG_NOSYSTEM", "1".into()));
+        }
+        Ok(environment)
+    }
+
+    pub(crate) async fn user_config(&self) -> Result<&GitUserConfig, GitError> {
+        self.user_config.get_or_try_init(|| self.load_user_config()).await
+    }
+
+    async fn load_user_config(&self) -> Result<GitUserConfig, GitError> {
+        let workspace = self.create_empty_workspace().await?;
+        let all = parse_config_list(
+            &workspace.git_in_working_dir(&LIST_ARGUMENTS, workspace.git_dir().unchecked()).await?,
+        );
+        if !all.iter().any(|(key, _)| key.starts_with("includeif.gitdir")) {
+            return Ok(GitUserConfig { all, checkout_only: Vec::new() });
+        }
+        // The tools clone into the checkout. Git also matches the condition against the unresolved
+        // text of `GIT_DIR`, so it can name the private repository by a path through the checkout.
+        workspace
+            .git(CommandKind::Local, &["init", "--quiet", "--template="], GitInput::Nothing)
+            .await?;
+        let repository = workspace.git_dir();
+        let outside_checkout = parse_config_list(
+            &workspace.git_in_working_dir(&LIST_ARGUMENTS, repository.unchecked()).await?,
+        );
+        let in_checkout = path_through(&self.working_dir, repository.unchecked());
+        let all =
+            parse_config_list(&workspace.git_in_working_dir(&LIST_ARGUMENTS, &in_checkout).await?);
+        let is_added =
+            |it: &&ConfigEntry| !outside_checkout.contains(it) && !it.0.starts_with("include");
+        let checkout_only = all.iter().filter(is_added).cloned().collect();
+        Ok(GitUserConfig { all, checkout_only })
+    }
+}
+
+/// A path to the absolute `target` that starts with `dir`.
+fn path_through(dir: &Path, target: &Path) -> PathBuf {
+    let dir = crate::fs::real_path(dir).unwrap_or_else(|_| dir.to_owned());
+    let is_name = |it: &Component<'_>| matches!(it, Component::Normal(_) | Component::ParentDir);
+    let up = dir.components().filter(is_name).map(|_| Component::ParentDir);
+    dir.components().chain(up).chain(target.components().filter(is_name)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::git::command::LastActivity;
+
+    #[tokio::test]
+    async fn oversized_download_is_stopped_while_it_runs() {
+        let root = tempfile::tempdir().unwrap();
+        let client = GitClient {
+            temp_dir: root.path().to_owned(),
+            stall_timeout: Duration::from_millis(10),
+            max_repository_size: 3,
+            ..GitClient::default()
+        };
+        let workspace = client.create_workspace(None).await.unwrap();
+        let packs = workspace.git_dir().join("objects/pack");
+        fs::create_dir_all(packs.unchecked()).unwrap();
+        for (sent, is_too_much) in [("abc", false), ("abcd", true)] {
+            fs::write(packs.join("tmp_pack_1").unchecked(), sent).unwrap();
+            let error = workspace.wait_for_limit(&LastActivity::now(), "clone").await;
+            let is_large = error.to_string().ends_with("including its history");
+            assert_eq!(is_large, is_too_much, "{error}");
+        }
+    }
+
+    #[tokio::test]
+    async fn ref_directories_count_toward_the_size() {
+        let workspace = GitClient::default().create_workspace(None).await.unwrap();
+        fs::create_dir_all(workspace.git_dir().join("refs/tags/a/b").unchecked()).unwrap();
+        assert_eq!(workspace.size().await, 12 << 10);
+    }
+}

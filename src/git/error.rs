@@ -1,0 +1,248 @@
+//! The errors of git sources, and how git's messages map to exit codes and hints.
+
+use std::io;
+
+use url::Url;
+
+use crate::address::Organisation;
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use crate::fs::DiskError;
+use crate::git::source_errors;
+use crate::http::host_and_port;
+
+/// Why a repository cannot be fetched, read or checked out.
+#[derive(Debug, thiserror::Error)]
+pub enum GitError {
+    #[error("the package must be downloaded, but `--offline` forbids that")]
+    Offline,
+    /// Git exited with an error.
+    #[error("`git {subcommand}` failed: {stderr}")]
+    Failed {
+        subcommand: String,
+        /// The end of git's messages as one line, with secrets redacted.
+        stderr: String,
+    },
+    /// The path of a submodule is unsafe, or its directory already has files.
+    #[error(transparent)]
+    SubmoduleOutside(Diagnostic),
+    #[error(transparent)]
+    Disk(#[from] DiskError),
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
+}
+
+impl Classify for GitError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Offline => ExitCode::NotFound.hint(
+                "run the command once without `--offline`; later runs reuse what it installs",
+            ),
+            Self::Failed { stderr, .. } => GitErrorKind::from_stderr(stderr).classify(),
+            Self::Disk(error) => error.classify(),
+            Self::SubmoduleOutside(error) | Self::Other(error) => error.classify(),
+        }
+    }
+}
+
+impl GitError {
+    pub(crate) fn no_git(cause: &io::Error) -> Self {
+        let hint = (cause.kind() == io::ErrorKind::NotFound)
+            .then_some("install `git`, which is needed for modules from repositories");
+        ExitCode::Local.error("cannot run `git`").caused_by(cause).with_hints(hint).into()
+    }
+
+    /// The error for a source that must not be passed to git.
+    pub(crate) fn bad_source(reason: &str) -> Self {
+        ExitCode::Local.error(format!("refused the git source: {reason}")).into()
+    }
+
+    pub(crate) fn no_such_ref(reference: &str) -> Self {
+        let message = format!("the repository has no branch, tag or commit `{reference}`");
+        let error = ExitCode::NotFound.error(message);
+        if reference.len() < 40 && reference.bytes().all(|it| it.is_ascii_hexdigit()) {
+            return error.hint("a short commit id can be ambiguous; use the full one").into();
+        }
+        error.with_hints(GitErrorKind::NoRef.classify().hints).into()
+    }
+
+    /// The error for a tag that has another commit in the mirror.
+    pub fn moved_tag(tag: &str) -> Self {
+        ExitCode::Verification
+            .error(format!("the tag `{tag}` has moved since it was mirrored"))
+            .hint("ask the publisher why; to accept the moved tag, first delete the repository from the mirror")
+            .into()
+    }
+
+    /// The error for a name that means another commit in the mirror than at its origin, or that
+    /// cannot coexist with the mirror's refs.
+    pub(crate) fn conflicting_name(name: &str) -> Self {
+        ExitCode::Verification
+            .error(format!("`{name}` conflicts with a branch, tag or commit in the mirror"))
+            .hint("after finding the cause, delete the repository from the mirror and mirror it again")
+            .into()
+    }
+
+    /// The error for a repository that `mirror` cannot fetch without credentials (promise 6).
+    pub(crate) fn credentials_not_allowed(url: &Url) -> Self {
+        let server = host_and_port(url).unwrap_or_default() + &Organisation::url_path(url);
+        source_errors::host_not_allowed(&server).into()
+    }
+
+    /// Whether git did not find a branch, tag or commit.
+    pub(crate) fn is_missing_ref(&self) -> bool {
+        matches!(self, Self::Failed { stderr, .. } if GitErrorKind::from_stderr(stderr) == GitErrorKind::NoRef)
+    }
+
+    /// Whether git or ssh may succeed if they can ask the user.
+    pub(crate) fn may_need_prompt(&self) -> bool {
+        const PATTERNS: [&str; 3] =
+            ["terminal prompts disabled", "Permission denied (", "Host key verification failed"];
+        matches!(self, Self::Failed { stderr, .. } if PATTERNS.iter().any(|pattern| stderr.contains(pattern)))
+    }
+
+    /// Whether a git server sent a redirect that was not followed.
+    pub(crate) fn is_redirect(&self) -> bool {
+        matches!(self, Self::Failed { stderr, .. } if stderr.contains("returned error: 30"))
+    }
+
+    /// Whether a git server requires credentials.
+    pub(crate) fn is_auth_error(&self) -> bool {
+        matches!(self, Self::Failed { stderr, .. } if GitErrorKind::from_stderr(stderr) == GitErrorKind::Credentials)
+    }
+}
+
+/// The cause of a git failure, as far as git's messages reveal it. Git always runs in English.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum GitErrorKind {
+    /// The server requires credentials, or rejected them.
+    Credentials,
+    /// The server's certificate is not trusted.
+    Certificate,
+    /// The server's ssh key is unknown or has changed.
+    HostKey,
+    NoRef,
+    NoRepository,
+    /// The local disk is full or not writable.
+    Disk,
+    /// The local repository belongs to another user.
+    DubiousOwnership,
+    /// Anything else, most likely a problem with the server.
+    Server,
+}
+
+impl GitErrorKind {
+    fn from_stderr(stderr: &str) -> Self {
+        let contains_any = |parts: &[&str]| parts.iter().any(|part| stderr.contains(part));
+        if contains_any(&["dubious ownership"]) {
+            Self::DubiousOwnership
+        } else if contains_any(&[
+            "No space left",
+            "Read-only file system",
+            "unable to create",
+            "insufficient permission",
+        ]) {
+            Self::Disk
+        } else if contains_any(&[
+            "Authentication failed",
+            "could not read Username",
+            "could not read Password",
+            "Permission denied (publickey",
+        ]) {
+            Self::Credentials
+        } else if contains_any(&["Host key verification failed"]) {
+            Self::HostKey
+        } else if contains_any(&["certificate"]) {
+            Self::Certificate
+        } else if contains_any(&[
+            "did not match any file(s) known to git",
+            "not found in upstream",
+            "unable to read tree",
+            "is not a commit",
+            "find remote ref",
+            "not our ref",
+            "unadvertised object",
+            "invalid reference",
+            "unknown revision",
+        ]) {
+            Self::NoRef
+        } else if contains_any(&[
+            "' not found",
+            "does not exist",
+            "does not appear to be a git repository",
+            "Repository not found",
+        ]) {
+            Self::NoRepository
+        } else {
+            Self::Server
+        }
+    }
+
+    fn classify(self) -> Classification {
+        match self {
+            Self::Credentials => ExitCode::Authentication.hint(
+                "git has no login for this server, or the server rejected it; check your credential helper, `~/.netrc` or `ssh-agent`",
+            ),
+            Self::Certificate => ExitCode::Remote
+                .hint("git uses its own CA certificates; set `GIT_SSL_CAINFO` or `http.sslCAInfo`"),
+            Self::HostKey => ExitCode::Remote
+                .hint("check the server's ssh key, and add it to `~/.ssh/known_hosts`"),
+            Self::NoRef => ExitCode::NotFound.hint(
+                "check `ref` in the module source; `git ls-remote` lists the branches and tags of a repository",
+            ),
+            Self::NoRepository => ExitCode::NotFound.hint(
+                "check the URL; a server may hide repositories from requests without credentials",
+            ),
+            Self::Disk => ExitCode::Local
+                .hint("free disk space or fix the permissions, then run the command again"),
+            Self::DubiousOwnership => ExitCode::Local.hint(
+                "if you trust the owner of the repository, run `git config --global --add safe.directory DIR`",
+            ),
+            Self::Server => ExitCode::Remote.hint(
+                "check whether `git clone` works with the same URL",
+            ),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn git_stderr_is_classified() {
+        for (stderr, expected) in [
+            ("fatal: Authentication failed for 'https://h/a'", GitErrorKind::Credentials),
+            (
+                "fatal: could not read Username for 'https://h': terminal prompts disabled",
+                GitErrorKind::Credentials,
+            ),
+            ("error: pathspec 'v9' did not match any file(s) known to git", GitErrorKind::NoRef),
+            (
+                "warning: Could not find remote branch x; fatal: Remote branch x not found in upstream origin",
+                GitErrorKind::NoRef,
+            ),
+            ("fatal: couldn't find remote ref nothere", GitErrorKind::NoRef),
+            ("fatal: invalid reference: nope", GitErrorKind::NoRef),
+            (
+                "remote: Not Found; fatal: repository 'https://h/a.git/' not found",
+                GitErrorKind::NoRepository,
+            ),
+            ("fatal: repository '/srv/none' does not exist", GitErrorKind::NoRepository),
+            ("fatal: write error: No space left on device", GitErrorKind::Disk),
+            (
+                "fatal: detected dubious ownership in repository at '/m'",
+                GitErrorKind::DubiousOwnership,
+            ),
+            (
+                "fatal: unable to access 'https://h/': server certificate verification failed",
+                GitErrorKind::Certificate,
+            ),
+            (
+                "fatal: unable to access 'https://h/': Could not resolve host: h",
+                GitErrorKind::Server,
+            ),
+        ] {
+            assert_eq!(GitErrorKind::from_stderr(stderr), expected, "{stderr}");
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! Errors that git sources share with the other remote module sources.
+//!
+//! They are defined here because `git` is the lowest layer that reports them.
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::http::{HttpError, allow_host_hint};
+use crate::secret::RedactedUrl;
+
+/// The URL of the source cannot be parsed.
+pub(crate) fn bad_url() -> Diagnostic {
+    ExitCode::Local.error("its URL is not valid")
+}
+
+/// A redirect chain is longer than `limit`.
+pub(crate) fn too_many_redirects(limit: usize) -> Diagnostic {
+    ExitCode::Remote.error(format!("the servers redirect more than {limit} times"))
+}
+
+/// A downloaded module names a source on the local disk (promise 5).
+pub(crate) fn local_path_in_download() -> Diagnostic {
+    ExitCode::Verification.error("a downloaded module refers to the local disk")
+}
+
+/// The source has a `checksum`, but is not an archive.
+pub(crate) fn checksum_of_directory() -> Diagnostic {
+    ExitCode::Local.error("`checksum` is only supported for archives")
+}
+
+/// A request failed. Status 404 and 410 only mean that the package does not exist.
+pub(crate) fn request_failed(source: HttpError) -> Diagnostic {
+    if let HttpError::UnexpectedStatus { url, status: status @ (404 | 410), .. } = source {
+        return unexpected_status(&url, status);
+    }
+    Diagnostic::from(source).context("cannot download the package")
+}
+
+/// `url`, the URL after redirects, responded with an error status.
+pub(crate) fn unexpected_status(url: &RedactedUrl, status: u16) -> Diagnostic {
+    let message = format!("the server answered {status} (`{url}`)");
+    match status {
+        401 | 403 => ExitCode::Authentication.error(message),
+        404 | 410 => ExitCode::NotFound.error(message).hint(
+            "check the module source; a server may hide packages from requests without credentials",
+        ),
+        _ => ExitCode::Remote.error(message),
+    }
+}
+
+/// A server redirects to an address that servers must not use.
+pub(crate) fn refused_redirect(to: &str, reason: &str) -> Diagnostic {
+    ExitCode::Verification.error(format!("refused the server's redirect to `{to}`: {reason}"))
+}
+
+/// `server` requires credentials, but the user has neither named nor allowed it (promise 6).
+pub(crate) fn host_not_allowed(server: &str) -> Diagnostic {
+    let error = format!(
+        "`{server}` requires credentials, but only a registry, server or downloaded module names it"
+    );
+    ExitCode::Authentication.error(error).hint(allow_host_hint(server))
+}

@@ -1,0 +1,77 @@
+//! The request, the progress callbacks and the result of a package download.
+
+use futures_util::future::BoxFuture;
+use url::Url;
+
+use crate::hash::Sha256Digest;
+use crate::http::range_download::RangeSource;
+use crate::http::retry::RetryPolicy;
+use crate::secret::Secret;
+
+/// Receives the progress of a download.
+pub trait DownloadProgress: Send + Sync {
+    /// The server announced a total of `bytes`. Called again whenever the download starts over.
+    fn set_total(&self, bytes: u64);
+
+    /// `bytes` more have arrived.
+    fn advance(&self, bytes: u64);
+
+    /// `bytes` remain from an earlier run.
+    fn resume(&self, bytes: u64) {
+        self.advance(bytes);
+    }
+
+    /// The download starts over from 0 bytes.
+    fn restart(&self);
+
+    /// A download with a known digest is at byte `offset`, and its server may send other parts as
+    /// well.
+    fn on_ranges_available(&self, _source: RangeSource, _offset: u64) {}
+
+    /// Waits until `wait` is done. An implementation can let other tasks run in the meantime.
+    fn while_waiting<'a>(&'a self, wait: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
+        wait
+    }
+}
+
+/// Ignores all progress.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct NoProgress;
+
+impl DownloadProgress for NoProgress {
+    fn set_total(&self, _bytes: u64) {}
+
+    fn advance(&self, _bytes: u64) {}
+
+    fn restart(&self) {}
+}
+
+/// A request for a package. Registry tokens are not sent for providers (facts/providers 2.8), and
+/// for modules only if the registry itself serves the package (facts/modules 2.4). User information
+/// in the URL, or the entry for its host in `.netrc`, is sent to that host as basic authentication.
+#[derive(Debug, Clone)]
+pub struct DownloadRequest {
+    pub url: Url,
+    /// The announced digest of the package. If it is known, existing content of the target is
+    /// treated as the beginning of the package, and only the rest is requested.
+    pub digest: Option<Sha256Digest>,
+    /// The size of the package in bytes, if known from elsewhere.
+    pub expected_size: Option<u64>,
+    /// The token for the host of `url`. Redirects drop it as for documents.
+    pub bearer: Option<Secret>,
+    /// The maximum size in bytes.
+    pub max_size: u64,
+    pub max_redirects: usize,
+    pub retry: RetryPolicy,
+}
+
+/// A downloaded package that has not been verified.
+#[derive(Debug, Clone)]
+pub struct DownloadedFile {
+    pub digest: Sha256Digest,
+    pub size: u64,
+    /// The URL that sent the package, after redirects.
+    pub final_url: Url,
+    /// The `Content-Type`, as sent.
+    pub content_type: Option<String>,
+}

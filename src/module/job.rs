@@ -1,0 +1,62 @@
+//! A module call that needs its package, before and after its version is selected.
+
+use crate::address::ModuleAddr;
+use crate::configuration::UnresolvedCall;
+use crate::lockfile::LockedModule;
+use crate::module::getter::Subdir;
+use crate::module::lock_check::pins_package;
+use crate::registry::SpecifiedModule;
+use crate::version::ModuleVersion;
+
+/// A module call whose package has to be fetched.
+pub(crate) struct ModuleJob {
+    /// The index of the module tree, for commands that follow several at once.
+    pub(crate) tree_index: usize,
+    pub(crate) call: UnresolvedCall,
+    /// The lock entry that the package has to match.
+    pub(crate) locked: Option<LockedModule>,
+    /// For modules from registries. `None` until it is selected.
+    pub(crate) version: Option<ModuleVersion>,
+    /// The version in the module lock, if another one may be selected. The minimum age does not
+    /// apply to it.
+    pub(crate) previous: Option<ModuleVersion>,
+}
+
+impl ModuleJob {
+    /// A call that keeps the version of its lock entry.
+    pub(crate) fn new(call: UnresolvedCall, locked: Option<LockedModule>) -> Self {
+        let version = locked.as_ref().and_then(|locked| locked.version.clone());
+        Self { tree_index: 0, call, locked, version, previous: None }
+    }
+
+    /// The lock entry, if it identifies a package.
+    pub(crate) fn locked_package(&self) -> Option<&LockedModule> {
+        self.locked.as_ref().filter(|locked| pins_package(locked, &self.call.source))
+    }
+}
+
+/// A call, and the package that it leads to.
+pub(crate) struct ResolvedModuleJob {
+    pub(crate) job: ModuleJob,
+    pub(crate) package: ModulePackage,
+    /// The module's directory in the package, as the call names it.
+    pub(crate) subdir: Subdir,
+}
+
+/// A module package, as calls name it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ModulePackage {
+    /// A version of a module in a registry.
+    Release(ModuleAddr, ModuleVersion),
+    Remote(SpecifiedModule),
+}
+
+impl ModulePackage {
+    /// Identifies the package among all others.
+    pub(crate) fn key(&self) -> String {
+        match self {
+            Self::Release(addr, version) => format!("{addr} {version}"),
+            Self::Remote(module) => module.module.package().to_owned(),
+        }
+    }
+}

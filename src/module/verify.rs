@@ -1,0 +1,107 @@
+//! Compares a module package with its lock entry.
+//!
+//! The package's identity and the hash of its files, including hidden ones, both have to match. So
+//! a tag that was moved to another commit and an archive that was packed again are reported even if
+//! the files are the same. The exception is an archive of a registry's module: `mirror` packs these
+//! again, and a module lock has to work on both sides of an air gap. The files decide then
+//! (promise 4).
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use tokio::sync::OnceCell;
+
+use crate::address::PackageDir;
+use crate::archive::{ModuleHashError, ModuleHashes, hash_module};
+use crate::diagnostic::ExitCode;
+use crate::fs::run_blocking;
+use crate::hash::PackageIdentity;
+use crate::lockfile::{LockedModule, ModuleLock};
+use crate::module::error::ModuleInstallError;
+use crate::module::mismatch::{ModuleMismatch, changed_hint};
+
+/// A fetched package on disk. Clones share its hash, which is computed on first use.
+#[derive(Debug, Clone)]
+pub(crate) struct DownloadedModule {
+    pub(crate) identity: PackageIdentity,
+    /// The directory with all of its files, including hidden ones.
+    pub(crate) root_dir: PathBuf,
+    hash: Arc<OnceCell<ModuleHashes>>,
+}
+
+impl DownloadedModule {
+    pub(crate) fn new(identity: PackageIdentity, root_dir: PathBuf) -> Self {
+        Self { identity, root_dir, hash: Arc::default() }
+    }
+
+    /// Reads the files only once, since thousands of calls can have the same package.
+    pub(crate) async fn hash(&self) -> Result<&ModuleHashes, ModuleHashError> {
+        let dir = self.root_dir.clone();
+        self.hash.get_or_try_init(|| run_blocking(move || hash_module(&dir))).await
+    }
+}
+
+/// Fails if a package is locked and another one was received.
+pub(crate) async fn check_package(
+    downloaded: &DownloadedModule,
+    locked: Option<&LockedModule>,
+) -> Result<(), ModuleInstallError> {
+    let Some(locked) = locked else {
+        return Ok(());
+    };
+    Ok(check_downloaded(downloaded, downloaded.hash().await?, locked)?)
+}
+
+/// Fails if the files of the package installed in `dir` differ from the locked ones. Copies may
+/// lack hidden files.
+pub(crate) async fn check_installed_files(
+    dir: PathBuf,
+    lock: &ModuleLock,
+    locked: &LockedModule,
+) -> Result<(), ModuleInstallError> {
+    let hashes = run_blocking(move || hash_module(&dir)).await?;
+    let hash = hashes.for_package(&locked.identity);
+    match ModuleMismatch::find(locked, None, hash).filter(|_| !lock.accepts(locked, hash)) {
+        None => Ok(()),
+        Some(mismatch) => Err(ModuleInstallError::LockMismatch(Box::new(mismatch))),
+    }
+}
+
+/// Fails if a package whose files have these `hashes` is not the locked one.
+pub(crate) fn check_downloaded(
+    downloaded: &DownloadedModule,
+    hashes: &ModuleHashes,
+    locked: &LockedModule,
+) -> Result<(), Box<ModuleMismatch>> {
+    let hash = hashes.for_package(&locked.identity);
+    let Some(mismatch) = ModuleMismatch::find(locked, Some(&downloaded.identity), hash) else {
+        return Ok(());
+    };
+    if *hash == locked.hash && may_be_repacked(&downloaded.identity, locked) {
+        return Ok(());
+    }
+    Err(Box::new(mismatch))
+}
+
+/// Fails if the module's directory in the package is not the locked one.
+pub(crate) fn check_directory(
+    locked: &LockedModule,
+    actual: &PackageDir,
+) -> Result<(), ModuleInstallError> {
+    let LockedModule { source, directory: expected, .. } = locked;
+    if actual == expected {
+        return Ok(());
+    }
+    let error = ExitCode::Verification.error(format!(
+        "`{source}` is now in the directory `{actual}` of its package, but `{expected}` is locked"
+    ));
+    Err(ModuleInstallError::Call(error.hint(changed_hint())))
+}
+
+/// Whether `mirror` may have packed one of the two from the files of the other: the received
+/// archive, behind a mirror, or the locked one, if it was locked behind a mirror. The digest of
+/// such an archive depends on the compressor, so it cannot be computed from the files.
+pub(crate) fn may_be_repacked(downloaded: &PackageIdentity, locked: &LockedModule) -> bool {
+    let is_archive = |it| matches!(it, &PackageIdentity::Archive(_));
+    locked.version.is_some() && (is_archive(downloaded) || is_archive(&locked.identity))
+}

@@ -1,0 +1,17 @@
+//! A password or token for an OCI registry.
+
+use crate::secret::Secret;
+
+/// A login for an OCI registry. It is sent only to this registry and to its token server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum OciCredential {
+    Password {
+        username: String,
+        password: Secret,
+    },
+    /// `refresh` is exchanged for an access token at the registry's token server.
+    Token {
+        access: Option<Secret>,
+        refresh: Option<Secret>,
+    },
+}

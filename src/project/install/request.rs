@@ -1,0 +1,18 @@
+//! The input of `install` for root modules.
+
+use crate::address::Platform;
+use crate::project::roots::{DependencyScope, RootContext};
+use crate::provider::LockMode;
+
+/// The root modules to install, and the options for all of them.
+#[derive(Debug)]
+pub struct InstallRequest<'s> {
+    /// The root modules, in the order of reports.
+    pub roots: Vec<RootContext<'s>>,
+    pub platform: Platform,
+    /// How strictly each lock file applies.
+    pub lock_mode: LockMode,
+    /// How many packages are processed at once.
+    pub jobs: usize,
+    pub scope: DependencyScope,
+}

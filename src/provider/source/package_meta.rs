@@ -1,0 +1,247 @@
+//! Package metadata: where a source has a package, and the checksums to verify it against.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use url::Url;
+
+use crate::address::{PackageId, Platform, Tool};
+use crate::fs::TreeFile;
+use crate::hash::{HashScheme, PackageHash, Sha256Digest};
+use crate::package::{
+    PackageExpectation, PublishedHashes, RegistryExpectation, ReportedEntry, SignerIdentity,
+    TrustSource, unix_seconds,
+};
+use crate::provider::source::release_checksums::ReleaseChecksums;
+use crate::registry::ReportedPackage;
+use crate::secret::RedactedUrl;
+use crate::signature::ShasumsError;
+
+/// Where the bytes of a package are.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum PackageLocation {
+    /// An archive to download.
+    Url(Url),
+    /// An archive in a mirror whose files can be read.
+    Archive(TreeFile),
+    /// A directory with the unpacked files.
+    Directory(PathBuf),
+}
+
+impl fmt::Display for PackageLocation {
+    /// Formats the location for messages and records, with secrets masked.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Url(url) => RedactedUrl::new(url).fmt(f),
+            Self::Archive(file) => file.display_path().display().fmt(f),
+            Self::Directory(path) => path.display().fmt(f),
+        }
+    }
+}
+
+/// Who put packages into a source.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SourceTrust {
+    /// Someone the user chose to trust.
+    Trusted,
+    /// The authors of the repository in which the command runs (`terraform.d/plugins`). Their
+    /// packages are never cached, because the cache also serves other repositories.
+    Checkout,
+}
+
+/// The location and the expected checksums of a package.
+#[derive(Debug, Clone)]
+pub struct PackageMeta {
+    pub id: PackageId,
+    pub location: PackageLocation,
+    /// The plugin protocol versions in the source's spelling; empty if not reported.
+    pub protocols: Vec<String>,
+    /// The archive's size in bytes, if the source reports it.
+    pub size: Option<u64>,
+    pub checksums: ExpectedChecksums,
+    /// Who put the package there.
+    pub trust: SourceTrust,
+}
+
+/// The checksums that a package must match, by the kind of its source.
+#[derive(Debug, Clone)]
+pub enum ExpectedChecksums {
+    /// The response of an origin registry and its SHA256SUMS document.
+    Registry {
+        /// The registry's name for the archive.
+        filename: String,
+        /// The digest that the document lists for the package.
+        listed: Box<Result<Sha256Digest, ShasumsError>>,
+        /// The digest in the registry's response.
+        announced: Sha256Digest,
+        /// The document and its signature.
+        shasums: Arc<ReleaseChecksums>,
+        /// OpenTofu's hashes and sizes for all platforms; empty if not reported.
+        packages: BTreeMap<Platform, ReportedPackage>,
+    },
+    /// The hashes of a network mirror, possibly none.
+    Mirror {
+        /// One of them must match.
+        hashes: Vec<PackageHash>,
+        /// The digest that the mirror lists for exactly this package, if any.
+        digest: Option<Sha256Digest>,
+        /// What a match implies for the other hashes.
+        trust: HashTrust,
+    },
+    /// The verified digest from a mirror's catalog, as a `zh:` hash.
+    Recorded([PackageHash; 1]),
+    /// The source publishes no checksums.
+    Nothing,
+}
+
+/// What one matching hash implies for a mirror's other hashes of the same version.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum HashTrust {
+    /// Nothing.
+    Matching,
+    /// They may be locked, too, for providers of OpenTofu's own registry (`trust_all_hashes`).
+    All,
+}
+
+impl PackageMeta {
+    /// The digest that the source announces, if any.
+    pub fn announced_digest(&self) -> Option<Sha256Digest> {
+        match &self.checksums {
+            ExpectedChecksums::Registry { announced, .. } => Some(*announced),
+            ExpectedChecksums::Mirror { digest, .. } => *digest,
+            ExpectedChecksums::Recorded(hash) => single_zh_digest(hash),
+            ExpectedChecksums::Nothing => None,
+        }
+    }
+
+    /// The SHA256SUMS document, if the source has one.
+    pub fn shasums(&self) -> Option<&ReleaseChecksums> {
+        match &self.checksums {
+            ExpectedChecksums::Registry { shasums, .. } => Some(shasums),
+            ExpectedChecksums::Mirror { .. }
+            | ExpectedChecksums::Recorded(_)
+            | ExpectedChecksums::Nothing => None,
+        }
+    }
+
+    /// When the registry's document that lists the package was signed. `None` if the document is
+    /// unsigned or does not list the package.
+    pub fn signed_at(&self) -> Option<Timestamp> {
+        let (PackageLocation::Url(_), ExpectedChecksums::Registry { listed, shasums, .. }) =
+            (&self.location, &self.checksums)
+        else {
+            return None;
+        };
+        let signer = shasums.verified.signer().filter(|_| listed.is_ok())?;
+        // OpenPGP's dates end in 2106.
+        Timestamp::try_from(signer.signed_at).ok()
+    }
+
+    /// The hashes that the source publishes with the package. The hashes in a SHA256SUMS document
+    /// count if it is signed. If some package lines in it are unreadable, only the hash of this
+    /// package counts.
+    pub fn published_hashes(&self) -> PublishedHashes {
+        match &self.checksums {
+            ExpectedChecksums::Registry { announced, shasums, packages, .. } => {
+                self.registry_hashes(PackageHash::zh(*announced), shasums, packages)
+            }
+            ExpectedChecksums::Mirror { hashes, trust, .. } => {
+                let is_trusted = *trust == HashTrust::All && self.is_from_opentofu_registry();
+                let all = hashes.iter().filter(|_| is_trusted);
+                PublishedHashes {
+                    listed: hashes.clone(),
+                    trusted: all.cloned().collect(),
+                    ..PublishedHashes::default()
+                }
+            }
+            // `terraform` and `tofu` lock no other hashes for packages from a directory.
+            ExpectedChecksums::Recorded(_) | ExpectedChecksums::Nothing => {
+                PublishedHashes::default()
+            }
+        }
+    }
+
+    /// The `h1:` that OpenTofu's registry reports for this package. `tofu` locks it without
+    /// checking it (facts/providers 3.11).
+    pub fn reported_h1(&self) -> Option<&PackageHash> {
+        let ExpectedChecksums::Registry { packages, .. } = &self.checksums else {
+            return None;
+        };
+        let reported =
+            packages.get(&self.id.platform).filter(|_| self.is_from_opentofu_registry())?;
+        let mut hashes = reported.hashes.iter();
+        hashes.find(|hash| hash.scheme() == HashScheme::H1)
+    }
+
+    fn is_from_opentofu_registry(&self) -> bool {
+        self.id.addr.hostname().for_comparison() == Tool::Tofu.default_host()
+    }
+
+    fn registry_hashes(
+        &self,
+        zh: PackageHash,
+        shasums: &ReleaseChecksums,
+        packages: &BTreeMap<Platform, ReportedPackage>,
+    ) -> PublishedHashes {
+        let is_from_opentofu_registry = self.is_from_opentofu_registry();
+        let reported = packages.values().flat_map(|package| &package.hashes);
+        let reported = reported.filter(|_| is_from_opentofu_registry).cloned();
+        let document = shasums.parsed.package_hashes();
+        let Some(key) = shasums.verified.signer() else {
+            // Only OpenTofu's own registry may omit the signature. Its response is then trusted as
+            // it is.
+            return PublishedHashes {
+                trust_source: TrustSource::Registry,
+                signed: Vec::new(),
+                listed: vec![zh],
+                trusted: reported.chain(document.unwrap_or_default()).collect(),
+            };
+        };
+        PublishedHashes {
+            trust_source: TrustSource::Key(SignerIdentity {
+                fingerprint: key.fingerprint.clone(),
+                expires: key.expires_at.map(unix_seconds),
+            }),
+            signed: document.unwrap_or_else(|| vec![zh.clone()]),
+            listed: vec![zh],
+            trusted: reported.collect(),
+        }
+    }
+
+    /// The checksums in the form that `package::authenticate` takes.
+    pub fn expectation(&self) -> PackageExpectation<'_> {
+        let (listed, announced, shasums, packages) = match &self.checksums {
+            ExpectedChecksums::Registry { listed, announced, shasums, packages, .. } => {
+                (listed, announced, shasums, packages)
+            }
+            ExpectedChecksums::Mirror { hashes, .. } => return PackageExpectation::Mirror(hashes),
+            ExpectedChecksums::Recorded(hash) => return PackageExpectation::Mirror(hash),
+            ExpectedChecksums::Nothing => return PackageExpectation::Nothing,
+        };
+        PackageExpectation::Registry(RegistryExpectation {
+            shasums: &shasums.verified,
+            listed,
+            announced: *announced,
+            reported: match packages.get(&self.id.platform) {
+                Some(package) => {
+                    ReportedEntry::Package { hashes: &package.hashes, size: package.size }
+                }
+                None if packages.is_empty() => ReportedEntry::Nothing,
+                None => ReportedEntry::OtherPlatforms,
+            },
+        })
+    }
+}
+
+/// The digest of the only `zh:` hash in `hashes`.
+pub(crate) fn single_zh_digest(hashes: &[PackageHash]) -> Option<Sha256Digest> {
+    let mut digests = hashes.iter().filter_map(|hash| {
+        let digest = hash.as_str().strip_prefix("zh:")?;
+        digest.parse().ok()
+    });
+    let first = digests.next()?;
+    digests.all(|other| other == first).then_some(first)
+}

@@ -1,0 +1,141 @@
+//! [`Secret`]: a token or password, and how to find and mask it in a text.
+
+use std::fmt;
+use std::ops::Range;
+
+use serde_json::Value;
+
+/// A token or password. Prints as `***`.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Secret(String);
+
+impl Secret {
+    pub fn new(text: impl Into<String>) -> Self {
+        Self(text.into())
+    }
+
+    /// Whether the secret could be part of any text by chance.
+    pub fn is_short(&self) -> bool {
+        self.0.len() < 8
+    }
+
+    /// Masks the secret in a response body, also if it is JSON-escaped. A short secret is only
+    /// masked as a whole word. If the body has the secret, bytes that are not UTF-8 are replaced.
+    #[must_use]
+    pub fn redact_bytes(&self, body: Vec<u8>) -> Vec<u8> {
+        let text = String::from_utf8_lossy(&body);
+        let secret = Self::new(self.0.trim());
+        let plain = secret.redact_text(&text);
+        let escaped = secret.redact_json(plain.as_deref().unwrap_or(&text));
+        escaped.or(plain).map_or(body, String::into_bytes)
+    }
+
+    fn redact_text(&self, text: &str) -> Option<String> {
+        let ranges = self.find_ranges(text);
+        (!ranges.is_empty()).then(|| redact_ranges(text, ranges))
+    }
+
+    /// JSON has several escapes for each character, so the document and the secret are serialised
+    /// again first.
+    fn redact_json(&self, text: &str) -> Option<String> {
+        let document: Value = text.contains('\\').then(|| serde_json::from_str(text))?.ok()?;
+        let quoted = Value::from(self.expose()).to_string();
+        let escaped = quoted.strip_prefix('"')?.strip_suffix('"')?;
+        Self::new(escaped).redact_text(&document.to_string())
+    }
+
+    /// The byte ranges of the secret in `text`, which can overlap. A short secret only matches as a
+    /// whole word.
+    pub fn find_ranges(&self, text: &str) -> Vec<Range<usize>> {
+        if self.0.is_empty() || !text.contains(&self.0) {
+            return Vec::new();
+        }
+        let is_in_word = |range: &Range<usize>| {
+            text[..range.start].ends_with(char::is_alphanumeric)
+                || text[range.end..].starts_with(char::is_alphanumeric)
+        };
+        let starts = text.char_indices().map(|(start, _)| start);
+        let starts = starts.filter(|start| text[*start..].starts_with(&self.0));
+        let ranges = starts.map(|start| start..start + self.0.len());
+        ranges.filter(|range| !(self.is_short() && is_in_word(range))).collect()
+    }
+
+    /// The secret itself. Only for the code that sends it.
+    pub fn expose(&self) -> &str {
+        &self.0
+    }
+}
+
+/// Masks all `ranges` at once, since one mask could keep another secret from being recognised.
+pub fn redact_ranges(text: &str, mut ranges: Vec<Range<usize>>) -> String {
+    ranges.sort_by_key(|range| range.start);
+    let (mut redacted, mut end) = (String::new(), 0);
+    for range in ranges {
+        if let Some(before) = text.get(end..range.start) {
+            redacted.extend([before, "***"]);
+        }
+        end = end.max(range.end);
+    }
+    redacted + &text[end..]
+}
+
+/// Whether a user name for git looks like a token: it is long, and not an email address.
+pub fn looks_like_token(user: &str) -> bool {
+    user.len() >= 20 && !user.contains('@')
+}
+
+impl fmt::Debug for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("***")
+    }
+}
+
+impl fmt::Display for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("***")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_body_in_another_encoding_is_masked_too() {
+        let secret = Secret::new("0123456789abcdefghij");
+        let body = secret.redact_bytes(b"ung\xfcltig: 0123456789abcdefghij".to_vec());
+        assert_eq!(body, "ung\u{fffd}ltig: ***".as_bytes());
+        assert_eq!(secret.redact_bytes(b"\xfc".to_vec()), b"\xfc");
+    }
+
+    #[test]
+    fn secrets_print_as_a_mask() {
+        let secret = Secret::new("hunter2");
+        assert_eq!(format!("{secret} {secret:?}"), "*** ***");
+        assert_eq!(secret.expose(), "hunter2");
+    }
+
+    #[test]
+    fn secret_is_redacted_in_response_bodies() {
+        let redact = |text: &str| Secret::new("s3cret-t0ken").redact_bytes(text.into());
+        assert_eq!(redact("s3cret-t0ken has expired"), b"*** has expired");
+        assert_eq!(redact("another"), b"another");
+        assert_eq!(Secret::new("ab12cd34ab12").redact_bytes("ab12cd34ab12cd34ab12".into()), b"***");
+        assert_eq!(
+            Secret::new("pass").redact_bytes("bad password u:pass".into()),
+            b"bad password u:***"
+        );
+    }
+
+    #[test]
+    fn json_escaped_secret_is_redacted() {
+        for (secret, repeated) in [
+            ("hunter2hunter2\n", "hunter2hunter2"),
+            ("hunter2\thunter2", r"hunter2\thunter2"),
+            ("hunter2&\"/hunter2", r#"hunter2\u0026\"\/hunter2"#),
+        ] {
+            let body = format!(r#"{{"message":"wrong {repeated}"}}"#).into_bytes();
+            assert_eq!(Secret::new(secret).redact_bytes(body), br#"{"message":"wrong ***"}"#);
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! Patterns that match releases of providers or modules: `ADDRESS[@CONSTRAINT]`, with `*` allowed
+//! for parts of the address.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::address::{ModuleAddr, ModulePattern, PerTool, ProviderAddr, ProviderPattern};
+use crate::settings::project_file::suggestion::find_similar_provider;
+use crate::version::{ModuleConstraints, ModuleVersion, Prereleases, Version, VersionConstraints};
+
+/// Providers with all their published versions, or with `None` if these are unknown.
+pub(crate) type KnownProviders = BTreeMap<ProviderAddr, Option<BTreeSet<Version>>>;
+
+/// Releases of providers or modules.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ReleasePattern {
+    Provider(PerTool<ProviderPattern>, VersionConstraints),
+    Module(PerTool<ModulePattern>, ModuleConstraints),
+}
+
+impl ReleasePattern {
+    /// The end of the message "matches no …", if the pattern probably has a typo. Patterns for
+    /// unrelated providers or for all future versions may be precautions, and are not reported.
+    pub(super) fn likely_typo(&self, label: &str, known: &KnownProviders) -> Option<String> {
+        let Self::Provider(pattern, constraints) = self else {
+            return None;
+        };
+        let mut matching =
+            known.iter().filter(|(addr, _)| pattern.any(|it| it.matches(addr))).peekable();
+        if matching.peek().is_none() {
+            let similar = find_similar_provider(label, known.keys())?;
+            return Some(format!("provider of the mirror; did you mean `{similar}`?"));
+        }
+        let allows = |version: &Version| constraints.allows(version, Prereleases::Included);
+        let is_met =
+            matching.any(|(_, known)| known.as_ref().is_none_or(|it| it.iter().any(allows)));
+        let is_typo = !is_met && !allows(&Version::new(u64::MAX, 0, 0));
+        is_typo.then(|| "published version".to_owned())
+    }
+
+    pub fn matches_provider(&self, addr: &ProviderAddr, version: &Version) -> bool {
+        match self {
+            Self::Provider(pattern, constraints) => {
+                pattern.any(|pattern| pattern.matches(addr))
+                    && constraints.allows(version, Prereleases::Included)
+            }
+            Self::Module(..) => false,
+        }
+    }
+
+    pub fn matches_module(&self, addr: &ModuleAddr, version: &ModuleVersion) -> bool {
+        match self {
+            Self::Module(pattern, constraints) => {
+                pattern.any(|pattern| pattern.matches(addr)) && constraints.allows(version)
+            }
+            Self::Provider(..) => false,
+        }
+    }
+}
