@@ -8,12 +8,13 @@
 //!
 //! # Where things are
 //!
-//! Each folder is a subject. A module uses only those below it in this table, which a test checks.
+//! Each folder is a subject. A module uses only those that follow it in this table, which a test
+//! checks.
 //!
 //! | layer | module | holds |
 //! |---|---|---|
 //! | interface | `cli` | arguments, one file per command, the `Session`, and all output |
-//! | use cases | `mirror` | filling, pruning and verifying a mirror |
+//! | use cases | `mirror` | filling, pruning and verifying a mirror; which signing keys it trusts |
 //! | | `project` | `install`, `lock`, `verify`, `outdated` and `list` for root modules |
 //! | | `login` | `login`, `logout` and `auth status`: OAuth with PKCE, the callback server |
 //! | packages | `module` | module versions, getters (http, buckets, OCI, files, git), `modules.json` |
@@ -25,7 +26,7 @@
 //! | | `bucket`, `oci` | clients for S3, GCS and Azure; for OCI registries, with Docker's logins |
 //! | | `registry` | service discovery, `providers.v1`, `modules.v1`, the network mirror protocol |
 //! | | `credentials` | finding and storing tokens: variables, the file, helpers, the keyring |
-//! | | `signature` | OpenPGP, SHA256SUMS, and the known keys of providers |
+//! | | `signature` | OpenPGP signatures of SHA256SUMS; the file of known keys |
 //! | inputs | `configuration` | reading `.tf` files, evaluating sources, finding root modules |
 //! | | `settings` | the environment, the CLI configuration (`.terraformrc`), `provender.hcl` |
 //! | | `lockfile` | the formats of `.terraform.lock.hcl` and of the module lock |

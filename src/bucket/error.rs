@@ -151,8 +151,11 @@ pub(crate) fn transfer_error(
             DiskError::wrap(action, location)(io::Error::other(error))
         }
         TransferError::TooLarge { .. } => {
-            let (message, advice) = (error.to_string(), ExitCode::Verification.into());
-            DiskError::wrap(action, location)(io::Error::other(RemoteIoError { message, advice }))
+            let (message, classification) = (error.to_string(), ExitCode::Verification.into());
+            DiskError::wrap(action, location)(io::Error::other(RemoteIoError {
+                message,
+                classification,
+            }))
         }
     }
 }
@@ -166,8 +169,8 @@ pub(crate) fn config_error(
     let cause = error.source().map_or_else(|| error.to_string(), ToString::to_string);
     let cause = redact_quoted(&cause);
     let message = format!("its settings in the environment cannot be used: {cause}");
-    let advice = ExitCode::Authentication.hint(kind.credentials_hint());
-    DiskError::wrap("open", location)(io::Error::other(RemoteIoError { message, advice }))
+    let classification = ExitCode::Authentication.hint(kind.credentials_hint());
+    DiskError::wrap("open", location)(io::Error::other(RemoteIoError { message, classification }))
 }
 
 /// The connector masks secrets in error responses, but not in successful ones that the library
@@ -192,7 +195,7 @@ pub(crate) fn is_not_found(error: &object_store::Error) -> bool {
 fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
     let mut causes = std::iter::successors(error.source(), |cause| (*cause).source());
     if let Some(cause) = causes.find_map(|cause| cause.downcast_ref::<HttpError>()) {
-        let advice = match () {
+        let classification = match () {
             () if matches!(cause, HttpError::NoBucketCredentials) => {
                 StoreErrorKind::InvalidCredentials.classify(kind)
             }
@@ -201,7 +204,7 @@ fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
             }
             () => cause.classify(),
         };
-        return RemoteIoError { message: with_causes(cause), advice };
+        return RemoteIoError { message: with_causes(cause), classification };
     }
     let text = error.to_string();
     let error_kind = StoreErrorKind::from_error(error);
@@ -210,7 +213,7 @@ fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
         (Some(code), None) => format!("the server responded with `{code}`"),
         (None, _) => error_kind.message().to_owned(),
     };
-    RemoteIoError { message, advice: error_kind.classify(kind) }
+    RemoteIoError { message, classification: error_kind.classify(kind) }
 }
 
 /// The code in the response that an error quotes. A failed deletion has it as `(code: …)`.

@@ -100,7 +100,6 @@ impl ModuleReleaseIndex {
     }
 
     /// Records which package a registry returned for a version. Blocks.
-    #[expect(clippy::missing_panics_doc, reason = "texts always make JSON")]
     pub fn insert(
         &self,
         addr: &ModuleAddr,

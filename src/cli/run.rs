@@ -78,7 +78,7 @@ fn running_command(args: &[OsString]) -> RunningCommand {
             Some(option) if is_bare && option.get_action().takes_values() => drop(words.next()),
             Some(_) => {}
             None if word.starts_with("--") => {
-                command_args.extend(word.splitn(2, '=').map(str::to_owned))
+                command_args.extend(word.splitn(2, '=').map(str::to_owned));
             }
             None => command_args.push(word.to_string()),
         }

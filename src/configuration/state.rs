@@ -27,9 +27,10 @@ use crate::address::{ProviderAddr, ProviderSource, Tool, clean_path};
 use crate::configuration::root_module::{DEFAULT_WORKSPACE, RootModule};
 use crate::configuration::scan::StateLocation;
 use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs;
 use crate::fs::{ReadRoot, ReadRootError, RootedPath};
+use crate::json;
 use crate::json::JsonError;
-use crate::{fs, json};
 
 /// The maximum size of a state file in bytes.
 pub(crate) const MAX_BYTES: u64 = 512 << 20;

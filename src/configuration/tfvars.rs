@@ -16,9 +16,10 @@ use std::path::Path;
 use crate::configuration::eval::{
     InputValue, ModuleInputs, ValueRestriction, is_state_file, parse_tfvars,
 };
+use crate::fs;
 use crate::fs::{LinkedFile, ReadRoot, ResolvedPath};
+use crate::hcl;
 use crate::hcl::MAX_HCL_BYTES;
-use crate::{fs, hcl};
 
 /// Adds the values of the files in `dir` to `inputs`. As in the tools, later files take precedence.
 pub(crate) fn load_auto_tfvars(dir: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {

@@ -47,8 +47,8 @@ pub struct HostCredentials {
 #[derive(Debug, Clone, Default)]
 pub struct Credentials {
     entries: BTreeMap<Hostname, Entry>,
-    /// Tokens that the tools do not read either, by the file that has them.
-    ignored_files: BTreeMap<Hostname, PathBuf>,
+    /// The file of each token that is not read, as in the tools, because `TF_CLI_CONFIG_FILE` is set.
+    ignored_token_files: BTreeMap<Hostname, PathBuf>,
     helper: Option<CredentialsHelper>,
     cache: Arc<SingleFlightCache<Hostname, Option<HostCredentials>>>,
 }
@@ -62,7 +62,7 @@ struct Entry {
 
 impl Credentials {
     /// Collects the entries of variables and files. If two variables are for the same host, the
-    /// later one is used. A variable replaces a `credentials` block, even if it is empty.
+    /// last in the environment is used. A variable replaces a `credentials` block, even if it is empty.
     pub fn new(environment: &Environment, config: &CliConfig) -> Self {
         let blocks = config.credentials.iter().map(|(host, entry)| {
             let source = CredentialsSource::File(entry.location.clone());
@@ -72,8 +72,8 @@ impl Credentials {
             let source = CredentialsSource::Variable(name.to_owned());
             Some((parse_token_variable(name)?, Entry { token: Some(Secret::new(value)), source }))
         });
-        let ignored_files = config.unread_credentials.clone();
-        Self { entries: blocks.chain(variables).collect(), ignored_files, ..Self::default() }
+        let ignored_token_files = config.ignored_token_files.clone();
+        Self { entries: blocks.chain(variables).collect(), ignored_token_files, ..Self::default() }
     }
 
     /// Uses `helper` for hosts without an entry in variables and files.
@@ -120,7 +120,8 @@ impl Credentials {
 
     /// Why a stored token for this host is not used, if there is one.
     fn ignored_token_reason(&self, host: &Hostname) -> Option<String> {
-        let file = self.ignored_files.get(host).filter(|_| !self.entries.contains_key(host))?;
+        let file =
+            self.ignored_token_files.get(host).filter(|_| !self.entries.contains_key(host))?;
         Some(format!(
             "the token for `{host}` in `{}` is not used, because `TF_CLI_CONFIG_FILE` is set",
             file.display()
@@ -129,7 +130,7 @@ impl Credentials {
 
     /// Why stored tokens are not used, one reason for each host.
     pub fn ignored_token_warnings(&self) -> impl Iterator<Item = String> {
-        self.ignored_files.keys().filter_map(|host| self.ignored_token_reason(host))
+        self.ignored_token_files.keys().filter_map(|host| self.ignored_token_reason(host))
     }
 
     /// Runs the credentials helper, bypassing the cache, variables and files. `None` without a
@@ -141,7 +142,7 @@ impl Credentials {
         let Some(helper) = &self.helper else {
             return Ok(None);
         };
-        let token = helper.get(host).await?.as_ref().and_then(sanitize_token);
+        let token = helper.get(host).await?.as_ref().and_then(usable_token);
         let source = || CredentialsSource::Helper(helper.name().to_owned());
         Ok(token.map(|token| HostCredentials { token, source: source() }))
     }
@@ -150,7 +151,7 @@ impl Credentials {
     pub fn configured_token(&self, host: &Hostname) -> Option<HostCredentials> {
         let entry = self.entries.get(host)?;
         Some(HostCredentials {
-            token: sanitize_token(entry.token.as_ref()?)?,
+            token: usable_token(entry.token.as_ref()?)?,
             source: entry.source.clone(),
         })
     }
@@ -162,7 +163,7 @@ impl Credentials {
 
     /// The source that ends the search for this host without a usable token: an empty variable, or
     /// a block without a string `token`. Used in error messages after a host has refused a request.
-    pub fn empty_source(&self, host: &Hostname) -> Option<&CredentialsSource> {
+    pub fn source_without_usable_token(&self, host: &Hostname) -> Option<&CredentialsSource> {
         self.entries
             .get(host)
             .filter(|_| self.configured_token(host).is_none())
@@ -172,7 +173,7 @@ impl Credentials {
 
 /// The token without surrounding white space, such as the line break at the end of a file. `None`
 /// if it is empty or not valid in a header, which would make every request fail (facts/login 2.7).
-pub(crate) fn sanitize_token(token: &Secret) -> Option<Secret> {
+pub(crate) fn usable_token(token: &Secret) -> Option<Secret> {
     let text = token.expose().trim();
     (!text.is_empty() && !text.contains(char::is_control)).then(|| Secret::new(text))
 }
@@ -216,7 +217,7 @@ mod tests {
             assert_eq!(actual.as_ref().map(|actual| actual.token.expose()), token);
             let description = match actual {
                 Some(actual) => actual.source.to_string(),
-                None => credentials.empty_source(&host).unwrap().to_string(),
+                None => credentials.source_without_usable_token(&host).unwrap().to_string(),
             };
             assert!(description.contains(source), "{description}");
         }

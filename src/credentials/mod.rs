@@ -25,6 +25,6 @@ pub(crate) use helper::{
 pub(crate) use keyring::KeyringError;
 pub(crate) use keyring_hosts::KeyringHosts;
 pub use lookup::Credentials;
-pub(crate) use lookup::{CredentialsSource, sanitize_token};
+pub(crate) use lookup::{CredentialsSource, usable_token};
 pub(crate) use token_storage::TokenStorage;
 pub use token_variable::token_variable_name;

@@ -20,6 +20,7 @@ pub struct Problem {
 
 impl Problems {
     /// Problems without snippets.
+    #[cfg(test)]
     pub fn from_messages(problems: &[impl ToString]) -> Self {
         problems.iter().map(|problem| (problem.to_string(), None)).collect()
     }

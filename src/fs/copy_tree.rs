@@ -6,7 +6,9 @@ use std::{fmt, fs, io};
 use walkdir::DirEntry;
 
 use crate::fs::copy::copy_file;
-use crate::fs::error::{DiskError, SymlinkInPathError, not_regular_file_error, special_file_error};
+use crate::fs::error::{
+    DiskError, SymlinkInPathError, not_regular_file_error, unsupported_file_type_error,
+};
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
 use crate::fs::system::DirPair;
@@ -147,7 +149,7 @@ impl Copier<'_> {
         let copy_error = DiskError::wrap("copy", from);
         match self.options.symlinks {
             Symlinks::Preserve if kind.is_symlink() => copy_link(from, to),
-            Symlinks::Preserve => Err(copy_error(special_file_error())),
+            Symlinks::Preserve => Err(copy_error(unsupported_file_type_error())),
             Symlinks::Resolve => self
                 .copy_regular_file(&resolve_file_within(self.from, from).map_err(copy_error)?, to),
             Symlinks::Refuse => Err(copy_error(not_regular_file_error())),

@@ -40,7 +40,7 @@ impl DiskError {
 pub(crate) struct RemoteIoError {
     pub message: String,
     /// Replaces the exit code and hints of a local I/O error.
-    pub advice: Classification,
+    pub classification: Classification,
 }
 
 /// A symbolic link among the components of a path. Writing through it would break promise 2.
@@ -57,7 +57,7 @@ pub(super) enum WalkLimitError {
     Entries(usize),
 }
 
-pub(super) fn special_file_error() -> io::Error {
+pub(super) fn unsupported_file_type_error() -> io::Error {
     io::Error::other("it is not a file, directory or link")
 }
 
@@ -69,7 +69,7 @@ impl Classify for DiskError {
     fn classify(&self) -> Classification {
         let cause = self.source.get_ref().and_then(|cause| cause.downcast_ref::<RemoteIoError>());
         if let Some(remote) = cause {
-            return remote.advice.clone();
+            return remote.classification.clone();
         }
         ExitCode::Local.hints(io_error_hint(&self.source))
     }

@@ -22,7 +22,7 @@ pub struct FileLock {
 impl FileLock {
     /// Locks the file at `path` and creates it if it is missing. Waits for other processes, and
     /// calls `on_wait` once after a second. Blocks until the lock is free or the user stops the
-    /// program ([`cancel_lock_waits`]).
+    /// program (`cancel_lock_waits`).
     ///
     /// If the file system does not support locks, this logs a warning and the lock counts as held.
     pub fn exclusive(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
@@ -65,11 +65,11 @@ pub(super) struct InUseMarker {
 }
 
 impl InUseMarker {
-    /// Anyone who can read a file can lock it first, so it stays unlocked after this many attempts.
+    /// After this many lost races, the file is used without a lock: anyone who can read it can win.
     pub(super) const MAX_ATTEMPTS: usize = 10;
 
-    /// Locks the file; `false` if another process has just taken it for a leftover. On file systems
-    /// without locks, the age decides whether it is a leftover.
+    /// Locks the file; `false` if another process is deleting it as stale. On file systems
+    /// without locks, its age decides whether it is stale.
     pub(super) fn mark(&mut self, file: &File, path: &Path) -> bool {
         match file.try_lock() {
             Ok(()) => path.symlink_metadata().is_ok(),
@@ -109,7 +109,7 @@ pub(super) fn interpret_try_lock(
         Ok(()) => Ok(Some(true)),
         Err(TryLockError::WouldBlock) => Ok(None),
         Err(TryLockError::Error(error)) if system::is_locking_unsupported(&error) => {
-            // Each message is shown once, so this one names the file system, not the file.
+            // The printer drops repeated warnings, so this one names the file system, not the file.
             let root = system::mount_point(path).display();
             tracing::warn!(
                 "the file system at `{root}` does not support locks; continuing without them"

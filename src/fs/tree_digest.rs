@@ -11,7 +11,7 @@ use sha2::{Digest, Sha256};
 use walkdir::DirEntry;
 
 use crate::fs::digest::MAX_PACKAGE_SIZE;
-use crate::fs::error::{DiskError, special_file_error};
+use crate::fs::error::{DiskError, unsupported_file_type_error};
 use crate::fs::read::open_file;
 use crate::fs::read_buffer::ReadBuffer;
 use crate::fs::system;
@@ -69,7 +69,7 @@ impl TreeHasher {
         } else if kind.is_file() {
             self.add_file(entry, copy)?;
         } else {
-            return Err(DiskError::wrap("read", path)(special_file_error()));
+            return Err(DiskError::wrap("read", path)(unsupported_file_type_error()));
         }
         Ok(())
     }

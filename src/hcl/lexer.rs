@@ -355,7 +355,7 @@ fn number_length(text: &str) -> usize {
             }
             b'0'..=b'9' => offset += 1,
             b'e' | b'E' if text.get(exponent).is_some_and(u8::is_ascii_digit) => {
-                offset = exponent + 1
+                offset = exponent + 1;
             }
             _ => break,
         }

@@ -1,14 +1,14 @@
 //! HCL's native syntax, as `terraform` and `tofu` read it.
 //!
 //! [`scan`] finds the arguments and blocks of a file. [`parse_expression`] parses the few
-//! expressions that are needed. `constant` evaluates constant expressions, and `constant_file`
+//! expressions that are needed. `constant` evaluates constant expressions, and `decoder`
 //! reads files that have only those, such as lock files. Full evaluation is in
 //! `configuration::eval`.
 //!
 //! [`v1`] is a separate parser for HCL 1, the language of the CLI configuration.
 
 mod constant;
-mod constant_file;
+mod decoder;
 mod expression;
 mod large_stack;
 mod lexer;
@@ -19,8 +19,8 @@ mod template;
 pub mod v1;
 
 pub(crate) use constant::{Constant, MAX_VALUE_DEPTH};
-pub use constant_file::HclFileError;
-pub(crate) use constant_file::{HclMessage, HclProblem, HclProblems, read_hcl_file};
+pub use decoder::HclFileError;
+pub(crate) use decoder::{HclDecoder, HclMessage, HclProblem, read_hcl_file};
 pub(crate) use expression::{
     BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Splat, TemplatePart,
     UnaryOperator,

@@ -17,7 +17,7 @@ use crate::http::error::HttpError;
 use crate::http::origin;
 use crate::http::request_body::RequestBody;
 use crate::http::response::header_str;
-use crate::http::retry::{is_transient_status, parse_retry_after};
+use crate::http::retry_policy::{is_transient_status, parse_retry_after};
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 use crate::secret::{RedactedUrl, Secret};
 

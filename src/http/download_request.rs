@@ -5,7 +5,7 @@ use url::Url;
 
 use crate::hash::Sha256Digest;
 use crate::http::range_download::RangeSource;
-use crate::http::retry::RetryPolicy;
+use crate::http::retry_policy::RetryPolicy;
 use crate::secret::Secret;
 
 /// Receives the progress of a download.

@@ -2,7 +2,7 @@
 //!
 //! [`Client`] reads small responses into memory (`get`, `post`) and streams packages to disk
 //! (`download`, `transfer`). `attempt` sends a request and follows its redirects. `access` decides
-//! which credentials and networks it may use. See also `retry`, `proxy` and `tls_config`.
+//! which credentials and networks it may use. See also `retry_policy`, `proxy` and `tls_config`.
 //!
 //! Only this module creates `reqwest` clients. It interprets statuses only to decide on retries:
 //! the protocol clients know what a 404 means. It follows facts/providers on discovery (1.5 to
@@ -51,8 +51,8 @@ mod rate_limiter;
 mod request_body;
 mod response;
 mod resume;
-mod retry;
 mod retry_loop;
+mod retry_policy;
 mod single_flight_cache;
 mod speed_monitor;
 #[cfg(test)]
@@ -86,7 +86,7 @@ pub(crate) use proxy::{Proxies, ProxyUrl};
 pub(crate) use range_download::RangeSource;
 pub use request_body::RequestBody;
 pub(crate) use response::Response;
-pub use retry::RetryPolicy;
+pub use retry_policy::RetryPolicy;
 pub(crate) use single_flight_cache::SingleFlightCache;
 pub(crate) use speed_monitor::SpeedMonitor;
 pub(crate) use transport_error::{TransportError, TransportErrorKind};

@@ -8,7 +8,7 @@ use url::Url;
 use crate::http::attempt::AttemptError;
 use crate::http::client::Client;
 use crate::http::rate_limiter::{Permit, RateLimiter};
-use crate::http::retry::RetryPolicy;
+use crate::http::retry_policy::RetryPolicy;
 
 pub(crate) struct Attempts<'a> {
     url: &'a Url,

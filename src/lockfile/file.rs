@@ -88,7 +88,7 @@ impl LockFileText {
         source: HclFileError,
     ) -> LockFileError {
         let Some(outside_error) = self.outside_error else {
-            let source = source.unquoted_if(path.is_symlink());
+            let source = source.without_snippets_if(path.is_symlink());
             return LockFileError::Invalid { name, path: path.to_owned(), source };
         };
         let error = ExitCode::Local.error(format!("the lock file `{}` is invalid", path.display()));

@@ -243,7 +243,7 @@ fn warn_about_shadowing(
     let overriding_source = credentials
         .configured_token(host)
         .map(|credential| credential.source)
-        .or_else(|| credentials.empty_source(host).cloned());
+        .or_else(|| credentials.source_without_usable_token(host).cloned());
     if let Some(source) = overriding_source {
         tracing::warn!("{source} is set and hides the new token from all tools");
     }

@@ -40,7 +40,7 @@ pub(crate) async fn auth_status(
 }
 
 async fn host_status(host: Hostname, credentials: &Credentials) -> HostStatus {
-    let unusable = credentials.empty_source(&host).cloned();
+    let unusable = credentials.source_without_usable_token(&host).cloned();
     let mut failure = None;
     let mut credential = credentials.configured_token(&host);
     if credential.is_none() && unusable.is_none() {
@@ -65,7 +65,7 @@ pub(crate) async fn auth_token(
     if let Some(credential) = credentials.configured_token(host) {
         return Ok(credential.token);
     }
-    if let Some(source) = credentials.empty_source(host) {
+    if let Some(source) = credentials.source_without_usable_token(host) {
         let error = ExitCode::Authentication.error(format!("{source} has no usable token"));
         let hint = "fix the token there; it must be text without control characters";
         return Err(error.hint(hint));

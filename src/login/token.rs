@@ -8,7 +8,7 @@ use serde_json::Value;
 use url::Url;
 
 use crate::address::Hostname;
-use crate::credentials::sanitize_token;
+use crate::credentials::usable_token;
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use crate::http::{Client, GetRequest};
 use crate::login::authorization_code::BrowserMode;
@@ -78,7 +78,7 @@ fn parse_token_input(host: &Hostname, entered: io::Result<Secret>) -> Result<Sec
 
 /// Removes white space around a pasted token. White space within it is part of the token.
 fn trim_token(host: &Hostname, raw: &Secret) -> Result<Secret, Diagnostic> {
-    let token = sanitize_token(raw);
+    let token = usable_token(raw);
     token.ok_or_else(|| invalid_token_error(host))
 }
 

@@ -16,7 +16,7 @@ use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::error::ModuleInstallError;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::lock_check::ModuleLockCheck;
-use crate::module::manifest::{ModuleRecord, ModulesManifest};
+use crate::module::manifest_format::{ModuleRecord, ModulesManifest};
 use crate::module::modules_dir::ModulesDir;
 use crate::module::resolver::ModuleResolver;
 use crate::module::verify::check_installed_files;

@@ -1,6 +1,6 @@
 //! Modules: selects their versions, fetches their packages and installs them.
 //!
-//! - `install` fills `.terraform/modules` (`modules_dir`, `manifest`); `install_by_address`
+//! - `install` fills `.terraform/modules` (`modules_dir`, `manifest_format`); `install_by_address`
 //!   installs
 //!   one module into a directory.
 //! - `visitor` follows the calls of a module tree, for `install`, `lock` and `mirror`.
@@ -19,7 +19,7 @@ mod install;
 mod install_by_address;
 mod job;
 mod lock_check;
-mod manifest;
+mod manifest_format;
 mod mismatch;
 mod modules_dir;
 mod package_source;
@@ -45,7 +45,7 @@ pub(crate) use lock_check::{
     ModuleLockGap, find_lock_entry, find_lock_gap, module_lock_differs, pins_package,
     read_module_lock, read_module_lock_in,
 };
-pub use manifest::{ModuleRecord, ModulesManifest, ModulesManifestError};
+pub use manifest_format::{ModuleRecord, ModulesManifest, ModulesManifestError};
 pub(crate) use mismatch::{ModuleMismatch, describe_identity};
 pub(crate) use modules_dir::ModulesDir;
 pub(crate) use package_source::ModulePackageSource;

@@ -8,7 +8,7 @@ use crate::diagnostic::{Diagnostic, ResultExt};
 use crate::fs;
 use crate::fs::{DiskError, FileLock, ReadRoot, RootedPath, run_blocking};
 use crate::module::getter::local_directory;
-use crate::module::manifest::{MODULES_MANIFEST_NAME, ModuleRecord, ModulesManifest};
+use crate::module::manifest_format::{MODULES_MANIFEST_NAME, ModuleRecord, ModulesManifest};
 use crate::report::Reporter;
 
 /// The manifest of several thousand modules has a few hundred kilobytes.

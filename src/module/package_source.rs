@@ -17,7 +17,7 @@ pub(crate) enum ModulePackageSource {
 }
 
 impl ModulePackageSource {
-    /// Identifies uses of the same package by their exact text, as the tools do (facts 1.6).
+    /// Identifies uses of the same package by their exact text, as the tools do (facts/modules 1.6).
     pub(crate) fn key(&self) -> String {
         match self {
             Self::Source(module) => module.module.package().to_owned(),

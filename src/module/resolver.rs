@@ -150,7 +150,7 @@ impl ModuleResolver {
         };
         match (&self.getter.http, url) {
             (Some(http), Some(url)) if call.is_first_party => {
-                http.access_rules().add_user_origin(&url)
+                http.access_rules().add_user_origin(&url);
             }
             (Some(http), Some(url)) => http.access_rules().add_third_party_registry(&url),
             (None, _) | (_, None) => {}

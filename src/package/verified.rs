@@ -51,7 +51,7 @@ pub enum LockMatch {
 
 impl VerifiedPackage {
     /// Only for `authenticate` and `IntactArchive`.
-    pub(crate) fn new(
+    pub(super) fn new(
         package: FetchedPackage,
         verdict: Verdict,
         h1_zip: OnceLock<PackageHash>,

@@ -158,7 +158,7 @@ async fn find_serving_method(
                 return Ok(());
             }
             Err(error) if error.is_not_found() => {
-                method.fails_in_tools = error.is_fatal_for_terraform()
+                method.fails_in_tools = error.is_fatal_for_terraform();
             }
             Err(error) => return Err(to_error(error)),
         }

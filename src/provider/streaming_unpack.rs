@@ -118,7 +118,7 @@ fn unpack(
             tracing::info!(
                 "cannot read `{}` during the download, so it is read afterwards: {error}",
                 path.display()
-            )
+            );
         })
         .ok()
 }

@@ -19,7 +19,7 @@ const MAX_GIT_FILE_BYTES: u64 = 16 << 10;
 pub(crate) struct Checkout {
     home: Option<PathBuf>,
     /// Whether the command works in a home directory that is a repository itself.
-    is_home_a_checkout: bool,
+    is_home_a_repository: bool,
     /// Where the command works outside of a repository, for example in a container image.
     non_git_roots: Vec<PathBuf>,
 }
@@ -29,12 +29,12 @@ impl Checkout {
     pub(crate) fn from_working_dirs(dirs: &[&Path], home: Option<&Path>) -> Self {
         let home = home.and_then(|home| home.canonicalize().ok());
         let dirs = dirs.iter().filter_map(|dir| dir.canonicalize().ok());
-        let mut checkout = Self { home, is_home_a_checkout: false, non_git_roots: Vec::new() };
+        let mut checkout = Self { home, is_home_a_repository: false, non_git_roots: Vec::new() };
         for dir in dirs {
             match find_repository_root(&dir, None) {
                 Some(root) => {
                     let home = checkout.home.as_deref();
-                    checkout.is_home_a_checkout |=
+                    checkout.is_home_a_repository |=
                         home.is_some_and(|home| root == home || is_submodule(&root, home));
                 }
                 None => checkout.non_git_roots.extend(non_git_root(&dir, checkout.home.as_deref())),
@@ -51,7 +51,7 @@ impl Checkout {
 
     /// Whether `path` is inside a checkout, or passes through a symlink in one.
     pub(crate) fn contains(&self, path: &Path) -> bool {
-        let home = self.home.as_deref().filter(|_| !self.is_home_a_checkout);
+        let home = self.home.as_deref().filter(|_| !self.is_home_a_repository);
         let is_inside = |real: &Path| {
             nearest_repository_root(real, home).is_some()
                 || self.non_git_roots.iter().any(|root| real.starts_with(root))

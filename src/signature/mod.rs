@@ -5,6 +5,9 @@
 //!   and `certificate` decides whether they may sign.
 //! - `shasums`: [`Shasums`], the parsed document.
 //! - `known_signers`: [`KnownSigners`], the keys that each provider has used before.
+//!
+//! A download may be signed by any key that its registry lists. Only mirrors also require a known
+//! key; `TrustPolicy` in `mirror` decides that.
 
 mod certificate;
 mod error;

@@ -99,7 +99,7 @@ async fn host_report(sources: &PackageSources, queried: QueriedHost) -> HostRepo
 
 /// The credentials source that would be used for a host, never the token.
 async fn describe_credentials(credentials: &Credentials, host: &Hostname) -> String {
-    match (credentials.for_host(host).await, credentials.empty_source(host)) {
+    match (credentials.for_host(host).await, credentials.source_without_usable_token(host)) {
         (Some(host_credentials), _) => host_credentials.source.to_string(),
         (None, Some(source)) => format!("none: {source} has no usable token"),
         (None, None) => "none".to_owned(),

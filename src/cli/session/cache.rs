@@ -67,9 +67,9 @@ impl SessionCache {
                     let cause = cause.map(|cause| format!(": {cause}")).unwrap_or_default();
                     let text = format!("not using the package cache: {error}{cause}");
                     if self.is_explicit {
-                        tracing::warn!("{text}")
+                        tracing::warn!("{text}");
                     } else {
-                        tracing::info!("{text}")
+                        tracing::info!("{text}");
                     }
                 })
                 .ok()

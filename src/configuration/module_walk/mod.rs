@@ -244,7 +244,7 @@ impl ModuleWalk {
             for call in unresolved {
                 match fetch(&call) {
                     Some((package, dir, version)) => {
-                        self.resolve_call(&call.key, package, dir, version)
+                        self.resolve_call(&call.key, package, dir, version);
                     }
                     None => self.skip_call(&call.key),
                 }
@@ -315,7 +315,7 @@ impl ModuleWalk {
         for ready in ready {
             match self.check_limits().and_then(|()| ready.to_ancestor()) {
                 Ok(parent) => {
-                    next.push((self.read_request(&ready, &parent), ready, Arc::new(parent)))
+                    next.push((self.read_request(&ready, &parent), ready, Arc::new(parent)));
                 }
                 Err(problem) => self.record_failure(&ready.key, &ready.location, problem),
             }
@@ -325,7 +325,7 @@ impl ModuleWalk {
         for ((_, ready, parent), module) in next.into_iter().zip(modules) {
             match module.and_then(|module| self.count_calls(module)) {
                 Ok(module) => {
-                    accepted.push((module, self.module_inputs(&ready, &parent), ready, parent))
+                    accepted.push((module, self.module_inputs(&ready, &parent), ready, parent));
                 }
                 Err(problem) => self.record_failure(&ready.key, &ready.location, problem),
             }

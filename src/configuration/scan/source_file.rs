@@ -6,9 +6,10 @@ use std::sync::Arc;
 use crate::configuration::scan::file_set::{ConfigFile, Syntax};
 use crate::configuration::scan::problem::ConfigProblem;
 use crate::diagnostic::{Location, Position, SourceText, with_causes};
+use crate::fs;
 use crate::fs::{LinkedFile, ReadRoot};
+use crate::hcl;
 use crate::hcl::MAX_HCL_BYTES;
-use crate::{fs, hcl};
 
 /// The maximum size of a JSON file in bytes. Generated files can be several megabytes large.
 const MAX_JSON_BYTES: u64 = 16 << 20;

@@ -1,7 +1,7 @@
 //! Reads a module lock and reports all of its problems.
 //!
 //! The text comes from a repository that may be untrusted. Attacks and their defences,
-//! besides those in `hcl::constant_file`:
+//! besides those in `hcl::decoder`:
 //!
 //! - *A key that leads out of its directory*, because keys are directory names: only a [`CallKey`]
 //!   is accepted.
@@ -20,7 +20,7 @@ use crate::diagnostic::{Hint, hint};
 use crate::hash::{
     CommitIdError, HashScheme, ModuleHash, PackageHash, PackageIdentity, Sha256Digest,
 };
-use crate::hcl::{Attribute, Block, HclFileError, HclMessage, HclProblems, read_hcl_file};
+use crate::hcl::{Attribute, Block, HclDecoder, HclFileError, HclMessage, read_hcl_file};
 use crate::lockfile::modules::locked::{LockedModule, ModuleLock};
 use crate::version::{ModuleVersion, ModuleVersionError};
 
@@ -53,7 +53,7 @@ impl ModuleLock {
 
 struct Reader<'r> {
     lock: ModuleLock,
-    problems: &'r mut HclProblems,
+    problems: &'r mut HclDecoder,
 }
 
 /// The valid arguments of one block.

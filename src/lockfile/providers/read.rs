@@ -1,7 +1,7 @@
 //! Reads a lock file and reports all of its problems (facts/providers 5.1 to 5.7).
 //!
 //! The text comes from a repository that may be untrusted. Attacks and their defences,
-//! besides those in `hcl::constant_file`:
+//! besides those in `hcl::decoder`:
 //!
 //! - *An address or version that leaves its directory*, because both become paths: they are parsed
 //!   into their own types, and only the canonical spelling is accepted.
@@ -16,7 +16,7 @@ use crate::address::{ProviderAddr, Tool};
 use crate::diagnostic::{Classify, Hint, hint};
 use crate::hash::PackageHash;
 use crate::hcl::{
-    Attribute, Block, Expression, HclFileError, HclMessage, HclProblems, read_hcl_file,
+    Attribute, Block, Expression, HclDecoder, HclFileError, HclMessage, read_hcl_file,
 };
 use crate::lockfile::providers::locks::{Locks, ProviderLock};
 use crate::version::{Version, VersionConstraints};
@@ -72,7 +72,7 @@ struct Reader<'r> {
     tool: Tool,
     non_canonical: NonCanonicalConstraints,
     locks: Locks,
-    problems: &'r mut HclProblems,
+    problems: &'r mut HclDecoder,
 }
 
 const NO_VERSION: &str = "`version` is missing";

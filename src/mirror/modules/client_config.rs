@@ -309,7 +309,7 @@ pub(crate) fn check_client_config(
     match readme {
         ReadmeState::Custom => stray.push(path),
         ReadmeState::Generated if !tree.has_content(&path, far.readme().as_bytes()) => {
-            changed.push(path)
+            changed.push(path);
         }
         ReadmeState::Generated | ReadmeState::Absent => {}
     }

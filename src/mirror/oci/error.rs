@@ -1,4 +1,4 @@
-//! Turns errors of a registry into those of files, with their advice.
+//! Turns errors of a registry into those of files, with their hints.
 
 use std::io;
 use std::path::Path;
@@ -25,6 +25,6 @@ pub(super) fn name_error<'p>(
 }
 
 fn to_disk_error(action: &'static str, location: &Path, error: &impl Classify) -> DiskError {
-    let (message, advice) = (with_causes(error), error.classify());
-    DiskError::wrap(action, location)(io::Error::other(RemoteIoError { message, advice }))
+    let (message, classification) = (with_causes(error), error.classify());
+    DiskError::wrap(action, location)(io::Error::other(RemoteIoError { message, classification }))
 }

@@ -206,11 +206,6 @@ impl MirroredProvider {
         reader.failures.into_iter().next().map_or(Ok(provider), Err)
     }
 
-    /// The unpacked packages, and the links in place of such.
-    pub fn unpacked_or_linked(&self) -> impl Iterator<Item = (&(Version, Platform), &PathBuf)> {
-        self.unpacked.iter().chain(self.linked.iter().map(|(key, path)| (key, path)))
-    }
-
     /// All places where the tools may find a package, with the version that they read there, the usual
     /// ones last.
     pub(crate) fn package_paths(&self) -> impl Iterator<Item = ((Version, Platform), &PathBuf)> {

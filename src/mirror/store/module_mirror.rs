@@ -84,14 +84,17 @@ impl ModuleMirror {
     }
 
     /// The directory of the static registry.
+    #[expect(clippy::unused_self, reason = "like the paths of single packages")]
     pub fn registry_dir(&self) -> PathBuf {
         DIRECTORIES[0].into()
     }
 
+    #[expect(clippy::unused_self, reason = "like the paths of single packages")]
     pub fn repositories_dir(&self) -> PathBuf {
         DIRECTORIES[1].into()
     }
 
+    #[expect(clippy::unused_self, reason = "like the paths of single packages")]
     pub fn archives_dir(&self) -> PathBuf {
         DIRECTORIES[2].into()
     }

@@ -18,7 +18,7 @@ use crate::json;
 use crate::json::JsonError;
 use crate::oci::credentials::credential::OciCredential;
 use crate::secret::Secret;
-use crate::settings::{Environment, is_helper_name};
+use crate::settings::{Environment, is_safe_helper_name};
 
 /// All helpers print this if they have no login for a registry.
 const NOT_FOUND_MESSAGE: &str = "credentials not found in native keychain";
@@ -39,7 +39,7 @@ impl DockerCredentialHelper {
         environment: &Environment,
     ) -> Result<Option<OciCredential>, Diagnostic> {
         let program = format!("docker-credential-{}", self.name);
-        let path = environment.find_program(&program).filter(|_| is_helper_name(&self.name));
+        let path = environment.find_program(&program).filter(|_| is_safe_helper_name(&self.name));
         let Some(path) = path else {
             let file = self.file.display();
             let hint =
@@ -84,7 +84,7 @@ fn parse_credential(output: &[u8]) -> Result<Option<OciCredential>, JsonError> {
     Ok((!is_empty).then_some(OciCredential::Password { username, password: secret }))
 }
 
-/// Helpers print errors to standard output, where a login would be as well.
+/// Helpers print errors to standard output. It is shown unless it may be JSON with a password.
 fn helper_error_message(output: &HelperOutput) -> String {
     let stdout = output.stdout.trim_ascii();
     let is_text = !stdout.is_empty() && !stdout.contains(&b'{');

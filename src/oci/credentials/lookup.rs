@@ -5,7 +5,7 @@ use std::fmt;
 
 use tokio::sync::OnceCell;
 
-use crate::credentials::sanitize_token;
+use crate::credentials::usable_token;
 use crate::diagnostic::Diagnostic;
 use crate::fs::run_blocking;
 use crate::http::SingleFlightCache;
@@ -99,8 +99,8 @@ fn cli_config_entries(settings: &OciSettings) -> Vec<CredentialEntry> {
             }
             OciAuthMethod::Tokens { access, refresh } => {
                 EntrySource::Static(OciCredential::Token {
-                    access: sanitize_token(access),
-                    refresh: sanitize_token(refresh),
+                    access: usable_token(access),
+                    refresh: usable_token(refresh),
                 })
             }
             OciAuthMethod::Helper(name) => helper(name, &block.location),

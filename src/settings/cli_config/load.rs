@@ -47,7 +47,7 @@ pub struct CliConfig {
     /// The files that were read, in that order.
     pub files: Vec<PathBuf>,
     /// The hosts in the credentials file, if `TF_CLI_CONFIG_FILE` keeps the tools from reading it.
-    pub unread_credentials: BTreeMap<Hostname, PathBuf>,
+    pub ignored_token_files: BTreeMap<Hostname, PathBuf>,
 }
 
 impl CliConfig {
@@ -78,7 +78,7 @@ impl CliConfig {
         }
         let hosts = other.config.credentials.into_iter();
         let hosts = hosts.map(|(host, entry)| (host, entry.location.file));
-        Self { unread_credentials: hosts.collect(), ..config }
+        Self { ignored_token_files: hosts.collect(), ..config }
     }
 }
 

@@ -28,7 +28,7 @@ mod warning;
 pub use installation::{InstallationMethod, InstallationMethodKind, ProviderInstallation};
 pub use installation_problem::InstallationProblem;
 pub use load::CliConfig;
-pub(crate) use oci_settings::{OciAuthMethod, OciSettings, is_helper_name};
+pub(crate) use oci_settings::{OciAuthMethod, OciSettings, is_safe_helper_name};
 #[cfg(test)]
 pub(crate) use setting::CredentialsEntry;
 pub(crate) use setting::{HelperSetting, HostServices, TofuSetting, UnsupportedSetting};

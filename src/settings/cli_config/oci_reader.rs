@@ -14,7 +14,7 @@ use crate::settings::cli_config::arguments::{BlockArguments, IgnoredSetting};
 use crate::settings::cli_config::decode::{LabelledBlock, labelled_blocks, objects};
 use crate::settings::cli_config::installation_reader::Syntax;
 use crate::settings::cli_config::oci_settings::{
-    OciAuthMethod, OciCredentials, OciDefaults, OciSettings, is_helper_name,
+    OciAuthMethod, OciCredentials, OciDefaults, OciSettings, is_safe_helper_name,
 };
 use crate::settings::cli_config::setting::SettingLocation;
 use crate::settings::cli_config::warning::CliConfigWarning;
@@ -120,7 +120,7 @@ impl OciReader<'_> {
             let reason = "`discover_ambient_credentials` is `false`";
             self.warn(position, ignored(FILES, reason));
         }
-        if helper.as_deref().is_some_and(|name| !is_helper_name(name)) {
+        if helper.as_deref().is_some_and(|name| !is_safe_helper_name(name)) {
             self.warn(position, ignored(HELPER, invalid_helper_message()));
         }
         Ok(OciDefaults {
@@ -129,7 +129,7 @@ impl OciReader<'_> {
                 (true, true) => Some(files),
                 (true, false) => None,
             },
-            helper: helper.filter(|name| is_helper_name(name)),
+            helper: helper.filter(|name| is_safe_helper_name(name)),
             location: self.location(position),
         })
     }
@@ -159,7 +159,7 @@ fn read_auth(label: &str, arguments: &BlockArguments<'_>) -> Result<OciAuthMetho
         ((None, None), (Some(access), Some(refresh)), None) => {
             Ok(OciAuthMethod::Tokens { access: Secret::new(access), refresh: Secret::new(refresh) })
         }
-        ((None, None), (None, None), Some(name)) if !is_helper_name(name) => {
+        ((None, None), (None, None), Some(name)) if !is_safe_helper_name(name) => {
             Err(ignored(CREDENTIALS, invalid_helper_message()))
         }
         ((None, None), (None, None), Some(_)) if label.contains('/') => {

@@ -32,7 +32,7 @@ pub enum OciAuthMethod {
         access: Secret,
         refresh: Secret,
     },
-    /// The name of a helper, see [`is_helper_name`].
+    /// The name of a helper, see [`is_safe_helper_name`].
     Helper(String),
 }
 
@@ -46,6 +46,6 @@ pub struct OciDefaults {
 }
 
 /// Whether `docker-credential-NAME` can be a program in `PATH`.
-pub(crate) fn is_helper_name(name: &str) -> bool {
+pub(crate) fn is_safe_helper_name(name: &str) -> bool {
     !name.is_empty() && !name.contains(['/', '\\'])
 }

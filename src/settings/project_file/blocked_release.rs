@@ -42,6 +42,7 @@ pub enum AgeScope {
 }
 
 impl BlockedRelease {
+    #[expect(clippy::unnecessary_box_returns, reason = "it keeps the results that carry it small")]
     pub fn new(
         addr: &dyn fmt::Display,
         version: &dyn fmt::Display,

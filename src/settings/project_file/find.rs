@@ -77,7 +77,7 @@ impl LoadedProjectFile {
             Ok(file) => Ok(Self { path, file }),
             Err(error) => {
                 let message = format!("cannot use the project file `{}`", path.display());
-                let error = Diagnostic::from(error.unquoted_if(path.is_symlink()));
+                let error = Diagnostic::from(error.without_snippets_if(path.is_symlink()));
                 Err(error.context(message).with_exit_code(ExitCode::Usage))
             }
         }

@@ -1,7 +1,7 @@
 //! Reads a project file and reports all of its problems.
 //!
 //! The text comes from a repository that may be untrusted. Attacks and their defences,
-//! besides those in `hcl::constant_file`:
+//! besides those in `hcl::decoder`:
 //!
 //! - *A typo that switches a rule off*, such as `dney`: unknown names are refused.
 //! - *A name in another case*, to escape a `deny`: patterns compare names as registries do.
@@ -18,7 +18,7 @@ use crate::address::{
     DirPattern, ModuleAddr, ModulePattern, PerTool, ProviderAddr, ProviderPattern, Tool,
 };
 use crate::diagnostic::Classify;
-use crate::hcl::{Attribute, Block, HclFileError, HclMessage, HclProblems, read_hcl_file};
+use crate::hcl::{Attribute, Block, HclDecoder, HclFileError, HclMessage, read_hcl_file};
 use crate::settings::project_file::age::parse_age;
 use crate::settings::project_file::file::{MirrorEntry, ProjectFile};
 use crate::settings::project_file::release_pattern::ReleasePattern;
@@ -61,7 +61,7 @@ impl ProjectFile {
 struct Reader<'r> {
     file: ProjectFile,
     rules: ReleaseRules,
-    problems: &'r mut HclProblems,
+    problems: &'r mut HclDecoder,
 }
 
 /// The valid arguments of a `provider` or `module` block.
@@ -106,7 +106,7 @@ impl Reader<'_> {
             "min_age" => rules.age.min_age = problems.decode_value(argument, parse_age),
             "not_after" => rules.age.not_after = problems.decode_value(argument, read_timestamp),
             name => {
-                problems.add(argument.offset, unknown_name_message("argument", name, &ARGUMENTS))
+                problems.add(argument.offset, unknown_name_message("argument", name, &ARGUMENTS));
             }
         }
     }

@@ -19,6 +19,7 @@ pub struct OutdatedJsonRow {
     pub locked: Option<String>,
     /// Only for modules: the installed version, or null.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[expect(clippy::option_option, reason = "an absent key differs from null")]
     pub installed: Option<Option<String>>,
     /// The newest version that the constraints allow.
     pub allowed: Option<String>,

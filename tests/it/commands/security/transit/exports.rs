@@ -240,7 +240,7 @@ fn disk_does_not_move_the_providers_of_a_known_host() {
     let modules = fixture.cx.work_dir().join("disk/modules").join(HOST);
     copy(&modules.join("acme"), &modules.join("zzz"));
     change(&only_file(&modules.join("zzz"), "evidence.json"), |it| {
-        it["providers"] = "/evil/".into()
+        it["providers"] = "/evil/".into();
     });
     let before = fixture.cx.read("far/client/terraform.rc");
     let outcome = import_disk(&fixture, &[]).expect_code(0);

@@ -1,6 +1,7 @@
-//! The manifest of installed modules, `modules.json` (facts/modules 3.2).
+//! The format of `modules.json`, the manifest of installed modules (facts/modules 3.2).
+//! `modules_dir` reads and writes the file.
 //!
-//! It is written exactly as the tools write it, and read as they read it: the case of keys is
+//! It is rendered exactly as the tools write it, and parsed as they read it: the case of keys is
 //! ignored, unknown keys are skipped, and sources and versions are normalised again.
 //!
 //! The file decides which directories are used as modules, and it may be hostile. The caller limits

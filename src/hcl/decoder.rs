@@ -21,7 +21,7 @@ use crate::hcl::large_stack::with_large_stack;
 use crate::hcl::lexer::SyntaxError;
 use crate::hcl::structure::{Attribute, Body};
 
-/// The file cannot be used at all, like a lock file with any problem (facts/providers 5.7).
+/// An HCL file has at least one problem, and is rejected as a whole (facts/providers 5.7).
 /// Contains all problems, in the order of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HclFileError {
@@ -39,7 +39,7 @@ impl HclFileError {
     /// Removes the source snippets if the file is a symlink, which may lead to a file with secrets
     /// (promise 5).
     #[must_use]
-    pub fn unquoted_if(self, is_link: bool) -> Self {
+    pub fn without_snippets_if(self, is_link: bool) -> Self {
         let unquoted = |problem| HclProblem { snippet: None, ..problem };
         if is_link { Self::new(self.problems.into_iter().map(unquoted).collect()) } else { self }
     }
@@ -83,11 +83,11 @@ impl<T: Into<String>> From<T> for HclMessage {
 pub(crate) fn read_hcl_file<T: Send>(
     text: &str,
     conflict_hint: Hint,
-    read: impl FnOnce(&Body<'_>, &mut HclProblems) -> T + Send,
+    read: impl FnOnce(&Body<'_>, &mut HclDecoder) -> T + Send,
 ) -> Result<T, HclFileError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let source = SourceText::new(text);
-    let no_problems = || HclProblems { source: source.clone(), problems: Vec::new() };
+    let no_problems = || HclDecoder { source: source.clone(), problems: Vec::new() };
     let only = |(offset, message): (usize, HclMessage)| {
         let mut problems = no_problems();
         problems.add(offset, message);
@@ -129,12 +129,12 @@ const MAX_PROBLEMS: usize = 100;
 
 /// Collects the problems in a text. The `parse_*` and `decode_*` methods add a problem for each
 /// value that they reject. Offsets are in bytes.
-pub(crate) struct HclProblems {
+pub(crate) struct HclDecoder {
     source: SourceText,
     problems: Vec<HclProblem>,
 }
 
-impl HclProblems {
+impl HclDecoder {
     pub(crate) fn add(&mut self, offset: usize, message: impl Into<HclMessage>) {
         if self.problems.len() < MAX_PROBLEMS {
             let position = self.source.position(offset);

@@ -1,4 +1,5 @@
-//! Decides when to retry, and how long to wait (facts/providers 2.6, 2.7).
+//! The limits and delays of retries, and the statuses worth one (facts/providers 2.6, 2.7).
+//! `retry_loop` applies them.
 
 use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher, Hasher};
