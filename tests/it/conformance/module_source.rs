@@ -82,7 +82,7 @@ fn parts(source: &ModuleSource, tool: Tool, expected: &Value) -> Result<(), Stri
 /// The word that the cases have for a mistake.
 fn error_kind(error: &ModuleSourceError) -> &'static str {
     match error {
-        ModuleSourceError::Empty => "source_without_usable_token",
+        ModuleSourceError::Empty => "empty_source",
         ModuleSourceError::Unrecognised(_) => "unrecognised_source",
         ModuleSourceError::SubdirOutside(_) => "subdir_escapes_package",
         ModuleSourceError::MalformedShorthand { form, .. } if form.contains("github.com") => {
