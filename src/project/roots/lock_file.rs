@@ -92,8 +92,30 @@ pub(crate) fn write_if_changed(
         (true, _) => Ok(WriteOutcome::Unchanged),
         (false, WriteMode::DryRun) => Ok(WriteOutcome::WouldChange),
         (false, WriteMode::Write) => {
-            fs::write_atomically(&RootedPath::from_file(path), text.as_bytes())?;
+            let path = RootedPath::from_file(path);
+            // A run that was killed while it wrote this file has left its temporary file here.
+            if let Some(Err(error)) = path.parent_dir().as_ref().map(fs::remove_stale_temps) {
+                tracing::info!("{error}: {}", error.source);
+            }
+            fs::write_atomically(&path, text.as_bytes())?;
             Ok(WriteOutcome::Written)
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn writing_removes_the_temporary_file_of_a_killed_run() {
+        let dir = tempfile::tempdir().unwrap();
+        let stale = dir.path().join(".provender-0123456789.tmp");
+        std::fs::write(&stale, "half").unwrap();
+        let path = dir.path().join(LOCK_FILE_NAME);
+        write_if_changed(&path, "text", WriteMode::DryRun).unwrap();
+        assert!(stale.exists());
+        write_if_changed(&path, "text", WriteMode::Write).unwrap();
+        assert!(!stale.exists());
     }
 }
