@@ -8,8 +8,8 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use object_store::path::Path as Key;
 use object_store::{
-    Attributes, GetOptions, MultipartUpload, ObjectStore, PutMultipartOptions, PutOptions,
-    PutPayload,
+    Attributes, GetOptions, MultipartUpload, ObjectMeta, ObjectStore, PutMultipartOptions,
+    PutOptions, PutPayload,
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
@@ -131,13 +131,14 @@ pub(crate) async fn download(
     options: GetOptions,
     cap: u64,
     to: &mut (dyn Write + Send),
-) -> Result<(), TransferError> {
-    let mut bytes = store.get_opts(key, options).await?.into_stream();
+) -> Result<ObjectMeta, TransferError> {
+    let object = store.get_opts(key, options).await?;
+    let (meta, mut bytes) = (object.meta.clone(), object.into_stream());
     let (mut remaining, mut monitor) = (cap, SpeedMonitor::start(0));
     loop {
         let next = tokio::time::timeout(STALL_TIMEOUT, bytes.next()).await;
         let Some(chunk) = next.map_err(|_| TransferError::Stalled)?.transpose()? else {
-            return Ok(());
+            return Ok(meta);
         };
         remaining =
             remaining.checked_sub(chunk.len() as u64).ok_or(TransferError::TooLarge { cap })?;

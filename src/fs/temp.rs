@@ -112,6 +112,13 @@ impl TempFile {
         Self::persist_all(vec![(self, target)])
     }
 
+    /// Like [`Self::persist`], for a file that need not survive a crash.
+    pub(crate) fn persist_unsynced(self, target: &RootedPath) -> Result<(), DiskError> {
+        target.check_no_symlink_parents()?;
+        let renamed = self.inner.persist(target.unchecked()).map(drop);
+        renamed.map_err(|error| DiskError::wrap("replace", target.unchecked())(error.error))
+    }
+
     /// Like [`Self::persist`] for each file, but much faster: the first sync writes all of them to
     /// disk.
     pub(super) fn persist_all(files: Vec<(Self, &RootedPath)>) -> Result<(), DiskError> {

@@ -101,7 +101,7 @@ pub(crate) fn check_directory(
 /// Whether `mirror` may have packed one of the two from the files of the other: the received
 /// archive, behind a mirror, or the locked one, if it was locked behind a mirror. The digest of
 /// such an archive depends on the compressor, so it cannot be computed from the files.
-pub(crate) fn may_be_repacked(downloaded: &PackageIdentity, locked: &LockedModule) -> bool {
+fn may_be_repacked(downloaded: &PackageIdentity, locked: &LockedModule) -> bool {
     let is_archive = |it| matches!(it, &PackageIdentity::Archive(_));
     locked.version.is_some() && (is_archive(downloaded) || is_archive(&locked.identity))
 }

@@ -252,6 +252,11 @@ impl<'e> Session<'e> {
         )
     }
 
+    /// How long the other side of a connection may be silent.
+    pub(crate) fn stall_timeout(&self) -> std::time::Duration {
+        self.retry_settings.stall_timeout
+    }
+
     pub(crate) fn is_online(&self) -> bool {
         self.network_mode == NetworkMode::Online
     }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::support::process::RunningProcess;
 use crate::support::registry::{RegistryBuilder, paths};
 use crate::support::signing::Signer;
-use crate::support::{Fault, Outcome, ProviderSpec, TestContext, TestRegistry, tree};
+use crate::support::{Outcome, ProviderSpec, TestContext, TestRegistry, tree};
 
 /// The host of all providers.
 pub(super) const HOST: &str = "registry.example.test";
@@ -124,7 +124,7 @@ impl Fixture {
     /// The paths in a directory below the working directory; without the lock file of mirrors.
     pub(super) fn names(&self, directory: &str) -> Vec<String> {
         let mut names = tree::names(&self.cx.work_dir().join(directory));
-        names.retain(|name| name != ".provender.lock");
+        names.retain(|name| name != "catalogs/.lock");
         names
     }
 
@@ -283,30 +283,6 @@ pub(super) fn with_compromised_registry(announced: bool) -> ProviderSpec {
     net.version("2.0.0")
         .signing(crate::support::Signing::UntrustedKey)
         .edit_download(move |document| of_new(document, false))
-}
-
-const WAITS: &str = "waiting for another process that is writing to";
-
-/// Verifies the mirror while a run of `mirror` stalls at `path`, after it has reported `added` packages.
-#[track_caller]
-pub(super) fn assert_mirror_verifies(
-    fixture: &Fixture,
-    path: &str,
-    added: usize,
-    arguments: &[&str],
-) {
-    fixture.registry.fault(path, Fault::Stall { after: 10 });
-    let standard = ["mirror", "--to", "mirror", "--platform", LINUX];
-    let run = fixture.cx.spawn_interactive(standard.iter().chain(arguments));
-    for _ in 0..added {
-        run.wait_for_line(|line| line.starts_with("mirrored "));
-    }
-    fixture.registry.wait_for(path, 1);
-    let verify = fixture.cx.spawn_interactive(["verify", "--mirror", "mirror"]);
-    verify.wait_for_line(|line| line.contains(WAITS));
-    fixture.registry.resume_stalled();
-    run.wait().expect_code(0);
-    verify.wait().expect_code(0);
 }
 
 pub(super) fn copy(from: &Path, to: &Path) {

@@ -34,16 +34,17 @@ pub struct TestContext {
 
 impl TestContext {
     /// A new context for `binary`: `env!("CARGO_BIN_EXE_provender")` in tests, [`built_binary`] in
-    /// examples.
+    /// examples. `PROVENDER_TEST_BINARY` names another binary to test, such as a release build.
     pub fn new(binary: impl Into<PathBuf>) -> Self {
+        let binary =
+            env::var_os("PROVENDER_TEST_BINARY").map_or_else(|| binary.into(), PathBuf::from);
         let root =
             TempDir::with_prefix("provender-test-").expect("a temporary directory can be made");
         let ca = CaFile::write();
         let mut filters = Filters::default();
         filters.add_path(root.path(), "[TEMP]");
         filters.add_path(ca.path(), "[CA]");
-        let mut context =
-            Self { root, binary: binary.into(), environment: BTreeMap::new(), filters, ca };
+        let mut context = Self { root, binary, environment: BTreeMap::new(), filters, ca };
         for directory in ["home", "place", "cache", "tmp", "bin"] {
             fs::create_dir(context.path(directory)).expect("the temporary directory can be filled");
         }
