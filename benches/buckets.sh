@@ -1,8 +1,8 @@
 #!/bin/bash
 # buckets.sh PROVENDER [WORKDIR]: fills mirrors in a real object store, garage, with three nodes.
 #
-# 1. 20 processes fill one bucket with the same 100 packages. Prints how many are listed at the end, and how often each was
-#    downloaded.
+# 1. 10 processes fill one bucket with 100 packages. Garage has no conditional puts, so each writes another provider. Prints
+#    how many are listed at the end, and the number of downloads.
 # 2. The same, while one of the nodes is stopped.
 # 3. A run with nothing new over PACKAGES (1000) packages: time, memory, and requests to the store.
 # 4. A package of 1 GiB: time and memory, beside `rclone` if that is on PATH.
@@ -55,19 +55,18 @@ export HOME=$run/home SSL_CERT_FILE=$reg/ca.pem TF_CLI_CONFIG_FILE=$run/empty.tf
 downloads() { grep -c '\.zip' "$reg/access.log" || true; }
 timed() { /usr/bin/time -q -f "%e s, %U + %S s of CPU time, %M KiB" "$@" 2>&1 >/dev/null | tail -n 1; }
 
-# crowd NAME [NODE]: 20 processes fill the mirror NAME. Meanwhile, the node is stopped.
+# crowd NAME [NODE]: 10 processes fill the mirror NAME. Meanwhile, the node is stopped.
 crowd() {
   local before number pids=() failed=0
   before=$(downloads)
-  for number in $(seq 20); do
-    # shellcheck disable=SC2046
+  for number in $(seq -w 10); do
     PROVENDER_CACHE_DIR=$run/cache$number "$bin" mirror --to "s3://mirrors/$1" --platform all \
-      $(seq -f "$host/acme/wide%02g" 10) >"$1.$number" 2>&1 &
+      "$host/acme/wide$number" >"$1.$number" 2>&1 &
     pids+=($!)
   done
   if [ $# -ge 2 ]; then sleep 2; "$here/garage.sh" stop "$run/garage" "$2"; fi
   for number in "${pids[@]}"; do wait "$number" || failed=$((failed + 1)); done
-  echo "$1: $failed of 20 runs failed, $(($(downloads) - before)) downloads"
+  echo "$1: $failed of 10 runs failed, $(($(downloads) - before)) downloads"
   "$bin" verify --mirror "s3://mirrors/$1" 2>&1 | tail -n 1
   rm -rf cache*
 }

@@ -51,6 +51,7 @@ complete -c provender -n "__fish_provender_needs_command" -s V -l version -d 'Pr
 complete -c provender -n "__fish_provender_needs_command" -f -a "install" -d 'Install the modules and providers of a root module, or single providers or modules'
 complete -c provender -n "__fish_provender_needs_command" -f -a "mirror" -d 'Create or update a mirror of providers and modules'
 complete -c provender -n "__fish_provender_needs_command" -f -a "prune" -d 'Remove unneeded provider versions from a mirror'
+complete -c provender -n "__fish_provender_needs_command" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
 complete -c provender -n "__fish_provender_needs_command" -f -a "outdated" -d 'Show which providers and modules have newer versions'
 complete -c provender -n "__fish_provender_needs_command" -f -a "list" -d 'List what a root module has locked and installed, or what a mirror holds'
@@ -67,7 +68,7 @@ complete -c provender -n "__fish_provender_needs_command" -f -a "help" -d 'Print
 complete -c provender -n "__fish_provender_using_subcommand install" -l dir -d 'Target directory; required with addresses' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l platform -d 'Platform, e.g. `linux_amd64`; with addresses also several, separated by commas [default: the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand install" -l from -d 'Take provider packages from this mirror instead of the configured sources: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror' -r
+complete -c provender -n "__fish_provender_using_subcommand install" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
@@ -102,58 +103,167 @@ complete -c provender -n "__fish_provender_using_subcommand install" -l json -d 
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand install" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand install" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l to -d 'Directory of the mirror, created if it does not exist, or a place such as `s3://BUCKET/PREFIX` or `oci://REGISTRY/PREFIX`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l root -d 'Mirror what the root modules in these directories require, at the versions in their lock files' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l lock -d 'Mirror exactly the providers and versions in these lock files, but no modules' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l latest -d 'Mirror the N newest matching versions of each address [default: 1]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l from -d 'Take provider packages from this mirror instead of their registries: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l except -d 'Leave out what this file names: the output of `provender list --mirror DIR --json` on the other side of an air gap' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l to -d 'Mirror to add to: a directory, created if it does not exist, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l root -d 'Mirror what the root modules in these directories require, at the versions in their lock files' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l lock -d 'Mirror exactly the providers and versions in these lock files, but no modules' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l latest -d 'Mirror the N newest matching versions of each address [default: 1]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l from -d 'Take provider packages from this mirror instead of their registries: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
 skip\t'Continue with the other platforms and print a note'"
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l keys -d 'File that lists the signing keys of providers; those of further providers are added' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l keys -d 'File that lists the signing keys of providers; those of further providers are added' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l var -d 'Set a variable that is used in module sources; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l served-at -d 'URL where clients will find the mirror, for the settings in `client` [default: the current one]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l served-ca -d 'Path, on the clients, of the CA file for the mirror\'s server, if they do not trust it already' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l var -d 'Set a variable that is used in module sources; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand mirror" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l recursive -d 'Mirror what all root modules in `--chdir` and below require'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l all-versions -d 'Mirror every matching version'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l include-prereleases -d 'Let version constraints match prereleases'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l require-signature -d 'Refuse packages that have only checksums and no signature'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l accept-new-keys -d 'Accept packages signed by a key that has not signed the provider before'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l check -d 'Verify the packages that are already in the mirror, and compare their keys with the registry'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l no-dependencies -d 'Do not mirror the modules and providers that mirrored modules require'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l providers-only -d 'Do not mirror the modules of root modules or of `--from`; providers are found in the modules that are already installed'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l dry-run -d 'Print the plan, with sizes where servers announce them, without changing anything'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l json -d 'Print the result as one JSON document on stdout'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand prune" -l mirror -d 'Mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l recursive -d 'Mirror what all root modules in `--chdir` and below require'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l all-versions -d 'Mirror every matching version'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l include-prereleases -d 'Let version constraints match prereleases'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l require-signature -d 'Refuse packages that have only checksums and no signature'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l accept-new-keys -d 'Accept packages signed by a key that has not signed the provider before'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l replace -d 'Accept releases and tags that differ from those in the mirror'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l check -d 'Verify the packages that are already in the mirror, and compare their keys with the registry'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l no-dependencies -d 'Do not mirror the modules and providers that mirrored modules require'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l providers-only -d 'Do not mirror the modules of root modules or of `--from`; providers are found in the modules that are already installed'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l dry-run -d 'Print the plan, with sizes where servers announce them, without changing anything'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -a "receipt" -d 'Write a list of what a mirror has, for `export --since`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -a "export" -d 'Write the contents of a mirror into one file, to carry it across an air gap'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -a "import" -d 'Verify an exported file, and add its contents to a mirror'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -a "settings" -d 'Print the settings for clients of a mirror on a web server'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l mirror -d 'Mirror to describe, which need not exist yet [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l since -d 'Leave out what the other mirror has, according to `provender mirror receipt`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l mirror -d 'Mirror to export [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l digest -d 'Digest that `provender mirror export` has printed [default: show it and ask, on a terminal]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l to -d 'Mirror to add to, created if it does not exist [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
+warn\t'Accept them with a warning'
+reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l replace -d 'Accept releases and tags that differ from those in the mirror'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l mirror -d 'Mirror that is served [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l nginx -d 'Print a `server` block for nginx instead'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand prune" -l mirror -d 'Mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l lock -d 'Keep what these lock files name as well' -r -F
 complete -c provender -n "__fish_provender_using_subcommand prune" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l var -d 'Set a variable that is used in module sources; repeatable' -r
@@ -176,7 +286,7 @@ complete -c provender -n "__fish_provender_using_subcommand prune" -l color -d '
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand prune" -l recursive -d 'Keep what the root modules in `--chdir` and below require as well [default: if there is a project file]'
-complete -c provender -n "__fish_provender_using_subcommand prune" -l apply -d 'Remove the versions; without this option, they are only printed'
+complete -c provender -n "__fish_provender_using_subcommand prune" -l apply -d 'Remove what nothing needs; without this option, it is only printed'
 complete -c provender -n "__fish_provender_using_subcommand prune" -l all -d 'Allow the removal of everything'
 complete -c provender -n "__fish_provender_using_subcommand prune" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand prune" -l no-cache -d 'Do not read or write the package cache'
@@ -187,11 +297,38 @@ complete -c provender -n "__fish_provender_using_subcommand prune" -l json -d 'P
 complete -c provender -n "__fish_provender_using_subcommand prune" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand prune" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand prune" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand serve" -l listen -d 'Address and port to listen on; `0.0.0.0:8080` accepts other machines, and port 0 picks a free one' -r
+complete -c provender -n "__fish_provender_using_subcommand serve" -l tls-cert -d 'PEM file with the server\'s certificate chain, to serve https' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -l tls-key -d 'PEM file with the private key of `--tls-cert`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand serve" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand serve" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand serve" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand serve" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand serve" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand serve" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand serve" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand serve" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand serve" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand serve" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand serve" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand serve" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand serve" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l missing-platform -d 'What to do if a version is not published for a platform' -r -f -a "error\t'Continue with the other platforms and exit with 12'
 skip\t'Continue with the other platforms and print a note'"
-complete -c provender -n "__fish_provender_using_subcommand lock" -l from -d 'Take provider packages from this mirror instead of their registries: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
@@ -227,6 +364,7 @@ complete -c provender -n "__fish_provender_using_subcommand lock" -l no-progress
 complete -c provender -n "__fish_provender_using_subcommand lock" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand lock" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
@@ -256,7 +394,7 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -l json -d
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand list" -l mirror -d 'List the contents of this mirror instead: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand list" -l mirror -d 'List the contents of this mirror instead: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
@@ -322,6 +460,7 @@ complete -c provender -n "__fish_provender_using_subcommand verify" -l json -d '
 complete -c provender -n "__fish_provender_using_subcommand verify" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand verify" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand verify" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand versions" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand versions" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand versions" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand versions" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -347,6 +486,7 @@ complete -c provender -n "__fish_provender_using_subcommand versions" -l no-prog
 complete -c provender -n "__fish_provender_using_subcommand versions" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand versions" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand explain" -l platform -d 'Platform, e.g. `linux_amd64` [default: the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand explain" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand explain" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand explain" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand explain" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -736,22 +876,27 @@ complete -c provender -n "__fish_provender_using_subcommand man" -l json -d 'Pri
 complete -c provender -n "__fish_provender_using_subcommand man" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand man" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand man" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "install" -d 'Install the modules and providers of a root module, or single providers or modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "mirror" -d 'Create or update a mirror of providers and modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "prune" -d 'Remove unneeded provider versions from a mirror'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "list" -d 'List what a root module has locked and installed, or what a mirror holds'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "verify" -d 'Verify lock files, installed packages and mirrors'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider or module'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "cache" -d 'Inspect, verify and clean up the package cache'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "login" -d 'Log in to a host and store the token where `terraform` and `tofu` find it'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "auth" -d 'Show credentials, print a token for scripts, install the credentials helper'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune lock outdated list verify versions explain cache login logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "install" -d 'Install the modules and providers of a root module, or single providers or modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "mirror" -d 'Create or update a mirror of providers and modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "prune" -d 'Remove unneeded provider versions from a mirror'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "list" -d 'List what a root module has locked and installed, or what a mirror holds'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "verify" -d 'Verify lock files, installed packages and mirrors'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider or module'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "cache" -d 'Inspect, verify and clean up the package cache'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "login" -d 'Log in to a host and store the token where `terraform` and `tofu` find it'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "auth" -d 'Show credentials, print a token for scripts, install the credentials helper'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "receipt" -d 'Write a list of what a mirror has, for `export --since`'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "export" -d 'Write the contents of a mirror into one file, to carry it across an air gap'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "import" -d 'Verify an exported file, and add its contents to a mirror'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "settings" -d 'Print the settings for clients of a mirror on a web server'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "info" -d 'Show what the package cache contains, its location and its size'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "verify" -d 'Check every file in the package cache for damage'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "gc" -d 'Delete packages from the cache'

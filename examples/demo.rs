@@ -20,6 +20,7 @@ use std::{env, fs};
 use provender::address::Platform;
 use provender::cli;
 use provender::settings::Environment;
+use support::serve::MirrorServer;
 use support::{ProviderSpec, TestRegistry};
 
 /// Set when this program should act as `provender`.
@@ -27,6 +28,9 @@ const AS_PROVENDER: &str = "PROVENDER_DEMO_COMMAND";
 
 /// The registry stands in for this one, so that addresses are as short as in real configurations.
 const HOST: &str = "registry.terraform.io";
+
+/// The CLI configuration, below the home directory.
+const SETTINGS: &str = ".terraform.d/provender.tfrc";
 
 /// What a user would write.
 const CONFIGURATION: &str = r#"terraform {
@@ -62,7 +66,7 @@ type Outcome = Result<(), Box<dyn Error>>;
 fn show() -> Outcome {
     let stage = Demo::create()?;
     let registry = registry();
-    stage.write("near.tfrc", &registry.host_block(HOST))?;
+    stage.write(&format!("home/{SETTINGS}"), &registry.host_block(HOST))?;
     fs::copy(registry.ca_file(), stage.dir.join("ca.pem"))?;
     stage.write("project/main.tf", CONFIGURATION)?;
 
@@ -72,8 +76,8 @@ fn show() -> Outcome {
         stage.dir.display()
     ));
     println!("  cd {}", stage.dir.display());
-    println!("  export TF_CLI_CONFIG_FILE=$PWD/near.tfrc   # says where `{HOST}` is");
-    println!("  export SSL_CERT_FILE=$PWD/ca.pem           # its certificate");
+    println!("  export HOME=$PWD/home              # says where `{HOST}` is");
+    println!("  export SSL_CERT_FILE=$PWD/ca.pem   # its certificate");
     println!("  export PROVENDER_TOOL=terraform");
 
     connected_side(&stage, &registry)?;
@@ -111,28 +115,25 @@ fn connected_side(stage: &Demo, registry: &TestRegistry) -> Outcome {
 
 /// Across the air gap, with only the mirror.
 fn air_gapped_side(stage: &Demo) -> Outcome {
-    let mirror = stage.dir.join("mirror");
-    let settings = format!(
-        "provider_installation {{\n  filesystem_mirror {{\n    path = {:?}\n  }}\n}}\n",
-        mirror.display().to_string()
-    );
-    stage.write("far.tfrc", &settings)?;
     stage.write("far/main.tf", CONFIGURATION)?;
     fs::copy(
         stage.dir.join("project/.terraform.lock.hcl"),
         stage.dir.join("far/.terraform.lock.hcl"),
     )?;
     print_line("The registry has stopped. Across the air gap, there is only the mirror.");
-    println!(
-        "  export TF_CLI_CONFIG_FILE=$PWD/far.tfrc   # says that packages come from the mirror"
-    );
+    println!("  $ provender serve mirror &");
+    let server =
+        MirrorServer::from_command(stage.command(&env::current_exe()?, ".", "serve mirror"));
+    let path = "settings/provender.tfrc";
+    println!("  $ curl -fsS {}{path} -o ~/{SETTINGS}", server.url);
+    stage.write(&format!("home/{SETTINGS}"), &server.get(path).text())?;
     let terraform = support::terraform::find();
     match &terraform {
         Some(_) => println!("  $ terraform -chdir=far init\n"),
         None => println!("  (not run here:) $ terraform -chdir=far init"),
     }
     match terraform {
-        Some(program) => stage.run(&program, ".", "-chdir=far init -no-color", "far.tfrc"),
+        Some(program) => run(stage.command(&program, ".", "-chdir=far init -no-color")),
         None => Ok(()),
     }
 }
@@ -203,27 +204,25 @@ impl Demo {
         } else {
             println!("  $ (cd {dir} && provender {arguments})\n");
         }
-        self.run(&program, dir, arguments, "near.tfrc")
+        run(self.command(&program, dir, arguments))
     }
 
-    /// Runs a program without the user's environment.
-    fn run(&self, program: &Path, dir: &str, arguments: &str, settings: &str) -> Outcome {
-        let status = Command::new(program)
+    /// A command without the user's environment.
+    fn command(&self, program: &Path, dir: &str, arguments: &str) -> Command {
+        let mut command = Command::new(program);
+        command
             .args(arguments.split(' '))
             .current_dir(self.dir.join(dir))
             .env_clear()
             .envs(inherited_variables())
             .env(AS_PROVENDER, "1")
             .env("HOME", self.dir.join("home"))
-            .env("TF_CLI_CONFIG_FILE", self.dir.join(settings))
+            // The tools do not read `~/.terraform.d` on Windows.
+            .env("TF_CLI_CONFIG_FILE", self.dir.join("home").join(SETTINGS))
             .env("SSL_CERT_FILE", self.dir.join("ca.pem"))
             .env("PROVENDER_TOOL", "terraform")
-            .env("CHECKPOINT_DISABLE", "1")
-            .status()?;
-        if status.success() {
-            return Ok(());
-        }
-        Err(format!("the last command ended with {status}").into())
+            .env("CHECKPOINT_DISABLE", "1");
+        command
     }
 
     fn show_file(&self, file: &str) -> Outcome {
@@ -239,6 +238,14 @@ impl Demo {
             println!("    {dir}/{file}");
         }
     }
+}
+
+fn run(mut command: Command) -> Outcome {
+    let status = command.status()?;
+    if status.success() {
+        return Ok(());
+    }
+    Err(format!("the last command ended with {status}").into())
 }
 
 /// The variables that programs need to start and to display output.

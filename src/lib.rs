@@ -14,6 +14,7 @@
 //! | layer | module | holds |
 //! |---|---|---|
 //! | interface | `cli` | arguments, one file per command, the `Session`, and all output |
+//! | | `server` | `serve`: the registry, network mirror and git protocols; settings for clients |
 //! | use cases | `mirror` | filling, pruning and verifying a mirror; which signing keys it trusts |
 //! | | `project` | `install`, `lock`, `verify`, `outdated` and `list` for root modules |
 //! | | `login` | `login`, `logout` and `auth status`: OAuth with PKCE, the callback server |
@@ -83,6 +84,7 @@ pub mod provider;
 pub mod registry;
 pub mod report;
 pub mod secret;
+mod server;
 pub mod settings;
 pub mod signature;
 pub mod version;

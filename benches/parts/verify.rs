@@ -6,6 +6,7 @@
 use std::fs;
 use std::io::{Cursor, Read, Write};
 use std::num::NonZeroUsize;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::{self, JoinHandle};
 
@@ -15,9 +16,9 @@ use flate2::bufread::DeflateDecoder;
 use provender::address::{PackageId, ProviderAddr};
 use provender::archive::inspect;
 use provender::hash::{PackageHash, Sha256Digest};
-use provender::mirror::{
-    ArchiveHashCache, MirrorLayout, MirrorStore, VerifyDepth, VerifyMirrorRequest, verify_mirror,
-};
+use provender::mirror::layout::provider_archive;
+use provender::mirror::verify::{VerifyDepth, VerifyMirrorRequest, verify_mirror};
+use provender::mirror::{CatalogId, Mirror};
 use provender::provider::SignaturePolicy;
 use provender::registry::{ArchiveEntry, MirrorIndex, VersionDocument};
 use provender::report::SilentReporter;
@@ -69,17 +70,16 @@ fn contents_of_mirror(bencher: Bencher) {
 fn measure(bencher: Bencher, archives: &Archives, depth: VerifyDepth, bytes: usize) {
     let mirror = archives.mirror();
     let request = VerifyMirrorRequest {
-        store: MirrorStore::new(mirror.path()),
+        mirror: Mirror::in_directory(mirror.path()),
+        trust: Arc::default(),
         depth,
         signatures: SignaturePolicy::SourceDefault,
         jobs: processors(),
-        known: ArchiveHashCache::default(),
     };
     let runtime = tokio::runtime::Runtime::new().expect("a runtime can be had");
     bencher.counter(BytesCount::new(bytes)).bench_local(|| {
-        let request = VerifyMirrorRequest { known: ArchiveHashCache::default(), ..request.clone() };
         let verification = runtime.block_on(verify_mirror(&request, &SilentReporter));
-        let verification = verification.expect("it can be looked through");
+        let (verification, _) = verification.expect("it is a mirror");
         assert!(verification.findings.is_empty(), "it is sound");
         assert_eq!(verification.summary.packages.len(), SIZES.len());
     });
@@ -125,9 +125,8 @@ impl Archives {
         let directory = TempDir::new().expect("a temporary directory can be made");
         let addr =
             ProviderAddr::parse_canonical("registry.example.test/acme/net").expect("it is one");
-        let layout = MirrorLayout::new(directory.path());
-        fs::create_dir_all(layout.provider_dir(&addr).unchecked())
-            .expect("a directory can be made");
+        let dir = directory.path().join(CatalogId::Provider(addr.clone()).package_dir());
+        fs::create_dir_all(&dir).expect("a directory can be made");
         let mut index = MirrorIndex::default();
         for (minor, archive) in (0..).zip(&self.0) {
             let id = PackageId {
@@ -135,18 +134,18 @@ impl Archives {
                 version: Version::new(1, minor, 0),
                 platform: "linux_amd64".parse().expect("it is one"),
             };
-            let path = layout.archive(&id);
-            fs::write(path.unchecked(), archive).expect("it can be written");
-            let contents = inspect(path.unchecked(), "net").expect("it is a package");
+            let path = directory.path().join(provider_archive(&id));
+            fs::write(&path, archive).expect("it can be written");
+            let contents = inspect(&path, "net").expect("it is a package");
             let hashes = [contents.h1_zip, PackageHash::zh(Sha256Digest::compute(archive))];
             let mut document = VersionDocument::default();
-            let entry = ArchiveEntry::new(layout.archive_url(&id), hashes);
+            let entry = ArchiveEntry::new(id.archive_name(), hashes);
             document.archives.insert(id.platform.clone(), entry);
-            let path = layout.version_document(&addr, &id.version);
-            fs::write(path.unchecked(), document.render()).expect("it can be written");
+            let path = dir.join(format!("{}.json", id.version));
+            fs::write(&path, document.render()).expect("it can be written");
             index.versions.insert(id.version);
         }
-        fs::write(layout.index(&addr).unchecked(), index.render()).expect("it can be written");
+        fs::write(dir.join("index.json"), index.render()).expect("it can be written");
         directory
     }
 }

@@ -30,7 +30,7 @@ pub use h1::{hash_directory, hash_zip};
 pub use module::{ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module};
 pub(crate) use module::{
     ModuleArchiveError, ModuleFilesError, ModuleHashError, ModuleHashes, ModuleWriter, UrlFormat,
-    check_installable, check_size, digest_module, has_symlinks, hash_module, is_within_limits,
+    check_installable, check_size, digest_module, hash_module, is_visible_copy, is_within_limits,
     pack_module,
 };
 pub(crate) use plugin_name::is_plugin_name;

@@ -209,10 +209,13 @@ fn store_error_kind(error: &HttpError) -> HttpErrorKind {
             | TransportErrorKind::ConnectTimeout,
         ) => HttpErrorKind::Connect,
         Some(TransportErrorKind::Stalled | TransportErrorKind::TimedOut) => HttpErrorKind::Timeout,
-        Some(TransportErrorKind::Truncated) => HttpErrorKind::Interrupted,
-        Some(TransportErrorKind::InvalidRequest | TransportErrorKind::Other) => {
-            HttpErrorKind::Request
-        }
+        // MinIO closes the connection after a failed condition. The library would not repeat the next
+        // conditional put as `Interrupted`, although one that took effect only ends in a conflict.
+        Some(
+            TransportErrorKind::Truncated
+            | TransportErrorKind::InvalidRequest
+            | TransportErrorKind::Other,
+        ) => HttpErrorKind::Request,
         Some(
             TransportErrorKind::UnknownIssuer
             | TransportErrorKind::Certificate

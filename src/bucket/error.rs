@@ -192,6 +192,12 @@ pub(crate) fn is_not_found(error: &object_store::Error) -> bool {
     StoreErrorKind::from_error(error) == StoreErrorKind::NoSuchObject
 }
 
+/// Whether the store lacks a feature that the request needs.
+pub(crate) fn is_not_implemented(error: &object_store::Error) -> bool {
+    matches!(error, object_store::Error::NotImplemented { .. })
+        || parse_status(&error.to_string()) == Some(501)
+}
+
 fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
     let mut causes = std::iter::successors(error.source(), |cause| (*cause).source());
     if let Some(cause) = causes.find_map(|cause| cause.downcast_ref::<HttpError>()) {

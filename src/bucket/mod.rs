@@ -19,7 +19,9 @@ mod object_reader;
 mod transfer;
 
 pub(crate) use aws_profile::{aws_profile_variables, named_aws_profile_variables};
-pub(crate) use error::{config_error, is_not_found, store_error, transfer_error};
+pub(crate) use error::{
+    config_error, is_not_found, is_not_implemented, store_error, transfer_error,
+};
 pub(crate) use location::{BucketKind, BucketLocation, BucketLocationError};
 pub(crate) use object_address::{InlineCredentials, ObjectAddress};
 pub(crate) use object_reader::{ListedObject, ObjectReader};

@@ -97,7 +97,7 @@ impl ObjectReader {
         cap: u64,
     ) -> Result<(), DiskError> {
         let result = download(&*self.store, key, options, cap, &mut to).await;
-        result.map_err(|error| self.to_disk_error("read", key, error))
+        result.map(drop).map_err(|error| self.to_disk_error("read", key, error))
     }
 
     fn to_disk_error(&self, action: &'static str, key: &Key, error: TransferError) -> DiskError {

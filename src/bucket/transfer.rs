@@ -8,8 +8,8 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use object_store::path::Path as Key;
 use object_store::{
-    Attributes, GetOptions, MultipartUpload, ObjectStore, PutMultipartOptions, PutOptions,
-    PutPayload,
+    Attributes, GetOptions, MultipartUpload, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode,
+    PutMultipartOptions, PutOptions, PutPayload,
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
@@ -57,24 +57,33 @@ impl Default for Uploader {
 impl Uploader {
     /// Uploads a file from its start, and returns its size in bytes. Readers see it once it is
     /// complete. Blocks while it reads the file.
+    ///
+    /// The library has no conditions for uploads in parts. For those, [`PutMode::Create`] is a
+    /// request just before the last one.
     pub(crate) async fn upload(
         &self,
         store: &dyn ObjectStore,
         key: &Key,
         mut file: &File,
         attributes: Attributes,
+        mode: PutMode,
     ) -> Result<u64, TransferError> {
         let size = file.metadata()?.len();
         file.rewind()?;
         if size < PART_SIZE {
             let (_permit, part) = self.next_part(file).await?;
-            let options = PutOptions { attributes, ..PutOptions::default() };
+            let options = PutOptions { mode, attributes, ..PutOptions::default() };
             store.put_opts(key, PutPayload::from(part), options).await?;
             return Ok(size);
         }
         let options = PutMultipartOptions { attributes, ..PutMultipartOptions::default() };
         let mut upload = store.put_multipart_opts(key, options).await?;
-        if let Err(error) = self.upload_parts(&mut *upload, file, size.div_ceil(PART_SIZE)).await {
+        let mut result = self.upload_parts(&mut *upload, file, size.div_ceil(PART_SIZE)).await;
+        if result.is_ok() && mode == PutMode::Create && store.head(key).await.is_ok() {
+            let (path, source) = (key.to_string(), "another writer came first".into());
+            result = Err(object_store::Error::AlreadyExists { path, source }.into());
+        }
+        if let Err(error) = result {
             // Otherwise, the bucket's owner pays for the parts until a lifecycle rule deletes them.
             if let Err(error) = upload.abort().await {
                 tracing::info!("cannot delete the parts of `{key}`: {error}");
@@ -131,13 +140,14 @@ pub(crate) async fn download(
     options: GetOptions,
     cap: u64,
     to: &mut (dyn Write + Send),
-) -> Result<(), TransferError> {
-    let mut bytes = store.get_opts(key, options).await?.into_stream();
+) -> Result<ObjectMeta, TransferError> {
+    let object = store.get_opts(key, options).await?;
+    let (meta, mut bytes) = (object.meta.clone(), object.into_stream());
     let (mut remaining, mut monitor) = (cap, SpeedMonitor::start(0));
     loop {
         let next = tokio::time::timeout(STALL_TIMEOUT, bytes.next()).await;
         let Some(chunk) = next.map_err(|_| TransferError::Stalled)?.transpose()? else {
-            return Ok(());
+            return Ok(meta);
         };
         remaining =
             remaining.checked_sub(chunk.len() as u64).ok_or(TransferError::TooLarge { cap })?;

@@ -58,7 +58,9 @@ impl PackageCache {
         let is_signed = |record: &CacheRecord| {
             let verification = record.verifications.get(id);
             let verification = verification.filter(|it| match &it.published.trust_source {
-                TrustSource::Key(signer) => is_accepted(&signer.fingerprint),
+                TrustSource::Key(signer) | TrustSource::MirrorKey(signer) => {
+                    is_accepted(&signer.fingerprint)
+                }
                 TrustSource::Mirror | TrustSource::Registry => is_accepted(""),
             });
             let verdict = verification.and_then(|it| it.verdict_at(now, &revoked));

@@ -101,6 +101,10 @@ struct VerificationJson {
 #[serde(tag = "kind", rename_all = "snake_case")]
 enum TrustSourceJson {
     Mirror,
+    MirrorKey {
+        fingerprint: String,
+        expires: Option<u64>,
+    },
     Registry,
     Key {
         fingerprint: String,
@@ -114,6 +118,9 @@ impl TrustSourceJson {
     fn new(trust_source: &TrustSource) -> Self {
         match trust_source {
             TrustSource::Mirror => Self::Mirror,
+            TrustSource::MirrorKey(signer) => {
+                Self::MirrorKey { fingerprint: signer.fingerprint.clone(), expires: signer.expires }
+            }
             TrustSource::Registry => Self::Registry,
             TrustSource::Key(signer) => {
                 Self::Key { fingerprint: signer.fingerprint.clone(), expires: signer.expires }
@@ -124,6 +131,9 @@ impl TrustSourceJson {
     fn into_trust_source(self) -> TrustSource {
         match self {
             Self::Mirror => TrustSource::Mirror,
+            Self::MirrorKey { fingerprint, expires } => {
+                TrustSource::MirrorKey(SignerIdentity { fingerprint, expires })
+            }
             Self::Registry => TrustSource::Registry,
             Self::Key { fingerprint, expires } => {
                 TrustSource::Key(SignerIdentity { fingerprint, expires })

@@ -10,7 +10,7 @@ use crate::cli::args::GlobalArgs;
 use crate::cli::definition::Cli;
 use crate::diagnostic::{Hint, hint};
 
-/// Rewrites `terraform`-style arguments into ours. Other command lines are returned unchanged.
+/// Rewrites `terraform`-style arguments into ours. Other command lines keep their meaning.
 pub(crate) fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
     let args = translate_chdir(args);
     let Some(start) = command_index(&args) else {
@@ -24,9 +24,26 @@ pub(crate) fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
         [providers, verb, rest @ ..] if providers == "providers" && verb == "mirror" => {
             translate_mirror(rest)
         }
+        [mirror, ..] if mirror == "mirror" => return move_mirror_subcommand(args, start),
         _ => return args,
     };
     before.iter().cloned().chain(command).collect()
+}
+
+/// Moves the subcommand of the `mirror` at `start` in front of the options. After an option, clap
+/// would take it for an address.
+fn move_mirror_subcommand(mut args: Vec<OsString>, start: usize) -> Vec<OsString> {
+    let allow_options = |mirror: Command| mirror.args_conflicts_with_subcommands(false);
+    let parser = Cli::command().ignore_errors(true).mut_subcommand("mirror", allow_options);
+    let is_subcommand = |index: &usize| {
+        parser.find_subcommand("mirror").and_then(|it| it.find_subcommand(&args[*index])).is_some()
+            && (parser.clone().try_get_matches_from(&args[..=*index]))
+                .is_ok_and(|it| it.subcommand().and_then(|(_, it)| it.subcommand()).is_some())
+    };
+    if let Some(index) = (start + 1..args.len()).find(is_subcommand) {
+        args[start + 1..=index].rotate_right(1);
+    }
+    args
 }
 
 /// Replaces `-chdir=DIR`, which `terraform` accepts before the command.
@@ -216,6 +233,20 @@ mod tests {
 
     fn split_args(line: &str) -> Vec<OsString> {
         line.split(' ').map(OsString::from).collect()
+    }
+
+    #[test]
+    fn options_may_precede_a_subcommand_of_mirror() {
+        for (line, expected) in [
+            ("p mirror --json export f", "p mirror export --json f"),
+            ("p -q mirror --to import import f", "p -q mirror import --to import f"),
+            ("p mirror export import", "p mirror export import"),
+            ("p mirror --to export a/b", "p mirror --to export a/b"),
+            ("p mirror --root a settings", "p mirror --root a settings"),
+            ("p mirror --json -- export", "p mirror --json -- export"),
+        ] {
+            assert_eq!(translate_args(split_args(line)), split_args(expected), "{line}");
+        }
     }
 
     #[test]

@@ -1,14 +1,13 @@
 //! The whole command line as one clap definition. Help, man pages and completions come from it.
 
-use std::path::PathBuf;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use clap::{Parser, Subcommand};
 
 use crate::cli::args::GlobalArgs;
 use crate::cli::commands::{
     AuthArgs, CacheArgs, CompletionsArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs, LoginArgs,
-    LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PruneArgs, VerifyArgs, VersionsArgs,
+    LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PruneArgs, ServeArgs, VerifyArgs, VersionsArgs,
 };
 use crate::cli::manual::ADDRESS_HELP;
 use crate::cli::output::SummaryFormat;
@@ -61,7 +60,7 @@ pub enum Command {
     /// Select what to mirror with addresses, with `--root` or `--recursive`, and with `--lock`. You
     /// can combine them. Without any of these, mirrors what the project file describes, and what
     /// all root modules in `--chdir` and below require.
-    Mirror(MirrorArgs),
+    Mirror(Box<MirrorArgs>),
     /// Remove unneeded provider versions from a mirror
     ///
     /// Keeps what runs of `provender mirror` wanted in the last 90 days, whichever repository they
@@ -69,6 +68,12 @@ pub enum Command {
     /// rest without `--apply`. A removed version is no longer listed, but its files stay for two
     /// weeks: until then, a run of `provender mirror` that wants it brings it back.
     Prune(PruneArgs),
+    /// Serve a mirror to unmodified `terraform`, `tofu` and `git`
+    ///
+    /// Speaks the provider registry, module registry and network mirror protocols, and git's smart
+    /// protocol. Prints how to set up a client. Never writes to the mirror, and shows its changes
+    /// without a restart. Ctrl-C or SIGTERM lets running downloads finish.
+    Serve(ServeArgs),
     /// Lock providers, for several platforms at once, and modules
     ///
     /// Providers: writes exactly what `terraform providers lock` or `tofu providers lock` would,
@@ -156,15 +161,7 @@ impl Command {
                 },
                 ..CommandOptions::default()
             },
-            Self::Mirror(args) => CommandOptions {
-                variables: &args.variables.variables,
-                is_recursive: args.is_recursive(),
-                excluded: &args.exclude.exclude,
-                keys: args.keys,
-                root_module: args.root.first().map(PathBuf::as_path),
-                allows_both_tools: true,
-                ..CommandOptions::default()
-            },
+            Self::Mirror(args) => args.options(),
             Self::Prune(args) => CommandOptions {
                 variables: &args.variables.variables,
                 is_recursive: args.is_recursive(),
@@ -201,7 +198,8 @@ impl Command {
             Self::Cache(_) | Self::Completions(_) | Self::Man(_) => {
                 CommandOptions { ignores_project_file: true, ..CommandOptions::default() }
             }
-            Self::Versions(_)
+            Self::Serve(_)
+            | Self::Versions(_)
             | Self::Explain(_)
             | Self::Login(_)
             | Self::Logout(_)
@@ -209,12 +207,18 @@ impl Command {
         }
     }
 
+    /// How long the command may take to stop by itself after a signal, if it does that.
+    pub(super) fn drain_timeout(&self) -> Option<Duration> {
+        matches!(self, Self::Serve(_)).then_some(ServeArgs::DRAIN_TIMEOUT)
+    }
+
     /// The name of the command in reports, e.g. `cache gc`.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Install(_) => "install",
-            Self::Mirror(_) => "mirror",
+            Self::Mirror(args) => args.name(),
             Self::Prune(_) => "prune",
+            Self::Serve(_) => "serve",
             Self::Lock(_) => "lock",
             Self::Outdated(_) => "outdated",
             Self::Verify(_) => "verify",

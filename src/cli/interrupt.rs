@@ -30,12 +30,21 @@ impl InterruptListener {
     /// Starts to watch for interruptions, on a separate thread so that neither computations nor a
     /// hanging disk can block it. If the program does not end soon after the first interruption,
     /// calls `print_error` and ends the process. A second signal ends it immediately.
-    pub(super) fn spawn(print_error: impl FnOnce(Diagnostic) + Send + 'static) -> io::Result<Self> {
+    ///
+    /// With a `drain_timeout`, the command has that long to stop by itself, or until another signal.
+    pub(super) fn spawn(
+        drain_timeout: Option<Duration>,
+        print_error: impl FnOnce(Diagnostic) + Send + 'static,
+    ) -> io::Result<Self> {
         let (sender, receiver) = oneshot::channel();
         let runtime = Builder::new_current_thread().enable_all().build()?;
         thread::Builder::new().spawn(move || {
             runtime.block_on(async {
                 wait_for_signal().await;
+                if let Some(timeout) = drain_timeout {
+                    tokio::time::sleep(DEBOUNCE).await;
+                    let _elapsed = tokio::time::timeout(timeout, wait_for_signal()).await;
+                }
                 cancel_lock_waits();
                 restore_terminal();
                 // The program may have ended in the meantime.
@@ -78,8 +87,9 @@ fn exit_now() {
     std::process::exit(ExitCode::Interrupted.number().into());
 }
 
+/// Resolves at the first signal after its first poll.
 #[cfg(unix)]
-async fn wait_for_signal() {
+pub(super) async fn wait_for_signal() {
     use tokio::signal::unix::{SignalKind, signal};
     let streams = [SignalKind::terminate(), SignalKind::hangup(), SignalKind::quit()].map(signal);
     let [Ok(mut terminate), Ok(mut hang_up), Ok(mut quit)] = streams else {
@@ -112,7 +122,7 @@ pub(super) fn ignore_file_size_signal() {
 pub(super) fn ignore_file_size_signal() {}
 
 #[cfg(not(unix))]
-async fn wait_for_signal() {
+pub(super) async fn wait_for_signal() {
     wait_forever_on_error(tokio::signal::ctrl_c().await).await;
 }
 

@@ -134,6 +134,7 @@ fn section(title: &'static str, introduction: &str, entries: &[(&str, &str)]) ->
 const ENVIRONMENT: &[(&str, &str)] = &[
     ("PROVENDER_TOOL", "`terraform` or `tofu`: same as `--tool`."),
     ("PROVENDER_CONFIG", "The project file: same as `--config`."),
+    ("PROVENDER_MIRROR", "The mirror, if no `--from`, `--to` or `--mirror` names one."),
     ("PROVENDER_MIN_AGE", "The minimum age of releases: same as `--min-age`."),
     ("PROVENDER_CACHE_DIR", "The directory of the package cache: same as `--cache-dir`."),
     (
@@ -381,60 +382,34 @@ const CACHE_FILES: &[(&str, &str)] = &[
 
 const MIRROR_FILES: &[(&str, &str)] = &[
     (
-        "HOST/NAMESPACE/TYPE/index.json, VERSION.json",
-        "Documents of the network mirror protocol, with the `h1` and `zh` hashes of each archive.",
+        "catalogs/providers/HOST/NAMESPACE/TYPE.json, catalogs/modules/..., catalogs/git/..., catalogs/archives/...",
+        "The catalogs, which are the only state: versions, digests, signed checksums, pinned keys, status, and who requested what. Do not serve them.",
     ),
     (
         "HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip",
         "The provider packages. If a version has upper-case letters, its archives are in `VERSION`, beside their unpacked files.",
     ),
     (
-        "HOST/NAMESPACE/TYPE/records/VERSION/VERSION_OS_ARCH_SHA256.json",
-        "One record for each package, written once: its hashes, the registry's answer, the publisher's \
-         checksums with their signature and keys, and the verification result.",
+        "HOST/NAMESPACE/TYPE/index.json, VERSION.json",
+        "Index files of the network mirror protocol, with the `h1` and `zh` hashes of each archive.",
     ),
     (
-        "HOST/NAMESPACE/TYPE/withheld/VERSION.json",
-        "Why a version is not listed: it is denied, held back or pruned. Its packages are beside it.",
-    ),
-    (
-        "wanted/SHA256.json",
-        "What a run of `mirror` wanted, when, and for which root modules and files, so that `prune` keeps it.",
-    ),
-    (
-        "HOST/NAMESPACE/TYPE/versions, VERSION/download/OS/ARCH",
-        "Documents of the provider registry protocol, for signed packages.",
-    ),
-    (
-        "HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_SHA256SUMS, ..._SHA256SUMS.sig",
-        "The publisher's checksums and their signature, for clients of the registry protocol.",
+        "HOST/NAMESPACE/TYPE/versions, VERSION/download/OS/ARCH, ..._SHA256SUMS, ..._SHA256SUMS.sig",
+        "Index files of the provider registry protocol.",
     ),
     (
         "modules/HOST/NAMESPACE/NAME/SYSTEM/versions, VERSION/download, VERSION/module.zip",
-        "A static module registry. The web server must send the header `X-Terraform-Get: ./module.zip` with \
-         `download`.",
+        "A static module registry.",
     ),
+    ("git/DIGEST/SHA256.bundle", "A git repository, as bundles. Each update adds one."),
+    ("archives/DIGEST/SHA256.bin", "A module from any other source."),
+    (".../catalog.json", "The catalog without its requests, for `--from https://...`."),
+    (".../unlisted/", "The packages of denied and pruned versions. Do not serve them."),
+    ("catalogs/.lock", "Locked while `provender` changes a catalog."),
     (
-        "modules/HOST/NAMESPACE/NAME/SYSTEM/withheld/VERSION.json, VERSION",
-        "Why a version is denied, and its files.",
+        "catalogs/.lock-writers",
+        "Locked until the files agree with a changed catalog, so that `verify` can wait for that.",
     ),
-    (
-        "git/HOST/PATH.git, archives/HOST/SHA256.bin",
-        "Packages from git and archive sources. An archive is named after the digest of the path in its URL.",
-    ),
-    (
-        "modules/.../VERSION/evidence.json, git/HOST/PATH.git/evidence.json, archives/HOST/SHA256.bin.evidence.json",
-        "The source of each package, its commit or archive, and the digest of the stored copy.",
-    ),
-    (
-        "git/HOST/PATH.git/changes/ID",
-        "Only in buckets: the branches and tags that a run has added or changed.",
-    ),
-    (
-        "client/terraform.rc, client/registry.rc, client/gitconfig, client/nginx.conf, client/mirror.json, README.md",
-        "If there are modules: settings for the clients and the web server, and how to use them.",
-    ),
-    (".provender.lock, .provender.git.lock", "Locked while `provender` writes to the mirror."),
 ];
 
 const JSON_FIELDS: &[(&str, &str)] = &[
@@ -467,10 +442,15 @@ const JSON_FIELDS: &[(&str, &str)] = &[
     ),
     (
         "mirrored",
-        "Only for `list --mirror`: a list of objects with `address`, `version`, `signed` (a time or null), `wanted` (the day on \
-         which a run of `provender mirror` last asked for it, or null), `wanted_by` (the root modules, lock files, project files and \
-         modules that need it) and `withheld` (null, or why clients do not see the version: an object \
-         with `kind`, which is `denied`, `held-back` or `pruned`).",
+        "Only for `list --mirror` and `prune`: a list of objects with `address`, `version` (null for a repository or an archive), \
+         `status` (an object with `kind`, which is `listed`, `denied`, `held_back` or `pruned`; for `prune`, before the run), `size` \
+         (bytes), `signed` (a time or null), `wanted` (the day on which a run of `provender mirror` last asked for it, or null) and \
+         `wanted_by` (the root modules, lock files, project files and modules that need it).",
+    ),
+    (
+        "policy",
+        "Only for `mirror`, if the project file denies, holds back or allows versions: a list of objects with `address`, `version`, \
+         `decision` (`denied`, `held_back` or `allowed`) and `message`.",
     ),
     (
         "outdated",

@@ -121,7 +121,7 @@ fn execute(
             .hint("write the number without a unit, or unset it"));
     }
     let (command, interrupt_printer) = (cli.command.name(), printer.clone());
-    let interrupt = InterruptListener::spawn(move |error| {
+    let interrupt = InterruptListener::spawn(cli.command.drain_timeout(), move |error| {
         interrupt_printer.show_bars(false);
         report_failure(&interrupt_printer, command, &error);
     });
@@ -158,6 +158,7 @@ async fn dispatch(
         Command::Install(args) => args.run(session).await,
         Command::Mirror(args) => Box::pin(args.run(session)).await,
         Command::Prune(args) => args.run(session).await,
+        Command::Serve(args) => args.run(session).await,
         Command::Lock(args) => args.run(session).await,
         Command::Outdated(args) => args.run(session).await,
         Command::List(args) => args.run(session).await,

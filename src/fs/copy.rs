@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io;
 use std::path::Path;
 
+use crate::fs::blocking::run_blocking;
 use crate::fs::digest::hash_package;
 use crate::fs::error::DiskError;
 use crate::fs::read::open_file;
@@ -14,6 +15,16 @@ use crate::hash::Sha256Digest;
 /// Copies the file `from` to the open file `to`. Returns the digest and the size.
 pub(crate) fn copy_hashed(from: &Path, to: &File) -> Result<(Sha256Digest, u64), DiskError> {
     hash_package(from, to).map_err(DiskError::wrap("copy", from))
+}
+
+/// Like [`copy_hashed`], on the blocking pool.
+pub(crate) async fn copy_hashed_to(
+    from: &Path,
+    to: &TempFile,
+) -> Result<(Sha256Digest, u64), DiskError> {
+    let target = to.file().try_clone().map_err(DiskError::wrap("write", to.path()))?;
+    let from = from.to_owned();
+    run_blocking(move || copy_hashed(&from, &target)).await
 }
 
 /// Creates the file `to` with the content and mode of `from`.

@@ -72,6 +72,15 @@ impl TempDir {
         Self::create(&builder, dir.unchecked())
     }
 
+    /// Like [`Self::create_private_in`], and removes what killed runs left in `dir`.
+    pub(crate) fn create_scratch_in(dir: &Path) -> Result<Self, DiskError> {
+        let dir = RootedPath::new(dir);
+        if let Err(error) = super::remove_stale_temps(&dir) {
+            tracing::info!("{error}");
+        }
+        Self::create_private_in(&dir)
+    }
+
     fn create(builder: &tempfile::Builder<'_, '_>, dir: &Path) -> Result<Self, DiskError> {
         let mut marker = InUseMarker::default();
         loop {

@@ -26,10 +26,36 @@ impl FileLock {
     ///
     /// If the file system does not support locks, this logs a warning and the lock counts as held.
     pub fn exclusive(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
-        let file = open_lock_file(path)?;
+        Self::acquire(open_lock_file(path)?, File::try_lock, path, on_wait)
+    }
+
+    /// Like [`FileLock::exclusive`], but other processes can hold a shared lock at the same time.
+    pub fn shared(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
+        Self::acquire(open_lock_file(path)?, File::try_lock_shared, path, on_wait)
+    }
+
+    /// Like [`FileLock::exclusive`], but writes nothing. Nobody holds a lock on a missing file, so
+    /// that one counts as held.
+    pub fn exclusive_read_only(
+        path: &RootedPath,
+        on_wait: impl FnOnce(),
+    ) -> Result<Self, DiskError> {
+        match File::open(path.checked()?) {
+            Ok(file) => Self::acquire(file, File::try_lock, path, on_wait),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self { _file: None }),
+            Err(error) => Err(DiskError::wrap("open the lock file", path.unchecked())(error)),
+        }
+    }
+
+    fn acquire(
+        file: File,
+        try_lock: fn(&File) -> Result<(), TryLockError>,
+        path: &RootedPath,
+        on_wait: impl FnOnce(),
+    ) -> Result<Self, DiskError> {
         let mut on_wait = Some(on_wait);
         for attempt in 0_usize.. {
-            if let Some(is_locked) = interpret_try_lock(file.try_lock(), path.unchecked())? {
+            if let Some(is_locked) = interpret_try_lock(try_lock(&file), path.unchecked())? {
                 return Ok(Self { _file: is_locked.then_some(file) });
             }
             if IS_CANCELLED.load(Ordering::Relaxed) {

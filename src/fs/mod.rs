@@ -2,8 +2,7 @@
 //!
 //! Write through a [`RootedPath`] (`write`, `temp`, `directory`), and read untrusted directories
 //! through a [`ReadRoot`]. `walk` and `copy_tree` are the directory walk and the tree copy.
-//! `file_tree` abstracts over directories and buckets. `system` has the code that differs between
-//! operating systems.
+//! `system` has the code that differs between operating systems.
 //!
 //! File operations block; async callers use `run_blocking`.
 //!
@@ -34,11 +33,11 @@ mod directory;
 mod error;
 mod executable;
 mod fcntl_lock;
-mod file_tree;
 mod fill;
 mod fingerprint;
 mod link;
 mod list;
+mod local_copy;
 mod lock;
 mod normalize;
 mod partial;
@@ -56,13 +55,14 @@ mod system;
 mod temp;
 mod temp_name;
 mod tree_digest;
+mod tree_entry;
 mod wait;
 mod walk;
 mod write;
 
 pub(crate) use blocking::{run_blocking, run_cpu_bound};
 pub(crate) use case::is_case_insensitive;
-pub(crate) use copy::{copy_hashed, copy_into};
+pub(crate) use copy::{copy_hashed_to, copy_into};
 pub(crate) use copy_tree::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
 pub(crate) use detach::{detach_subtree, lookup_cost};
 pub(crate) use digest::{sha256_file, sha256_path_text};
@@ -74,17 +74,14 @@ pub(crate) use error::{DiskError, RemoteIoError, io_error_hint};
 pub use executable::make_executable;
 pub(crate) use executable::{create_new_file, is_executable};
 pub use fcntl_lock::FcntlLock;
-pub(crate) use file_tree::{
-    FileTree, LocalCopy, MirrorProtocol, TargetKind, TreeEntry, TreeEntryKind, TreeFile,
-    join_for_display,
-};
 pub(crate) use fill::{create_staging_dir, fill_dir, is_empty_or_missing};
 pub(crate) use fingerprint::{
     FileFingerprint, backdate_and_fingerprint, fingerprint_files, list_dirs_recursively, touch,
     wait_for_clock_tick,
 };
 pub(crate) use link::link_dir;
-pub(crate) use list::{file_names, sorted_entries};
+pub(crate) use list::file_names;
+pub use local_copy::LocalCopy;
 pub use lock::FileLock;
 pub(crate) use lock::cancel_lock_waits;
 pub(crate) use normalize::normalize_path;
@@ -99,10 +96,11 @@ pub use rooted_path::RootedPath;
 pub use safe_path::SafePath;
 pub(crate) use safe_path::UnsafePathReason;
 pub(crate) use space::require_space;
-pub(crate) use stale::{has_temps_in_use, remove_stale_temps, remove_stale_temps_below};
+pub(crate) use stale::{remove_stale_temps, remove_stale_temps_below};
 pub use temp::TempFile;
-pub(crate) use temp_name::is_temp_file;
+pub(crate) use temp_name::{is_temp_file, is_temp_name};
 pub(crate) use tree_digest::{TreeDigest, hash_tree};
+pub(crate) use tree_entry::{TargetKind, TreeEntry, dir_entries};
 pub(crate) use wait::poll_until_ready;
-pub(crate) use walk::{WalkLimits, walk};
+pub(crate) use walk::{DirWalk, WalkLimits, walk, walk_unsorted};
 pub(crate) use write::{write_all_atomically, write_atomically, write_atomically_private};

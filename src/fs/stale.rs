@@ -61,25 +61,6 @@ pub(crate) fn remove_stale_temps_below(dir: &RootedPath, levels: usize) -> Resul
     Ok(())
 }
 
-/// Whether a running process has a temporary file or directory in `dir`. On file systems without
-/// locks, this is unknown and counts as no.
-pub(crate) fn has_temps_in_use(dir: &RootedPath) -> Result<bool, DiskError> {
-    dir.check_no_symlink_parents()?;
-    for entry in fs::read_dir(dir.unchecked())
-        .map_err(DiskError::wrap("read the directory", dir.unchecked()))?
-    {
-        let entry = entry.map_err(DiskError::wrap("read the directory", dir.unchecked()))?;
-        let is_file_or_dir = entry.file_type().is_ok_and(|it| it.is_file() || it.is_dir());
-        if min_stale_age(&entry).is_some()
-            && is_file_or_dir
-            && matches!(lock(&entry.path()), Err(TryLockError::WouldBlock))
-        {
-            return Ok(true);
-        }
-    }
-    Ok(false)
-}
-
 /// The minimum age at which an entry with one of our names is a leftover; `None` for other names.
 fn min_stale_age(entry: &DirEntry) -> Option<Duration> {
     let name = entry.file_name();
@@ -131,19 +112,6 @@ mod tests {
     fn backdate(path: &Path, age: Duration) {
         let past = SystemTime::now() - age;
         File::open(path).unwrap().set_modified(past).unwrap();
-    }
-
-    #[test]
-    fn files_of_running_processes_are_in_use() {
-        let root = tempfile::tempdir().unwrap();
-        let dir = RootedPath::new(root.path());
-        let path = |name: &str| root.path().join(format!("{TEMP_PREFIX}{name}{TEMP_SUFFIX}"));
-        fs::write(path("leftover"), "").unwrap();
-        assert!(!has_temps_in_use(&dir).unwrap());
-        let temp = TempFile::create_beside(&dir.join("target")).unwrap();
-        assert!(has_temps_in_use(&dir).unwrap());
-        drop(temp);
-        assert!(!has_temps_in_use(&dir).unwrap());
     }
 
     #[test]

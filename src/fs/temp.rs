@@ -112,6 +112,34 @@ impl TempFile {
         Self::persist_all(vec![(self, target)])
     }
 
+    /// Like [`Self::persist`], but returns `false` and removes the file if `target` is a regular
+    /// file. That is one atomic step on all file systems with exclusive renames or hard links.
+    pub fn persist_new(mut self, target: &RootedPath) -> Result<bool, DiskError> {
+        let (path, dir) = (target.unchecked(), parent_or_current_dir(target.unchecked()));
+        target.check_no_symlink_parents()?;
+        self.file().sync_all().map_err(DiskError::wrap("write", path))?;
+        if let Err(failure) = self.inner.persist_noclobber(path) {
+            self.inner = failure.file;
+            if path.is_file() && !path.is_symlink() {
+                self.discard();
+                return Ok(false);
+            }
+            return self.persist(target).map(|()| true);
+        }
+        if let Some(partial_guard) = self.partial_guard {
+            partial_guard.disarm();
+        }
+        system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))?;
+        Ok(true)
+    }
+
+    /// Like [`Self::persist`], for a file that need not survive a crash.
+    pub(crate) fn persist_unsynced(self, target: &RootedPath) -> Result<(), DiskError> {
+        target.check_no_symlink_parents()?;
+        let renamed = self.inner.persist(target.unchecked()).map(drop);
+        renamed.map_err(|error| DiskError::wrap("replace", target.unchecked())(error.error))
+    }
+
     /// Like [`Self::persist`] for each file, but much faster: the first sync writes all of them to
     /// disk.
     pub(super) fn persist_all(files: Vec<(Self, &RootedPath)>) -> Result<(), DiskError> {

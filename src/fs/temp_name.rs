@@ -26,7 +26,7 @@ pub(crate) fn is_temp_file(path: &Path) -> bool {
 }
 
 /// Whether `name` is that of a temporary file or a partial download.
-pub(super) fn is_temp_name(name: &str) -> bool {
+pub(crate) fn is_temp_name(name: &str) -> bool {
     let rest = name.strip_prefix(TEMP_PREFIX);
     let stem = rest.and_then(|rest| {
         let part = rest.strip_suffix(PART_SUFFIX);

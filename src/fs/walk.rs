@@ -33,9 +33,12 @@ impl Default for WalkLimits {
 ///
 /// The walk continues after an error, unless that is about the number of entries.
 pub(crate) fn walk(root: &Path, limits: WalkLimits) -> DirWalk {
-    // The trailing slash makes a file an error instead of an empty tree.
-    let entries = WalkDir::new(root.join("")).min_depth(1).max_open(MAX_OPEN).sort_by_file_name();
-    DirWalk { root: root.to_owned(), entries: Some(entries.into_iter()), limits, count: 0 }
+    DirWalk::new(root, limits, WalkDir::sort_by_file_name)
+}
+
+/// Like [`walk`], but in the order of the file system, so that no directory is held in memory.
+pub(crate) fn walk_unsorted(root: &Path, limits: WalkLimits) -> DirWalk {
+    DirWalk::new(root, limits, std::convert::identity)
 }
 
 /// The iterator that [`walk`] returns.
@@ -49,6 +52,12 @@ pub(crate) struct DirWalk {
 }
 
 impl DirWalk {
+    fn new(root: &Path, limits: WalkLimits, sort: fn(WalkDir) -> WalkDir) -> Self {
+        // The trailing slash makes a file an error instead of an empty tree.
+        let entries = sort(WalkDir::new(root.join("")).min_depth(1).max_open(MAX_OPEN));
+        Self { root: root.to_owned(), entries: Some(entries.into_iter()), limits, count: 0 }
+    }
+
     /// Leaves out `entry`, which must be the latest one: it is not entered, and does not count
     /// towards the limit.
     pub(crate) fn exclude(&mut self, entry: &DirEntry) {

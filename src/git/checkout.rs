@@ -71,7 +71,8 @@ impl GitClient {
         let mut root_commit = None;
         while let Some(job) = checkout.next_job() {
             let (repository, commit) = self.clone_for_job(&job).await?;
-            checkout.check_out(job, repository, &commit).await?;
+            checkout.check_out(&job, &repository, &commit).await?;
+            repository.remove().await;
             root_commit.get_or_insert(commit);
         }
         Ok(root_commit.ok_or_else(source_errors::bad_url)?)
@@ -94,16 +95,16 @@ impl GitCheckout {
         self.pending.pop()
     }
 
-    /// Writes the files of `commit`, queues its submodules, and deletes `repository`. Fails if the
-    /// package exceeds the limits.
+    /// Writes the files of `commit`, and queues its submodules. Fails if the package exceeds the
+    /// limits.
     pub(crate) async fn check_out(
         &mut self,
-        job: CheckoutJob,
-        repository: GitRepository,
+        job: &CheckoutJob,
+        repository: &GitRepository,
         commit: &CommitId,
     ) -> Result<(), GitError> {
         let TreeListing { submodules, has_gitmodules, .. } =
-            TreeListing::read(&repository, commit, &mut self.usage).await?;
+            TreeListing::read(repository, commit, &mut self.usage).await?;
         let dir = self.prepare_dir(job.submodule_path.clone()).await?;
         self.write_files_limited(&repository.workspace, dir.unchecked(), &commit.to_string())
             .await?;
@@ -115,11 +116,10 @@ impl GitCheckout {
             for (path, commit) in submodules {
                 if let Some(url) = gitmodules.url(&path)? {
                     let source = job.source.submodule(url, &commit)?;
-                    self.queue_submodule(&job, &path, source)?;
+                    self.queue_submodule(job, &path, source)?;
                 }
             }
         }
-        repository.remove().await;
         Ok(())
     }
 
@@ -280,7 +280,6 @@ fn too_large(limits: ModuleLimits) -> GitError {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
 
     use super::*;
     use crate::git::command::{CommandKind, GitInput};
@@ -342,7 +341,7 @@ mod tests {
         let commit = git(&["rev-parse", "refs/heads/main"], GitInput::Nothing).await;
         let commit = commit.trim().parse().unwrap();
         let head = None;
-        (GitRepository { workspace, head, mirrored_packs: BTreeSet::new() }, commit)
+        (GitRepository { workspace, head }, commit)
     }
 
     #[tokio::test]
@@ -361,7 +360,7 @@ mod tests {
             let source = GitSource::parse("https://h.example/a.git").unwrap();
             let mut checkout = GitCheckout::new(source, &RootedPath::new(root.path()), limits);
             let job = checkout.next_job().unwrap();
-            let result = checkout.check_out(job, repository, &commit).await;
+            let result = checkout.check_out(&job, &repository, &commit).await;
             let is_too_large = result
                 .as_ref()
                 .is_err_and(|it| it.to_string().starts_with("the repository exceeds"));

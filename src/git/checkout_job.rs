@@ -4,7 +4,7 @@ use crate::git::source::GitSource;
 
 /// A repository that still has to be checked out.
 #[derive(Debug, Clone)]
-pub struct CheckoutJob {
+pub(crate) struct CheckoutJob {
     /// The repository and the requested ref.
     pub source: GitSource,
     /// The directory of a submodule; `None` for the main repository.
@@ -15,11 +15,11 @@ pub struct CheckoutJob {
 
 impl CheckoutJob {
     /// The job for the main repository.
-    pub fn root(source: GitSource) -> Self {
+    pub(crate) fn root(source: GitSource) -> Self {
         Self { source, submodule_path: None, depth: 0 }
     }
 
-    pub fn is_submodule(&self) -> bool {
+    pub(crate) fn is_submodule(&self) -> bool {
         self.submodule_path.is_some()
     }
 }

@@ -280,7 +280,7 @@ impl GitWorkspace {
     }
 
     #[expect(clippy::disallowed_methods, reason = "every run of git starts here")]
-    fn command(&self, arguments: &[&str]) -> Command {
+    pub(super) fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new("git");
         let is_anonymous = self.access.credentials == Some(GitCredentials::Anonymous);
         let credentials = CREDENTIAL_VARIABLES.iter().filter(|_| is_anonymous);

@@ -69,16 +69,7 @@ impl GitError {
     pub fn moved_tag(tag: &str) -> Self {
         ExitCode::Verification
             .error(format!("the tag `{tag}` has moved since it was mirrored"))
-            .hint("ask the publisher why; to accept the moved tag, first delete the repository from the mirror")
-            .into()
-    }
-
-    /// The error for a name that means another commit in the mirror than at its origin, or that
-    /// cannot coexist with the mirror's refs.
-    pub(crate) fn conflicting_name(name: &str) -> Self {
-        ExitCode::Verification
-            .error(format!("`{name}` conflicts with a branch, tag or commit in the mirror"))
-            .hint("after finding the cause, delete the repository from the mirror and mirror it again")
+            .hint("ask the publisher why; to accept the moved tag, run again with `--replace`")
             .into()
     }
 

@@ -2,17 +2,20 @@
 //! and settings apply (facts/modules 4.4).
 //!
 //! A repository is always cloned into a private directory first. From there, its files are written
-//! to the module's directory, and its packs to a mirror. Untrusted data, such as a checkout or a
+//! to the module's directory, and its objects to a mirror. Untrusted data, such as a checkout or a
 //! mirror, is read as plain files and never opened as a repository.
 //!
 //! - `source` parses and validates a `git::` URL.
 //! - `checkout` has `GitClient::fetch_module`, which writes a repository and its `submodules`.
 //! - `repository` clones and resolves refs; `refs` holds branches and tags as values.
+//! - `bundle` fills a private repository from bundles and from its origin, and writes bundles.
 //! - `access` decides which credentials and settings git gets, and follows redirects.
 //! - `client` prepares a private workspace, and `command` runs git in it.
+//! - `upload_pack` serves a private repository to a git client.
 //! - `error` maps git's messages to exit codes and hints.
 
 mod access;
+mod bundle;
 mod checkout;
 mod checkout_job;
 mod client;
@@ -29,16 +32,17 @@ mod source;
 pub(crate) mod source_errors;
 mod stderr;
 mod submodules;
+mod upload_pack;
 mod user_config;
 
 pub(crate) use checkout::GitCheckout;
 pub(crate) use checkout_job::CheckoutJob;
 pub use client::GitClient;
-pub(crate) use command::{CommandKind, GitInput};
+pub(crate) use command::GitWorkspace;
 pub(crate) use error::GitError;
-pub(crate) use git_dir::{bare_config, is_dir, is_file, is_pack, pack_names};
 pub(crate) use prompt::PromptTerminal;
-pub(crate) use refs::{DEFAULT_BRANCH_ALIASES, Refs, parse_head, short_id};
-pub(crate) use repository::{GitRepository, list_remote_refs, no_such_ref_error};
+pub(crate) use refs::{BRANCH_PREFIX, Head, Refs, TAG_PREFIX};
+pub(crate) use repository::{GitRepository, no_such_ref_error};
 pub(crate) use source::GitSource;
+pub(crate) use upload_pack::WireProtocol;
 pub(crate) use user_config::secrets_in_address;

@@ -1,7 +1,5 @@
 //! Clones a repository into a private workspace, and resolves refs to commits in it.
 
-use std::collections::BTreeSet;
-
 use crate::diagnostic::ExitCode;
 use crate::fs;
 use crate::fs::run_blocking;
@@ -20,12 +18,10 @@ const HEAD_CAP: u64 = 64 << 10;
 
 /// A private clone without a working tree. It is deleted when dropped.
 #[derive(Debug)]
-pub struct GitRepository {
+pub(crate) struct GitRepository {
     pub(crate) workspace: GitWorkspace,
     /// The default branch or commit.
     pub(crate) head: Option<Head>,
-    /// The packs that are copies of those in a mirror.
-    pub(crate) mirrored_packs: BTreeSet<String>,
 }
 
 impl GitClient {
@@ -71,7 +67,7 @@ impl GitClient {
         };
         let head = fs::read_capped(workspace.git_dir().join("HEAD").unchecked(), HEAD_CAP)?;
         let head = parse_head(require_utf8(&head)?);
-        let repository = GitRepository { workspace, head, mirrored_packs: BTreeSet::new() };
+        let repository = GitRepository { workspace, head };
         repository.check_indexes().await?;
         Ok(repository)
     }
@@ -175,7 +171,6 @@ impl GitRepository {
         match &source.reference {
             // A clone with a limited depth has only this ref.
             Some(_) if source.depth.is_some() => vec!["HEAD".to_owned()],
-            // A repository from a mirror has neither `HEAD` nor a local branch.
             Some(name) if self.is_head_alias(name) => vec![self.head_ref()],
             Some(name) if DEFAULT_BRANCH_ALIASES.contains(&&**name) => {
                 vec![name.clone(), self.head_ref()]
@@ -186,7 +181,7 @@ impl GitRepository {
     }
 
     /// Whether `name` refers to the branch or commit that a new clone checks out.
-    pub(crate) fn is_head_alias(&self, name: &str) -> bool {
+    fn is_head_alias(&self, name: &str) -> bool {
         let is_default =
             |branch| matches!(name.strip_suffix(branch), Some("" | "heads/" | "refs/heads/"));
         ["HEAD", "@"].contains(&name)
@@ -232,11 +227,5 @@ impl GitRepository {
     /// Removes the repository on the blocking pool, since it may have thousands of files.
     pub(crate) async fn remove(self) {
         run_blocking(move || drop(self)).await;
-    }
-
-    /// Runs git in the repository and returns its output without surrounding space.
-    pub(crate) async fn output(&self, arguments: &[&str]) -> Result<String, GitError> {
-        let output = self.workspace.git(CommandKind::Local, arguments, GitInput::Nothing).await?;
-        Ok(String::from_utf8_lossy(&output).trim().to_owned())
     }
 }

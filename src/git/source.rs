@@ -164,6 +164,15 @@ impl GitSource {
         is_public.then(|| self.url_with_user())
     }
 
+    /// The address as it was written, which for a submodule may be `USER@HOST:PATH`. A login that may
+    /// be a secret is left out.
+    pub(crate) fn public_address(&self) -> Option<String> {
+        let url = self
+            .public_url()
+            .or_else(|| Some(self.url.clone()).filter(|it| redact_url(it) == *it))?;
+        Some(self.fetch_address.clone().unwrap_or(url))
+    }
+
     /// The address for git to fetch from, with the login of the source.
     pub(crate) fn address_with_credentials(&self) -> Secret {
         let address = self.fetch_address.as_deref().unwrap_or(&self.url);

@@ -29,7 +29,6 @@
 mod access;
 mod attempt;
 mod basic_auth;
-mod blocking_runtime;
 mod client;
 mod disk_reservation;
 mod download;
@@ -70,7 +69,6 @@ pub(crate) use access::{
 };
 pub(crate) use attempt::{AttemptError, MIN_UPLOAD_BYTES_PER_SEC, receive_with_timeout};
 pub(crate) use basic_auth::set_userinfo;
-pub(crate) use blocking_runtime::BlockingRuntime;
 pub use client::Client;
 pub(crate) use download_request::{DownloadProgress, DownloadedFile};
 pub use download_request::{DownloadRequest, NoProgress};
@@ -89,6 +87,8 @@ pub(crate) use response::Response;
 pub use retry_policy::RetryPolicy;
 pub(crate) use single_flight_cache::SingleFlightCache;
 pub(crate) use speed_monitor::SpeedMonitor;
+pub(crate) use tls_algorithms::crypto_provider;
+pub(crate) use tls_config::{read_certificates, read_private_key};
 pub(crate) use transport_error::{TransportError, TransportErrorKind};
 pub(crate) use trust_store::TrustStore;
 

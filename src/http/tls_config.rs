@@ -92,7 +92,8 @@ fn build_config(
     })
 }
 
-fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpError> {
+/// All certificates of a PEM file. Fails if it has none.
+pub(crate) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpError> {
     let bytes = read_capped(path, MAX_CA_FILE_SIZE)?;
     let certificates = CertificateDer::pem_slice_iter(&bytes).collect::<Result<Vec<_>, _>>();
     let certificates = certificates.map_err(|error| HttpError::BadCertificate {
@@ -106,7 +107,7 @@ fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpEr
 }
 
 /// The first private key of a PEM file. Errors leave out the details, which may be secret.
-fn read_private_key(path: &Path) -> Result<PrivateKeyDer<'static>, HttpError> {
+pub(crate) fn read_private_key(path: &Path) -> Result<PrivateKeyDer<'static>, HttpError> {
     let bytes = read_capped(path, MAX_CA_FILE_SIZE)?;
     PrivateKeyDer::from_pem_slice(&bytes)
         .map_err(|_| HttpError::NoPrivateKey { path: path.to_owned() })

@@ -23,6 +23,7 @@ use crate::address::{Platform, ServicePath};
 use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::hash::{CommitId, PackageHash, Sha256Digest};
 use crate::json::case_insensitive::CaseInsensitive;
+use crate::version::{ModuleVersion, Version};
 
 /// Reads a document that is a single JSON value.
 pub fn from_slice<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<T, JsonError> {
@@ -133,7 +134,15 @@ macro_rules! serde_as_string {
     )*};
 }
 
-serde_as_string!(CommitId, PackageHash, Platform, ServicePath, Sha256Digest);
+serde_as_string!(
+    CommitId,
+    ModuleVersion,
+    Version,
+    PackageHash,
+    Platform,
+    ServicePath,
+    Sha256Digest
+);
 
 /// Why a JSON document cannot be used.
 #[derive(Debug, thiserror::Error)]

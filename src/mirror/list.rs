@@ -1,123 +1,100 @@
-//! `list --mirror`: the contents of a mirror, according to its file names and catalog entries.
+//! `list --mirror`: the contents of a mirror, according to its catalogs.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use futures_util::TryStreamExt;
 use jiff::Timestamp;
+use jiff::civil::Date;
 
-use crate::address::{PackageId, ProviderAddr};
-use crate::diagnostic::Diagnostic;
-use crate::fs::run_blocking;
-use crate::mirror::format::Yanked;
-use crate::mirror::store::{
-    LastRequests, MirrorError, MirrorStore, ModuleInventory, ModuleMirror, PresentCheck,
-};
+use crate::address::{PackageId, Platform};
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::mirror::{Catalog, CatalogId, Contents, Entry, Mirror, Snapshot, Status};
 use crate::report::{Action, ModuleOutcome, PackageOutcome, Summary};
-use crate::version::Version;
+use crate::signature::Verdict;
 
-/// What a mirror holds.
+/// Some entries of a mirror.
 #[derive(Debug, Default)]
-pub(crate) struct ListedMirror {
-    /// The packages with the size and verdict in their records, as kept packages.
+pub(crate) struct Listing {
+    pub entries: Vec<ListedEntry>,
+    /// The packages of the entries that clients see.
     pub summary: Summary,
-    /// When versions were signed, according to the records.
-    pub signed: BTreeMap<(ProviderAddr, Version), Timestamp>,
-    /// When a run of `mirror` last wanted a version.
-    pub last_requested: LastRequests,
-    /// What clients do not see: address, version and reason.
-    pub withheld: Vec<(String, String, Yanked)>,
 }
 
-pub(crate) async fn list_mirror(store: &MirrorStore) -> Result<ListedMirror, Diagnostic> {
-    let store = store.clone();
-    run_blocking(move || read_mirror(&store)).await
+/// What users want to know about an entry, without its documents.
+#[derive(Debug)]
+pub(crate) struct ListedEntry {
+    /// The address, or the source of a repository or an archive.
+    pub name: String,
+    pub version: Option<String>,
+    pub status: Status,
+    pub platforms: Vec<Platform>,
+    /// Of all its packages, in bytes.
+    pub size: u64,
+    pub verdict: Option<Verdict>,
+    pub signed: Option<Timestamp>,
+    pub requested: Option<Date>,
+    pub required_by: BTreeSet<String>,
 }
 
-fn read_mirror(store: &MirrorStore) -> Result<ListedMirror, Diagnostic> {
-    let (inventory, modules) = (store.inventory()?, store.module_inventory()?);
-    if inventory.is_empty() && modules.is_empty() {
-        return Err(inventory.no_mirror(&store.root()));
+/// Lists all entries. Fails if there is no catalog.
+pub(crate) async fn list_mirror(mirror: &Mirror) -> Result<Listing, Diagnostic> {
+    let (mut listing, mut is_mirror) = (Listing::default(), false);
+    let mut catalogs = mirror.read_all().await?;
+    while let Some(Snapshot { catalog, .. }) = catalogs.try_next().await? {
+        is_mirror = true;
+        catalog.entries().for_each(|entry| listing.add(&catalog, entry, Action::Kept));
     }
-    let mut listed = ListedMirror::default();
-    let summary = &mut listed.summary;
-    for (addr, provider) in &inventory.providers {
-        let verified = store.verifier(addr)?;
-        for (version, records) in verified.catalog() {
-            let signed = records.iter().filter_map(|it| it.record.signed_at).max();
-            let signed = signed.and_then(|it| Timestamp::from_second(i64::try_from(it).ok()?).ok());
-            listed.signed.extend(signed.map(|signed| ((addr.clone(), version.clone()), signed)));
-        }
-        // A lock file may have brought a version that is too new for others.
-        let mut withheld = store.yanked(addr)?;
-        withheld.retain(|version, reason| {
-            reason.is_hidden() || !verified.catalog().contains_key(version)
-        });
-        let keys: BTreeSet<_> = provider.archives.keys().chain(provider.unpacked.keys()).collect();
-        let is_hidden = |version| withheld.get(version).is_some_and(Yanked::is_hidden);
-        for (version, platform) in keys.into_iter().filter(|(version, _)| !is_hidden(version)) {
-            let (version, platform) = (version.clone(), platform.clone());
-            let id = PackageId { addr: addr.clone(), version, platform };
-            let present = store.find_present(&id, &verified);
-            let size = present.as_ref().map(|present| present.size);
-            let verdict = present.map(|present| present.verdict);
-            summary.packages.push(PackageOutcome::new(id, Action::Kept, verdict, size));
-        }
-        listed.withheld.extend(withheld_rows(addr, withheld));
-    }
-    listed.add_modules(&store.modules(), &modules)?;
-    listed.last_requested = store.last_requests()?;
-    Ok(listed)
+    if is_mirror { Ok(listing) } else { Err(no_catalogs(mirror)) }
 }
 
-impl ListedMirror {
-    /// The list is also the receipt for another mirror, which leaves out what is complete here.
-    fn add_modules(
-        &mut self,
-        mirror: &ModuleMirror,
-        modules: &ModuleInventory,
-    ) -> Result<(), MirrorError> {
-        for addr in &modules.yanked {
-            self.withheld.extend(withheld_rows(addr, mirror.yanked(addr)?));
-        }
-        let summary = &mut self.summary;
-        for (addr, version, _) in &modules.modules {
-            let present = mirror.present_module(addr, version, PresentCheck::Size)?;
-            if let Some(entry) = present
-                && mirror.is_published(addr, version, &entry)?
-            {
-                summary.modules.push(module_outcome(addr, Some(version.to_string())));
+/// The error for a location that `provender mirror` has not written.
+pub(super) fn no_catalogs(mirror: &Mirror) -> Diagnostic {
+    let location = mirror.backend().location();
+    ExitCode::Local.error(format!("`{location}` is not a mirror: it has no catalogs")).hint(hint!(
+        "if another program made it, copy it with ",
+        ["mirror", "--from", &location, "--to", "DEST"]
+    ))
+}
+
+impl Listing {
+    /// Adds an entry. If it is listed, its packages count in the summary with `action`.
+    pub(super) fn add(&mut self, catalog: &Catalog, entry: &Entry, action: Action) {
+        let listed = ListedEntry::new(catalog, entry);
+        match (&catalog.id, &entry.contents) {
+            _ if !entry.status.is_listed() => {}
+            (CatalogId::Provider(addr), Contents::Provider(release)) => {
+                self.summary.packages.extend(release.packages.iter().map(|(platform, it)| {
+                    let (addr, version) = (addr.clone(), release.version.clone());
+                    let id = PackageId { addr, version, platform: platform.clone() };
+                    PackageOutcome::new(id, action, Some(it.verdict.clone()), Some(it.size))
+                }));
             }
+            _ => self.summary.modules.push(ModuleOutcome {
+                version: listed.version.clone(),
+                ..ModuleOutcome::new("", &listed.name, None, action)
+            }),
         }
-        summary.modules.extend(
-            modules.repositories.iter().map(|(location, _)| module_outcome(location, None)),
-        );
-        for (location, file) in &modules.archives {
-            let is_redirect = || {
-                let entry = mirror.read_archive_entry(file)?;
-                Ok::<_, MirrorError>(entry.file.is_none() && entry.location.is_some())
-            };
-            if mirror.present_archive(location, PresentCheck::Size)?.is_some() || is_redirect()? {
-                summary.modules.push(module_outcome(location, None));
-            }
-        }
-        Ok(())
+        self.entries.push(listed);
     }
 }
 
-fn module_outcome(addr: &dyn ToString, version: Option<String>) -> ModuleOutcome {
-    ModuleOutcome {
-        key: String::new(),
-        source: addr.to_string(),
-        version,
-        action: Action::Kept,
-        error: None,
-        root: None,
+impl ListedEntry {
+    fn new(catalog: &Catalog, entry: &Entry) -> Self {
+        let release = match &entry.contents {
+            Contents::Provider(release) => Some(release),
+            Contents::Module(_) | Contents::Repository(_) | Contents::Archive(_) => None,
+        };
+        let files = entry.files(&catalog.id);
+        Self {
+            name: catalog.name(),
+            version: entry.id().version(),
+            status: entry.status.clone(),
+            size: files.iter().map(|file| file.size).fold(0, u64::saturating_add),
+            platforms: files.into_iter().filter_map(|file| file.platform).collect(),
+            verdict: release.and_then(|it| Some(it.packages.values().next()?.verdict.clone())),
+            signed: release.and_then(|it| it.checksums.as_ref()?.signed_at),
+            requested: entry.requested,
+            required_by: entry.required_by.clone(),
+        }
     }
-}
-
-fn withheld_rows<V: ToString>(
-    addr: &impl ToString,
-    withheld: BTreeMap<V, Yanked>,
-) -> impl Iterator<Item = (String, String, Yanked)> {
-    let addr = addr.to_string();
-    withheld.into_iter().map(move |(version, reason)| (addr.clone(), version.to_string(), reason))
 }

@@ -1,41 +1,36 @@
 //! Mirrors of providers and modules in directories, buckets and OCI registries.
+//!
+//! A mirror is three kinds of files:
+//!
+//! - *Packages* never change under their names.
+//! - A [`Catalog`] describes one provider, registry module, git repository or archive. Catalogs are
+//!   the only stored state.
+//! - *Index files* are what the tools read. They are a pure function of a catalog (`index`).
+//!
+//! Every command is one loop: read the catalog, observe, plan ([`MirrorPlan`]), apply, publish.
+//! Packages are written first and index files last, so clients can use the mirror at every moment.
+//! Only `backend` knows where a mirror is stored.
 
-mod bucket;
-mod client_config;
-mod format;
-mod git;
-mod list;
-mod modules;
-mod oci;
-mod package_path;
-mod provider_source;
-mod providers;
+pub mod backend;
+pub mod catalog;
+pub(crate) mod git;
+pub mod index;
+pub mod layout;
+pub(crate) mod list;
+pub(crate) mod modules;
+mod plan;
+pub(crate) mod policy;
+pub(crate) mod providers;
+pub(crate) mod prune;
+pub(crate) mod source;
+mod staged_file;
 mod store;
-mod verify;
+pub mod transfer;
+pub mod trust;
+pub mod verify;
 
-pub(crate) use bucket::Bucket;
-pub(crate) use client_config::ClientSettings;
-pub use format::{CatalogEntryReader, ProviderCatalogEntry};
-pub(crate) use format::{Receipt, Yanked};
-pub(crate) use list::{ListedMirror, list_mirror};
-pub(crate) use modules::{
-    Dependencies, ImportRequest, MirrorModulesRequest, ModuleMirrorRequirement, fix_modules,
-    import_modules, mirror_modules, requirements_from_mirrored_modules, requirements_from_modules,
-    write_client_config,
-};
-pub(crate) use oci::{OciMirrorLocation, OciTree};
-pub use provider_source::VerifiedMirrorSource;
-pub use providers::VerifyDepth;
-pub(crate) use providers::{
-    AlreadyPresent, LockedHosts, MirrorRequest, MirrorStatus, NewKeyPolicy, PruneRequest,
-    SignerFiles, mirror, mirrored_platforms, pause_mirror, plan_mirror, prune, read_mirror_status,
-    requirements_from_lock_file, requirements_from_mirror, requirements_from_requests,
-    requirements_from_root,
-};
-pub(crate) use store::{LastRequest, PresentCheck, read_document};
-pub use store::{MirrorLayout, MirrorStore, TrustPolicy};
-pub use verify::{ArchiveHashCache, VerifyMirrorRequest, verify_mirror};
-pub(crate) use verify::{
-    FixMirrorRequest, MirrorToVerify, MissingPackages, VerifyMirrorError, fix_mirror,
-    verify_mirrored,
-};
+pub use catalog::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+pub use layout::{MirrorPath, PackageFile};
+pub use plan::{IndexChange, IndexCheck, MirrorPlan, Observation, ObservedFile};
+pub(crate) use staged_file::StagedFile;
+pub use store::{Mirror, Overwrite, Snapshot};

@@ -114,7 +114,9 @@ async fn current_identity(
     let module = match origin {
         ModulePackageSource::Source(module) => module,
         ModulePackageSource::Direct(_) => return is_offline.then_some(latest),
-        ModulePackageSource::Cached { .. } => return Some(latest),
+        ModulePackageSource::Mirrored(_) | ModulePackageSource::Cached { .. } => {
+            return Some(latest);
+        }
     };
     let source = &module.module;
     if is_offline && !source.is_local_path() {

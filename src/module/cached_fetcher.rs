@@ -128,9 +128,10 @@ impl<'g> CachedModuleFetcher<'g> {
                 return Ok((ModulePackageSource::Source(module.clone()), subdir.clone()));
             }
         };
-        let (tool, is_offline) = (self.resolver.tool(), self.resolver.registry.is_none());
+        let (tool, is_offline) = (self.resolver.tool(), self.resolver.is_offline());
         let locked = job.locked_package();
-        let cached = match &self.releases {
+        // A mirror is always asked, since it may deny the version.
+        let cached = match self.releases.as_ref().filter(|_| self.resolver.mirror.is_none()) {
             Some(it) => lookup_release(it, (addr, version), tool, locked, is_offline).await,
             None => None,
         };
@@ -204,7 +205,11 @@ impl<'g> CachedModuleFetcher<'g> {
         origin: &ModulePackageSource,
         content: &RootedPath,
     ) -> Result<FetchedModule, ModuleInstallError> {
-        let cached = if let Some(locked) = resolved.job.locked_package() {
+        let is_from_mirror = matches!(origin, ModulePackageSource::Source(it) if self.resolver.mirror_for(it).is_some());
+        let cached = if is_from_mirror {
+            // Only the mirror may say what the source points to.
+            None
+        } else if let Some(locked) = resolved.job.locked_package() {
             // The cache does not have the locked package, and no other package there is of use.
             self.restore_repacked(origin, locked, content).await?
         } else {
@@ -231,7 +236,9 @@ impl<'g> CachedModuleFetcher<'g> {
         // The user may set up git-lfs before the next run.
         let is_partial = matches!(identity, PackageIdentity::Commit(_))
             && self.resolver.getter.git.has_lfs_pointers(content.unchecked()).await;
-        if !is_partial {
+        // The cache also serves runs without the mirror, and only a commit proves its files.
+        let is_claimed = is_from_mirror && !matches!(identity, PackageIdentity::Commit(_));
+        if !is_partial && !is_claimed {
             self.cache.insert(origin, &identity, content.unchecked()).await;
         }
         Ok(fetched)

@@ -244,7 +244,7 @@ impl RootModuleInstaller<'_, '_> {
             return InstallState::Outdated;
         }
         if let Some(package) = modules_dir.find_package(key, &record.dir, &locked.directory) {
-            return match check_installed_files(package.clone(), lock, locked).await {
+            return match check_installed_files(package.clone(), modules_dir, lock, locked).await {
                 Ok(()) => InstallState::UpToDate(record, Some(package)),
                 Err(error) => InstallState::Modified(error),
             };
@@ -255,7 +255,7 @@ impl RootModuleInstaller<'_, '_> {
             modules_dir.manifest_dir(key, &locked.directory),
         );
         let exists = modules_dir.is_trusted_dir(key, &dir, &record.source);
-        match check_installed_files(own_package.clone(), lock, locked).await {
+        match check_installed_files(own_package.clone(), modules_dir, lock, locked).await {
             Ok(()) if exists => {
                 InstallState::UpToDate(ModuleRecord { dir, ..record }, Some(own_package))
             }

@@ -6,6 +6,7 @@
 //! - `visitor` follows the calls of a module tree, for `install`, `lock` and `mirror`.
 //! - `resolver` selects a version and asks the registry for the location of its package.
 //! - `cached_fetcher` takes a package from the cache, or downloads it with a `getter`.
+//! - `mirror` lets a mirror replace registries and getters, for `--from`.
 //! - `lock_check` matches calls with the module lock, and `verify` compares packages with it.
 //!
 //! The hash of a module is computed in `archive/module/hash.rs`, next to the code that unpacks
@@ -20,6 +21,7 @@ mod install_by_address;
 mod job;
 mod lock_check;
 mod manifest_format;
+mod mirror;
 mod mismatch;
 mod modules_dir;
 mod package_source;
@@ -35,8 +37,7 @@ pub(crate) use cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
 pub(crate) use error::ModuleInstallError;
 pub use getter::ModuleFetcher;
 pub(crate) use getter::{
-    FetchedModule, ModuleFetchError, Subdir, find_subdir, is_archive, unsupported_getter,
-    validate_redirect,
+    FetchedModule, ModuleFetchError, Subdir, find_subdir, is_archive, verify_checksum,
 };
 pub(crate) use install::{InstalledModules, ModuleInstaller, start_walk};
 pub(crate) use install_by_address::{InstallModuleRequest, install_module};
@@ -46,12 +47,13 @@ pub(crate) use lock_check::{
     read_module_lock, read_module_lock_in,
 };
 pub use manifest_format::{ModuleRecord, ModulesManifest, ModulesManifestError};
+pub use mirror::{MirroredRelease, ModuleMirror};
 pub(crate) use mismatch::{ModuleMismatch, describe_identity};
 pub(crate) use modules_dir::ModulesDir;
 pub(crate) use package_source::ModulePackageSource;
 pub(crate) use releases::{MirroredVersions, OfflineVersions};
 pub use resolver::{ModuleResolver, ModuleVersionCache};
 pub(crate) use scratch_dir::ScratchDir;
-pub(crate) use verify::{DownloadedModule, check_directory, check_downloaded, may_be_repacked};
+pub(crate) use verify::{DownloadedModule, check_directory, check_downloaded, is_locked_package};
 pub(crate) use versions::{list_module_versions, module_versions_error};
 pub(crate) use visitor::{ModuleVisitor, fetch_each, visit_modules};

@@ -1,6 +1,7 @@
 //! The location of a module package, once the registry or the cache has been consulted.
 
 use crate::cache::ModuleCacheKey;
+use crate::module::mirror::MirroredRelease;
 use crate::registry::{DirectArchive, SpecifiedModule};
 use crate::secret::{RedactedUrl, redact_known_secrets};
 
@@ -11,6 +12,8 @@ pub(crate) enum ModulePackageSource {
     Source(SpecifiedModule),
     /// An archive that the registry itself serves.
     Direct(DirectArchive),
+    /// A registry module in the mirror of `--from`.
+    Mirrored(MirroredRelease),
     /// The package cache, which had the package when it was checked: a locked package, or any
     /// package under `--offline`. `source` is the text for messages.
     Cached { key: ModuleCacheKey, source: String },
@@ -22,6 +25,7 @@ impl ModulePackageSource {
         match self {
             Self::Source(module) => module.module.package().to_owned(),
             Self::Direct(archive) => archive.url.to_string(),
+            Self::Mirrored(it) => format!("mirrored {} {} {}", it.addr, it.version, it.sha256),
             Self::Cached { key, .. } => format!("cached {}", key.digest()),
         }
     }
@@ -30,7 +34,9 @@ impl ModulePackageSource {
     pub(crate) fn cache_key(&self) -> ModuleCacheKey {
         match self {
             Self::Cached { key, .. } => *key,
-            Self::Source(_) | Self::Direct(_) => ModuleCacheKey::from_source(&self.key()),
+            Self::Source(_) | Self::Direct(_) | Self::Mirrored(_) => {
+                ModuleCacheKey::from_source(&self.key())
+            }
         }
     }
 
@@ -39,6 +45,7 @@ impl ModulePackageSource {
         match self {
             Self::Source(module) => redact_known_secrets(&module.module.redacted()),
             Self::Direct(archive) => RedactedUrl::new(&archive.url).to_string(),
+            Self::Mirrored(it) => format!("{} {} from a mirror", it.addr, it.version),
             Self::Cached { source, .. } => source.clone(),
         }
     }
@@ -47,7 +54,7 @@ impl ModulePackageSource {
     pub(super) fn is_cacheable(&self) -> bool {
         match self {
             Self::Source(module) => module.module.getter() != "file",
-            Self::Direct(_) => true,
+            Self::Direct(_) | Self::Mirrored(_) => true,
             Self::Cached { .. } => false,
         }
     }

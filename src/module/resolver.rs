@@ -1,7 +1,7 @@
 //! Selects the version for a module call, and finds the location of its package (facts/modules 2.3,
 //! 3.4).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use url::Url;
@@ -11,11 +11,12 @@ use crate::archive::ModuleLimits;
 use crate::configuration::UnresolvedCall;
 use crate::diagnostic::{Citation, Diagnostic, ExitCode, hint};
 use crate::fs::RootedPath;
-use crate::git::GitClient;
+use crate::git::{GitClient, GitSource};
 use crate::http::{RetryPolicy, SingleFlightCache, SpecifiedBy};
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::{FetchedModule, ModuleFetchError, ModuleFetcher, Subdir};
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
+use crate::module::mirror::ModuleMirror;
 use crate::module::package_source::ModulePackageSource;
 use crate::module::releases::OfflineVersions;
 use crate::provider::{ReleasePolicy, VersionSelection, select_latest, with_min_age_hint};
@@ -31,6 +32,8 @@ pub struct ModuleResolver {
     /// `None` under `--offline`.
     pub registry: Option<ModuleRegistryClient>,
     pub getter: ModuleFetcher,
+    /// Replaces the registries, and all sources that are not on this machine.
+    pub mirror: Option<Arc<dyn ModuleMirror>>,
     /// Which releases may be chosen.
     pub policy: Arc<ReleasePolicy>,
     /// Whether all providers come from mirrors, as on an air-gapped machine.
@@ -60,6 +63,7 @@ impl ModuleResolver {
                 git: GitClient::default(),
                 environment: Environment::default(),
             },
+            mirror: None,
             policy: Arc::default(),
             is_behind_mirror: false,
             version_cache: ModuleVersionCache::default(),
@@ -69,6 +73,18 @@ impl ModuleResolver {
     /// The tool whose rules apply.
     pub(crate) fn tool(&self) -> Tool {
         self.getter.tool
+    }
+
+    /// Whether neither a registry nor a mirror can be asked for versions.
+    pub(crate) fn is_offline(&self) -> bool {
+        self.registry.is_none() && self.mirror.is_none()
+    }
+
+    /// The mirror that replaces the server of `module`.
+    pub(super) fn mirror_for(&self, module: &SpecifiedModule) -> Option<&dyn ModuleMirror> {
+        let is_local = module.module.is_local_path()
+            || GitSource::from_module(module).is_ok_and(|it| it.is_local());
+        self.mirror.as_deref().filter(|_| !is_local)
     }
 
     /// Finds the package of a call, and how the call names the module's directory in it. Selects
@@ -171,11 +187,22 @@ impl ModuleResolver {
         let available = self.available_versions(addr, offline).await?;
         let selection =
             self.select_latest(addr, &constraints, selection_rules, &available, locked).await?;
-        if let Some(version) = selection.into_versions()?.pop() {
+        if let Some(version) = selection.into_versions(self.policy.warnings())?.pop() {
             return Ok(version);
         }
-        if self.registry.is_none() {
+        if self.is_offline() {
             return Err(ModuleFetchError::Offline.into());
+        }
+        if let Some(mirror) = &self.mirror {
+            let versions = mirror.versions(addr).await?.into_iter();
+            let unlisted: BTreeMap<_, _> =
+                versions.filter_map(|(version, reason)| Some((version, reason?))).collect();
+            let syntax = prerelease_syntax(self.tool());
+            let newest =
+                constraints.matching(unlisted.keys().rev(), Prereleases::ExactOnly, syntax).next();
+            if let Some(version) = newest {
+                return Err(ModuleInstallError::Call(unlisted[version].clone()));
+            }
         }
         Err(no_matching_module_version(addr, &constraints, &available))
     }
@@ -187,9 +214,13 @@ impl ModuleResolver {
         offline: OfflineVersions<'_>,
     ) -> Result<Arc<Vec<ModuleVersion>>, ModuleInstallError> {
         let load = async || {
-            let mut versions = match &self.registry {
-                Some(registry) => registry.available_versions(addr).await?.versions.clone(),
-                None => offline.list(addr, self.tool()).await,
+            let mut versions = match (&self.mirror, &self.registry) {
+                (Some(mirror), _) => {
+                    let versions = mirror.versions(addr).await?.into_iter();
+                    versions.filter_map(|(it, reason)| reason.is_none().then_some(it)).collect()
+                }
+                (None, Some(registry)) => registry.available_versions(addr).await?.versions.clone(),
+                (None, None) => offline.list(addr, self.tool()).await,
             };
             // The sort is stable, so the order of equal versions stays.
             versions.sort_by(|a, b| b.total_cmp(a));
@@ -233,7 +264,7 @@ impl ModuleResolver {
         let Some(limit) = limit.filter(|_| locked != Some(version)) else {
             return Ok(None);
         };
-        let released = match &self.registry {
+        let released = match self.registry.as_ref().filter(|_| self.mirror.is_none()) {
             Some(registry) => registry.published_at(addr, version).await,
             None => Ok(None),
         };
@@ -250,6 +281,10 @@ impl ModuleResolver {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<(ModulePackageSource, PackageDir), ModuleInstallError> {
+        if let Some(mirror) = &self.mirror {
+            let (release, dir) = mirror.locate(addr, version).await?;
+            return Ok((ModulePackageSource::Mirrored(release), dir));
+        }
         let registry = self.registry.as_ref().ok_or(ModuleFetchError::Offline)?;
         let location = registry.location(addr, version, self.tool()).await?;
         Ok(match &*location {
@@ -271,9 +306,8 @@ impl ModuleResolver {
         error: ModuleInstallError,
     ) -> Diagnostic {
         let mut error = Diagnostic::from(error);
-        if self.is_behind_mirror && error.exit_code() == ExitCode::Remote {
-            error =
-                error.hint_first("modules of a mirror need its web server; see `docs/air-gap.md`");
+        if self.is_behind_mirror && self.mirror.is_none() && error.exit_code() == ExitCode::Remote {
+            error = error.hint_first("to take modules from a mirror, pass `--from MIRROR`");
         }
         let error = error.context(format!("cannot {verb} module `{}`", call.key));
         error.citing(&call.location, Citation::Parentheses)
@@ -286,7 +320,16 @@ impl ModuleResolver {
         dir: &RootedPath,
     ) -> Result<FetchedModule, ModuleFetchError> {
         match origin {
-            ModulePackageSource::Source(module) => self.getter.fetch(module, dir).await,
+            ModulePackageSource::Source(module) => match self.mirror_for(module) {
+                Some(mirror) => {
+                    mirror.fetch_source(module, &self.getter, dir).await.map(FetchedModule::Files)
+                }
+                None => self.getter.fetch(module, dir).await,
+            },
+            ModulePackageSource::Mirrored(release) => {
+                let mirror = self.mirror.as_ref().ok_or(ModuleFetchError::Offline)?;
+                mirror.fetch_release(release, &self.getter, dir).await.map(FetchedModule::Files)
+            }
             ModulePackageSource::Direct(archive) => {
                 Ok(FetchedModule::Files(self.getter.fetch_direct(archive, dir).await?))
             }

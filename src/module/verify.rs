@@ -6,19 +6,20 @@
 //! again, and a module lock has to work on both sides of an air gap. The files decide then
 //! (promise 4).
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use tokio::sync::OnceCell;
 
 use crate::address::PackageDir;
-use crate::archive::{ModuleHashError, ModuleHashes, hash_module};
+use crate::archive::{ModuleHashError, ModuleHashes, hash_module, is_visible_copy};
 use crate::diagnostic::ExitCode;
 use crate::fs::run_blocking;
-use crate::hash::PackageIdentity;
+use crate::hash::{ModuleHash, PackageIdentity};
 use crate::lockfile::{LockedModule, ModuleLock};
 use crate::module::error::ModuleInstallError;
 use crate::module::mismatch::{ModuleMismatch, changed_hint};
+use crate::module::modules_dir::ModulesDir;
 
 /// A fetched package on disk. Clones share its hash, which is computed on first use.
 #[derive(Debug, Clone)]
@@ -56,15 +57,47 @@ pub(crate) async fn check_package(
 /// lack hidden files.
 pub(crate) async fn check_installed_files(
     dir: PathBuf,
+    modules_dir: &ModulesDir,
     lock: &ModuleLock,
     locked: &LockedModule,
 ) -> Result<(), ModuleInstallError> {
-    let hashes = run_blocking(move || hash_module(&dir)).await?;
+    let files = dir.clone();
+    let hashes = run_blocking(move || hash_module(&files)).await?;
     let hash = hashes.for_package(&locked.identity);
-    match ModuleMismatch::find(locked, None, hash).filter(|_| !lock.accepts(locked, hash)) {
-        None => Ok(()),
-        Some(mismatch) => Err(ModuleInstallError::LockMismatch(Box::new(mismatch))),
+    match ModuleMismatch::find(locked, None, hash) {
+        Some(mismatch) if !is_locked_package(&dir, hash, modules_dir, lock, locked).await => {
+            Err(ModuleInstallError::LockMismatch(Box::new(mismatch)))
+        }
+        Some(_) | None => Ok(()),
     }
+}
+
+/// Whether the package installed in `dir`, whose files have `hash`, is the locked one.
+///
+/// In a copy for a second use, a link to a hidden file leads nowhere, which changes the hash. Such a
+/// copy is compared with the complete package of another call.
+pub(crate) async fn is_locked_package(
+    dir: &Path,
+    hash: &ModuleHash,
+    modules_dir: &ModulesDir,
+    lock: &ModuleLock,
+    locked: &LockedModule,
+) -> bool {
+    if lock.accepts(locked, hash) {
+        return true;
+    }
+    let uses = lock.calls.iter().filter(|(_, it)| it.hash == locked.hash);
+    let packages = uses.map(|(key, _)| modules_dir.package_dir(key).unchecked().to_owned());
+    let others: Vec<_> = packages.filter(|other| other != dir).collect();
+    let (dir, locked) = (dir.to_owned(), locked.clone());
+    run_blocking(move || {
+        let is_complete = |other: &&PathBuf| {
+            hash_module(other).is_ok_and(|it| *it.for_package(&locked.identity) == locked.hash)
+        };
+        let original = others.iter().find(is_complete);
+        original.is_some_and(|original| is_visible_copy(&dir, original).is_ok_and(|it| it))
+    })
+    .await
 }
 
 /// Fails if a package whose files have these `hashes` is not the locked one.
@@ -101,7 +134,7 @@ pub(crate) fn check_directory(
 /// Whether `mirror` may have packed one of the two from the files of the other: the received
 /// archive, behind a mirror, or the locked one, if it was locked behind a mirror. The digest of
 /// such an archive depends on the compressor, so it cannot be computed from the files.
-pub(crate) fn may_be_repacked(downloaded: &PackageIdentity, locked: &LockedModule) -> bool {
+fn may_be_repacked(downloaded: &PackageIdentity, locked: &LockedModule) -> bool {
     let is_archive = |it| matches!(it, &PackageIdentity::Archive(_));
     locked.version.is_some() && (is_archive(downloaded) || is_archive(&locked.identity))
 }

@@ -32,7 +32,7 @@ async fn list(
     request: &ModuleRequest,
     tool: Tool,
 ) -> Result<ListedModuleVersions, ModuleInstallError> {
-    if resolver.registry.is_none() {
+    if resolver.is_offline() {
         return Err(ModuleFetchError::Offline.into());
     }
     let available =

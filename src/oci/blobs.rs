@@ -117,8 +117,9 @@ impl OciClient {
     ) -> Result<(), OciError> {
         let bytes = bytes.into();
         let (digest, mut failures) = (Sha256Digest::compute(&bytes), 0);
-        // Waits if the registry is busy.
-        while let Some(upload) = self.start_upload(repository, None).await? {
+        loop {
+            // Waits if the registry is busy.
+            let upload = self.start_upload(repository).await?;
             let content = RequestBody::Bytes(bytes.clone());
             match self.finish_upload(repository, upload, digest, content).await {
                 Err(error) if failures < MAX_FAILURES => {
@@ -128,26 +129,19 @@ impl OciClient {
                 result => return result,
             }
         }
-        Ok(())
     }
 
-    /// Uploads a file with this digest and size, unless the repository has it. `mount_from` is a
-    /// repository that may have the blob already, so that the registry can mount it without an
-    /// upload.
+    /// Uploads a file with this digest and size, unless the repository has it.
     pub async fn push_file(
         &self,
         repository: &OciRepository,
         file: &TempFile,
         (digest, size): (Sha256Digest, u64),
-        mount_from: Option<&OciRepository>,
     ) -> Result<(), OciError> {
         if self.has_blob(repository, digest).await? {
             return Ok(());
         }
-        let from = mount_from.map(|from| (from, digest));
-        let Some(mut upload) = self.start_upload(repository, from).await? else {
-            return Ok(());
-        };
+        let mut upload = self.start_upload(repository).await?;
         let (mut sent, mut failures) = (0, 0);
         loop {
             let is_single_chunk = sent == 0 && size <= CHUNK_SIZE;
@@ -172,24 +166,13 @@ impl OciClient {
         }
     }
 
-    /// Starts an upload and returns its URL; `None` if the registry mounted the blob from another
-    /// repository.
-    async fn start_upload(
-        &self,
-        repository: &OciRepository,
-        from: Option<(&OciRepository, Sha256Digest)>,
-    ) -> Result<Option<Url>, OciError> {
-        let mut request = self.request(Method::POST, repository, "blobs/uploads/");
-        if let Some((from, digest)) = from {
-            let mut query = request.url.query_pairs_mut();
-            query.append_pair("mount", &format!("sha256:{digest}"));
-            query.append_pair("from", from.name());
-        }
+    /// Starts an upload and returns its URL.
+    async fn start_upload(&self, repository: &OciRepository) -> Result<Url, OciError> {
+        let request = self.request(Method::POST, repository, "blobs/uploads/");
         let request = OciRequest { content: RequestBody::Bytes(Bytes::new()), ..request };
         let response = self.send_authenticated(request).await?;
         match response.status {
-            201 => Ok(None),
-            202 => upload_location(&response).map(Some),
+            202 => upload_location(&response),
             _ => Err(OciError::from_response("an upload", &response)),
         }
     }

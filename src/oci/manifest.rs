@@ -2,8 +2,7 @@
 //!
 //! OpenTofu reads a provider's version from an index, which refers to one manifest for each
 //! platform, and a module from a manifest. In both, the package is the only layer of the type
-//! [`ZIP_MEDIA_TYPE`]. Other layers are ignored, so a mirror keeps its records there: copies of a
-//! tag then have them, too.
+//! [`ZIP_MEDIA_TYPE`]. Other layers are ignored.
 //!
 //! Others may be able to write to the registry. Attacks and defences:
 //! - *Keys that differ only in case*, such as `Layers` beside `layers`: refused.
@@ -34,8 +33,6 @@ pub(crate) const EMPTY_CONFIG: &[u8] = b"{}";
 const TITLE_ANNOTATION: &str = "org.opencontainers.image.title";
 /// The tag that the manifest was made for.
 const VERSION_ANNOTATION: &str = "org.opencontainers.image.version";
-/// The `h1:` hash of a package.
-const H1_ANNOTATION: &str = "provender.h1";
 
 /// Larger files are not embedded.
 const MAX_EMBEDDED_BYTES: usize = 32 << 10;
@@ -127,17 +124,11 @@ impl Descriptor {
     }
 
     /// A version's package for one platform, in an index.
-    pub fn target(
-        (digest, size): (Sha256Digest, u64),
-        platform: Platform,
-        h1: Option<&str>,
-    ) -> Self {
+    pub fn target((digest, size): (Sha256Digest, u64), platform: Platform) -> Self {
         let kind = ArtifactType::Target;
-        let annotations = h1.map(|h1| (H1_ANNOTATION.to_owned(), h1.to_owned()));
         Self {
             artifact_type: Some(kind.name().to_owned()),
             platform: Some(platform),
-            annotations: annotations.into_iter().collect(),
             ..Self::new(kind.media_type(), digest, size)
         }
     }
@@ -163,11 +154,6 @@ impl Descriptor {
             .get(TITLE_ANNOTATION)
             .filter(|_| self.media_type == FILE_MEDIA_TYPE)
             .map(String::as_str)
-    }
-
-    /// The `h1:` hash of the package, if a mirror added it as an annotation. It is not verified.
-    pub fn h1(&self) -> Option<&str> {
-        self.annotations.get(H1_ANNOTATION).map(String::as_str)
     }
 
     /// The embedded content.
@@ -252,10 +238,8 @@ impl TryFrom<RawDescriptor> for Descriptor {
         let platform = raw.platform.filter(|it| it.os_version.is_empty());
         let platform =
             platform.and_then(|it| format!("{}_{}", it.os, it.architecture).parse().ok());
-        let annotations = annotations
-            .into_iter()
-            .filter(|(name, _)| name == TITLE_ANNOTATION || name == H1_ANNOTATION)
-            .collect();
+        let annotations =
+            annotations.into_iter().filter(|(name, _)| name == TITLE_ANNOTATION).collect();
         Ok(Self { media_type, digest, size, artifact_type, platform, annotations, data })
     }
 }
@@ -344,11 +328,8 @@ mod tests {
 
     #[test]
     fn manifests_round_trip() {
-        let target = Descriptor::target(
-            (Sha256Digest::compute(b"{}"), 2),
-            "linux_amd64".parse().unwrap(),
-            Some("h1:x"),
-        );
+        let target =
+            Descriptor::target((Sha256Digest::compute(b"{}"), 2), "linux_amd64".parse().unwrap());
         let index =
             OciManifest { artifact_type: ArtifactType::Provider, content: vec![target], tag: None };
         for manifest in [manifest(), index] {

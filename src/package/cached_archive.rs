@@ -54,8 +54,10 @@ impl CachedVerification {
         now: SystemTime,
         revoked: &BTreeSet<String>,
     ) -> Option<Verdict> {
-        let (Verdict::Signed { key_id, expired }, TrustSource::Key(signer)) =
-            (&self.verdict, &self.published.trust_source)
+        let (
+            Verdict::Signed { key_id, expired },
+            TrustSource::Key(signer) | TrustSource::MirrorKey(signer),
+        ) = (&self.verdict, &self.published.trust_source)
         else {
             return Some(self.verdict.clone());
         };

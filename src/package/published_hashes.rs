@@ -22,6 +22,9 @@ pub enum TrustSource {
     /// A mirror. This only counts for projects that use a mirror.
     #[default]
     Mirror,
+    /// The key in a mirror's catalog. Unlike a registry's, it does not become a known signer, and
+    /// only counts for projects that use a mirror.
+    MirrorKey(SignerIdentity),
     /// The provider's registry, which lists no signing keys.
     Registry,
     /// The key that signed the registry's SHA256SUMS.
@@ -45,8 +48,9 @@ impl TrustSource {
     fn strength(&self) -> u8 {
         match self {
             Self::Mirror => 0,
-            Self::Registry => 1,
-            Self::Key(_) => 2,
+            Self::MirrorKey(_) => 1,
+            Self::Registry => 2,
+            Self::Key(_) => 3,
         }
     }
 }
@@ -56,10 +60,11 @@ impl PublishedHashes {
     /// projects.
     #[must_use]
     pub fn for_all_projects(self) -> Self {
-        let trusted = match self.trust_source {
-            TrustSource::Mirror => Vec::new(),
-            TrustSource::Registry | TrustSource::Key(_) => self.trusted,
-        };
-        Self { trusted, ..self }
+        match self.trust_source {
+            TrustSource::Mirror | TrustSource::MirrorKey(_) => {
+                Self { signed: Vec::new(), trusted: Vec::new(), ..self }
+            }
+            TrustSource::Registry | TrustSource::Key(_) => self,
+        }
     }
 }

@@ -233,12 +233,8 @@ impl CachedFetcher<'_> {
 /// The digest that the archive probably has, to find it in the cache: the announced one, or that of
 /// a local file. It is only a lookup key.
 async fn expected_digest(meta: &PackageMeta) -> Result<Option<Sha256Digest>, PackageError> {
-    let local = match &meta.location {
-        PackageLocation::Archive(file) => file.local_path(),
-        PackageLocation::Url(_) | PackageLocation::Directory(_) => None,
+    let PackageLocation::Archive(path) = meta.location.clone() else {
+        return Ok(meta.announced_digest());
     };
-    match local {
-        Some(path) => Ok(Some(run_blocking(move || fs::sha256_file(&path)).await?)),
-        None => Ok(meta.announced_digest()),
-    }
+    Ok(Some(run_blocking(move || fs::sha256_file(&path)).await?))
 }

@@ -6,7 +6,6 @@ use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
 use crate::fs::DiskError;
 use crate::http::HttpError;
 use crate::package::AuthenticationError;
-use crate::provider::signature_requirement::SignatureRequirement;
 use crate::provider::source::SourceError;
 
 /// Why a provider package could not be obtained, verified or stored.
@@ -20,24 +19,16 @@ pub enum PackageError {
     Archive(#[from] ArchiveError),
     #[error(transparent)]
     DirectoryHash(#[from] DirectoryHashError),
-    #[error("the package is not signed, and {0}")]
-    Unsigned(SignatureRequirement),
+    #[error("the package is not signed, and `--require-signature` is set")]
+    Unsigned,
     /// The directory of an unpacked package is invalid.
     #[error(transparent)]
     Unpacked(Diagnostic),
-    /// The signing key is not one of the provider's known keys.
-    #[error(transparent)]
-    ChangedKey(Diagnostic),
-    #[error(transparent)]
-    RevokedKey(Diagnostic),
     #[error(transparent)]
     ExpiredKey(Diagnostic),
     /// The lock file of one root module has other hashes.
     #[error(transparent)]
     LockMismatch(Diagnostic),
-    /// The destination has another archive under the package's name.
-    #[error(transparent)]
-    OtherArchive(Diagnostic),
     /// A local file or directory cannot be read or written.
     #[error(transparent)]
     Disk(Diagnostic),
@@ -97,13 +88,11 @@ impl Classify for PackageError {
             Self::Download(error) => error.classify(),
             Self::Archive(error) => error.classify(),
             Self::DirectoryHash(error) => error.classify(),
-            Self::Unsigned(demand) => ExitCode::Verification.hint(demand.hint()),
+            Self::Unsigned => ExitCode::Verification
+                .hint("leave out `--require-signature` if checksums are enough"),
             Self::Unpacked(error)
-            | Self::ChangedKey(error)
-            | Self::RevokedKey(error)
             | Self::ExpiredKey(error)
             | Self::LockMismatch(error)
-            | Self::OtherArchive(error)
             | Self::Disk(error)
             | Self::Other(error) => error.classify(),
         }

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use crate::address::{PackageId, ProviderAddr};
 use crate::cache::{CacheError, PackageCache};
 use crate::diagnostic::{ExitCode, with_causes};
-use crate::fs::{DiskError, RootedPath, TempFile, TreeFile, poll_until_ready, run_blocking};
+use crate::fs::{DiskError, RootedPath, TempFile, copy_hashed_to, poll_until_ready, run_blocking};
 use crate::http::{
     Client, DownloadProgress, DownloadPurpose, DownloadRequest, RangeSource, RetryPolicy,
     SpecifiedBy,
@@ -22,7 +22,6 @@ use crate::provider::cache_access::{lock_entry, tolerate_cache_error};
 use crate::provider::error::PackageError;
 use crate::provider::scheduler::WorkerSlot;
 use crate::provider::seen_signers::SeenSigners;
-use crate::provider::signature_requirement::SignatureRequirement;
 use crate::provider::source::{PackageLocation, PackageMeta, SourceError};
 use crate::provider::streaming_unpack::{StreamingUnpack, UnpackMode};
 use crate::report::Reporter;
@@ -216,9 +215,7 @@ impl ProviderFetcher<'_> {
             Verdict::Signed { .. } => Ok(()),
             Verdict::Checksum | Verdict::Unauthenticated => match self.signatures {
                 SignaturePolicy::SourceDefault => Ok(()),
-                SignaturePolicy::Required => {
-                    Err(PackageError::Unsigned(SignatureRequirement::Flag))
-                }
+                SignaturePolicy::Required => Err(PackageError::Unsigned),
             },
         }
     }
@@ -292,9 +289,20 @@ impl ProviderFetcher<'_> {
         slot: &WorkerSlot,
         streaming_unpack: &StreamingUnpack,
     ) -> Result<FetchedPackage, PackageError> {
+        let fetched = |(digest, size)| FetchedPackage {
+            id: meta.id.clone(),
+            path: file.path().to_owned(),
+            digest,
+            size,
+        };
         let url = match &meta.location {
             PackageLocation::Url(url) => url,
-            PackageLocation::Archive(archive) => return copy_archive(meta, archive, file).await,
+            PackageLocation::Archive(archive) => {
+                return Ok(fetched(copy_hashed_to(archive, file).await?));
+            }
+            PackageLocation::Stored(archive) => {
+                return Ok(fetched(archive.copy_to(file).await.map_err(SourceError::from)?));
+            }
             PackageLocation::Directory(dir) => {
                 return Err(PackageError::Source(SourceError::only_unpacked(&meta.id, dir)));
             }
@@ -316,15 +324,9 @@ impl ProviderFetcher<'_> {
             max_redirects: MAX_REDIRECTS,
             retry: self.retry,
         };
-        let path = file.path().to_owned();
         let http = self.http.with_specified_by(SpecifiedBy::ThirdParty);
         let downloaded = http.download(&request, file, &progress).await?;
-        Ok(FetchedPackage {
-            id: meta.id.clone(),
-            path,
-            digest: downloaded.digest,
-            size: downloaded.size,
-        })
+        Ok(fetched((downloaded.digest, downloaded.size)))
     }
 }
 
@@ -357,21 +359,6 @@ pub(crate) async fn claim_download_file(
     let text = format!("waiting for another process that is downloading {}", meta.id);
     let on_wait = || reporter.note(&text);
     poll_until_ready(try_claim, on_wait).await
-}
-
-/// Copies an archive from a mirror, and hashes the copy.
-async fn copy_archive(
-    meta: &PackageMeta,
-    archive: &TreeFile,
-    file: &TempFile,
-) -> Result<FetchedPackage, PackageError> {
-    let path = file.path().to_owned();
-    let target = file.file().try_clone();
-    let target = target.map_err(DiskError::wrap("write", &path))?;
-    let archive = archive.clone();
-    let copied = run_blocking(move || archive.copy_to(&target)).await;
-    let (digest, size) = copied?;
-    Ok(FetchedPackage { id: meta.id.clone(), path, digest, size })
 }
 
 struct PackageProgress<'r> {

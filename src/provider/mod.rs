@@ -22,7 +22,6 @@ mod requirement;
 mod resolution;
 mod scheduler;
 mod seen_signers;
-mod signature_requirement;
 mod source;
 mod streaming_unpack;
 mod version_selection;
@@ -49,13 +48,15 @@ pub(crate) use resolution::{
 pub(crate) use scheduler::{Prepared, WorkerSlot, run_largest_first};
 pub use seen_signers::SeenSigners;
 pub(crate) use seen_signers::{add_for_new_providers, add_signers, today};
-pub use signature_requirement::SignatureRequirement;
+pub(crate) use source::find_packages;
 pub use source::{
     AcceptedLayouts, ChainedSource, FilesystemMirrorSource, HashTrust, NetworkMirrorSource,
     OfflineSource, OriginPolicy, OriginSource, PackageLocation, PackageSource, SourceChain,
-    SourceError, SourceFilter, SourceTrust,
+    SourceError, SourceFilter, SourceTrust, StoredArchive,
 };
-pub(crate) use source::{ExpectedChecksums, PackageMeta, PolicySource, ReleaseChecksums};
+pub(crate) use source::{
+    ExpectedChecksums, OciMirrorSource, PackageMeta, PolicySource, ReleaseChecksums,
+};
 pub(crate) use streaming_unpack::UnpackMode;
 pub(crate) use version_selection::{
     VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error,

@@ -9,11 +9,11 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use crate::address::{Hostname, PackageId, Platform, ProviderAddr, parse_packed_name};
-use crate::fs::{DiskError, FileTree, RootedPath, TargetKind, TreeEntry};
+use crate::fs::{DiskError, RootedPath, TargetKind, TreeEntry, dir_entries};
 use crate::version::Version;
 
 /// The directories that a mirror has beside its hosts. They hold no providers.
-const MIRROR_DIRS: [&str; 5] = ["archives", "client", "git", "modules", "wanted"];
+const MIRROR_DIRS: [&str; 4] = ["archives", "catalogs", "git", "modules"];
 
 /// The contents of a providers directory. Paths are relative to it.
 #[derive(Debug, Default)]
@@ -30,7 +30,7 @@ impl ProvidersDirScan {
     /// Scans the existing directory `root`. Blocks.
     pub(super) fn read(root: &RootedPath) -> Result<Self, DiskError> {
         let mut scan = Self::default();
-        for dir in root.entries(Path::new(""))? {
+        for dir in dir_entries(root, Path::new(""))? {
             if !dir.is_directory() || MIRROR_DIRS.contains(&dir.name.as_str()) {
                 continue;
             }
@@ -102,7 +102,7 @@ fn children(root: &RootedPath, dir: &TreeEntry) -> Result<Vec<TreeEntry>, DiskEr
     if !dir.is_directory() {
         return Ok(Vec::new());
     }
-    match root.entries(&dir.path) {
+    match dir_entries(root, &dir.path) {
         Err(error) if error.source.kind() == ErrorKind::NotFound => Ok(Vec::new()),
         entries => entries,
     }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::str::FromStr;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use jiff::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
@@ -10,6 +10,7 @@ use parking_lot::{Mutex, MutexGuard};
 use crate::address::{Hostname, ProviderAddr};
 use crate::hash::{HashScheme, PackageHash};
 use crate::provider::source::{PackageMeta, SourceError};
+use crate::report::Warnings;
 use crate::settings::{AgeLimit, BlockedRelease, ReleaseRules};
 use crate::version::Version;
 
@@ -23,6 +24,7 @@ pub struct ReleasePolicy {
     accepted: Mutex<BTreeMap<(ProviderAddr, Version), AgeLimit>>,
     /// The hashes in lock files, by version. Only these packages may have any age.
     locked: Mutex<BTreeMap<(ProviderAddr, Version), BTreeSet<PackageHash>>>,
+    hides_warnings: AtomicBool,
 }
 
 impl ReleasePolicy {
@@ -38,6 +40,7 @@ impl ReleasePolicy {
             rejected: Mutex::new(BTreeSet::new()),
             accepted: Mutex::new(BTreeMap::new()),
             locked: Mutex::new(BTreeMap::new()),
+            hides_warnings: AtomicBool::new(false),
         }
     }
 
@@ -130,11 +133,14 @@ impl ReleasePolicy {
         all.insert(rejected.clone());
     }
 
-    /// The versions of a provider or module that were denied so far.
-    pub fn denied_versions<V: FromStr + Ord>(&self, addr: &dyn fmt::Display) -> BTreeSet<V> {
-        let (rejected, addr) = (self.rejected_releases(), addr.to_string());
-        let denied = rejected.iter().filter(|it| it.is_denied() && it.addr == addr);
-        denied.filter_map(|it| it.version.parse().ok()).collect()
+    /// Turns off the warnings about skipped releases, for a command whose summary names them.
+    pub(crate) fn hide_warnings(&self) {
+        self.hides_warnings.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether version selection warns about the releases that it skips.
+    pub(crate) fn warnings(&self) -> Warnings {
+        if self.hides_warnings.load(Ordering::Relaxed) { Warnings::Hide } else { Warnings::Show }
     }
 
     /// The releases that were denied or too new so far.

@@ -164,14 +164,6 @@ impl Resolution {
         }
     }
 
-    /// The root modules and files that require a version.
-    pub(crate) fn required_by(&self, addr: &ProviderAddr, version: &Version) -> BTreeSet<String> {
-        let needs = |versions: &RetainedVersions| {
-            versions.get(addr).is_some_and(|versions| versions.contains(version))
-        };
-        self.by.iter().filter(|(_, it)| needs(it)).map(|(name, _)| name.clone()).collect()
-    }
-
     fn add(
         &mut self,
         addr: &ProviderAddr,

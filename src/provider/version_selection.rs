@@ -5,6 +5,7 @@ use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::provider::release_policy::ReleasePolicy;
 use crate::provider::source::{PackageSource, SourceError};
 use crate::registry::AvailableVersions;
+use crate::report::Warnings;
 use crate::settings::BlockedRelease;
 use crate::version::{LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints};
 
@@ -120,7 +121,7 @@ impl<V> VersionSelection<V> {
 
     /// The versions, which may be none. Warns of newer releases that are refused, and fails if that
     /// leaves nothing.
-    pub(crate) fn into_versions(self) -> Result<Vec<V>, Box<BlockedRelease>> {
+    pub(crate) fn into_versions(self, warnings: Warnings) -> Result<Vec<V>, Box<BlockedRelease>> {
         let (denied, mut held_back): (Vec<_>, Vec<_>) =
             self.rejected.into_iter().partition(BlockedRelease::is_denied);
         if self.versions.is_empty() {
@@ -129,7 +130,7 @@ impl<V> VersionSelection<V> {
             return rejected.map_or(Ok(self.versions), |rejected| Err(Box::new(rejected)));
         }
         for newest in [denied.first(), held_back.first()].into_iter().flatten() {
-            tracing::warn!("{newest}");
+            warnings.log(&newest.to_string());
         }
         Ok(self.versions)
     }
@@ -177,8 +178,8 @@ impl<'a> VersionCandidates<'a> {
                 };
             }
         };
-        let versions =
-            self.select_latest(constraints, latest, prereleases).await?.into_versions()?;
+        let selection = self.select_latest(constraints, latest, prereleases).await?;
+        let versions = selection.into_versions(self.policy.warnings())?;
         if versions.is_empty() {
             return Err(no_matching_version(self.addr, constraints, self.available).into());
         }
@@ -243,6 +244,12 @@ pub(crate) fn no_matching_version(
             "only version 0.0.0 of `{addr}` matches, which `terraform` and `tofu` never select"
         );
         return error(message).hint("give the package another version, e.g. 0.0.1");
+    }
+    let unlisted =
+        constraints.matching(available.unlisted.keys().rev(), Prereleases::ExactOnly).next();
+    if let Some(version) = unlisted {
+        let hint = "allow another version, or ask the mirror's operator for this one";
+        return error(format!("`{addr}` {version} is {}", available.unlisted[version])).hint(hint);
     }
     let stable = available.versions.iter().rfind(|entry| !entry.version.is_prerelease());
     let Some(newest) = stable.or(available.versions.last()).map(|entry| &entry.version) else {

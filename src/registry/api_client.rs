@@ -16,7 +16,7 @@ use crate::http::{
 use crate::json::JsonError;
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::providers::{protocol_violation, token_hint};
-use crate::secret::RedactedUrl;
+use crate::secret::{RedactedUrl, sanitize_server_text};
 
 /// Calls registries of one kind.
 #[derive(Debug)]
@@ -203,6 +203,16 @@ fn unexpected_status(response: &Response, description: &str, expected: &[u16]) -
     let message = format!(
         "the registry responded with status {status} for {description} (`{url}`), expected {expected}"
     );
+    // `provender serve` sends the reason for a denial as the body.
+    let is_text = response.content_type.as_deref().is_some_and(|it| it.starts_with("text/plain"));
+    if status == 410 && is_text {
+        let reason = sanitize_server_text(String::from_utf8_lossy(&response.body).trim());
+        return ExitCode::Remote
+            .error(format!(
+                "the registry does not offer {description} (410 from `{url}`): {reason}"
+            ))
+            .hint("ask the registry's operator");
+    }
     ExitCode::Remote.error(message).hint(match status {
         429 => "the registry limits requests; try again later or with a lower `--jobs`",
         300..=499 => "check the registry's URL, and that the address exists there",

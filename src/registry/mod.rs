@@ -22,8 +22,8 @@ pub use discovery::{
 };
 pub use modules::{AvailableModuleVersions, ModuleDownloadResponse, ModuleRegistryClient};
 pub(crate) use modules::{DirectArchive, ModuleLocation};
-pub(crate) use network_mirror::mirror_host;
 pub use network_mirror::{ArchiveEntry, MirrorIndex, NetworkMirrorClient, VersionDocument};
+pub(crate) use network_mirror::{mirror_host, require_mirror_success};
 pub(crate) use providers::{
     AvailableVersion, GpgPublicKey, ListedPlatform, ListedVersion, RegistryPackageMeta,
     ReportedPackage, SigningKeys, VersionsResponse,

@@ -18,6 +18,15 @@ struct ReleaseResponse {
     published_at: Option<Timestamp>,
 }
 
+/// What it means if the registry has no page about a release that it lists.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum MissingDate {
+    /// For providers, whose signatures have a date.
+    Unknown,
+    /// For modules, which would otherwise escape the minimum age.
+    Error,
+}
+
 impl ApiClient {
     /// When the release at `path` was published; `None` if the registry of `host` does not report
     /// it.
@@ -26,6 +35,7 @@ impl ApiClient {
         host: &Hostname,
         path: String,
         release: &str,
+        missing: MissingDate,
     ) -> Result<Option<Timestamp>, Diagnostic> {
         if host.for_comparison() != Tool::Terraform.default_host() {
             return Ok(None);
@@ -39,6 +49,9 @@ impl ApiClient {
         // responds with a page, or refuses to list a directory.
         if self.discovery.has_override(host) && response.response.status < 500 {
             return Ok(time.unwrap_or_default());
+        }
+        if response.response.status == 404 && missing == MissingDate::Unknown {
+            return Ok(None);
         }
         response.expect_status(&[200])?;
         time.map_err(|source| response.malformed_error(&source))

@@ -38,7 +38,7 @@ pub struct FindingSubject {
 /// A called module that a problem concerns.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ModuleSubject {
-    /// Names of the module calls from the root, joined with `.`.
+    /// Names of the module calls from the root, joined with `.`; empty in a mirror.
     pub key: String,
     /// The normalized source, without secrets.
     pub source: String,
@@ -63,10 +63,8 @@ pub enum FindingKind {
     Unlocked,
     Incomparable,
     NotExecutable,
-    StaleIndex,
     Leftover,
     UnexpectedFile,
-    Unreadable,
     ManuallyEdited,
     InvalidLockFile,
 }
@@ -81,7 +79,7 @@ pub enum Fixability {
 }
 
 impl FindingKind {
-    pub const ALL: [Self; 19] = [
+    pub const ALL: [Self; 17] = [
         Self::Mismatch,
         Self::Damaged,
         Self::BadSignature,
@@ -95,10 +93,8 @@ impl FindingKind {
         Self::Unlocked,
         Self::Incomparable,
         Self::NotExecutable,
-        Self::StaleIndex,
         Self::Leftover,
         Self::UnexpectedFile,
-        Self::Unreadable,
         Self::ManuallyEdited,
         Self::InvalidLockFile,
     ];
@@ -110,19 +106,17 @@ impl FindingKind {
             Self::Damaged => KindSpec::new("damaged", ExitCode::Verification, "an archive or directory is malicious or broken, or cannot be hashed").invalidating_verdict().fixable(),
             Self::BadSignature => KindSpec::new("bad-signature", ExitCode::Verification, "a signature, or the document that it signs, is not valid for the package").invalidating_verdict().fixable(),
             Self::Unsigned => KindSpec::new("unsigned", ExitCode::Verification, "a signature is missing, although one was announced or `--require-signature` is set").invalidating_verdict().fixable(),
-            Self::ChangedKey => KindSpec::new("changed-key", ExitCode::Verification, "the signing key is not known from earlier versions in the mirror").invalidating_verdict().with_hint(|| hint!("if the publisher changed keys, confirm the new key through a channel other than the registry, then mirror the version with ", ["mirror", "--check", "--accept-new-keys"])),
+            Self::ChangedKey => KindSpec::new("changed-key", ExitCode::Verification, "the signing key is not one of those that are known for the provider").invalidating_verdict().with_hint(|| hint!("if the publisher changed keys, confirm the new key through a channel other than the registry, then mirror the version with ", ["mirror", "--check", "--accept-new-keys"])),
             Self::ExpiredKey => KindSpec::new("expired-key", ExitCode::Verification, "the signing key has expired, and `--expired-keys reject` is set").invalidating_verdict().with_hint(|| hint!("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`")),
             Self::UnpublishedHash => KindSpec::new("unpublished-hash", ExitCode::Verification, "a lock file has a hash that is malformed, or is not published because the release was replaced").with_hint(|| hint!("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced")),
-            Self::WrongIndex => KindSpec::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or does not match the verified packages").fixable(),
+            Self::WrongIndex => KindSpec::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or does not match the catalog").fixable(),
             Self::NotPublished => KindSpec::new("not-published", ExitCode::NotFound, "the registry does not have the version, or not for the platform").with_hint(|| hint!("run ", ["versions", "ADDRESS"], " to list the available versions").and("a mirror may still have this one")),
             Self::Missing => KindSpec::new("missing", ExitCode::Difference, "a file, package or module is missing").invalidating_verdict().fixable(),
             Self::Unlocked => KindSpec::new("unlocked", ExitCode::Difference, "a package or module is not in the lock file").with_hint(|| hint!("lock it with ", ["lock"])),
             Self::Incomparable => KindSpec::new("incomparable", ExitCode::Difference, "the locked hashes cannot be compared with the package, e.g. `zh` hashes or the `h1` hash of an archive with a directory").with_hint(|| hint!("run ", ["lock"], " to add the `h1` and `zh` hashes of the package that the registry publishes")),
             Self::NotExecutable => KindSpec::new("not-executable", ExitCode::Difference, "the plugin of an installed package is not executable").fixable().with_hint(|| hint!("run with `--fix` to make the plugin executable again")),
-            Self::StaleIndex => KindSpec::new("stale-index", ExitCode::Difference, "an index does not list an existing package, or lists a missing version").fixable(),
-            Self::Leftover => KindSpec::new("leftover", ExitCode::Difference, "a hidden `.terraform-provider-*.zip` of a failed `terraform providers mirror`, which that command may use as the package").fixable(),
-            Self::UnexpectedFile => KindSpec::new("stray", ExitCode::Difference, "an unknown file, a second copy of a package, or an archive that the tools read as another version").with_hint(|| hint!("delete it").or(hint!("mirror the package with ", ["mirror"]))),
-            Self::Unreadable => KindSpec::new("unreadable", ExitCode::Difference, "a document in the mirror cannot be read; `--fix` writes a new index, but never changes records").fixable(),
+            Self::Leftover => KindSpec::new("leftover", ExitCode::Difference, "an interrupted run left a git bundle, or a hidden `.terraform-provider-*.zip` that `terraform providers mirror` may use as the package").fixable(),
+            Self::UnexpectedFile => KindSpec::new("stray", ExitCode::Difference, "a file that no catalog or index explains; the tools may install from it").with_hint(|| hint!("delete it").or(hint!("mirror the package with ", ["mirror"]))),
             Self::ManuallyEdited => KindSpec::new("hand-edited", ExitCode::Difference, "a lock file has a list of hashes that no tool would write").with_hint(|| hint!("compare the lock file with its last reviewed version").and(hint!(["lock"], " writes it as the tools do"))),
             Self::InvalidLockFile => KindSpec::new("bad-lock", ExitCode::Local, "a lock file cannot be parsed, or has an unresolved merge conflict").with_hint(|| hint!(["lock"], " repairs `constraints`").and(hint!("after a merge conflict, keep one side, e.g. with `git checkout --ours FILE`, then run ", retry["lock"], " to complete it"))),
         }
@@ -198,6 +192,11 @@ impl KindSpec {
 }
 
 impl FindingSubject {
+    /// The key of the module's call; `None` outside of a root module.
+    pub fn module_key(&self) -> Option<&String> {
+        self.module.as_ref().map(|module| &module.key).filter(|key| !key.is_empty())
+    }
+
     /// The address of the provider, or the source of the module.
     pub fn address(&self) -> Option<String> {
         let module = self.module.as_ref();
@@ -261,6 +260,12 @@ impl Finding {
     #[must_use]
     pub fn because(self, explanation: impl Into<String>) -> Self {
         Self { explanation: Some(explanation.into()), ..self }
+    }
+
+    /// Marks a problem that `--fix` leaves alone.
+    #[must_use]
+    pub fn manual(self) -> Self {
+        Self { needs_manual_fix: true, ..self }
     }
 
     /// What `--fix` can do about this finding.

@@ -8,6 +8,7 @@ mod action;
 mod finding;
 mod module_outcome;
 mod outcome;
+mod policy_outcome;
 mod reporter;
 mod spans;
 mod verification;
@@ -18,6 +19,7 @@ pub(crate) use finding::{Finding, FindingKind, FindingSubject, Fixability, Modul
 pub(crate) use module_outcome::ModuleOutcome;
 pub(crate) use outcome::{NAME_PLATFORMS_HINT, package_error};
 pub use outcome::{PackageOutcome, Summary};
+pub(crate) use policy_outcome::{PolicyDecision, PolicyOutcome};
 pub use reporter::SilentReporter;
 pub(crate) use reporter::{Reporter, Stage, Warnings};
 pub(crate) use spans::{labelled_span, module_span, package_span, provider_span, release_span};

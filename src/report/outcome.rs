@@ -6,6 +6,7 @@ use crate::address::PackageId;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::report::action::Action;
 use crate::report::module_outcome::ModuleOutcome;
+use crate::report::policy_outcome::PolicyOutcome;
 use crate::signature::Verdict;
 use crate::version::Version;
 
@@ -74,6 +75,8 @@ pub struct Summary {
     pub packages: Vec<PackageOutcome>,
     /// One entry for each call of a module that is not local, sorted by key.
     pub modules: Vec<ModuleOutcome>,
+    /// The versions that a mirror denies, holds back or allows again.
+    pub policy: BTreeSet<PolicyOutcome>,
     /// Failures that concern no single package, such as an address without a matching version.
     pub failures: Vec<Diagnostic>,
     /// The names of the lock files that were written.
@@ -92,6 +95,7 @@ impl Summary {
         let seen: BTreeSet<_> = self.modules.iter().map(name).collect();
         let modules = other.modules.into_iter();
         self.modules.extend(modules.filter(|it| !seen.contains(&name(it))));
+        self.policy.extend(other.policy);
         self.failures.extend(other.failures);
         self.written_lock_files.extend(other.written_lock_files);
     }

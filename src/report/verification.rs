@@ -95,10 +95,9 @@ impl VerifyReport {
         self.findings.iter().filter(|finding| !finding.fixed)
     }
 
-    /// Whether `--fix` may repair any of the problems, or hide a package from clients.
+    /// Whether `--fix` may repair any of the problems.
     pub fn is_fixable(&self) -> bool {
-        let is_hidden = |finding: &Finding| finding.kind == FindingKind::ChangedKey;
-        self.findings.iter().any(|it| it.fixability() == Fixability::Automatic || is_hidden(it))
+        self.findings.iter().any(|it| it.fixability() == Fixability::Automatic)
     }
 
     /// The error for the remaining problems; `None` if there are none.

@@ -7,13 +7,3 @@ pub(crate) enum WriteMode {
     /// `--dry-run` and `--check`.
     DryRun,
 }
-
-impl WriteMode {
-    /// Returns `change`, prefixed with "without `--dry-run`" in a dry run.
-    pub(crate) fn describe(self, change: &str) -> String {
-        match self {
-            Self::Write => change.to_owned(),
-            Self::DryRun => format!("without `--dry-run`, {change}"),
-        }
-    }
-}

@@ -124,6 +124,9 @@ pub const PROVENDER_TOOL: &str = "PROVENDER_TOOL";
 /// The project file, like `--config`. Ignored if empty.
 pub const PROVENDER_CONFIG: &str = "PROVENDER_CONFIG";
 
+/// The mirror to read from and write to, like `mirror` in the project file. Ignored if empty.
+pub const PROVENDER_MIRROR: &str = "PROVENDER_MIRROR";
+
 /// The minimum age of releases, like `--min-age`. Ignored if empty.
 pub const PROVENDER_MIN_AGE: &str = "PROVENDER_MIN_AGE";
 

@@ -107,13 +107,6 @@ pub fn verify_detached(
     expired_signer.ok_or_else(|| search.into_error(&signatures))
 }
 
-/// The fingerprints of all readable primary keys among `keys`, in upper-case hex digits.
-pub(crate) fn fingerprints(keys: &[SigningKey]) -> Vec<String> {
-    let fingerprints: BTreeSet<String> =
-        readable_certificates(keys).map(|(certificate, _)| certificate.fingerprint()).collect();
-    fingerprints.into_iter().collect()
-}
-
 /// The fingerprints of the revoked primary keys among `keys`, in upper-case hex digits.
 pub(crate) fn revoked_keys(keys: &[SigningKey]) -> BTreeSet<String> {
     let now = SystemTime::now();

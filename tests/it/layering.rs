@@ -13,7 +13,7 @@ const LAYERS: [&str; 6] = [
     "signature credentials registry oci bucket git",
     "package report cache provider module",
     "login project mirror",
-    "cli",
+    "server cli",
 ];
 
 fn rank(module: &str) -> Option<usize> {

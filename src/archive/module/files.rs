@@ -53,8 +53,6 @@ impl Classify for ModuleFilesError {
 pub(super) struct ModuleFile {
     pub(super) path: PathBuf,
     pub(super) kind: FileType,
-    /// Whether its name or that of a parent directory starts with a dot.
-    pub(super) is_hidden: bool,
 }
 
 pub(super) struct ModuleFiles {
@@ -112,13 +110,7 @@ impl ModuleFiles {
                 if bytes > limits.bytes {
                     return Err(too_large());
                 }
-                let is_hidden =
-                    entry.relative_path().iter().any(|it| it.as_encoded_bytes().starts_with(b"."));
-                files.push(ModuleFile {
-                    path: entry.into_path(),
-                    kind: metadata.file_type(),
-                    is_hidden,
-                });
+                files.push(ModuleFile { path: entry.into_path(), kind: metadata.file_type() });
             }
         }
         Ok(Self { files, repository: markers.find_repository() })

@@ -9,32 +9,32 @@
 //! Git converts the line endings of text files, as its settings and attributes say. So the hash of
 //! a repository or a local directory reads each CRLF in a text file as LF, see [`ModuleHashes`].
 //!
+//! A link counts as the file that `pack` makes of it, so that a lock holds for a mirror's archive.
+//!
 //! Threats and mitigations:
 //! - *a file name with a line feed*, which would forge lines of the hashed text: refused;
-//! - *a link instead of a file with the same content*, to be redirected later: a link counts as a
-//!   link, with the text of its target, in a line that no file can have;
-//! - *a link to a huge or secret file, or to a parent directory*: links are not followed, except
-//!   for the package itself, which `terraform` and `tofu` link if the source is a local directory
-//!   (facts/modules 4.4);
+//! - *a link instead of a file whose text is the link's target*: a link that is not followed counts
+//!   as a placeholder that says so;
+//! - *a link to a huge or secret file, or to a parent directory*: only links inside the package are
+//!   followed, and the package itself, which `terraform` and `tofu` link if the source is a local
+//!   directory (facts/modules 4.4);
 //! - *an endless pipe or device*: refused.
 //!
 //! `files` limits the size of the package.
 
-use std::path::Path;
-use std::{fmt, fs, io};
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
 
-use sha2::{Digest as _, Sha256};
-
-use crate::diagnostic::{Classification, Classify};
+use crate::diagnostic::{Classification, Classify, Diagnostic};
 use crate::fs::{ReadBuffer, real_path};
 use crate::hash::{ModuleHash, PackageIdentity, Sha256Digest};
 
-use crate::archive::h1::{
-    DirectoryHashError, component_bytes, digest_lines, hash_lines, read_file, relative_name,
-};
-use crate::archive::module::files::{ModuleFile, ModuleFiles, ModuleFilesError};
+use crate::archive::h1::{DirectoryHashError, digest_lines, hash_lines, read_file, relative_name};
+use crate::archive::module::files::{ModuleFiles, ModuleFilesError};
 use crate::archive::module::limits::ModuleLimits;
 use crate::archive::module::line_endings::TextHasher;
+use crate::archive::module::pack::{PackedFile, packed_files};
 
 /// Why a module package cannot be hashed.
 #[derive(Debug, thiserror::Error)]
@@ -45,6 +45,9 @@ pub(crate) enum ModuleHashError {
     /// A file is unreadable, is not a regular file, or has a name that cannot be hashed.
     #[error(transparent)]
     File(#[from] DirectoryHashError),
+    /// The links cannot be resolved within the limits.
+    #[error(transparent)]
+    Links(#[from] Diagnostic),
 }
 
 impl Classify for ModuleHashError {
@@ -52,6 +55,7 @@ impl Classify for ModuleHashError {
         match self {
             Self::Listing(error) => error.classify(),
             Self::File(error) => error.classify(),
+            Self::Links(error) => error.classify(),
         }
     }
 }
@@ -74,37 +78,19 @@ impl ModuleHashes {
     }
 }
 
-/// A file or link of a package.
+/// A file of a package.
 struct HashLine {
     name: Vec<u8>,
     is_hidden: bool,
-    exact: LineContent,
-    with_lf: LineContent,
-}
-
-/// The content column of a line.
-#[derive(Clone, Copy)]
-enum LineContent {
-    File(Sha256Digest),
-    /// The digest of the link's target path.
-    Link(Sha256Digest),
-}
-
-impl fmt::Display for LineContent {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::File(digest) => digest.fmt(f),
-            // No line of a file starts with this word.
-            Self::Link(digest) => write!(f, "link {digest}"),
-        }
-    }
+    exact: Sha256Digest,
+    with_lf: Sha256Digest,
 }
 
 /// Computes the hashes of the module package in the directory `path`, which may be a link. Blocks,
 /// and reads all files.
 pub(crate) fn hash_module(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
     let lines = read_lines(path)?;
-    let hash = |content: fn(&HashLine) -> LineContent| {
+    let hash = |content: fn(&HashLine) -> Sha256Digest| {
         let h1 = |with_hidden: bool| {
             let included = lines.iter().filter(|line| with_hidden || !line.is_hidden);
             hash_lines(included.map(|line| (line.name.clone(), content(line))).collect())
@@ -120,41 +106,73 @@ pub(crate) fn digest_module(path: &Path) -> Result<Sha256Digest, ModuleHashError
     Ok(digest_lines(read_lines(path)?.into_iter().map(|line| (line.name, line.exact)).collect()))
 }
 
+/// Whether `copy` has exactly the files and links of `original` that are not hidden. Unlike the
+/// hashes, this holds if a link leads to a hidden file. Blocks, and reads all files.
+pub(crate) fn is_visible_copy(copy: &Path, original: &Path) -> Result<bool, ModuleHashError> {
+    let mut expected = read_entries(original)?;
+    expected.retain(|name, _| !is_hidden(name));
+    Ok(read_entries(copy)? == expected)
+}
+
+#[derive(PartialEq)]
+enum DirEntry {
+    File([Sha256Digest; 2]),
+    Link(PathBuf),
+}
+
+/// Follows no link below `path`.
+fn read_entries(path: &Path) -> Result<BTreeMap<Vec<u8>, DirEntry>, ModuleHashError> {
+    let root = real_path(path).map_err(read_error(path))?;
+    let mut buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
+    let mut entries = BTreeMap::new();
+    for file in ModuleFiles::list(&root, ModuleLimits::default())?.files {
+        let entry = if file.kind.is_symlink() {
+            DirEntry::Link(file.path.read_link().map_err(read_error(&file.path))?)
+        } else {
+            let mut hasher = TextHasher::default();
+            read_file(&file.path, &mut buffer, |bytes| hasher.update(bytes))?;
+            DirEntry::File(hasher.finish())
+        };
+        entries.insert(file_name(&root, &file.path)?, entry);
+    }
+    Ok(entries)
+}
+
 fn read_lines(path: &Path) -> Result<Vec<HashLine>, ModuleHashError> {
     let root = real_path(path).map_err(read_error(path))?;
     let mut buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
     let mut lines = Vec::new();
-    for ModuleFile { path, kind, is_hidden } in list_files(&root)? {
-        let name = relative_name(&root, &path)
-            .ok_or_else(|| DirectoryHashError::InvalidName { path: path.clone() })?;
-        let [exact, with_lf] = if kind.is_symlink() {
-            [LineContent::Link(digest_symlink(&path)?); 2]
-        } else {
-            let mut hasher = TextHasher::default();
-            read_file(&path, &mut buffer, |bytes| hasher.update(bytes))?;
-            hasher.finish().map(LineContent::File)
-        };
-        lines.push(HashLine { name, is_hidden, exact, with_lf });
+    for (name, file) in list_files(&root)? {
+        let mut hasher = TextHasher::default();
+        match file {
+            PackedFile::Content(path) => {
+                read_file(&path, &mut buffer, |bytes| hasher.update(bytes))?;
+            }
+            PackedFile::Placeholder(text) => hasher.update(text.as_bytes()),
+        }
+        let [exact, with_lf] = hasher.finish();
+        lines.push(HashLine { is_hidden: is_hidden(&name), name, exact, with_lf });
     }
     Ok(lines)
 }
 
-/// Whether any visible file is a link. Packed as a regular file, it would change the hash of the
-/// package. Blocks.
-pub(crate) fn has_symlinks(path: &Path) -> Result<bool, ModuleHashError> {
-    let files = list_files(path)?;
-    Ok(files.iter().any(|it| !it.is_hidden && it.kind.is_symlink()))
+/// Without links, the package may have names that no archive can have.
+fn list_files(root: &Path) -> Result<Vec<(Vec<u8>, PackedFile)>, ModuleHashError> {
+    let files = ModuleFiles::list(root, ModuleLimits::default())?.files;
+    if files.iter().any(|file| file.kind.is_symlink()) {
+        let files = packed_files(root, ModuleLimits::default())?.into_iter();
+        return Ok(files.map(|(name, file)| (name.into_bytes(), file)).collect());
+    }
+    let named = |path: PathBuf| Ok((file_name(root, &path)?, PackedFile::Content(path)));
+    files.into_iter().map(|file| named(file.path)).collect()
 }
 
-fn list_files(root: &Path) -> Result<Vec<ModuleFile>, ModuleFilesError> {
-    Ok(ModuleFiles::list(root, ModuleLimits::default())?.files)
+fn file_name(root: &Path, path: &Path) -> Result<Vec<u8>, DirectoryHashError> {
+    relative_name(root, path).ok_or_else(|| DirectoryHashError::InvalidName { path: path.into() })
 }
 
-fn digest_symlink(path: &Path) -> Result<Sha256Digest, DirectoryHashError> {
-    let target = fs::read_link(path).map_err(read_error(path))?;
-    let text = component_bytes(target.as_os_str());
-    let text = text.ok_or_else(|| DirectoryHashError::InvalidName { path: path.to_owned() })?;
-    Ok(Sha256Digest(Sha256::digest(text).into()))
+fn is_hidden(name: &[u8]) -> bool {
+    name.split(|byte| *byte == b'/').any(|part| part.starts_with(b"."))
 }
 
 fn read_error(path: &Path) -> impl Fn(io::Error) -> DirectoryHashError {
@@ -167,6 +185,7 @@ mod tests {
     use super::*;
     use crate::archive::h1::hash_directory;
     use crate::fs::{CopyOptions, RootedPath, copy_tree};
+    use std::fs;
     use std::os::unix::fs::symlink;
 
     /// A package with these files.
@@ -243,26 +262,40 @@ mod tests {
     }
 
     #[test]
-    fn a_symlink_hashes_differently_from_files_and_other_symlinks() {
-        let with_link = |target: &str| {
-            let root = package(&[("a", "content"), ("c", "content")]);
-            symlink(target, root.path().join("b")).unwrap();
-            hash(&root)
+    fn a_symlink_counts_as_its_content_only_if_it_never_leaves_the_package() {
+        let root = package(&[("m/a", "content"), ("m/d/x", ""), ("m/.git/HEAD", "")]);
+        let (dir, link) = (root.path().join("m"), root.path().join("m/b"));
+        let hash_with_file = |text: &str| {
+            fs::write(&link, text).unwrap();
+            let hash = hash_module(&dir).unwrap();
+            fs::remove_file(&link).unwrap();
+            hash
         };
-        let file = hash(&package(&[("a", "content"), ("b", "content"), ("c", "content")]));
-        let text = hash(&package(&[("a", "content"), ("b", "a"), ("c", "content")]));
-        let plain = package(&[("a", "content")]);
-        assert!(!has_symlinks(plain.path()).unwrap());
-        symlink("a", plain.path().join("b")).unwrap();
-        assert!(has_symlinks(plain.path()).unwrap());
-        let hashes = [with_link("a"), with_link("c"), file, text];
-        for (index, one) in hashes.iter().enumerate() {
-            assert!(!hashes[index + 1..].contains(one), "{index}");
+        symlink("..", dir.join("up")).unwrap();
+        let absolute = dir.canonicalize().unwrap().join("a");
+        for (target, is_inside) in [
+            ("a", true),
+            ("./d/../a", true),
+            ("../m/a", false),
+            ("up/m/a", false),
+            (".git/../a", false),
+            (absolute.to_str().unwrap(), false),
+            ("/etc/passwd", false),
+            ("nowhere", false),
+            (".", false),
+            ("b", false),
+        ] {
+            let (content, text) = (hash_with_file("content"), hash_with_file(target));
+            symlink(target, &link).unwrap();
+            let linked = hash_module(&dir).unwrap();
+            fs::remove_file(&link).unwrap();
+            assert_eq!(linked == content, is_inside, "{target}");
+            assert_ne!(linked, text, "{target}");
         }
     }
 
     #[test]
-    fn links_are_not_followed() {
+    fn links_out_of_the_package_are_not_followed() {
         let root = package(&[("main.tf", "")]);
         symlink("..", root.path().join("above")).unwrap();
         symlink("/dev/zero", root.path().join("endless")).unwrap();

@@ -25,7 +25,7 @@ pub(crate) use error::ModuleArchiveError;
 pub(crate) use files::{ModuleFilesError, check_installable, check_size, is_within_limits};
 pub use format::ModuleFormat;
 pub(crate) use format::UrlFormat;
-pub(crate) use hash::{ModuleHashError, ModuleHashes, digest_module, has_symlinks, hash_module};
+pub(crate) use hash::{ModuleHashError, ModuleHashes, digest_module, hash_module, is_visible_copy};
 pub use limits::ModuleLimits;
 pub(crate) use pack::pack_module;
 pub use unpack::unpack_module;

@@ -2,8 +2,8 @@
 //! files, so that every tool unpacks it the same way, and the same files give the same bytes.
 //!
 //! The directory may be an untrusted repository. Threats and mitigations:
-//! - *A link to a local file outside*: links are followed only to targets inside the directory;
-//!   others are left out and reported.
+//! - *A link to a local file outside*: links are followed only if they never leave the directory;
+//!   others become placeholder files that name their target, and are reported.
 //! - *Links that form circles or expand without end*: a directory is not entered from within
 //!   itself, and entries and bytes are limited.
 //! - *Names that would not come back from the archive* (not UTF-8, backslashes, line feeds):
@@ -12,7 +12,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Seek, Write};
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
@@ -22,26 +22,64 @@ use crate::archive::module::limits::ModuleLimits;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{DiskError, SafePath, open_file};
 
-/// Packs the files below `dir` into `out`. Returns the names of links that were left out because
-/// they point outside. Blocks.
+/// Starts the file that replaces a link. It is part of locked hashes, and keeps a link from having
+/// the hash of an ordinary file whose text is the link's target (promise 4).
+const PLACEHOLDER_PREFIX: &str = "provender: unresolved symbolic link to ";
+
+/// Packs the files below `dir` into `out`. Returns the names of links that could not be
+/// followed. Blocks.
 pub(crate) fn pack_module(
     dir: &Path,
     out: impl Write,
     limits: ModuleLimits,
 ) -> Result<Vec<String>, Diagnostic> {
-    let mut collector = FileCollector::new(dir, limits)?;
-    collector.collect_dir(dir, "")?;
-    if collector.files.is_empty() {
+    let files = packed_files(dir, limits)?;
+    if files.is_empty() {
         return Err(ExitCode::Verification.error("the module has no files"));
     }
     let mut out = DeferredErrorWriter { writer: io::BufWriter::new(out), result: Ok(()) };
     let mut archive = ZipWriter::new_stream(&mut out);
-    for (name, path) in &collector.files {
-        add_file(&mut archive, name, path)?;
+    let mut links = Vec::new();
+    for (name, file) in files {
+        match file {
+            PackedFile::Content(path) => add_file(&mut archive, &name, &path)?,
+            PackedFile::Placeholder(text) => {
+                archive.start_file(&name, file_options(0o644)).map_err(write_error)?;
+                archive.write_all(text.as_bytes()).map_err(write_error)?;
+                links.push(name);
+            }
+        }
     }
     archive.finish().map_err(write_error)?;
     out.result.and_then(|()| out.writer.flush()).map_err(write_error)?;
-    Ok(collector.skipped)
+    Ok(links)
+}
+
+/// What an archive has under a name.
+pub(super) enum PackedFile {
+    /// The content of this file, to which links inside the package may lead.
+    Content(PathBuf),
+    /// The text that replaces a link that leads out of the package, nowhere, or in a circle.
+    Placeholder(String),
+}
+
+/// The files that the archive of `dir` has, by their names with `/`. Blocks.
+pub(super) fn packed_files(
+    dir: &Path,
+    limits: ModuleLimits,
+) -> Result<BTreeMap<String, PackedFile>, Diagnostic> {
+    let mut collector = FileCollector::new(dir, limits)?;
+    collector.collect_dir(dir, "")?;
+    Ok(collector.files)
+}
+
+/// A fixed date (1980-01-01) and system keep the archive reproducible.
+fn file_options(mode: u32) -> SimpleFileOptions {
+    SimpleFileOptions::default()
+        .compression_method(CompressionMethod::Deflated)
+        .last_modified_time(DateTime::default())
+        .system(System::Unix)
+        .unix_permissions(mode)
 }
 
 fn add_file<W: Write + Seek>(
@@ -52,14 +90,8 @@ fn add_file<W: Write + Seek>(
     let mut file = open_file(path).map_err(DiskError::wrap("open", path))?;
     let mode = if is_executable(file.get_ref()) { 0o755 } else { 0o644 };
     let size = file.get_ref().metadata().map_err(DiskError::wrap("read", path))?.len();
-    // A fixed date (1980-01-01) and system keep the archive reproducible.
-    let options = SimpleFileOptions::default()
-        .compression_method(CompressionMethod::Deflated)
-        .last_modified_time(DateTime::default())
-        .system(System::Unix)
-        .unix_permissions(mode)
-        // Deflate can make a file larger.
-        .large_file(size > ZIP64_BYTES_THR / 2);
+    // Deflate can make a file larger.
+    let options = file_options(mode).large_file(size > ZIP64_BYTES_THR / 2);
     archive.start_file(name, options).map_err(write_error)?;
     io::copy(&mut file, archive).map_err(write_error)?;
     Ok(())
@@ -99,8 +131,7 @@ struct FileCollector {
     /// Everything visited, once for each link that led there.
     entries: usize,
     /// By name in the archive, separated by `/`.
-    files: BTreeMap<String, PathBuf>,
-    skipped: Vec<String>,
+    files: BTreeMap<String, PackedFile>,
     /// The directories below the top down to the current one, with links resolved.
     ancestors: Vec<PathBuf>,
 }
@@ -113,7 +144,6 @@ impl FileCollector {
             bytes: 0,
             entries: 0,
             files: BTreeMap::new(),
-            skipped: Vec::new(),
             ancestors: Vec::new(),
         })
     }
@@ -143,29 +173,57 @@ impl FileCollector {
             let message = format!("the module has more than {} files", self.limits.entries);
             return Err(ExitCode::Verification.error(message));
         }
-        let is_inside = |real: &PathBuf| real.starts_with(&self.root) && !self.is_in_git_dir(real);
-        if link_metadata.is_symlink() && !path.canonicalize().is_ok_and(|real| is_inside(&real)) {
-            self.skipped.push(name.to_owned());
-            return Ok(false);
+        // `exists` rules out a loop of links.
+        if link_metadata.is_symlink() && !(path.exists() && self.resolve_link(path).is_some()) {
+            return self.collect_link_target(path, name);
         }
         let metadata = path.metadata().map_err(DiskError::wrap("read", path))?;
         if metadata.is_dir() {
             let real = canonicalize(path)?;
-            if real != self.root && !self.ancestors.contains(&real) {
+            if !link_metadata.is_symlink() || real != self.root && !self.ancestors.contains(&real) {
                 self.ancestors.push(real);
                 return Ok(true);
             }
         }
         if !metadata.is_file() {
-            self.skipped.push(name.to_owned());
-            return Ok(false);
+            return self.collect_link_target(path, name);
         }
         self.bytes = self.bytes.saturating_add(metadata.len());
         if self.bytes > self.limits.bytes {
             let message = format!("the module has more than {} bytes", self.limits.bytes);
             return Err(ExitCode::Verification.error(message));
         }
-        self.files.insert(name.to_owned(), path.to_owned());
+        self.files.insert(name.to_owned(), PackedFile::Content(path.to_owned()));
+        Ok(false)
+    }
+
+    /// The real path of a link's target, unless any step leaves the package. A link that leaves and
+    /// comes back would lead elsewhere once the package is moved (promise 4).
+    fn resolve_link(&self, link: &Path) -> Option<PathBuf> {
+        let mut real = link.parent()?.canonicalize().ok()?;
+        for component in link.read_link().ok()?.components() {
+            match component {
+                Component::Prefix(_) | Component::RootDir => return None,
+                Component::CurDir => {}
+                Component::ParentDir => real = real.parent()?.to_owned(),
+                Component::Normal(name) => real.push(name),
+            }
+            if !real.starts_with(&self.root) || self.is_in_git_dir(&real) {
+                return None;
+            }
+            if real.is_symlink() {
+                real = self.resolve_link(&real)?;
+            }
+        }
+        Some(real)
+    }
+
+    /// Fails for anything but a link, such as a pipe.
+    fn collect_link_target(&mut self, path: &Path, name: &str) -> Result<bool, Diagnostic> {
+        let target = path.read_link().map_err(DiskError::wrap("read", path))?;
+        let target = target.as_os_str().as_encoded_bytes().escape_ascii();
+        let text = format!("{PLACEHOLDER_PREFIX}{target}\n");
+        self.files.insert(name.to_owned(), PackedFile::Placeholder(text));
         Ok(false)
     }
 
@@ -271,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn links_within_become_files_and_links_outside_are_left_out() {
+    fn links_become_files_with_their_content_or_else_placeholders() {
         let root = module();
         let dir = root.path();
         symlink("main.tf", dir.join("same.tf")).unwrap();
@@ -290,6 +348,10 @@ mod tests {
         let out = unpack_zip(archive.path());
         assert_eq!(fs::read(out.path().join("same.tf")).unwrap(), b"# main");
         assert!(out.path().join("also/x/run.sh").is_file());
+        let placeholder = fs::read_to_string(out.path().join("evil")).unwrap();
+        assert_eq!(placeholder, "provender: unresolved symbolic link to /etc/passwd\n");
+        let hash = |dir| crate::archive::hash_module(dir).unwrap();
+        assert_eq!(hash(out.path()), hash(dir));
     }
 
     #[test]

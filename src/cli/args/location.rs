@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::bucket::{BucketLocation, BucketLocationError};
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::OciMirrorLocation;
+use crate::mirror::backend::OciMirrorLocation;
 
 /// Whether `location` is a directory, a bucket or an OCI registry. Any other URL can only be a
 /// network mirror, whose files cannot be listed or written.

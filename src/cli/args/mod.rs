@@ -4,12 +4,14 @@
 //! commands flatten into their own arguments, which are in `cli::commands`.
 
 mod exclude;
+mod from;
 mod global;
 mod keys;
 mod location;
 mod variables;
 
 pub(crate) use exclude::ExcludeArgs;
+pub(crate) use from::FromArgs;
 pub(crate) use global::{ColorChoice, GlobalArgs, ToolName, parse_positive};
 pub(crate) use keys::KeyArgs;
 pub(crate) use location::{has_file_access, not_a_directory, truncate_url};

@@ -3,6 +3,7 @@
 use clap::Args;
 
 use crate::address::{Hostname, Platform};
+use crate::cli::args::FromArgs;
 use crate::cli::output::{ExplanationReport, HostReport, JsonReport, explanation_lines};
 use crate::cli::print_summary::report_error;
 use crate::cli::session::{NetworkMode, PackageSources, Session, SourceSelection};
@@ -21,6 +22,10 @@ pub struct ExplainArgs {
     /// Platform, e.g. `linux_amd64` [default: the current one]
     #[arg(long, value_name = "OS_ARCH")]
     pub platform: Option<String>,
+
+    /// The mirror to read
+    #[command(flatten)]
+    pub from: FromArgs,
 }
 
 /// A host that an installation method contacts.
@@ -37,8 +42,11 @@ impl ExplainArgs {
             Some(text) => text.parse()?,
             None => Platform::current(),
         };
-        let sources = session.package_sources(SourceSelection::InstallationMethods)?;
-        let chain = sources.chain()?;
+        let mirror = session.source_mirror(&self.from)?;
+        let from = SourceSelection::InstallationMethods.or_mirror(mirror.as_deref());
+        let sources = session.package_sources(from)?;
+        let chain =
+            mirror.as_deref().map_or_else(|| sources.chain(), |it| sources.mirror_chain(it))?;
         let request = ExplainRequest {
             dev_override: sources.dev_overrides().remove(&request.addr),
             request,

@@ -3,10 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use clap::builder::NonEmptyStringValueParser;
 
 use crate::address::Platform;
-use crate::cli::args::{ExcludeArgs, KeyArgs, VariableArgs};
+use crate::cli::args::{ExcludeArgs, FromArgs, KeyArgs, VariableArgs};
 use crate::cli::commands::install_module;
 use crate::cli::commands::install_module::is_module_address;
 use crate::cli::print_summary::{report, report_roots};
@@ -18,7 +17,7 @@ use crate::project::{
     DependencyScope, InstallDirRequest, InstallRequest, RootsSummary, install_into_directory,
     install_roots,
 };
-use crate::provider::{AcceptedLayouts, LockMode};
+use crate::provider::LockMode;
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
@@ -72,10 +71,9 @@ pub struct InstallArgs {
     #[arg(long, conflicts_with = "addresses")]
     pub modules_only: bool,
 
-    /// Take provider packages from this mirror instead of the configured sources: a directory, a bucket
-    /// such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror
-    #[arg(long, value_name = "DIR|URL", conflicts_with = "modules_only", value_parser = NonEmptyStringValueParser::new())]
-    pub from: Option<String>,
+    /// The mirror to read
+    #[command(flatten)]
+    pub from: FromArgs,
 
     /// How to treat signing keys
     #[command(flatten)]
@@ -98,11 +96,15 @@ impl InstallArgs {
     async fn install_roots(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let platform = self.single_platform()?;
         let mode = SearchMode::strict_if(self.locked);
+        if self.upgrade {
+            session.note_configured_mirror(&self.from)?;
+        }
+        let mirror = session.source_mirror(&self.from)?;
         let root_modules = RootModules::find(
             session,
             self.recursive,
             mode,
-            self.source(SourceSelection::InstallationMethods),
+            SourceSelection::InstallationMethods.or_mirror(mirror.as_deref()),
         )
         .await?;
         let reporter = session.reporter();
@@ -127,13 +129,6 @@ impl InstallArgs {
             return Ok(report_roots(session, "install", &tree));
         }
         Ok(report(session, "install", &results.remove(0)?))
-    }
-
-    /// The mirror of `--from`, or else the `default` source.
-    fn source<'a>(&'a self, default: SourceSelection<'a>) -> SourceSelection<'a> {
-        self.from
-            .as_ref()
-            .map_or(default, |from| SourceSelection::Mirror(from, AcceptedLayouts::Any))
     }
 
     fn single_platform(&self) -> Result<Platform, Diagnostic> {
@@ -178,7 +173,8 @@ impl InstallArgs {
             jobs: session.jobs,
         };
         let default = SourceSelection::InstallationMethodsExcept(&request.dir);
-        let clients = session.clients(self.source(default))?;
+        let mirror = session.source_mirror(&self.from)?;
+        let clients = session.clients(default.or_mirror(mirror.as_deref()))?;
         let reporter = session.reporter();
         let cache = session.writable_cache();
         let fetcher = clients.fetcher(&reporter, cache.as_ref());
@@ -203,7 +199,7 @@ impl InstallArgs {
                 .error(format!("`{text}` is a module, and modules do not depend on the platform"))
                 .hint("remove `--platform`"));
         }
-        install_module::run(session, text, dir).await
+        install_module::run(session, text, dir, &self.from).await
     }
 
     /// The target directory. It has no default, because an implied local mirror would hide the

@@ -3,16 +3,14 @@
 use std::collections::BTreeSet;
 
 use clap::Args;
-use clap::builder::NonEmptyStringValueParser;
 
 use crate::address::{ModuleRequest, ProviderAddr};
-use crate::cli::args::{ExcludeArgs, KeyArgs, VariableArgs};
+use crate::cli::args::{ExcludeArgs, FromArgs, KeyArgs, VariableArgs};
 use crate::cli::commands::mirror::MissingPlatform;
 use crate::cli::print_summary::{report, report_roots};
 use crate::cli::session::{RootModules, SearchMode, Session, SourceSelection, reject_directories};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::project::{DependencyScope, LockRequest, ModuleSelector, UpgradePolicy, lock_roots};
-use crate::provider::AcceptedLayouts;
 use crate::report::WriteMode;
 use crate::settings::temp_dir;
 
@@ -60,10 +58,9 @@ pub struct LockArgs {
     #[arg(long, conflicts_with = "addresses")]
     pub modules_only: bool,
 
-    /// Take provider packages from this mirror instead of their registries: a directory, a bucket such
-    /// as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror
-    #[arg(long, value_name = "DIR|URL", value_parser = NonEmptyStringValueParser::new())]
-    pub from: Option<String>,
+    /// The mirror to read
+    #[command(flatten)]
+    pub from: FromArgs,
 
     /// How to treat signing keys
     #[command(flatten)]
@@ -78,10 +75,11 @@ impl LockArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         reject_directories(session, &self.addresses)?;
         let platforms = session.platforms(&self.platform)?;
-        let from = match &self.from {
-            Some(from) => SourceSelection::Mirror(from, AcceptedLayouts::Any),
-            None => SourceSelection::Registries,
-        };
+        if self.upgrade {
+            session.note_configured_mirror(&self.from)?;
+        }
+        let mirror = session.source_mirror(&self.from)?;
+        let from = SourceSelection::Registries.or_mirror(mirror.as_deref());
         let mode = SearchMode::strict_if(self.check);
         let roots = RootModules::find(session, self.recursive, mode, from).await?;
         let tool = roots.tool().unwrap_or(session.tool_choice());

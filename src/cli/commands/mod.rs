@@ -17,6 +17,7 @@ mod man;
 mod mirror;
 mod outdated;
 mod prune;
+mod serve;
 mod verify;
 mod versions;
 
@@ -35,5 +36,6 @@ pub use man::{man_pages, visible_subcommands};
 pub(crate) use mirror::MirrorArgs;
 pub(crate) use outdated::OutdatedArgs;
 pub(crate) use prune::PruneArgs;
+pub(crate) use serve::ServeArgs;
 pub(crate) use verify::VerifyArgs;
 pub(crate) use versions::VersionsArgs;

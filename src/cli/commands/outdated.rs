@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use crate::cli::args::{ExcludeArgs, VariableArgs};
+use crate::cli::args::{ExcludeArgs, FromArgs, VariableArgs};
 use crate::cli::output::{JsonReport, OutdatedEntry, OutdatedTable, pluralize};
 use crate::cli::session::{RootModules, SearchMode, Session, SourceSelection};
 use crate::diagnostic::{Diagnostic, ExitCode, RootOption, Scope, hint};
@@ -30,6 +30,10 @@ pub struct OutdatedArgs {
     #[command(flatten)]
     pub exclude: ExcludeArgs,
 
+    /// The mirror to read
+    #[command(flatten)]
+    pub from: FromArgs,
+
     /// Values of variables in module sources
     #[command(flatten)]
     pub variables: VariableArgs,
@@ -37,11 +41,13 @@ pub struct OutdatedArgs {
 
 impl OutdatedArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        session.note_configured_mirror(&self.from)?;
+        let mirror = session.source_mirror(&self.from)?;
         let roots = RootModules::find(
             session,
             self.recursive,
             SearchMode::Lenient,
-            SourceSelection::InstallationMethods,
+            SourceSelection::InstallationMethods.or_mirror(mirror.as_deref()),
         )
         .await?;
         let mut report = find_outdated(&roots.with_sources(session), session.jobs).await;

@@ -1,29 +1,34 @@
 //! `provender prune`.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 
-use crate::address::PackageId;
 use crate::cli::args::{ExcludeArgs, VariableArgs};
-use crate::cli::commands::list::{LAST_REQUEST_HEADERS, last_request_cells};
-use crate::cli::commands::mirror::MirrorArgs;
-use crate::cli::output::{plan_lines_with, pluralize};
-use crate::cli::print_summary::report;
-use crate::cli::session::Session;
+use crate::cli::commands::mirror::TargetArgs;
+use crate::cli::output::{JsonReport, pluralize, prune_lines};
+use crate::cli::session::{MirrorAccess, SearchMode, Session, find_root_modules};
+use crate::configuration::{RootModule, RootModulesError};
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::{PruneRequest, prune};
+use crate::lockfile::LOCK_FILE_NAME;
+use crate::mirror::modules::{MirrorModulesRequest, needed_modules};
+use crate::mirror::providers::{LockedHosts, requirements_from_lock_file, requirements_from_root};
+use crate::mirror::prune::{PruneOutcome, PruneRequest, prune};
+use crate::mirror::{CatalogId, EntryId, Mirror};
+use crate::project::Completeness;
+use crate::provider::{ProviderRequirement, VersionLimit};
 use crate::report::WriteMode;
-use crate::settings::parse_age;
+use crate::settings::{parse_age, temp_dir};
 
 #[derive(Debug, Args)]
 pub struct PruneArgs {
     /// Mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`
-    #[arg(long, value_name = "DEST")]
-    pub mirror: PathBuf,
+    /// [default: `PROVENDER_MIRROR`, or `mirror` in the project file]
+    #[arg(long, value_name = "MIRROR")]
+    pub mirror: Option<String>,
 
     /// Keep what these lock files name as well
     #[arg(long, value_name = "FILE", num_args = 1..)]
@@ -50,7 +55,7 @@ pub struct PruneArgs {
     #[arg(long, value_name = "AGE", value_parser = parse_age, default_value = "14d")]
     pub grace: Duration,
 
-    /// Remove the versions; without this option, they are only printed
+    /// Remove what nothing needs; without this option, it is only printed
     #[arg(long)]
     pub apply: bool,
 
@@ -59,67 +64,159 @@ pub struct PruneArgs {
     pub all: bool,
 }
 
+/// What the project file, root modules and lock files need from a mirror.
+#[derive(Default)]
+struct Needed {
+    providers: Vec<ProviderRequirement>,
+    modules: BTreeSet<(CatalogId, EntryId)>,
+}
+
 impl PruneArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        let store = session.existing_mirror(&self.mirror)?;
-        let reporter = session.reporter();
-        let rules = session.trust_policy(session.tool, &session.signer_files(None))?.strict();
-        let store = store.with_trust_policy(Arc::new(rules));
-        let request = PruneRequest {
-            requirements: self.as_mirror_args().provider_requirements(session, &store).await?,
-            store,
-            retention_period: to_signed_duration(self.wanted_within),
-            grace: to_signed_duration(self.grace),
-            effect: if self.apply { WriteMode::Write } else { WriteMode::DryRun },
-            may_empty: self.all,
-            policy: session.project.policy(),
-            jobs: session.jobs,
+        let (access, mode) = if self.apply {
+            (MirrorAccess::Write, WriteMode::Write)
+        } else {
+            (MirrorAccess::Read, WriteMode::DryRun)
         };
-        let outcome = prune(&request, &reporter).await?;
-        if !self.apply && !session.printer.is_json() && !outcome.summary.packages.is_empty() {
-            let extra_cells = |id: &PackageId| {
-                last_request_cells(
-                    outcome.last_requested.get(&(id.addr.clone(), id.version.clone())),
-                )
-            };
-            session.printer.output(plan_lines_with(
-                &outcome.summary,
-                &LAST_REQUEST_HEADERS,
-                extra_cells,
-            ));
-        }
-        let code = report(session, "prune", &outcome.summary);
-        if !self.apply && !outcome.summary.packages.is_empty() {
-            session
-                .printer
-                .note("nothing was changed; run the command with `--apply` to remove them");
-        }
-        if outcome.deleted > 0 {
-            let versions = pluralize(outcome.deleted, "version");
-            let verb = if self.apply { "deleted" } else { "would delete" };
-            session.printer.note(&format!("{verb} the files of {versions} pruned earlier"));
-        }
-        if outcome.left == 0 && !self.apply {
-            session
-                .printer
-                .note("no provider would remain in the mirror; that needs `--apply --all`");
-        }
-        Ok(code)
+        let location = session.required_mirror(self.mirror.as_deref(), access, "--mirror")?;
+        let mirror = session.existing_mirror(&location).await?;
+        let Needed { providers, modules } = Box::pin(self.needed(session, &mirror)).await?;
+        let policy = session.project.policy();
+        let request = PruneRequest {
+            providers,
+            modules,
+            rules: &policy.rules,
+            requested_within: to_signed_duration(self.wanted_within),
+            grace: to_signed_duration(self.grace),
+            now: Timestamp::now(),
+            mode,
+            may_empty: self.all,
+        };
+        self.print(session, &prune(&mirror, &request).await?);
+        Ok(None)
     }
 
     pub(crate) fn is_recursive(&self) -> bool {
         self.recursive
     }
 
-    /// The arguments of `mirror` for the same packages, without changes to the mirror.
-    fn as_mirror_args(&self) -> MirrorArgs {
-        MirrorArgs {
-            recursive: self.recursive,
-            lock: self.lock.clone(),
-            dry_run: true,
-            ..MirrorArgs::default()
+    /// Fails if a requirement is unknown, because `prune` could remove what it selects.
+    async fn needed(&self, session: &Session<'_>, mirror: &Mirror) -> Result<Needed, Diagnostic> {
+        let mut needed = Needed::default();
+        if describes_mirror(session).await {
+            needed.add_targets(session, mirror, &TargetArgs::default()).await?;
+        } else if self.recursive {
+            let all_roots = TargetArgs { recursive: true, ..TargetArgs::default() };
+            needed.add_targets(session, mirror, &all_roots).await?;
+        }
+        if !self.lock.is_empty() {
+            let lock_files = TargetArgs { lock: self.lock.clone(), ..TargetArgs::default() };
+            needed.add_targets(session, mirror, &lock_files).await?;
+        }
+        Ok(needed)
+    }
+
+    fn print(&self, session: &Session<'_>, outcome: &PruneOutcome) {
+        let (printer, listing) = (&session.printer, &outcome.listing);
+        if printer.is_json() {
+            return printer.json(&JsonReport::from_mirror("prune", listing));
+        }
+        if listing.entries.is_empty() {
+            return printer.summary(session.summary_format.lines(&listing.summary));
+        }
+        printer.summary(prune_lines(&listing.entries));
+        let deleted = listing.entries.iter().filter(|it| !it.status.is_listed()).count();
+        if deleted < listing.entries.len() {
+            printer.summary(session.summary_format.lines(&listing.summary));
+        }
+        if deleted > 0 {
+            let verb = if self.apply { "deleted" } else { "would delete" };
+            let versions = pluralize(deleted, "version");
+            printer.summary(format!("{verb} the files of {versions} pruned earlier"));
+        }
+        if !self.apply {
+            printer.note(if outcome.empties_mirror {
+                "nothing was changed; nothing would remain in the mirror, so this needs `--apply --all`"
+            } else {
+                "nothing was changed; run the command with `--apply` to remove them"
+            });
         }
     }
+}
+
+impl Needed {
+    async fn add_targets(
+        &mut self,
+        session: &Session<'_>,
+        mirror: &Mirror,
+        args: &TargetArgs,
+    ) -> Result<(), Diagnostic> {
+        for group in args.groups(session).await? {
+            let session = session.with_tool(group.tool);
+            let targets = group.targets(&session)?;
+            self.providers.extend(targets.requirements);
+            let temporary = temp_dir(session.environment);
+            let empty = MirrorModulesRequest::empty(session.tool, session.jobs, temporary);
+            // The mirror need not have all modules that the project file names.
+            let request = MirrorModulesRequest { modules: targets.modules, ..empty.clone() };
+            self.add_modules(&session, mirror, request).await?;
+            for root in targets.roots {
+                let request = MirrorModulesRequest { roots: vec![root.clone()], ..empty.clone() };
+                let completeness = self.add_modules(&session, mirror, request).await?;
+                self.add_root(&root, completeness)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the modules in the mirror that `request` leads to, and their providers. Fails if the mirror
+    /// has a module that cannot be read.
+    async fn add_modules(
+        &mut self,
+        session: &Session<'_>,
+        mirror: &Mirror,
+        request: MirrorModulesRequest,
+    ) -> Result<Completeness, Diagnostic> {
+        let found = needed_modules(mirror, &session.project.policy().rules, request).await;
+        let mut errors = found.outcomes.into_iter().filter_map(|it| it.error);
+        if let Some(error) = errors.find(|it| it.exit_code() != ExitCode::NotFound) {
+            return Err(error);
+        }
+        self.providers.extend(found.providers);
+        self.modules.extend(found.entries);
+        Ok(if found.failures.is_empty() {
+            found.completeness
+        } else {
+            Completeness::ModulesMissing
+        })
+    }
+
+    /// Adds the lock file of a root module. If the mirror lacks some of its modules, the installed
+    /// ones or the lock file must tell their providers.
+    fn add_root(&mut self, root: &RootModule, in_mirror: Completeness) -> Result<(), Diagnostic> {
+        let mut failures = Vec::new();
+        if in_mirror != Completeness::Complete {
+            let installed = requirements_from_root(root, VersionLimit::Default, &mut failures)?;
+            self.providers.extend(installed);
+        }
+        let lock = root.dir.join(LOCK_FILE_NAME);
+        if !lock.exists() {
+            return failures.into_iter().next().map_or(Ok(()), Err);
+        }
+        let locked = requirements_from_lock_file(&lock, root.tool, LockedHosts::AsLocked)?;
+        self.providers.extend(locked);
+        Ok(())
+    }
+}
+
+/// Whether there is a project file that names packages or has root modules.
+async fn describes_mirror(session: &Session<'_>) -> bool {
+    let Some(file) = session.project.file() else { return false };
+    file.has_mirror_entries()
+        || !matches!(
+            find_root_modules(session, SearchMode::Lenient).await,
+            Err(RootModulesError::NotFound { .. })
+        )
 }
 
 fn to_signed_duration(age: Duration) -> SignedDuration {

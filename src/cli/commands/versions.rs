@@ -3,6 +3,7 @@
 use clap::Args;
 
 use crate::address::ModuleRequest;
+use crate::cli::args::FromArgs;
 use crate::cli::output::{JsonReport, Lines, Table, VersionRow};
 use crate::cli::session::{Session, SourceSelection};
 use crate::diagnostic::{Diagnostic, ExitCode};
@@ -16,6 +17,10 @@ pub struct VersionsArgs {
     /// `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]`
     #[arg(value_name = "ADDRESS")]
     pub address: String,
+
+    /// The mirror to read
+    #[command(flatten)]
+    pub from: FromArgs,
 }
 
 impl VersionsArgs {
@@ -24,7 +29,9 @@ impl VersionsArgs {
             return self.list_modules(session).await;
         }
         let request = session.parse_provider(&self.address)?;
-        let clients = session.clients(SourceSelection::InstallationMethods)?;
+        let mirror = session.source_mirror(&self.from)?;
+        let clients =
+            session.clients(SourceSelection::InstallationMethods.or_mirror(mirror.as_deref()))?;
         let listing = list_versions(&*clients.source, &request).await?;
         let rows = listing.versions.iter().map(|available| version_row(&listing, available));
         if session.printer.is_json() {
@@ -40,7 +47,8 @@ impl VersionsArgs {
 impl VersionsArgs {
     async fn list_modules(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let request = session.parse_module(&self.address)?;
-        let clients = session.clients(SourceSelection::Registries)?;
+        let mirror = session.source_mirror(&self.from)?;
+        let clients = session.clients(SourceSelection::Registries.or_mirror(mirror.as_deref()))?;
         let listing = list_module_versions(&clients.modules, &request, session.tool).await?;
         let rows = listing.versions.iter().map(|version| VersionRow {
             address: listing.addr.to_string(),

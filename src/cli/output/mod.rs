@@ -23,19 +23,19 @@ mod text;
 pub(crate) use dialog::TerminalDialog;
 pub(crate) use format::{format_bytes, format_list, pluralize};
 pub(crate) use hints::RunningCommand;
+pub(crate) use json::ListedRow;
 pub use json::{CacheReport, JsonReport, VersionRow};
-pub(crate) use json::{ListedRow, MirroredRow};
 pub(crate) use lines::{Lines, is_safe_line};
 pub(crate) use logger::install_logger;
 pub(crate) use outdated_entry::OutdatedEntry;
 pub(crate) use printer::{Colour, Printer, PrinterOptions, Verbosity};
-pub(crate) use progress::{ProgressReporter, describe_verdict};
+pub(crate) use progress::ProgressReporter;
 pub(crate) use prompt::restore_terminal;
 pub(crate) use table::Table;
 pub(crate) use terminal::{is_interactive, stdout_width};
 pub(crate) use text::{
     CredentialsRow, ExplanationReport, HostReport, OutdatedTable, SummaryFormat,
     cache_finding_line, cache_lines, cache_totals, cached_module_lines, explanation_lines,
-    finding_lines, login_lines, logout_lines, plan_lines, plan_lines_with, status_lines,
+    finding_lines, login_lines, logout_lines, mirror_lines, plan_lines, prune_lines, status_lines,
     verification_line,
 };

@@ -10,14 +10,15 @@ use crate::cache::PackageCache;
 use crate::cli::output::is_interactive;
 use crate::cli::session::context::Session;
 use crate::cli::session::credentials::CredentialsPaths;
+use crate::cli::session::mirror_sources::Sources;
 use crate::cli::session::package_sources::{PackageSources, SourceSelection};
 use crate::configuration::{RootModule, plugin_dirs};
 use crate::diagnostic::Diagnostic;
 use crate::fs::RootedPath;
 use crate::git::{GitClient, PromptTerminal, secrets_in_address};
 use crate::http::{AccessRules, Client, DownloadPurpose, RetryPolicy};
-use crate::mirror::TrustPolicy;
-use crate::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
+use crate::mirror::trust::TrustPolicy;
+use crate::module::{ModuleFetcher, ModuleMirror, ModuleResolver, ModuleVersionCache};
 use crate::project::RootContext;
 use crate::provider::{
     PackageSizes, PackageSource, PluginCache, PolicySource, ProviderFetcher, SeenSigners,
@@ -117,14 +118,19 @@ impl Session<'_> {
     ) -> Result<Clients, Diagnostic> {
         // OpenTofu uses `.netrc` for modules, but for providers only to mirror them
         // (facts/providers 2.9).
-        let is_mirroring =
-            matches!(from, SourceSelection::Registries | SourceSelection::Mirror(..));
+        let is_mirroring = matches!(
+            from,
+            SourceSelection::Registries
+                | SourceSelection::Mirror(..)
+                | SourceSelection::NetworkMirror(_)
+        );
         let uses_netrc = sources.tool == Tool::Terraform || is_mirroring;
+        let Sources { providers, modules } = sources.select(from)?;
         Ok(Clients {
-            source: Box::new(PolicySource::new(sources.source(from)?, self.project.policy())),
+            source: Box::new(PolicySource::new(providers, self.project.policy())),
             dev_overrides: sources.dev_overrides(),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
-            modules: self.module_resolver(sources),
+            modules: self.module_resolver(sources, modules),
             http: if uses_netrc { sources.http.clone() } else { sources.http.without_netrc() },
             package_retry: RetryPolicy::new(self.retry_settings.package_retries),
             expired_keys: self.expired_keys(sources.tool),
@@ -152,13 +158,18 @@ impl Session<'_> {
         }
     }
 
-    fn module_resolver(&self, sources: &PackageSources) -> ModuleResolver {
+    fn module_resolver(
+        &self,
+        sources: &PackageSources,
+        mirror: Option<Arc<dyn ModuleMirror>>,
+    ) -> ModuleResolver {
         ModuleResolver {
+            mirror,
             is_behind_mirror: sources.is_behind_mirror(),
             registry: sources.module_registry(),
             getter: ModuleFetcher {
                 http: self.is_online().then(|| sources.http.clone()),
-                oci: self.is_online().then(|| sources.remote_trees.registry(&sources.http)),
+                oci: self.is_online().then(|| sources.remote_mirrors.registry(&sources.http)),
                 retry: RetryPolicy::new(self.retry_settings.package_retries),
                 tool: sources.tool,
                 limits: ModuleLimits::default(),
@@ -202,8 +213,9 @@ impl Session<'_> {
         let access = AccessRules::new(purpose, self.allowed_hosts.clone());
         let access = access.with_tokens(with_token.map(|host| host.url("/")));
         let http = self.build_http_client(self.netrc_logins(), access)?;
-        let rules = self.trust_policy(tool, &self.signer_files(keys))?.prefer_explicit_keys();
+        let mut rules = self.trust_policy(tool, &self.signer_files(keys))?;
         // The target mirror checks the providers in the `--keys` file, so the sources need not.
+        rules.remembered.remove_providers_in(&rules.named);
         let rules = TrustPolicy { named: KnownSigners::default(), ..rules };
         self.revocations.extend(rules.remembered.revoked().cloned());
         let (environment, working_dir) = (self.environment, &self.working_dir);
@@ -220,7 +232,7 @@ impl Session<'_> {
             rules: Arc::new(rules),
             network_mode: self.network_mode,
             dir: self.dir.clone(),
-            remote_trees: self.remote_trees.clone(),
+            remote_mirrors: self.remote_mirrors.clone(),
             checkout: self.checkout.clone(),
             plugin_dirs: plugin_dirs(environment),
             implied_dirs: PackageSources::implied_dirs(&config, tool, environment, working_dir),

@@ -12,7 +12,7 @@ use crate::cli::session::cache::SessionCache;
 use crate::cli::session::command_options::CommandOptions;
 use crate::cli::session::package_sources::NetworkMode;
 use crate::cli::session::project_file::ProjectSettings;
-use crate::cli::session::remote_trees::RemoteTrees;
+use crate::cli::session::remote_mirrors::RemoteMirrors;
 use crate::configuration::{ChosenBy, RootModule, ToolChoice, VariableArg};
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use crate::http::{AllowedHosts, ClientIdentity};
@@ -65,7 +65,7 @@ pub(crate) struct Session<'e> {
     pub(crate) checkout: Checkout,
     /// Whether `host` blocks in CLI configuration files inside the checkout apply.
     pub(super) trusts_checkout: bool,
-    pub(crate) remote_trees: RemoteTrees,
+    pub(crate) remote_mirrors: RemoteMirrors,
 }
 
 impl<'e> Session<'e> {
@@ -121,7 +121,7 @@ impl<'e> Session<'e> {
         );
         let cache = SessionCache::new(args, environment, &dir, &working_dir, &checkout);
         let variables = resolve_variables(options.variables, &dir)?;
-        let remote_trees = RemoteTrees::new(environment, choice.tool, &working_dir);
+        let remote_mirrors = RemoteMirrors::new(environment, choice.tool, &working_dir);
         Ok(Self {
             printer,
             summary_format: options.summary_format,
@@ -151,7 +151,7 @@ impl<'e> Session<'e> {
             working_dir,
             checkout,
             trusts_checkout: true,
-            remote_trees,
+            remote_mirrors,
         })
     }
 
@@ -250,6 +250,11 @@ impl<'e> Session<'e> {
             home_dir(self.environment).as_deref(),
             &self.working_dir,
         )
+    }
+
+    /// How long the other side of a connection may be silent.
+    pub(crate) fn stall_timeout(&self) -> std::time::Duration {
+        self.retry_settings.stall_timeout
     }
 
     pub(crate) fn is_online(&self) -> bool {

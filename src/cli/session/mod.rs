@@ -2,8 +2,8 @@
 //!
 //! `context` defines `Session`. `clients`, `http`, `mirror` and `signing` add the methods that
 //! build fetchers, HTTP clients, mirror stores and trust policies. `package_sources` turns
-//! installation methods into provider sources, `roots` finds the root modules of a command, and
-//! `credentials` serves `login`, `logout` and `auth`.
+//! installation methods into provider sources, and `mirror_sources` does so for mirrors. `roots`
+//! finds the root modules of a command, and `credentials` serves `login`, `logout` and `auth`.
 
 mod cache;
 mod clients;
@@ -12,9 +12,10 @@ mod context;
 mod credentials;
 mod http;
 mod mirror;
+mod mirror_sources;
 mod package_sources;
 mod project_file;
-mod remote_trees;
+mod remote_mirrors;
 pub(crate) mod roots;
 mod signing;
 
@@ -22,6 +23,7 @@ pub(crate) use clients::Clients;
 pub(crate) use command_options::CommandOptions;
 pub(crate) use context::{Session, parse_platforms};
 pub(crate) use credentials::{AuthSession, CredentialsPaths};
+pub(crate) use mirror::MirrorAccess;
 pub(crate) use package_sources::{NetworkMode, PackageSources, SourceSelection};
 pub(crate) use roots::{
     RootModules, SearchMode, clients_by_tool, find_root_modules, reject_directories,

@@ -7,15 +7,15 @@ use std::sync::Arc;
 use url::Url;
 
 use crate::address::{ProviderAddr, RepositoryTemplate, Tool};
-use crate::cli::args::{has_file_access, not_a_directory, truncate_url};
-use crate::cli::session::remote_trees::RemoteTrees;
+use crate::cli::session::mirror_sources::Sources;
+use crate::cli::session::remote_mirrors::{RemoteMirrors, parse_web_url};
 use crate::credentials::Credentials;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::http::{Client, RetryPolicy};
-use crate::mirror::{MirrorStore, OciMirrorLocation, TrustPolicy, VerifiedMirrorSource};
+use crate::mirror::trust::TrustPolicy;
 use crate::provider::{
-    AcceptedLayouts, ChainedSource, HashTrust, NetworkMirrorSource, OfflineSource, OriginPolicy,
-    OriginSource, PackageSource, SourceChain, SourceFilter, SourceTrust,
+    AcceptedLayouts, ChainedSource, HashTrust, NetworkMirrorSource, OciMirrorSource, OfflineSource,
+    OriginPolicy, OriginSource, PackageSource, SourceChain, SourceFilter, SourceTrust,
 };
 use crate::registry::{
     DiscoveryClient, ModuleRegistryClient, NetworkMirrorClient, ProviderRegistryClient,
@@ -27,7 +27,6 @@ use crate::settings::{
 use crate::signature::{GpgEnforcement, RevokedKeys};
 
 /// Where a command takes packages from.
-/// Whether a run may use the network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SourceSelection<'a> {
     /// The directories of `-plugin-dir`, or else the methods of `provider_installation`, or else
@@ -38,21 +37,30 @@ pub(crate) enum SourceSelection<'a> {
     InstallationMethodsExcept(&'a Path),
     /// Only origin registries.
     Registries,
-    /// One mirror: a directory, read in these layouts, or an https URL.
+    /// One mirror, for providers and modules. A directory is read in these layouts.
     Mirror(&'a str, AcceptedLayouts),
+    /// The URL of a network mirror, which is read as the tools read it: by its index files.
+    NetworkMirror(&'a str),
 }
 
-impl SourceSelection<'_> {
+impl<'a> SourceSelection<'a> {
+    /// The mirror at `location` if there is one, or else `self`.
+    pub(crate) fn or_mirror(self, location: Option<&'a str>) -> Self {
+        location.map_or(self, |it| Self::Mirror(it, AcceptedLayouts::Any))
+    }
+
     /// Whether the setting matters for the requests made here.
     pub(crate) fn uses_setting(self, setting: TofuSetting) -> bool {
         match (self, setting) {
             (Self::InstallationMethods | Self::InstallationMethodsExcept(_), _)
             | (Self::Registries, TofuSetting::RegistryProtocols) => true,
-            (Self::Registries, TofuSetting::DownloadRetryCount) | (Self::Mirror(..), _) => false,
+            (Self::Registries, TofuSetting::DownloadRetryCount)
+            | (Self::Mirror(..) | Self::NetworkMirror(_), _) => false,
         }
     }
 }
 
+/// Whether a run may use the network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NetworkMode {
     Online,
@@ -79,7 +87,7 @@ pub(crate) struct PackageSources {
     pub(crate) implied_dirs: Vec<PathBuf>,
     /// The directories of `-plugin-dir`, or the name of the variable that cannot be parsed.
     pub(crate) plugin_dirs: Result<Vec<PathBuf>, &'static str>,
-    pub(crate) remote_trees: RemoteTrees,
+    pub(crate) remote_mirrors: RemoteMirrors,
     pub(crate) checkout: Checkout,
 }
 
@@ -98,20 +106,23 @@ impl PackageSources {
         }
     }
 
-    /// The source for `from`. Fails if a mirror cannot be opened or `-plugin-dir` is malformed.
-    pub(crate) fn source(
-        &self,
-        from: SourceSelection<'_>,
-    ) -> Result<Box<dyn PackageSource>, Diagnostic> {
-        Ok(match (from, self.installation()) {
+    /// The sources for `from`. Fails if the location of a mirror or `-plugin-dir` is malformed.
+    pub(super) fn select(&self, from: SourceSelection<'_>) -> Result<Sources, Diagnostic> {
+        let providers: Box<dyn PackageSource> = match (from, self.installation()) {
             (SourceSelection::Registries, _)
             | (SourceSelection::InstallationMethodsExcept(_), None) => self.registries(),
-            (SourceSelection::Mirror(text, layouts), _) => self.mirror(text, layouts)?,
+            (SourceSelection::Mirror(location, layouts), _) => {
+                return self.mirror(location, layouts);
+            }
+            (SourceSelection::NetworkMirror(url), _) => {
+                self.network_mirror(parse_web_url(url)?, HashTrust::Matching)
+            }
             (SourceSelection::InstallationMethods, _) => Box::new(self.chain()?),
             (SourceSelection::InstallationMethodsExcept(target), Some(block)) => {
-                Box::new(self.configured_chain(block, Some(target))?)
+                Box::new(self.configured_chain(block, Some(target)))
             }
-        })
+        };
+        Ok(Sources { providers, modules: None })
     }
 
     /// The installation methods, in the order that the tools use.
@@ -126,7 +137,7 @@ impl PackageSources {
             return Ok(self.plugin_dir_chain(plugin_dirs));
         }
         match self.installation() {
-            Some(block) => self.configured_chain(block, None),
+            Some(block) => Ok(self.configured_chain(block, None)),
             None => Ok(self.implied_chain()),
         }
     }
@@ -171,7 +182,7 @@ impl PackageSources {
         Box::new(OriginSource::new(registry, rules))
     }
 
-    fn network_mirror(&self, url: Url, trust: HashTrust) -> Box<dyn PackageSource> {
+    pub(super) fn network_mirror(&self, url: Url, trust: HashTrust) -> Box<dyn PackageSource> {
         if self.network_mode == NetworkMode::Offline {
             return Box::new(OfflineSource::for_network_mirror());
         }
@@ -180,73 +191,18 @@ impl PackageSources {
         Box::new(NetworkMirrorSource::new(client, trust))
     }
 
-    /// A filesystem mirror. If it has a catalog, packages must match their entries.
-    fn directory_source(&self, dir: PathBuf, layouts: AcceptedLayouts) -> Box<dyn PackageSource> {
-        self.store_source(MirrorStore::new(dir), layouts)
-    }
-
-    fn store_source(&self, store: MirrorStore, layouts: AcceptedLayouts) -> Box<dyn PackageSource> {
-        Box::new(VerifiedMirrorSource::new(
-            store.with_trust_policy(Arc::clone(&self.rules)),
-            layouts,
-        ))
-    }
-
-    fn oci_mirror(
-        &self,
-        template: &RepositoryTemplate,
-    ) -> Result<Box<dyn PackageSource>, Diagnostic> {
+    pub(super) fn oci_mirror(&self, template: &RepositoryTemplate) -> Box<dyn PackageSource> {
         if self.network_mode == NetworkMode::Offline {
-            return Ok(Box::new(OfflineSource::for_network_mirror()));
+            return Box::new(OfflineSource::for_network_mirror());
         }
-        let location = OciMirrorLocation::from_client_template(template).map_err(|error| {
-            ExitCode::Usage
-                .error(error.to_string())
-                .hint("correct `repository_template` in the CLI configuration")
-        })?;
-        let tree = self.remote_trees.oci_mirror(location, &self.http)?;
-        Ok(self.store_source(MirrorStore::from_tree(tree), AcceptedLayouts::Any))
-    }
-
-    /// The mirror of `--from`, or of `verify --mirror`.
-    fn mirror(
-        &self,
-        text: &str,
-        layouts: AcceptedLayouts,
-    ) -> Result<Box<dyn PackageSource>, Diagnostic> {
-        if !text.is_empty() && !text.contains("://") {
-            let dir = self.dir.join(text);
-            if !dir.is_dir() {
-                return Err(not_a_directory(&dir));
-            }
-            return Ok(self.directory_source(dir, layouts));
-        }
-        if has_file_access(text) {
-            let tree = self.remote_trees.tree(text, &self.http)?;
-            return Ok(self.store_source(MirrorStore::from_tree(tree), layouts));
-        }
-        let url = text.parse::<Url>().ok();
-        let url = url.filter(|url| url.scheme() == "https" && url.has_host());
-        let mut url = url.ok_or_else(|| {
-            ExitCode::Usage.error(format!(
-                    "`{}` is neither a directory, nor a bucket, nor an OCI registry, nor the https URL of a network mirror",
-                    truncate_url(text)
-                )).hint("use a directory, or a URL such as `https://mirror.example.com/providers/`")
-        })?;
-        // A URL on the command line means a directory, even without the final slash. In the CLI
-        // configuration, URLs are resolved as the tools do it.
-        if !url.path().ends_with('/') {
-            let path = format!("{}/", url.path());
-            url.set_path(&path);
-        }
-        Ok(self.network_mirror(url, HashTrust::Matching))
+        Box::new(OciMirrorSource::new(self.remote_mirrors.registry(&self.http), template.clone()))
     }
 
     fn configured_chain(
         &self,
         block: &ProviderInstallation,
         excluded_dir: Option<&Path>,
-    ) -> Result<SourceChain, Diagnostic> {
+    ) -> SourceChain {
         let is_target = |method: &&InstallationMethod| match (&method.kind, excluded_dir) {
             (InstallationMethodKind::FilesystemMirror { path }, Some(target)) => {
                 is_same_dir(&self.dir.join(path), target)
@@ -254,29 +210,29 @@ impl PackageSources {
             _ => false,
         };
         let methods = block.methods.iter().filter(|method| !is_target(method));
-        let links = methods.map(|method| self.chain_link(method)).collect::<Result<_, _>>()?;
-        Ok(SourceChain::new(links, format!("`{}`", block.location)))
+        let links = methods.map(|method| self.chain_link(method)).collect();
+        SourceChain::new(links, format!("`{}`", block.location))
     }
 
-    fn chain_link(&self, method: &InstallationMethod) -> Result<ChainedSource, Diagnostic> {
+    fn chain_link(&self, method: &InstallationMethod) -> ChainedSource {
         let name = format!("{} ({})", method.kind, method.location);
         let source: Box<dyn PackageSource> = match &method.kind {
             InstallationMethodKind::Direct => self.registries(),
             InstallationMethodKind::FilesystemMirror { path } => {
-                self.directory_source(self.dir.join(path), AcceptedLayouts::Any)
+                self.directory_source(self.dir.join(path))
             }
             InstallationMethodKind::NetworkMirror { url, trust_all_hashes } => {
                 let trust = if *trust_all_hashes { HashTrust::All } else { HashTrust::Matching };
                 self.network_mirror(url.clone(), trust)
             }
-            InstallationMethodKind::OciMirror { template } => self.oci_mirror(template)?,
+            InstallationMethodKind::OciMirror { template } => self.oci_mirror(template),
         };
         let trust = if let InstallationMethodKind::FilesystemMirror { path } = &method.kind {
             self.dir_trust(&self.dir.join(path))
         } else {
             SourceTrust::Trusted
         };
-        Ok(ChainedSource { name, filter: SourceFilter::Patterns(method.clone()), source, trust })
+        ChainedSource { name, filter: SourceFilter::Patterns(method.clone()), source, trust }
     }
 
     fn dir_trust(&self, dir: &Path) -> SourceTrust {
@@ -289,7 +245,7 @@ impl PackageSources {
         let link = |dir: &PathBuf| ChainedSource {
             name: format!("`-plugin-dir={}` in {VARIABLES}", dir.display()),
             filter: SourceFilter::PluginDir,
-            source: self.directory_source(self.dir.join(dir), AcceptedLayouts::Any),
+            source: self.directory_source(self.dir.join(dir)),
             trust: self.dir_trust(&self.dir.join(dir)),
         };
         SourceChain::new(dirs.iter().map(link).collect(), VARIABLES.to_owned())
@@ -301,7 +257,7 @@ impl PackageSources {
         let mirror = |dir: &PathBuf| ChainedSource {
             name: format!("the implied local mirror `{}`", dir.display()),
             filter: SourceFilter::All,
-            source: self.directory_source(dir.clone(), AcceptedLayouts::Any),
+            source: self.directory_source(dir.clone()),
             trust: self.dir_trust(dir),
         };
         let mut links: Vec<ChainedSource> = self.implied_dirs.iter().map(mirror).collect();

@@ -6,7 +6,7 @@ use crate::address::Tool;
 use crate::cache::PackageCache;
 use crate::cli::session::context::Session;
 use crate::diagnostic::Diagnostic;
-use crate::mirror::{SignerFiles, TrustPolicy};
+use crate::mirror::trust::{SignerFiles, TrustPolicy};
 use crate::settings::{environment, user_data_dir};
 use crate::signature::{ExpiredKeyPolicy, GpgEnforcement, KnownSigners, KnownSignersFile};
 
@@ -52,7 +52,6 @@ impl Session<'_> {
             names: self.file_names,
             remembered: read(&files.remembered)?,
             named: read(&files.named)?,
-            cache: self.existing_cache(),
             expired_keys: self.expired_keys(tool),
             enforcement: self.enforcement(),
             ..TrustPolicy::default()

@@ -1,12 +1,13 @@
-//! Git repositories in a mirror.
+//! Git repositories in a mirror: a list of refs in the catalog, and bundles that grow by appending.
+//!
+//! - `name` finds the catalog for every spelling of a URL.
+//! - `copy` makes a private repository from a catalog. Git never works on the files of a mirror.
+//! - `update` adds what the origin has, and repairs bundles.
 
-mod changes;
-mod default_branch;
-mod mirrored;
-mod ref_names;
-mod served;
-mod verify_mirrored;
+mod copy;
+mod name;
+mod update;
 
-pub(crate) use mirrored::{FetchPolicy, Publication, RepositoryChange, RepositoryUpdate};
-pub(crate) use served::ServedRepository;
-pub(crate) use verify_mirrored::RepositoryFinding;
+pub(crate) use copy::{RepositoryCopies, RepositoryCopy};
+pub(crate) use name::{repository_id, source_id, url_prefix};
+pub(crate) use update::{RepositoryWriter, repair_repository};

@@ -1,27 +1,19 @@
-//! `mirror` for modules: puts whole trees of modules, from addresses and root
-//! modules, into a mirror.
+//! Mirrors modules with everything that they call.
 //!
-//! All trees are walked together, level by level: open calls are resolved, each package is added to
-//! the mirror once, and the calls in it are open next. At the end, this writes the files that the
-//! far side needs, which is where the mirror will be used.
+//! - `run` walks all trees (`tree`) level by level, and handles each package once.
+//! - `writer` adds one registry version, archive or repository, after comparing it with module locks
+//!   (`expected`).
+//! - `download` turns what an origin has into one file, and `reader` unpacks such files.
 
-mod client_config;
+mod download;
 mod expected;
-mod fix;
-mod import;
-mod import_checks;
-mod mirror;
-mod mirror_hosts;
-mod mirror_tree;
-mod remote;
+mod reader;
 mod request;
-mod requirements;
-mod rules;
+mod run;
+mod tree;
 mod writer;
 
-pub(crate) use client_config::{ClientConfigDiff, check_client_config, write_client_config};
-pub(crate) use fix::fix_modules;
-pub(crate) use import::{ImportRequest, import_modules};
-pub(crate) use mirror::mirror_modules;
+pub(crate) use download::repair_module;
+pub(crate) use reader::{ModuleReader, archive_id, stored_package, unpack_package};
 pub(crate) use request::{Dependencies, MirrorModulesRequest, ModuleMirrorRequirement};
-pub(crate) use requirements::{requirements_from_mirrored_modules, requirements_from_modules};
+pub(crate) use run::{mirror_modules, needed_modules};

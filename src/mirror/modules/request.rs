@@ -4,11 +4,13 @@ use std::path::PathBuf;
 
 use crate::address::{ModuleRequest, Tool};
 use crate::configuration::RootModule;
-use crate::mirror::store::PresentCheck;
+use crate::mirror::Overwrite;
+use crate::mirror::providers::PresentCheck;
 use crate::provider::VersionLimit;
 use crate::report::WriteMode;
 use crate::version::Prereleases;
 
+/// The modules to mirror, and how.
 #[derive(Debug, Clone)]
 pub(crate) struct MirrorModulesRequest {
     pub modules: Vec<ModuleMirrorRequirement>,
@@ -22,6 +24,8 @@ pub(crate) struct MirrorModulesRequest {
     pub dependencies: Dependencies,
     /// How packages that are already in the mirror are checked.
     pub present: PresentCheck,
+    /// Whether packages and tags that have changed at their origin are accepted.
+    pub overwrite: Overwrite,
     /// How many packages are processed at once.
     pub jobs: usize,
     pub tool: Tool,
@@ -40,16 +44,16 @@ pub(crate) struct ModuleMirrorRequirement {
 }
 
 impl MirrorModulesRequest {
-    /// A request without modules, for work on the content of a mirror, whose bytes are verified
-    /// first.
+    /// A request without modules, and with the default options.
     pub(crate) fn empty(tool: Tool, jobs: usize, temporary: PathBuf) -> Self {
         Self {
             modules: Vec::new(),
             roots: Vec::new(),
             options: VersionLimit::Default,
             prereleases: Prereleases::ExactOnly,
-            dependencies: Dependencies::Exclude,
-            present: PresentCheck::Bytes,
+            dependencies: Dependencies::Include,
+            present: PresentCheck::Size,
+            overwrite: Overwrite::Refuse,
             jobs,
             tool,
             temporary,

@@ -1,556 +1,285 @@
-//! Adds a module from a registry to the mirror: fetches, packs, places and lists it. If the mirror
-//! already has the module, it is only unpacked for reading.
+//! Adds single module packages to a mirror, and provides their files for reading.
 
-use std::collections::BTreeMap;
-use std::fmt::Display;
-use std::path::{Path, PathBuf};
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem;
 use std::sync::Arc;
 
-use parking_lot::Mutex as SyncMutex;
-use tokio::sync::{Mutex, MutexGuard};
+use jiff::Timestamp;
+use jiff::tz::Offset;
+use parking_lot::Mutex;
 
-use crate::address::{ModuleAddr, PackageDir, Tool};
-use crate::archive::{
-    ModuleArchiveError, ModuleFormat, ModuleLimits, check_size, pack_module, unpack_module,
-};
-use crate::diagnostic::{Diagnostic, ExitCode, Location};
+use crate::address::PackageDir;
+use crate::diagnostic::Diagnostic;
 use crate::fs;
-use crate::fs::{DiskError, FileLock, LocalCopy, RootedPath, TempFile, run_blocking};
+use crate::fs::{DiskError, RootedPath};
+use crate::git::{GitCheckout, GitSource, source_errors};
 use crate::hash::PackageIdentity;
-use crate::mirror::format::{ModuleCatalogEntry, StoredFile};
-use crate::mirror::git::ServedRepository;
-use crate::mirror::modules::expected::{ExpectedModule, ModuleLockMatch};
+use crate::http::{SingleFlightCache, SpecifiedBy};
+use crate::mirror::git::{RepositoryCopies, RepositoryWriter, source_id};
+use crate::mirror::modules::download::{Download, Downloader};
+use crate::mirror::modules::expected::ExpectedModule;
+use crate::mirror::modules::reader::{archive_id, checksum, stored_package, unpack_checked};
 use crate::mirror::modules::request::MirrorModulesRequest;
-use crate::mirror::package_path::{MirrorPackagePath, MirrorPackagePathError};
-use crate::mirror::providers::{lock_file, lock_mirror};
-use crate::mirror::store::{
-    MirrorError, MirrorLock, MirrorStore, ModuleMirror, PresentCheck, flat_directory,
-    flat_location, unservable_location,
-};
+use crate::mirror::policy::check_denied;
+use crate::mirror::providers::PresentCheck;
+use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot};
 use crate::module::{
-    FetchedModule, ModuleFetchError, ModuleInstallError, ModulePackageSource, ModuleResolver,
-    ScratchDir, Subdir, find_subdir,
+    DownloadedModule, FetchedModule, ModuleFetchError, ModuleInstallError, ModulePackage,
+    ModuleResolver, ScratchDir,
 };
-use crate::report::{Action, Reporter, Warnings, WriteMode};
-use crate::version::ModuleVersion;
+use crate::registry::SpecifiedModule;
+use crate::report::{Action, WriteMode};
 
-/// A file at the root of the mirror that processes lock while they change repositories.
-const REPOSITORIES_LOCK: &str = ".provender.git.lock";
-
-/// Adds packages to a mirror, and provides their files for reading.
-pub(super) struct ModuleMirrorWriter<'p> {
-    pub(super) origins: &'p ModuleResolver,
-    pub(super) store: ModuleMirror,
-    pub(super) reporter: &'p dyn Reporter,
-    pub(super) warnings: Warnings,
-    pub(super) tool: Tool,
-    pub(super) present: PresentCheck,
-    pub(super) effect: WriteMode,
-    documents: &'p MirrorStore,
-    /// Only one task at a time changes documents.
-    write_mutex: Mutex<()>,
-    paths: SyncMutex<BTreeMap<MirrorPackagePath, Arc<Mutex<()>>>>,
-    /// Only one task at a time writes repositories.
-    repositories: Mutex<()>,
+/// Adds packages to a mirror. Registry versions and archives are listed by [`Self::flush`].
+pub(crate) struct ModuleWriter<'w> {
+    origins: &'w ModuleResolver,
+    mirror: &'w Mirror,
+    request: &'w MirrorModulesRequest,
     pub(super) scratch: ScratchDir,
+    snapshots: SingleFlightCache<CatalogId, Snapshot>,
+    copies: RepositoryCopies,
+    pending: Mutex<BTreeMap<CatalogId, CatalogChange>>,
 }
 
-/// A package in the mirror.
-pub(super) struct StoredPackage {
-    /// The directory with its files; empty for a package that is only planned.
-    pub(super) dir: PathBuf,
-    /// The module's directory in `dir` according to the registry.
-    pub(super) prefix: PackageDir,
-    pub(super) action: Action,
-    /// `None` if the package is only planned.
-    pub(super) origin: Option<StoredOrigin>,
+/// A package whose files can be read as long as its writer exists.
+pub(crate) struct StoredPackage {
+    pub files: DownloadedModule,
+    /// The module's directory in the package, according to the registry.
+    pub prefix: PackageDir,
+    pub action: Action,
+    /// Several for a repository with submodules, and none for a local directory.
+    pub entries: Vec<(CatalogId, EntryId)>,
 }
 
-/// The identity of a package, for the comparison with lock entries.
-pub(super) enum StoredOrigin {
-    /// The files are as the origin has them.
-    Identity(PackageIdentity),
-    /// The files come from the archive that the mirror made of them.
-    Packed(Box<ModuleCatalogEntry>),
+#[derive(Default)]
+struct CatalogChange {
+    added: Vec<Contents>,
+    /// The root modules and files that need each entry.
+    requests: BTreeMap<EntryId, BTreeSet<String>>,
 }
 
-impl StoredPackage {
-    /// A package that would be fetched.
-    pub(super) fn planned() -> Self {
-        Self {
-            dir: PathBuf::new(),
-            prefix: PackageDir::root(),
-            action: Action::WouldFetch,
-            origin: None,
-        }
-    }
-}
-
-impl<'p> ModuleMirrorWriter<'p> {
-    pub(super) fn new(
-        origins: &'p ModuleResolver,
-        documents: &'p MirrorStore,
-        reporter: &'p dyn Reporter,
-        request: &MirrorModulesRequest,
+impl<'w> ModuleWriter<'w> {
+    /// Only the options of `request` apply, not its modules.
+    pub(crate) fn new(
+        origins: &'w ModuleResolver,
+        mirror: &'w Mirror,
+        request: &'w MirrorModulesRequest,
     ) -> Self {
-        let store = documents.modules();
-        let temporary = RootedPath::new(&request.temporary);
-        if temporary.unchecked().is_dir() {
-            tell(fs::remove_stale_temps(&temporary).map(drop));
-        }
-        if request.effect == WriteMode::Write {
-            tell(store.remove_leftovers());
-        }
         Self {
             origins,
-            store,
-            reporter,
-            warnings: Warnings::Show,
-            tool: request.tool,
-            present: request.present,
-            effect: request.effect,
-            documents,
-            write_mutex: Mutex::default(),
-            paths: SyncMutex::default(),
-            repositories: Mutex::default(),
-            scratch: ScratchDir::new(temporary.unchecked()),
+            mirror,
+            request,
+            scratch: ScratchDir::new(&request.temporary),
+            snapshots: SingleFlightCache::default(),
+            copies: RepositoryCopies::default(),
+            pending: Mutex::default(),
         }
     }
 
-    /// Creates an empty directory, which exists as long as this value.
-    pub(super) async fn create_temp_dir(&self) -> Result<RootedPath, DiskError> {
+    /// Adds a package if the mirror lacks it, unless it differs from the `expected` one. `None` if a
+    /// dry run would have to fetch it.
+    pub(crate) async fn add(
+        &self,
+        package: &ModulePackage,
+        expected: &ExpectedModule,
+    ) -> Result<Option<StoredPackage>, ModuleInstallError> {
+        let (catalog, entry) = match package {
+            ModulePackage::Release(addr, version) => {
+                (CatalogId::Module(addr.clone()), EntryId::Module(version.normalized()))
+            }
+            ModulePackage::Remote(module) if module.module.is_local_path() => {
+                return self.read_local(module, expected).await.map(Some);
+            }
+            ModulePackage::Remote(module) if module.module.getter() == "git" => {
+                return self.add_repository(module, expected).await;
+            }
+            ModulePackage::Remote(module) => (
+                archive_id(module.module.url()).ok_or_else(source_errors::bad_url)?,
+                EntryId::Source,
+            ),
+        };
+        let snapshot = self
+            .snapshots
+            .get_or_try_init(catalog.clone(), async || self.mirror.read(&catalog).await);
+        let catalog = Arc::clone(&snapshot.await?.catalog);
+        check_denied(&catalog, &entry, &self.origins.policy.rules)?;
+        let stored = self.add_file(package, &catalog, &entry, expected).await?;
+        Ok(stored.map(|it| StoredPackage { entries: vec![(catalog.id.clone(), entry)], ..it }))
+    }
+
+    /// Adds a package that is one file.
+    async fn add_file(
+        &self,
+        package: &ModulePackage,
+        catalog: &Catalog,
+        entry: &EntryId,
+        expected: &ExpectedModule,
+    ) -> Result<Option<StoredPackage>, ModuleInstallError> {
+        let MirrorModulesRequest { present, overwrite, effect, .. } = *self.request;
+        let may_fetch = effect == WriteMode::Write;
+        let asks_origin = (present == PresentCheck::Bytes || overwrite == Overwrite::Replace)
+            && may_fetch
+            && !self.origins.is_offline();
+        if !asks_origin && let Some(kept) = self.read_stored(package, catalog, entry).await? {
+            expected.check(&kept.files, &kept.prefix).await?;
+            return Ok(Some(kept));
+        }
+        if !may_fetch {
+            return Ok(None);
+        }
+        let dir = self.create_temp_dir().await?;
+        let downloader = Downloader {
+            origins: self.origins,
+            mirror: self.mirror,
+            catalog: &catalog.id,
+            dir: &dir,
+        };
+        let Download { file, contents, files, prefix } = match package {
+            ModulePackage::Release(addr, version) => downloader.release(addr, version).await?,
+            ModulePackage::Remote(module) => downloader.archive(module).await?,
+        };
+        expected.check(&files, &prefix).await?;
+        let is_new = catalog.clone().merge(contents.clone(), overwrite)?;
+        let is_kept = match stored_package(catalog, entry).filter(|_| !is_new) {
+            Some((_, stored)) => self.mirror.locate(&stored).await?.is_some(),
+            None => false,
+        };
+        file.put(self.mirror, &catalog.id, &Entry::new(contents.clone()), overwrite).await?;
+        self.pending.lock().entry(catalog.id.clone()).or_default().added.push(contents);
+        let action = if is_kept { Action::Kept } else { Action::Mirrored };
+        Ok(Some(StoredPackage { files, prefix, action, entries: Vec::new() }))
+    }
+
+    /// Unpacks the file of an entry, if the mirror has it.
+    async fn read_stored(
+        &self,
+        package: &ModulePackage,
+        catalog: &Catalog,
+        entry: &EntryId,
+    ) -> Result<Option<StoredPackage>, ModuleInstallError> {
+        let Some((stored, file)) = stored_package(catalog, entry) else { return Ok(None) };
+        let Some(file) = self.mirror.locate(&file).await? else { return Ok(None) };
+        let checksum = match package {
+            ModulePackage::Release(..) => None,
+            ModulePackage::Remote(module) => checksum(&module.module)?,
+        };
+        let dir = self.create_temp_dir().await?;
+        unpack_checked(self.mirror, &file, checksum, &dir, self.origins.getter.limits).await?;
+        let prefix = stored.subdir.as_deref().unwrap_or_default().parse();
+        Ok(Some(StoredPackage {
+            files: DownloadedModule::new(stored.identity(), dir.unchecked().to_owned()),
+            prefix: prefix.map_err(ModuleFetchError::from)?,
+            action: Action::Kept,
+            entries: Vec::new(),
+        }))
+    }
+
+    /// Adds a repository and its submodules, which the tools fetch with every clone.
+    async fn add_repository(
+        &self,
+        module: &SpecifiedModule,
+        expected: &ExpectedModule,
+    ) -> Result<Option<StoredPackage>, ModuleInstallError> {
+        let MirrorModulesRequest { present, overwrite, effect, .. } = *self.request;
+        let getter = &self.origins.getter;
+        let writer =
+            RepositoryWriter { git: &getter.git, mirror: self.mirror, present, overwrite, effect };
+        let dir = self.create_temp_dir().await?;
+        let mut checkout = GitCheckout::new(GitSource::from_module(module)?, &dir, getter.limits);
+        let (mut identity, mut action, mut entries) = (None, Action::Kept, Vec::new());
+        while let Some(job) = checkout.next_job() {
+            let (id, _) = source_id(&job.source)?;
+            let mut slot = self.copies.lock(&id).await;
+            let locked = expected.commit().filter(|_| !job.is_submodule());
+            let added = writer.add(&job, locked, &mut slot).await?;
+            let Some(((commit, change), copy)) = added.zip(slot.as_ref()) else { return Ok(None) };
+            if !job.is_submodule() {
+                expected.check_commit(&commit)?;
+            }
+            if change == Action::Mirrored {
+                action = change;
+            }
+            checkout.check_out(&job, copy.repository(), &commit).await?;
+            identity.get_or_insert(PackageIdentity::Commit(commit));
+            entries.push((id, EntryId::Source));
+        }
+        let identity = identity.ok_or_else(source_errors::bad_url)?;
+        let (files, prefix) =
+            (DownloadedModule::new(identity, dir.unchecked().to_owned()), PackageDir::root());
+        expected.check(&files, &prefix).await?;
+        Ok(Some(StoredPackage { files, prefix, action, entries }))
+    }
+
+    /// Reads a package on this machine's disk. Only what it calls and requires is mirrored.
+    async fn read_local(
+        &self,
+        module: &SpecifiedModule,
+        expected: &ExpectedModule,
+    ) -> Result<StoredPackage, ModuleInstallError> {
+        if module.specified_by == SpecifiedBy::ThirdParty {
+            return Err(ModuleFetchError::local_path_in_download().into());
+        }
+        let dir = self.create_temp_dir().await?;
+        let files = match self.origins.getter.fetch(module, &dir).await? {
+            FetchedModule::Files(identity) => {
+                DownloadedModule::new(identity, dir.unchecked().to_owned())
+            }
+            FetchedModule::Symlink(dir) => DownloadedModule::new(PackageIdentity::Directory, dir),
+        };
+        let prefix = PackageDir::root();
+        expected.check(&files, &prefix).await?;
+        Ok(StoredPackage { files, prefix, action: Action::Skipped, entries: Vec::new() })
+    }
+
+    async fn create_temp_dir(&self) -> Result<RootedPath, DiskError> {
         let dir = self.scratch.next_path().await?;
         fs::create_dir_all(&dir)?;
         Ok(dir)
     }
 
-    /// Describes the position of a call. Files that were only unpacked for reading are shown by
-    /// their path in the package.
-    pub(super) fn display_location(&self, path: &Location) -> String {
-        Location::new(self.scratch.display_path(&path.file), path.line).to_string()
+    /// Records that a root module or file needs a package, so that `prune` keeps it.
+    pub(crate) fn request(&self, package: &StoredPackage, required_by: Option<&String>) {
+        let mut pending = self.pending.lock();
+        for (catalog, entry) in &package.entries {
+            let requests = &mut pending.entry(catalog.clone()).or_default().requests;
+            requests.entry(entry.clone()).or_default().extend(required_by.cloned());
+        }
     }
 
-    /// The limits for unpacking.
-    pub(super) fn limits(&self) -> ModuleLimits {
-        self.origins.getter.limits
+    /// Writes the new packages and the requests to their catalogs, once for each. Returns the failures.
+    pub(crate) async fn flush(&mut self) -> Vec<Diagnostic> {
+        self.snapshots = SingleFlightCache::default();
+        let (pending, mut failures) = (mem::take(self.pending.get_mut()), Vec::new());
+        if self.request.effect == WriteMode::Write {
+            for (id, change) in pending {
+                failures.extend(self.apply(&id, &change).await.err());
+            }
+        }
+        failures
     }
 
-    /// Waits for exclusive access to the mirror's documents: first among the tasks of this process,
-    /// then among processes.
-    pub(super) async fn lock(&self) -> Result<(MutexGuard<'_, ()>, MirrorLock), MirrorError> {
-        let guard = self.write_mutex.lock().await;
-        let lock = lock_mirror(self.documents, self.reporter).await?;
-        Ok((guard, lock))
-    }
-
-    /// Only one task at a time works on an archive or repository.
-    pub(super) fn package_mutex(&self, path: &MirrorPackagePath) -> Arc<Mutex<()>> {
-        let mut turns = self.paths.lock();
-        Arc::clone(turns.entry(path.clone()).or_default())
-    }
-
-    /// Waits until no other task or process writes repositories of the mirror, because git has no lock
-    /// between processes. Must not be held during requests, which others would have to wait for.
-    pub(super) async fn lock_repositories(
-        &self,
-    ) -> Result<(MutexGuard<'_, ()>, Option<FileLock>), MirrorError> {
-        // Only this lock shows other processes that a run is changing the mirror.
-        drop(self.lock().await?);
-        let guard = self.repositories.lock().await;
-        let Some(root) = self.store.tree().local_dir() else {
-            return Ok((guard, None));
+    async fn apply(&self, id: &CatalogId, change: &CatalogChange) -> Result<(), Diagnostic> {
+        let mut snapshot = self.mirror.read(id).await?;
+        let today = Offset::UTC.to_datetime(Timestamp::now()).date();
+        let replaced = stored_package(&snapshot.catalog, &EntryId::Source).map(|(_, file)| file);
+        let update = |catalog: &mut Catalog| {
+            for contents in &change.added {
+                catalog.merge(contents.clone(), self.request.overwrite)?;
+            }
+            for (entry, required_by) in &change.requests {
+                catalog.request(entry, today, required_by);
+            }
+            Ok(())
         };
-        let path = root.join(REPOSITORIES_LOCK);
-        let lock = lock_file(&path, &self.store.root().display(), self.reporter).await?;
-        Ok((guard, Some(lock)))
-    }
-
-    /// Reads or changes the mirror on the blocking pool.
-    pub(super) async fn with_store<T: Send + 'static>(
-        &self,
-        work: impl FnOnce(&ModuleMirror) -> T + Send + 'static,
-    ) -> T {
-        let store = self.store.clone();
-        run_blocking(move || work(&store)).await
-    }
-
-    /// A file of the mirror on this machine's disk.
-    pub(super) async fn fetch_file(&self, path: PathBuf) -> Result<LocalCopy, DiskError> {
-        self.with_store(move |store| store.tree().fetch(&path)).await
-    }
-
-    /// Has a directory of the mirror read anew, because another run may just have changed it.
-    pub(super) async fn invalidate(&self, dir: PathBuf) -> Result<(), DiskError> {
-        self.with_store(move |store| store.invalidate(&dir)).await
-    }
-
-    /// The evidence in the directory of a module's version or of a repository.
-    pub(super) async fn read_dir_entry(
-        &self,
-        dir: &Path,
-    ) -> Result<ModuleCatalogEntry, MirrorError> {
-        let dir = dir.to_owned();
-        self.with_store(move |store| store.read_dir_entry(&dir)).await
-    }
-
-    /// The evidence of an archive or a redirection.
-    pub(super) async fn read_archive_entry(
-        &self,
-        file: &Path,
-    ) -> Result<ModuleCatalogEntry, MirrorError> {
-        let file = file.to_owned();
-        self.with_store(move |store| store.read_archive_entry(&file)).await
-    }
-
-    /// The repository of a package in the mirror.
-    pub(super) fn repository_at(&self, path: &MirrorPackagePath) -> ServedRepository {
-        ServedRepository::new(self.store.tree(), self.store.repository(path))
-    }
-
-    pub(super) async fn has_repository(&self, path: &MirrorPackagePath) -> bool {
-        let dir = self.store.repository(path);
-        self.with_store(move |store| store.has_files_in(&dir)).await
-    }
-
-    /// Whether the origin is asked even about packages that are in the mirror (`--check`), because
-    /// an attacker may have replaced them together with their evidence.
-    pub(super) fn rechecks_origin(&self) -> bool {
-        let is_online = self.origins.getter.http.is_some();
-        self.present == PresentCheck::Bytes && self.effect == WriteMode::Write && is_online
-    }
-
-    /// Adds a version of a module to the mirror if it is missing. Rejects it if it is not the
-    /// locked one.
-    pub(super) async fn add_module(
-        &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-        expected: &ExpectedModule,
-    ) -> Result<StoredPackage, ModuleInstallError> {
-        self.check_denial(addr, version).await?;
-        if self.rechecks_origin() {
-            let anything = ExpectedModule::default();
-            let fetch =
-                async |twin: &_| self.fetch_module(addr, twin, &anything).await.map(|_| true);
-            self.check_equivalent_versions(addr, version, fetch).await?;
+        self.mirror.update(&mut snapshot, update).await?;
+        if self.request.present == PresentCheck::Bytes {
+            self.mirror.publish(&mut snapshot, change.requests.keys().cloned().collect()).await?;
         }
-        let (wanted, check) = ((addr.clone(), version.clone()), self.present);
-        let present = move |store: &ModuleMirror| {
-            let catalog_entry = store.present_module(&wanted.0, &wanted.1, check)?;
-            let is_offered =
-                catalog_entry.as_ref().map(|it| store.is_published(&wanted.0, &wanted.1, it));
-            Ok::<_, MirrorError>((catalog_entry, is_offered.transpose()? == Some(true)))
-        };
-        match self.with_store(present).await? {
-            (Some(before), is_offered) if self.rechecks_origin() => {
-                let same = self.fetch_module(addr, version, expected).await?;
-                let after = self.read_dir_entry(&self.store.version_dir(addr, version)).await?;
-                if !is_offered || after.location != before.location {
-                    self.warn_about_repair(&label(addr, version));
-                }
-                let action = Action::Kept;
-                Ok(StoredPackage { action, ..same })
-            }
-            (Some(catalog_entry), is_offered) => {
-                let kept = self.kept_module(addr, version, catalog_entry).await?;
-                self.compare(&kept, expected, &label(addr, version)).await?;
-                if !is_offered && self.effect == WriteMode::Write {
-                    self.publish_module(addr, version).await?;
-                }
-                Ok(kept)
-            }
-            (None, _) if self.effect == WriteMode::DryRun => Ok(StoredPackage::planned()),
-            (None, _) => self.fetch_module(addr, version, expected).await,
-        }
-    }
-
-    /// A repair can hide an attack, so it is reported.
-    pub(super) fn warn_about_repair(&self, label: &str) {
-        self.warnings.log(&format!(
-            "repaired the files that lead clients to {label}; clients may have received something else"
-        ));
-    }
-
-    /// Fails unless their source confirms all versions that clients can get in place of `version`.
-    pub(super) async fn check_equivalent_versions(
-        &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-        is_confirmed: impl AsyncFn(&ModuleVersion) -> Result<bool, ModuleInstallError>,
-    ) -> Result<(), ModuleInstallError> {
-        let wanted = (addr.clone(), version.clone());
-        for twin in
-            self.with_store(move |store| store.equivalent_versions(&wanted.0, &wanted.1)).await?
-        {
-            let confirmed = is_confirmed(&twin).await;
-            if !matches!(confirmed, Ok(true)) {
-                let path = self.store.display_path(&self.store.version_dir(addr, &twin));
-                let mut error = ExitCode::Verification.error(format!(
-                    "clients can get version {twin} in its place, which its source does not confirm"
-                ));
-                if let Err(cause) = confirmed {
-                    error = error.caused_by(&cause);
-                }
-                let hint = format!(
-                    "if the publisher has not released it, delete `{}` and the file `versions` beside it",
-                    path.display()
-                );
-                return Err(error.hint(hint).into());
-            }
-        }
-        Ok(())
-    }
-
-    /// Writes the documents that lead clients to a version.
-    async fn publish_module(
-        &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-    ) -> Result<(), MirrorError> {
-        let (_guard, lock) = self.lock().await?;
-        let (addr, version) = (addr.clone(), version.clone());
-        self.with_store(move |store| {
-            store.regenerate(&lock, &store.version_dir(&addr, &version))?;
-            store.add_to_version_list(&lock, &addr, &version)
-        })
-        .await
-    }
-
-    /// Lists a version if its archive matches its evidence; otherwise fetches it again.
-    pub(super) async fn repair_module(
-        &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-    ) -> Result<(), ModuleInstallError> {
-        let (wanted, check) = ((addr.clone(), version.clone()), self.present);
-        let present = move |store: &ModuleMirror| store.present_module(&wanted.0, &wanted.1, check);
-        if self.with_store(present).await?.is_some() {
-            self.publish_module(addr, version).await?;
-        } else {
-            let anything = ExpectedModule::default();
-            self.fetch_module(addr, version, &anything).await?;
-        }
-        Ok(())
-    }
-
-    /// Compares a package in the mirror with its lock entries. `label` is its name in messages.
-    pub(super) async fn compare(
-        &self,
-        obtained: &StoredPackage,
-        expected: &ExpectedModule,
-        label: &str,
-    ) -> Result<(), ModuleInstallError> {
-        if obtained.origin.is_some() {
-            expected.check_directory(&obtained.prefix)?;
-        }
-        match &obtained.origin {
+        // The name of an archive's file is its digest, so `--replace` leaves the old one.
+        let current = stored_package(&snapshot.catalog, &EntryId::Source).map(|(it, _)| it.sha256);
+        match replaced.filter(|file| Some(file.sha256) != current) {
+            Some(file) => self.mirror.backend().delete(id, &[file.other_path(), file.path]).await,
             None => Ok(()),
-            Some(StoredOrigin::Identity(identity)) => expected.check(&obtained.dir, identity).await,
-            Some(StoredOrigin::Packed(catalog_entry)) => {
-                let fit = expected.check_stored(&obtained.dir, catalog_entry).await?;
-                self.tell_fit(fit, label);
-                Ok(())
-            }
         }
-    }
-
-    fn tell_fit(&self, fit: ModuleLockMatch, label: &str) {
-        if fit == ModuleLockMatch::Differs {
-            self.warnings.log(&format!(
-                "{label} contains links, which the mirror replaces with files; its module lock will reject it on the far side"
-            ));
-        }
-    }
-
-    async fn kept_module(
-        &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-        catalog_entry: ModuleCatalogEntry,
-    ) -> Result<StoredPackage, ModuleInstallError> {
-        let archive = self.fetch_file(self.store.module_archive(addr, version)).await?;
-        let (dir, limits) = (self.create_temp_dir().await?, self.limits());
-        let target = dir.clone();
-        let unpack = move || unpack_module(&archive, ModuleFormat::Zip, &target, limits);
-        run_blocking(unpack).await.map_err(unusable)?;
-        check_size_limits(&dir).await?;
-        Ok(StoredPackage {
-            dir: dir.unchecked().to_owned(),
-            prefix: flat_directory(&catalog_entry).ok_or_else(unservable_location)?,
-            action: Action::Kept,
-            origin: Some(StoredOrigin::Packed(Box::new(catalog_entry))),
-        })
-    }
-
-    async fn fetch_module(
-        &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-        expected: &ExpectedModule,
-    ) -> Result<StoredPackage, ModuleInstallError> {
-        let (origin, inner) = self.origins.locate(addr, version).await?;
-        expected.check_directory(&inner)?;
-        let (dir, identity, mut catalog_entry) = self.fetch(&origin).await?;
-        let fit = expected.check_unpacked(&dir, &identity).await?;
-        self.tell_fit(fit, &label(addr, version));
-        if let Some(registry) = &self.origins.registry {
-            catalog_entry.providers = registry.providers_service_path(addr.hostname()).await;
-        }
-        let (module, prefix) = flat_part(dir, inner).await?;
-        catalog_entry.location = Some(flat_location(&prefix));
-        let path = self.store.tree().staging_path(&self.store.module_archive(addr, version));
-        let (source, limits) = (module.clone(), self.limits());
-        let pack = move || pack(&source, &path, limits);
-        let (archive, file, left_out) = run_blocking(pack).await?;
-        for name in left_out {
-            self.warnings.log(&format!(
-                "{}: skipped the link `{name}`, which points outside the module",
-                label(addr, version)
-            ));
-        }
-        catalog_entry.file = Some(file);
-        let version_dir = self.store.version_dir(addr, version);
-        // Another run may have added it in the meantime.
-        let (_guard, lock) = self.lock().await?;
-        self.invalidate(version_dir.clone()).await?;
-        let known = self.read_dir_entry(&version_dir).await?;
-        check_unchanged(&known, file, &self.store.display_path(&version_dir))?;
-        let (addr, version) = (addr.clone(), version.clone());
-        self.with_store(move |store| {
-            store.put_module(&lock, &addr, &version, archive, &catalog_entry)
-        })
-        .await?;
-        Ok(StoredPackage {
-            dir: module,
-            prefix,
-            action: Action::Mirrored,
-            origin: Some(StoredOrigin::Identity(identity)),
-        })
-    }
-
-    /// Fetches a package from a registry. Returns its files, its identity and its evidence.
-    async fn fetch(
-        &self,
-        origin: &ModulePackageSource,
-    ) -> Result<(PathBuf, PackageIdentity, ModuleCatalogEntry), ModuleInstallError> {
-        let dir = self.create_temp_dir().await?;
-        let FetchedModule::Files(identity) = self.origins.fetch(origin, &dir).await? else {
-            return Err(ModuleFetchError::local_path_in_download().into());
-        };
-        check_size_limits(&dir).await?;
-        let mut catalog_entry = ModuleCatalogEntry::new(origin.redacted());
-        catalog_entry.identity = Some(identity.clone());
-        Ok((dir.unchecked().to_owned(), identity, catalog_entry))
-    }
-}
-
-fn label(addr: &ModuleAddr, version: &ModuleVersion) -> String {
-    format!("module `{addr}` {version}")
-}
-
-/// Leftovers of a killed run are harmless, so a failure to remove them is only logged.
-fn tell(removed: Result<(), DiskError>) {
-    if let Err(error) = removed {
-        tracing::info!("{error}: {}", error.source);
-    }
-}
-
-/// The part of a package that is kept, and the module's directory in it. If the registry sends a
-/// pattern, only the matching directory is kept; only old registries send patterns, and the tools
-/// no longer understand them (facts/modules 2.3, 6.4). A plain directory is kept with everything
-/// around it, because the module may call its neighbours.
-async fn flat_part(
-    dir: PathBuf,
-    inner: PackageDir,
-) -> Result<(PathBuf, PackageDir), ModuleInstallError> {
-    run_blocking(move || {
-        if inner.is_pattern() && !inner.to_path(&dir).is_dir() {
-            return Ok((find_subdir(&dir, &inner)?.to_path(&dir), PackageDir::root()));
-        }
-        let found = Subdir::Literal(inner).find(&dir)?;
-        Ok((dir, found))
-    })
-    .await
-}
-
-/// Packs a module into a temporary file beside its place.
-fn pack(
-    module: &Path,
-    path: &RootedPath,
-    limits: ModuleLimits,
-) -> Result<(TempFile, StoredFile, Vec<String>), ModuleInstallError> {
-    let archive = TempFile::create_beside(path)?;
-    let left_out = pack_module(module, archive.file(), limits)?;
-    let file = stored_file(archive.path())?;
-    Ok((archive, file, left_out))
-}
-
-/// Rejects a package that differs from the one that the mirror recorded. So a missing or damaged
-/// package is never replaced by a different one.
-pub(super) fn check_unchanged(
-    known: &ModuleCatalogEntry,
-    got: StoredFile,
-    path: &Path,
-) -> Result<(), Diagnostic> {
-    match known.file {
-        Some(expected) if expected.sha256 != got.sha256 => {
-            let (got, expected) = (got.sha256, expected.sha256);
-            let error = ExitCode::Verification.error(format!("its package has changed: its SHA-256 is `{got}`, but the mirror's evidence has `{expected}`"));
-            Err(error.hint(replaced_hint(path)))
-        }
-        Some(_) | None => Ok(()),
-    }
-}
-
-/// The size and digest of a file, for its evidence.
-pub(super) fn stored_file(path: &Path) -> Result<StoredFile, MirrorError> {
-    let size = path.metadata().map_err(DiskError::wrap("read", path))?.len();
-    let sha256 = fs::sha256_file(path)?;
-    Ok(StoredFile { sha256, size })
-}
-
-fn unusable(error: ModuleArchiveError) -> ModuleInstallError {
-    ModuleFetchError::from(error).into()
-}
-
-/// Fails if the files of a package in the temporary directory exceed the limits.
-pub(super) async fn check_size_limits(dir: &RootedPath) -> Result<(), ModuleInstallError> {
-    let dir = dir.clone();
-    let checked = run_blocking(move || check_size(dir.unchecked())).await;
-    Ok(checked?)
-}
-
-/// The hint for a package that differs from the evidence of the directory or file `path`.
-pub(super) fn replaced_hint(path: &Path) -> String {
-    format!(
-        "ask the publisher why; to accept the new package, delete `{}` and its evidence first",
-        path.display()
-    )
-}
-
-/// The error for two addresses that need the same path in the mirror.
-pub(super) fn taken(path: &MirrorPackagePath, asked: &str, kept: &str) -> Diagnostic {
-    let message = format!(
-        "`{asked}` and `{kept}` need the same place in the mirror (`{path}`), which keeps the latter"
-    );
-    let hint =
-        "a plain web server cannot tell the two apart; mirror one of them into another directory";
-    ExitCode::Local.error(message).hint(hint)
-}
-
-/// The error "cannot mirror `label`". The label is the module, or the module call and its position.
-pub(crate) fn mirror_error(label: impl Display, cause: impl Into<Diagnostic>) -> Diagnostic {
-    cause.into().context(format!("cannot mirror {label}"))
-}
-
-impl From<MirrorError> for ModuleInstallError {
-    fn from(error: MirrorError) -> Self {
-        Self::Other(error.into())
-    }
-}
-
-impl From<MirrorPackagePathError> for ModuleInstallError {
-    fn from(error: MirrorPackagePathError) -> Self {
-        Self::Other(error.into())
     }
 }

@@ -1,32 +1,19 @@
-//! `mirror` for providers: turns wishes into a plan, and the plan into packages in the mirror. For
-//! modules, see `module_mirror`.
+//! Adds provider packages to a mirror.
+//!
+//! - `requirements` turns addresses, root modules and lock files into the input of the resolution.
+//! - `run` compares the resolved packages with each catalog, and schedules the rest.
+//! - `package` verifies and stores one package.
+//! - `batch` collects the stored packages of a provider, and adds them to its catalog.
+//! - `locks` compares packages with the lock files that need them.
 
-mod already_present;
-mod confirm_signer;
-mod depth;
-mod key_trust;
-mod lock;
-mod pending_index;
-mod platforms;
-mod prune;
+mod batch;
+mod locks;
+mod package;
 mod requirements;
-mod rules;
 mod run;
-mod unverified;
-mod yank_decision;
 
-pub(crate) use already_present::AlreadyPresent;
-pub use depth::VerifyDepth;
-pub(crate) use key_trust::{NewKeyPolicy, SignerFiles};
-pub(crate) use lock::{lock_file, lock_mirror, pause_mirror};
-pub(crate) use platforms::mirrored_platforms;
-pub(crate) use prune::{PruneRequest, prune};
 pub(crate) use requirements::{
-    LockedHosts, MirrorStatus, read_mirror_status, requirements_from_lock_file,
-    requirements_from_mirror, requirements_from_requests, requirements_from_required,
-    requirements_from_root,
+    LockedHosts, requirements_from_lock_file, requirements_from_requests,
+    requirements_from_required, requirements_from_root, requirements_without_catalog,
 };
-pub(crate) use run::{MirrorRequest, mirror, plan_mirror};
-pub(crate) use yank_decision::{
-    KnownVersions, RuleFailures, YankDecision, all_denied, denied_error,
-};
+pub(crate) use run::{PresentCheck, ProviderMirror, ProviderOptions, mirrored_platforms};

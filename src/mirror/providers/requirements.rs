@@ -1,27 +1,26 @@
-//! What to mirror: wishes from addresses, root modules and lock files.
+//! What to mirror: requirements from addresses, root modules and lock files.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use jiff::SignedDuration;
-
-use crate::address::{ProviderAddr, ProviderRequest, Tool};
+use crate::address::{PackageId, ProviderAddr, ProviderRequest, Tool};
 use crate::configuration::RootModule;
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::{WalkLimits, run_blocking, walk};
 use crate::http::SpecifiedBy;
 use crate::lockfile::{ProviderLock, no_lock_file};
-use crate::mirror::format::Retention;
-use crate::mirror::store::{MirrorStore, YankedVersions};
+use crate::mirror::providers::batch::find_package;
+use crate::mirror::{CatalogId, Mirror};
 use crate::project::{
     RootRequirements, adopt_terraform_locks, read_lock_file, read_locks, root_requirements,
 };
-use crate::provider::{ProviderRequirement, VersionChoice, VersionLimit};
+use crate::provider::{ProviderRequirement, VersionChoice, VersionLimit, find_packages};
 use crate::report::Warnings;
 use crate::settings::display_path_in_repository;
-use crate::version::{Prereleases, Version, VersionConstraints};
+use crate::version::{Prereleases, VersionConstraints};
 
-/// The wishes for addresses on the command line, or in the project file `by`.
+/// The requirements for addresses on the command line, or in the project file `by`.
 pub(crate) fn requirements_from_requests(
     requests: Vec<ProviderRequest>,
     options: VersionLimit,
@@ -39,60 +38,7 @@ pub(crate) fn requirements_from_requests(
     requests.into_iter().map(requirement).collect()
 }
 
-/// The wishes for everything that a mirror has. Blocks.
-pub(crate) fn requirements_from_mirror(
-    store: &MirrorStore,
-) -> Result<Vec<ProviderRequirement>, Diagnostic> {
-    let inventory = store.inventory()?;
-    let has_packages = !(inventory.is_empty() && store.module_inventory()?.is_empty());
-    // If nothing is new, a disk only says what is wanted.
-    if !has_packages && store.last_requests()?.is_empty() {
-        return Err(inventory.no_mirror(&store.root()));
-    }
-    let mut requirements = Vec::new();
-    for (addr, provider) in inventory.providers {
-        let packages = provider.archives.into_keys().chain(provider.unpacked.into_keys());
-        let mut versions: BTreeSet<Version> = packages.map(|(version, _)| version).collect();
-        if provider.yanked {
-            let hidden = store.hidden(&addr)?;
-            versions.retain(|version| !hidden.contains_key(version));
-        }
-        requirements.extend(versions.into_iter().map(|version| ProviderRequirement {
-            addr: addr.clone(),
-            constraints: VersionConstraints::default(),
-            choice: VersionChoice::Exactly(version),
-            previous: None,
-            locked: Vec::new(),
-            by: None,
-            host_by: SpecifiedBy::ThirdParty,
-        }));
-    }
-    Ok(requirements)
-}
-
-/// What a mirror says about versions, whether it has them or not.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct MirrorStatus {
-    pub(crate) denied: BTreeMap<ProviderAddr, YankedVersions>,
-    /// What runs wanted that filled it, including what they left out.
-    pub(crate) wanted: Retention,
-}
-
-/// Reads the notes of another mirror, so that what is denied or needed there is so here. Blocks.
-pub(crate) fn read_mirror_status(store: &MirrorStore) -> Result<MirrorStatus, Diagnostic> {
-    /// As long as `prune` counts them by default.
-    const AGE: SignedDuration = SignedDuration::from_hours(90 * 24);
-    let wanted = store.retention_for_export(AGE)?;
-    let mut denied = BTreeMap::new();
-    for (addr, _) in store.inventory()?.providers.into_iter().filter(|(_, it)| it.yanked) {
-        let mut of_provider = store.yanked(&addr)?;
-        of_provider.retain(|_, reason| reason.is_denied());
-        denied.insert(addr, of_provider);
-    }
-    Ok(MirrorStatus { denied, wanted })
-}
-
-/// The wishes of a root module: its requirements, at the locked versions if these match the
+/// The requirements of a root module, at the locked versions if these match the
 /// constraints and no option asks for more. Other problems are added to `failures`.
 pub(crate) fn requirements_from_root(
     root: &RootModule,
@@ -151,7 +97,7 @@ pub(crate) enum LockedHosts {
     ToolDefault,
 }
 
-/// The wishes of a lock file: exactly its selections.
+/// The requirements of a lock file: exactly its selections.
 pub(crate) fn requirements_from_lock_file(
     path: &Path,
     tool: Tool,
@@ -180,4 +126,55 @@ pub(crate) fn requirements_from_lock_file(
         }
     };
     Ok(locks.providers.iter().map(requirement).collect())
+}
+
+/// The requirements for the packages in a directory that no catalog describes, such as those of
+/// `terraform providers mirror`. Fails if `source` has neither these nor catalogs.
+pub(crate) async fn requirements_without_catalog(
+    source: &Mirror,
+) -> Result<Vec<ProviderRequirement>, Diagnostic> {
+    let packages = match source.backend().local_dir().map(Path::to_owned) {
+        Some(root) => run_blocking(move || packages_in(&root)).await?,
+        None => Vec::new(),
+    };
+    if packages.is_empty() && source.backend().catalog_ids().await?.is_empty() {
+        let location = source.backend().location();
+        return Err(ExitCode::Local
+            .error(format!("`{location}` is not a mirror: it contains no providers, modules or repositories"))
+            .hint("check the location; for a bucket or registry that another program has filled, name the providers"));
+    }
+    let mut versions = BTreeSet::new();
+    for of_provider in packages.chunk_by(|a, b| a.addr == b.addr) {
+        let catalog = source.read(&CatalogId::Provider(of_provider[0].addr.clone())).await?.catalog;
+        let unknown = of_provider.iter().filter(|id| find_package(&catalog, id).is_none());
+        versions.extend(unknown.map(|id| (id.addr.clone(), id.version.clone())));
+    }
+    let requirement = |(addr, version)| ProviderRequirement {
+        addr,
+        constraints: VersionConstraints::default(),
+        choice: VersionChoice::Exactly(version),
+        previous: None,
+        locked: Vec::new(),
+        by: None,
+        host_by: SpecifiedBy::ThirdParty,
+    };
+    Ok(versions.into_iter().map(requirement).collect())
+}
+
+/// The packages of a filesystem mirror, grouped by provider. Blocks.
+fn packages_in(root: &Path) -> Result<Vec<PackageId>, Diagnostic> {
+    let (mut packages, mut entries) = (Vec::new(), walk(root, WalkLimits::default()));
+    while let Some(entry) = entries.next() {
+        let entry = entry?;
+        let parts = entry.path().strip_prefix(root).unwrap_or(root).iter();
+        let parts: Vec<&str> = parts.map(|part| part.to_str().unwrap_or_default()).collect();
+        let [host, namespace, ty] = parts[..] else { continue };
+        entries.exclude(&entry);
+        let Ok(addr) = ProviderAddr::from_parts(host, namespace, ty) else { continue };
+        for found in find_packages(root, &addr)? {
+            let (addr, version, platform) = (addr.clone(), found.version, found.platform);
+            packages.push(PackageId { addr, version, platform });
+        }
+    }
+    Ok(packages)
 }

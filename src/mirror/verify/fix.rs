@@ -1,235 +1,177 @@
-//! `verify --fix`: repairs what can be repaired by fetching packages again or by writing the views
-//! again. Lock files are never changed.
+//! `verify --fix` for a mirror: fetches packages from their origins again, and applies the plan.
 //!
-//! Packages are fetched as by `mirror`, with all its checks, so they match the records. Leftovers of `terraform providers mirror` are
-//! deleted, because they are not packages. So are damaged packages that cannot be fetched, because the next
-//! receipt would name them, and no disk would replace them. Whether a problem is fixed is not reported here: the
-//! mirror is verified again.
+//! A damaged package that its origin cannot supply now is deleted, so that the next receipt asks for
+//! it. If the origin or the signature contradicts the catalog, nothing is deleted (promise 10).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
 
-use crate::address::{PackageId, Platform, ProviderAddr, Tool};
-use crate::diagnostic::Diagnostic;
-use crate::fs::run_blocking;
-use crate::http::SpecifiedBy;
-use crate::mirror::providers::{
-    AlreadyPresent, MirrorRequest, MirrorStatus, NewKeyPolicy, SignerFiles, lock_mirror, mirror,
-};
-use crate::mirror::store::{
-    MirrorError, MirrorLayout, MirrorStore, PresentCheck, ProviderVerifier,
-};
-use crate::provider::{
-    MissingPlatformPolicy, PackageSource, PlatformChoice, ProviderFetcher, ProviderRequirement,
-    VersionChoice,
-};
-use crate::report::{FindingKind, PackageOutcome, VerifyReport};
-use crate::signature::KnownSignersFile;
-use crate::version::{Prereleases, Version, VersionConstraints};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::{DiskError, run_blocking};
+use crate::hash::PackageHash;
+use crate::mirror::catalog::{Catalog, CatalogId, Contents, EntryId};
+use crate::mirror::layout::{MirrorPath, PackageFile};
+use crate::mirror::modules::repair_module;
+use crate::mirror::plan::IndexCheck;
+use crate::mirror::providers::ProviderMirror;
+use crate::mirror::store::Mirror;
+use crate::mirror::trust::TrustPolicy;
+use crate::mirror::verify::catalog::signers;
+use crate::mirror::verify::uncataloged::cataloged_dirs;
+use crate::module::ModuleResolver;
 
-#[derive(Debug, Clone)]
-pub(crate) struct FixMirrorRequest {
-    pub store: MirrorStore,
-    pub missing: MissingPackages,
-    pub signers: SignerFiles,
-    pub tool: Tool,
-    /// How many packages are processed at once.
-    pub jobs: usize,
+const AIR_GAP_HINT: &str =
+    "in an air gap, the next receipt asks for this package, and the next import restores it";
+
+/// What `--fix` does about the problems of a mirror.
+#[derive(Debug, Default)]
+pub struct Repairs {
+    pub(super) catalogs: BTreeMap<CatalogId, Repair>,
+    /// The files to delete outside of the catalogs' directories.
+    pub(super) leftovers: Vec<PathBuf>,
 }
 
-/// Which missing packages are fetched.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MissingPackages {
-    /// Those with a record, because a package that only an index names may never have existed.
-    Recorded,
-    /// All of them, because a lock file names them.
-    All,
+/// The problems of one catalog. Those of its index files are planned again.
+#[derive(Debug, Default)]
+pub(super) struct Repair {
+    pub(super) missing: Vec<PackageFile>,
+    pub(super) damaged: Vec<PackageFile>,
+    /// Provider versions whose signature does not verify.
+    pub(super) untrusted: BTreeSet<EntryId>,
+    /// The `h1:` hashes of intact packages for which the catalog has another.
+    pub(super) hashes: Vec<(PackageFile, PackageHash)>,
+    pub(super) leftovers: Vec<MirrorPath>,
 }
 
-/// Repairs the problems that were found in a mirror, and returns the errors.
-pub(crate) async fn fix_mirror(
-    source: &dyn PackageSource,
-    fetcher: &ProviderFetcher<'_>,
-    request: &FixMirrorRequest,
-    found: &VerifyReport,
-) -> Vec<Diagnostic> {
-    let (mut failures, mut away) = (Vec::new(), BTreeMap::<ProviderAddr, Vec<PackageId>>::new());
-    failures.extend(clear(fetcher, request, found).await.err().map(Diagnostic::from));
-    // `mirror` writes their views itself, with the keys that their registries use.
-    let mut mirrored = BTreeSet::new();
-    for (platforms, requirements) in to_fetch(request, found, &mut failures) {
-        mirrored.extend(requirements.iter().map(|requirement| requirement.addr.clone()));
-        let order = request.order(platforms, requirements);
-        let summary = mirror(source, fetcher, &request.store, &order).await;
-        for PackageOutcome { id, error, is_refused, .. } in &summary.packages {
-            if error.is_some() && !is_refused {
-                away.entry(id.addr.clone()).or_default().push(id.clone());
-            }
+/// A mirror with the origins of its packages.
+pub(crate) struct MirrorRepairer<'a> {
+    pub(crate) mirror: &'a Mirror,
+    pub(crate) trust: &'a TrustPolicy,
+    /// Must check the bytes of the packages that are present.
+    pub(crate) providers: &'a ProviderMirror<'a>,
+    pub(crate) modules: &'a ModuleResolver,
+    pub(crate) temp_dir: &'a Path,
+}
+
+impl MirrorRepairer<'_> {
+    /// Returns the errors. Only another verification shows what is fixed.
+    pub(crate) async fn apply(&self, repairs: Repairs) -> Vec<Diagnostic> {
+        let mut failures = Vec::new();
+        failures.extend(self.delete_leftovers(&repairs).await.err());
+        for (id, repair) in &repairs.catalogs {
+            let result = self.repair(id, repair, &mut failures).await;
+            failures.extend(result.err());
         }
-        let failed = summary.packages.into_iter().filter_map(|it| it.error);
-        failures.extend(failed.chain(summary.failures));
+        failures
     }
-    mirrored.retain(|addr| !away.contains_key(addr));
-    failures.extend(delete_damaged(fetcher, request, away).await.err().map(Diagnostic::from));
-    failures.extend(
-        write_index_files(fetcher, request, found, &mirrored).await.err().map(Diagnostic::from),
-    );
-    failures
-}
 
-impl FixMirrorRequest {
-    /// The request for missing packages. `mirror` makes sure that they match the records.
-    fn order(
-        &self,
-        platforms: BTreeSet<Platform>,
-        requirements: Vec<ProviderRequirement>,
-    ) -> MirrorRequest {
-        MirrorRequest {
-            requirements,
-            platforms: PlatformChoice::Listed(platforms),
-            except: AlreadyPresent::default(),
-            notes: MirrorStatus::default(),
-            prereleases: Prereleases::ExactOnly,
-            missing_platform: MissingPlatformPolicy::Error,
-            present: PresentCheck::Bytes,
-            jobs: self.jobs,
-            new_keys: NewKeyPolicy::Refuse,
-            signers: self.signers.clone(),
-            tool: self.tool,
+    /// A running writer stores a bundle before its catalog has it. So leftovers are only deleted while
+    /// writers are excluded, and if the latest catalogs do not explain them.
+    async fn delete_leftovers(&self, repairs: &Repairs) -> Result<(), Diagnostic> {
+        let cataloged = repairs.catalogs.iter().filter(|(_, it)| !it.leftovers.is_empty());
+        let cataloged: Vec<_> = cataloged.collect();
+        if cataloged.is_empty() && repairs.leftovers.is_empty() {
+            return Ok(());
         }
-    }
-}
-
-/// Deletes leftovers of `terraform providers mirror`.
-async fn clear(
-    fetcher: &ProviderFetcher<'_>,
-    request: &FixMirrorRequest,
-    found: &VerifyReport,
-) -> Result<(), MirrorError> {
-    let doomed = found.findings.iter().filter(|it| it.kind == FindingKind::Leftover);
-    let doomed: Vec<_> = doomed.filter_map(|finding| finding.path.clone()).collect();
-    if doomed.is_empty() {
-        return Ok(());
-    }
-    let _lock = lock_mirror(&request.store, fetcher.reporter).await?;
-    let (root, tree) = (request.store.root(), Arc::clone(request.store.tree()));
-    let remove = move |path: &PathBuf| tree.remove(path.strip_prefix(&root).unwrap_or(path));
-    run_blocking(move || doomed.iter().try_for_each(remove)).await?;
-    Ok(())
-}
-
-/// Deletes those of the packages that are damaged.
-async fn delete_damaged(
-    fetcher: &ProviderFetcher<'_>,
-    request: &FixMirrorRequest,
-    away: BTreeMap<ProviderAddr, Vec<PackageId>>,
-) -> Result<(), MirrorError> {
-    for (addr, ids) in away {
-        let lock = lock_mirror(&request.store, fetcher.reporter).await?;
-        let store = request.store.clone();
-        let deleted = run_blocking(move || {
-            let (verifier, mut deleted) = (store.verifier(&addr)?, Vec::new());
-            for id in ids {
-                if store.delete_damaged(&lock, &id, &verifier)? {
-                    deleted.push(id);
-                }
-            }
-            Ok::<_, MirrorError>(deleted)
-        });
-        for id in deleted.await? {
-            tracing::warn!(
-                "deleted the damaged package {id}; the next run of `mirror` that finds it brings it again"
-            );
-        }
-    }
-    Ok(())
-}
-
-type Fetches = BTreeMap<BTreeSet<Platform>, Vec<ProviderRequirement>>;
-
-/// The packages whose bytes or proofs are wrong or missing, by the platforms that each version
-/// lacks.
-fn to_fetch(
-    request: &FixMirrorRequest,
-    found: &VerifyReport,
-    failures: &mut Vec<Diagnostic>,
-) -> Fetches {
-    let wants_all = request.missing == MissingPackages::All;
-    let mut verifier: BTreeMap<ProviderAddr, Option<ProviderVerifier>> = BTreeMap::new();
-    let mut wanted: BTreeMap<(ProviderAddr, Version), BTreeSet<Platform>> = BTreeMap::new();
-    for finding in found.findings.iter().filter(|it| needs_fetch(it.kind)) {
-        let Some(id) = finding.package() else {
-            continue;
+        let backend = self.mirror.backend();
+        let Some(_lock) = backend.exclude_writers().await else {
+            return Err(ExitCode::Difference
+                .error(format!(
+                    "the leftovers in `{}` may belong to a running writer",
+                    backend.location()
+                ))
+                .hint("delete them yourself while nothing writes to the mirror"));
         };
-        let verifier = verifier.entry(id.addr.clone()).or_insert_with(|| {
-            let read = request.store.verifier(&id.addr);
-            read.map_err(|error| failures.push(error.into())).ok()
-        });
-        let is_wanted = verifier.as_ref().is_some_and(|verifier| {
-            let is_there = finding.kind != FindingKind::Missing
-                || finding.path.as_deref().is_some_and(MirrorLayout::is_catalog_path);
-            let is_known = is_there || verifier.package_entry(&id).is_some();
-            wants_all || (!verifier.catalog().is_empty() && is_known)
-        });
-        if is_wanted {
-            wanted.entry((id.addr, id.version)).or_default().insert(id.platform);
+        for (id, repair) in cataloged {
+            let catalog = self.mirror.read(id).await?.catalog;
+            let mut plan = backend.plan(&catalog, &IndexCheck::Entries(BTreeSet::new())).await?;
+            plan.strays.retain(|path| repair.leftovers.contains(path));
+            backend.delete(id, &plan.strays).await?;
         }
+        let Some(root) = backend.local_dir() else { return Ok(()) };
+        let known = cataloged_dirs(root, &backend.catalog_ids().await?);
+        let mut paths = repairs.leftovers.clone();
+        paths.retain(|path| !path.ancestors().any(|dir| known.contains(dir)));
+        let delete =
+            |path: &PathBuf| std::fs::remove_file(path).map_err(DiskError::wrap("delete", path));
+        Ok(run_blocking(move || paths.iter().try_for_each(delete)).await?)
     }
-    let mut fetches = Fetches::new();
-    for ((addr, version), platforms) in wanted {
-        fetches.entry(platforms).or_default().push(ProviderRequirement {
-            addr,
-            constraints: VersionConstraints::default(),
-            choice: VersionChoice::Exactly(version),
-            previous: None,
-            locked: Vec::new(),
-            by: None,
-            host_by: SpecifiedBy::ThirdParty,
-        });
+
+    async fn repair(
+        &self,
+        id: &CatalogId,
+        repair: &Repair,
+        failures: &mut Vec<Diagnostic>,
+    ) -> Result<(), Diagnostic> {
+        let (mirror, backend) = (self.mirror, self.mirror.backend());
+        let mut snapshot = mirror.read(id).await?;
+        let errors = self.refetch(&snapshot.catalog, repair).await;
+        let is_unavailable =
+            !errors.is_empty() && errors.iter().all(|it| it.exit_code() != ExitCode::Verification);
+        if is_unavailable {
+            failures.extend(errors.into_iter().map(|error| error.hint_first(AIR_GAP_HINT)));
+            self.delete_damaged(repair).await?;
+        } else {
+            failures.extend(errors);
+        }
+        mirror.refresh(&mut snapshot).await?;
+        let (catalog, trust) =
+            (snapshot.catalog.clone(), self.trust.with_pinned_keys(&snapshot.catalog));
+        // The index files may have the only intact copy of a signature.
+        if run_blocking(move || signers(&catalog, &trust).iter().any(|it| it.1.is_err())).await {
+            return Ok(());
+        }
+        let correct = |catalog: &mut Catalog| {
+            repair.hashes.iter().for_each(|(file, h1)| _ = set_h1(catalog, file, h1));
+            Ok(())
+        };
+        mirror.update(&mut snapshot, correct).await?;
+        let plan = backend.plan(&snapshot.catalog, &IndexCheck::All).await?;
+        let changed = plan.writes.into_iter().filter_map(|it| it.entry).collect();
+        mirror.publish(&mut snapshot, changed).await.map(drop)
     }
-    fetches
+
+    async fn refetch(&self, catalog: &Catalog, repair: &Repair) -> Vec<Diagnostic> {
+        let untrusted = repair.untrusted.iter().filter_map(|id| catalog.get(id));
+        let untrusted: Vec<_> = untrusted.flat_map(|entry| entry.files(&catalog.id)).collect();
+        let (mut packages, mut errors) = (BTreeSet::new(), Vec::new());
+        for file in repair.missing.iter().chain(&repair.damaged).chain(&untrusted) {
+            if let Some(id) = file.package_id() {
+                packages.insert(id);
+            } else {
+                let repaired = repair_module(self.modules, self.mirror, self.temp_dir, file);
+                errors.extend(repaired.await.err());
+            }
+        }
+        if !packages.is_empty() {
+            let summary = self.providers.mirror_packages(packages).await;
+            errors.extend(summary.packages.into_iter().filter_map(|it| it.error));
+            errors.extend(summary.failures);
+        }
+        errors
+    }
+
+    async fn delete_damaged(&self, repair: &Repair) -> Result<(), Diagnostic> {
+        for file in repair.damaged.iter().filter(|it| !repair.untrusted.contains(&it.entry)) {
+            let Some(file) = self.mirror.locate(file).await? else { continue };
+            if self.mirror.digest(&file).await? != file.sha256 {
+                let backend = self.mirror.backend();
+                backend.delete(&file.catalog, std::slice::from_ref(&file.path)).await?;
+                tracing::warn!(
+                    "deleted the damaged package `{}`; the next `mirror` or `mirror import` adds it again",
+                    backend.display_path(&file.path)
+                );
+            }
+        }
+        Ok(())
+    }
 }
 
-fn needs_fetch(kind: FindingKind) -> bool {
-    matches!(
-        kind,
-        FindingKind::Mismatch
-            | FindingKind::Damaged
-            | FindingKind::BadSignature
-            | FindingKind::Unsigned
-            | FindingKind::Missing
-    )
-}
-
-/// Writes the views of all providers with a problem, except those that are `done`.
-async fn write_index_files(
-    fetcher: &ProviderFetcher<'_>,
-    request: &FixMirrorRequest,
-    found: &VerifyReport,
-    done: &BTreeSet<ProviderAddr>,
-) -> Result<(), MirrorError> {
-    let mut providers: BTreeSet<&ProviderAddr> =
-        found.findings.iter().filter_map(|it| it.subject.addr.as_ref()).collect();
-    // What is in a record that cannot be read would be missing in the views.
-    for finding in found.findings.iter().filter(|it| it.kind == FindingKind::Unreadable) {
-        finding.subject.addr.iter().for_each(|addr| _ = providers.remove(addr));
-    }
-    let learnt = request
-        .signers
-        .remembered
-        .as_ref()
-        .map(KnownSignersFile::read)
-        .transpose()?
-        .unwrap_or_default();
-    for addr in providers.into_iter().filter(|addr| !done.contains(addr)) {
-        let _lock = lock_mirror(&request.store, fetcher.reporter).await?;
-        let rules = request.store.trust_policy();
-        let is_new = rules.allowed_signers(addr).is_empty();
-        let rules = rules
-            .with_accepted_keys(addr, learnt.fingerprints(addr).into_iter().filter(|_| is_new));
-        let (store, addr) = (request.store.clone().with_trust_policy(rules.into()), addr.clone());
-        run_blocking(move || store.write_index_files(&addr, &BTreeSet::new())).await?;
-    }
-    Ok(())
+/// `None` if the catalog no longer has the package.
+fn set_h1(catalog: &mut Catalog, file: &PackageFile, h1: &PackageHash) -> Option<()> {
+    let Contents::Provider(release) = &mut catalog.get_mut(&file.entry)?.contents else {
+        return None;
+    };
+    let package = release.packages.get_mut(file.platform.as_ref()?)?;
+    (package.sha256 == file.sha256).then(|| package.h1 = h1.clone())
 }

@@ -1,22 +1,17 @@
 //! `verify` for lock files against a mirror: every locked package has to be available for each
 //! platform, and its bytes need a locked hash.
 //!
-//! In a directory, files are read from where the tools would use them. From a network mirror,
-//! packages are downloaded and then deleted, because the mirror's metadata proves nothing. Nothing
-//! comes from the package cache, because that is not what the mirror serves.
+//! Packages that are not on this machine's disk are downloaded and then deleted, because a mirror's
+//! index is not signed. Nothing comes from the package cache, which is not what the mirror serves.
 //!
 //! A lock file does not say which platform a hash belongs to. A platform counts as never locked if
-//! the packages of other platforms account for every hash. Known attacks and answers:
-//! - *A changed package passes as never locked, with the locked package in the place of another
-//!   platform*: if the publisher's list is locked, every platform is. Without such a list, the two
-//!   cases look alike; both are reported as problems, and the report names the platforms whose
-//!   hashes are locked.
+//! the packages of other platforms account for every hash.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::address::{PackageId, Platform};
 use crate::archive::{PackageContents, inspect};
@@ -26,9 +21,10 @@ use crate::fs::{RootedPath, TempDir, run_blocking};
 use crate::hash::{HashScheme, PackageHash};
 use crate::http::SingleFlightCache;
 use crate::lockfile::ProviderLock;
-use crate::mirror::store::MirrorStore;
-use crate::mirror::verify::locked_modules::missing_modules;
-use crate::mirror::verify::unpublished_hashes::find_unpublished_hashes;
+use crate::mirror::catalog::{CatalogId, EntryId};
+use crate::mirror::store::{Mirror, Snapshot};
+use crate::mirror::trust::TrustPolicy;
+use crate::mirror::verify::lock_catalogs::compare_with_catalogs;
 use crate::package::UnpackedPackage;
 use crate::project::{
     LockFileSet, PackageLocks, ParsedLockFile, VerifyLocksRequest, VerifyResults,
@@ -38,69 +34,65 @@ use crate::provider::{
     PackageError, PackageLocation, PackageMeta, PackageSource, Prepared, ProviderFetcher,
     SourceError, UnpackMode, WorkerSlot, open_download_file, run_largest_first,
 };
-use crate::registry::AvailableVersion;
 use crate::report::{
     Action, CheckedDetails, Finding, FindingKind, PackageOutcome, VerifyReport, package_span,
 };
 use crate::signature::Verdict;
 
-#[derive(Debug, Clone)]
-pub(crate) enum MirrorToVerify {
-    Directory(MirrorStore),
-    /// A network mirror, whose packages have to be downloaded.
-    Network {
-        /// Directory for temporary files.
-        temp_dir: PathBuf,
-    },
+/// The mirror that lock files are compared with.
+pub(crate) struct LockCheck<'a> {
+    /// Reads its packages.
+    pub(crate) source: &'a dyn PackageSource,
+    pub(crate) fetcher: &'a ProviderFetcher<'a>,
+    /// Reads its catalogs; `None` for a network mirror.
+    pub(crate) mirror: Option<&'a Mirror>,
+    pub(crate) trust: &'a TrustPolicy,
+    /// The directory for downloads.
+    pub(crate) temp_dir: PathBuf,
 }
 
 /// Compares lock files with what a mirror serves.
 pub(crate) async fn verify_mirrored(
-    source: &dyn PackageSource,
-    fetcher: &ProviderFetcher<'_>,
+    check: &LockCheck<'_>,
     request: &VerifyLocksRequest,
-    path: &MirrorToVerify,
 ) -> VerifyReport {
-    let read = LockFileSet::read(request);
+    let files = LockFileSet::read(request);
     let run = LockCheckRun {
-        source,
-        fetcher,
-        path,
+        source: check.source,
+        mirror: check.mirror,
+        catalogs: SingleFlightCache::default(),
+        fetcher: check.fetcher,
+        temp_dir: RootedPath::new(&check.temp_dir),
         platforms: &request.platforms,
-        examined: SingleFlightCache::default(),
-        account: Mutex::default(),
+        hashes: SingleFlightCache::default(),
+        results: Mutex::default(),
     };
-    let wanted = read.locked_packages(&request.platforms);
-    fetcher.reporter.on_plan(wanted.len());
+    let locked = files.locked_packages(&request.platforms);
+    check.fetcher.reporter.on_plan(locked.len());
     let prepare = |(id, locks)| run.prepare(id, locks);
     let work = |work, slot| run.examine(work, slot);
-    run_largest_first(wanted, request.jobs, |(id, _)| package_span(id), prepare, work).await;
-    let mut account = run.account.into_inner();
-    let mut invented = Vec::new();
-    if let MirrorToVerify::Directory(store) = path {
-        invented = find_unpublished_hashes(store, &read).await;
-        for location in &request.locks {
-            match missing_modules(&store.modules(), location) {
-                Ok(warning) => warning.iter().for_each(|it| tracing::warn!("{it}")),
-                Err(error) => account.failures.push(error),
-            }
+    run_largest_first(locked, request.jobs, |(id, _)| package_span(id), prepare, work).await;
+    let VerifyResults { checked, mut findings, mut failures } = run.results.into_inner();
+    if let Some(mirror) = check.mirror {
+        match compare_with_catalogs(mirror, check.trust, &files).await {
+            Ok(unpublished) => findings.extend(unpublished),
+            Err(error) => failures.push(error),
         }
     }
-    let mut findings = read.findings;
-    findings.extend(invented);
-    findings.extend(account.findings);
-    let mut failures = read.failures;
-    failures.extend(account.failures);
-    VerifyReport::new(account.checked, findings, failures)
+    findings.extend(files.findings);
+    failures.splice(..0, files.failures);
+    VerifyReport::new(checked, findings, failures)
 }
 
 struct LockCheckRun<'a> {
     source: &'a dyn PackageSource,
+    mirror: Option<&'a Mirror>,
+    catalogs: SingleFlightCache<CatalogId, Snapshot>,
     fetcher: &'a ProviderFetcher<'a>,
-    path: &'a MirrorToVerify,
+    temp_dir: RootedPath,
     platforms: &'a BTreeSet<Platform>,
-    examined: SingleFlightCache<PackageId, CheckResult>,
-    account: Mutex<VerifyResults>,
+    hashes: SingleFlightCache<PackageId, CheckResult>,
+    results: Mutex<VerifyResults>,
 }
 
 /// A package to check.
@@ -136,55 +128,59 @@ impl LockCheckRun<'_> {
         id: PackageId,
         locks: PackageLocks<'l>,
     ) -> Prepared<PackageCheck<'l>, ()> {
-        if self.is_unlisted(&id).await {
-            let text =
-                "the mirror's index does not list the version, so the tools do not find it there";
-            let missing = |lock: &ParsedLockFile| {
-                lock.label(Finding::new(FindingKind::Missing, &id).because(text))
-            };
-            let found = locks.iter().map(|(lock, _)| missing(lock)).collect();
-            self.enter(id, CheckedDetails::default(), found);
-            return Prepared::Done(());
-        }
-        match self.source.package_meta(&id).await {
-            Ok(meta) => Prepared::Work {
-                size: self.fetcher.estimated_size(&meta).max(size_on_disk(&meta.location)),
-                work: PackageCheck { meta: Box::new(meta), locks },
-            },
-            Err(error) if is_absent(&error) || matches!(error, SourceError::NoValidRecord(_)) => {
-                let kind =
-                    if is_absent(&error) { FindingKind::Missing } else { FindingKind::Mismatch };
-                let text = with_causes(&error);
-                let missing =
-                    |lock: &ParsedLockFile| lock.label(Finding::new(kind, &id).because(&text));
-                let found = locks.iter().map(|(lock, _)| missing(lock)).collect();
-                self.enter(id, CheckedDetails::default(), found);
-                Prepared::Done(())
+        let (kind, reason) = match self.source.package_meta(&id).await {
+            Ok(_) if self.is_unlisted(&id).await => {
+                (FindingKind::Missing, "the mirror's index does not list the version".to_owned())
+            }
+            Ok(meta) if self.lacks_file(&meta.id).await => {
+                (FindingKind::Missing, "the catalog lists it, but its file is missing".to_owned())
+            }
+            Ok(meta) => {
+                let size = self.fetcher.estimated_size(&meta).max(size_on_disk(&meta.location));
+                return Prepared::Work { size, work: PackageCheck { meta: Box::new(meta), locks } };
+            }
+            Err(error) if is_absent(&error) => (FindingKind::Missing, with_causes(&error)),
+            Err(error @ SourceError::Signature(_)) => {
+                (FindingKind::BadSignature, with_causes(&error))
             }
             Err(error) => {
                 self.fail(&id, PackageError::Source(error));
-                Prepared::Done(())
+                return Prepared::Done(());
             }
-        }
+        };
+        let finding = Finding::new(kind, &id).because(reason);
+        let findings = locks.iter().map(|(lock, _)| lock.label(finding.clone())).collect();
+        self.record(id, CheckedDetails::default(), findings);
+        Prepared::Done(())
     }
 
-    /// Whether a network mirror has an index without the version. In a directory, packages are
-    /// found without an index.
+    /// Whether the list of versions lacks the package, so that the tools do not find it.
     async fn is_unlisted(&self, id: &PackageId) -> bool {
-        match self.path {
-            MirrorToVerify::Directory(_) => false,
-            MirrorToVerify::Network { .. } => {
-                let offered = self.source.available_versions(&id.addr).await;
-                let lists = |it: &AvailableVersion| it.version == id.version;
-                offered.is_ok_and(|offered| !offered.versions.iter().any(lists))
-            }
-        }
+        let offered = self.source.available_versions(&id.addr).await;
+        offered.is_ok_and(|offered| offered.versions.iter().all(|it| it.version != id.version))
+    }
+
+    /// Whether a catalog lists the package although its file is gone.
+    async fn lacks_file(&self, id: &PackageId) -> bool {
+        let Some(mirror) = self.mirror else { return false };
+        let catalog_id = CatalogId::Provider(id.addr.clone());
+        let read = async || mirror.read(&catalog_id).await;
+        // Reading the package reports the errors.
+        let Ok(snapshot) = self.catalogs.get_or_try_init(catalog_id.clone(), read).await else {
+            return false;
+        };
+        let entry = snapshot.catalog.get(&EntryId::Provider(id.version.clone()));
+        let mut files = entry.into_iter().flat_map(|entry| entry.files(&catalog_id));
+        let Some(file) = files.find(|it| it.platform.as_ref() == Some(&id.platform)) else {
+            return false;
+        };
+        matches!(mirror.backend().size(&file).await, Ok(None))
     }
 
     async fn examine(&self, work: PackageCheck<'_>, slot: WorkerSlot) {
         let id = work.meta.id.clone();
         let path = work.meta.location.to_string();
-        let examined = match self.examined(&work.meta, &slot).await {
+        let examined = match self.hashes(&work.meta, &slot).await {
             Ok(examined) => examined,
             Err(failure) => return self.fail(&id, failure),
         };
@@ -199,7 +195,7 @@ impl LockCheckRun<'_> {
             }
             CheckResult::Hashes(hashes, known) => {
                 for (lock, locked) in &work.locks {
-                    let Some(wrong) = compared(&id, hashes, locked, &path) else {
+                    let Some(wrong) = compare(&id, hashes, locked, &path) else {
                         continue;
                     };
                     let others = if wrong.kind == FindingKind::Mismatch {
@@ -215,11 +211,8 @@ impl LockCheckRun<'_> {
                 known.clone()
             }
         };
-        let path = local(&work.meta.location);
-        for finding in &mut found {
-            finding.path.clone_from(&path);
-        }
-        self.enter(id, known, found);
+        let found = found.into_iter().map(|it| it.at(Path::new(&path))).collect();
+        self.record(id, known, found);
     }
 
     /// The other platforms whose packages have the locked hashes, if these account for every locked
@@ -230,7 +223,7 @@ impl LockCheckRun<'_> {
         lock: &ProviderLock,
         slot: &WorkerSlot,
     ) -> Option<Vec<Platform>> {
-        if has_list_of_publisher(lock) {
+        if has_signed_hashes(lock) {
             return None;
         }
         let mut left = comparable_hashes(lock, |hash| hash.scheme() != HashScheme::Other);
@@ -240,7 +233,7 @@ impl LockCheckRun<'_> {
             let Ok(meta) = self.source.package_meta(&other).await else {
                 continue;
             };
-            let examined = self.examined(&meta, slot).await.ok();
+            let examined = self.hashes(&meta, slot).await.ok();
             if let Some(CheckResult::Hashes(hashes, _)) = examined.as_deref() {
                 let count = left.len();
                 left.retain(|hash| !hashes.all().contains(hash));
@@ -263,51 +256,47 @@ impl LockCheckRun<'_> {
     }
 
     /// Determines the hashes of a package, once.
-    async fn examined(
+    async fn hashes(
         &self,
         meta: &PackageMeta,
         slot: &WorkerSlot,
     ) -> Result<Arc<CheckResult>, PackageError> {
-        let examine = || self.examined_anew(meta, slot);
-        self.examined.get_or_try_init(meta.id.clone(), examine).await
+        let examine = || self.compute_hashes(meta, slot);
+        self.hashes.get_or_try_init(meta.id.clone(), examine).await
     }
 
-    async fn examined_anew(
+    async fn compute_hashes(
         &self,
         meta: &PackageMeta,
         slot: &WorkerSlot,
     ) -> Result<CheckResult, PackageError> {
         let id = meta.id.clone();
         match &meta.location {
-            PackageLocation::Url(_) => self.fetched(meta, slot).await,
+            PackageLocation::Url(_) | PackageLocation::Stored(_) => self.download(meta, slot).await,
             PackageLocation::Archive(file) => {
                 let file = file.clone();
-                run_blocking(move || of_archive(&id, &file.fetch()?)).await
+                run_blocking(move || hash_archive(&id, &file)).await
             }
             PackageLocation::Directory(path) => {
                 let path = path.clone();
-                run_blocking(move || of_directory(id, path)).await
+                run_blocking(move || hash_unpacked(id, path)).await
             }
         }
     }
 
     /// Downloads the package, which also has to match the mirror's own metadata.
-    async fn fetched(
+    async fn download(
         &self,
         meta: &PackageMeta,
         slot: &WorkerSlot,
     ) -> Result<CheckResult, PackageError> {
-        let scratch = match self.path {
-            MirrorToVerify::Network { temp_dir: scratch } => RootedPath::new(scratch),
-            MirrorToVerify::Directory(store) => store.tree().staging_path(Path::new("")),
-        };
-        let dir = TempDir::create_private_in(&scratch)?;
+        let dir = TempDir::create_private_in(&self.temp_dir)?;
         let target = dir.path().join("package.zip");
         let file = open_download_file(meta, &target)?;
         let fetching = self.fetcher.fetch(meta, &target, file, slot, UnpackMode::HashesOnly);
         let fetched = match fetching.await {
             Ok(fetched) => fetched,
-            Err(failure) => return wrong_or_failed(failure),
+            Err(failure) => return invalid_or_error(failure),
         };
         let known = CheckedDetails {
             verdict: Some(fetched.package.verdict().clone()),
@@ -321,28 +310,24 @@ impl LockCheckRun<'_> {
         });
         match contents.await {
             Ok(contents) => Ok(CheckResult::Hashes(Hashes::Archive { zh, contents }, known)),
-            Err(error) => wrong_or_failed(error.into()),
+            Err(error) => invalid_or_error(error.into()),
         }
     }
 
     fn fail(&self, id: &PackageId, failure: PackageError) {
         let outcome = PackageOutcome::failed("verify", id.clone(), failure);
         self.fetcher.reporter.on_finish(&outcome);
-        self.account().failures.extend(outcome.error);
+        self.results.lock().failures.extend(outcome.error);
     }
 
-    fn enter(&self, id: PackageId, known: CheckedDetails, findings: Vec<Finding>) {
+    fn record(&self, id: PackageId, known: CheckedDetails, findings: Vec<Finding>) {
         let action = if findings.is_empty() { Action::Verified } else { Action::Failed };
         let (verdict, size) = (known.verdict.clone(), known.size);
         let outcome = PackageOutcome::new(id.clone(), action, verdict, size);
         self.fetcher.reporter.on_finish(&outcome);
-        let mut account = self.account();
-        account.checked.insert(id, known);
-        account.findings.extend(findings);
-    }
-
-    fn account(&self) -> MutexGuard<'_, VerifyResults> {
-        self.account.lock()
+        let mut results = self.results.lock();
+        results.checked.insert(id, known);
+        results.findings.extend(findings);
     }
 }
 
@@ -352,29 +337,19 @@ fn is_absent(error: &SourceError) -> bool {
 }
 
 fn size_on_disk(location: &PackageLocation) -> u64 {
-    match location {
-        PackageLocation::Archive(file) => file.size().unwrap_or_default(),
-        PackageLocation::Url(_) | PackageLocation::Directory(_) => 0,
-    }
-}
-
-fn local(location: &PackageLocation) -> Option<PathBuf> {
-    match location {
-        PackageLocation::Archive(file) => Some(file.display_path()),
-        PackageLocation::Directory(path) => Some(path.clone()),
-        PackageLocation::Url(_) => None,
-    }
+    let PackageLocation::Archive(path) = location else { return 0 };
+    path.metadata().map_or(0, |it| it.len())
 }
 
 /// An invalid package is a result. A package that could not be obtained is an error.
-fn wrong_or_failed(failure: PackageError) -> Result<CheckResult, PackageError> {
+fn invalid_or_error(failure: PackageError) -> Result<CheckResult, PackageError> {
     if failure.exit_code() != ExitCode::Verification {
         return Err(failure);
     }
     Ok(CheckResult::Invalid(finding_kind(&failure), with_causes(&failure)))
 }
 
-fn of_archive(id: &PackageId, path: &Path) -> Result<CheckResult, PackageError> {
+fn hash_archive(id: &PackageId, path: &Path) -> Result<CheckResult, PackageError> {
     let zh = PackageHash::zh(fs::sha256_file(path)?);
     let known = CheckedDetails {
         verdict: Some(Verdict::Unauthenticated),
@@ -382,22 +357,22 @@ fn of_archive(id: &PackageId, path: &Path) -> Result<CheckResult, PackageError> 
     };
     match inspect(path, id.addr.ty()) {
         Ok(contents) => Ok(CheckResult::Hashes(Hashes::Archive { zh, contents }, known)),
-        Err(error) => wrong_or_failed(error.into()),
+        Err(error) => invalid_or_error(error.into()),
     }
 }
 
-fn of_directory(id: PackageId, path: PathBuf) -> Result<CheckResult, PackageError> {
+fn hash_unpacked(id: PackageId, path: PathBuf) -> Result<CheckResult, PackageError> {
     match UnpackedPackage::open(id, path) {
         Ok(package) => {
             let hashes = Hashes::Directory(package.h1().clone());
             Ok(CheckResult::Hashes(hashes, CheckedDetails::default()))
         }
-        Err(error) => wrong_or_failed(PackageError::Unpacked(error)),
+        Err(error) => invalid_or_error(PackageError::Unpacked(error)),
     }
 }
 
 /// Compares the hashes of a package with its lock (facts/providers 3.12, 4.6).
-fn compared(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, path: &str) -> Option<Finding> {
+fn compare(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, path: &str) -> Option<Finding> {
     let is_locked = |hash: &PackageHash| lock.hashes.contains(hash);
     let (got, scheme_fits): (Vec<&PackageHash>, fn(&PackageHash) -> bool) = match hashes {
         Hashes::Archive { zh, contents } => {
@@ -428,7 +403,7 @@ fn compared(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, path: &str) ->
 
 /// Whether the `zh` hashes come from a signed document. Otherwise each comes with the `h1` hash of
 /// its package.
-fn has_list_of_publisher(lock: &ProviderLock) -> bool {
+fn has_signed_hashes(lock: &ProviderLock) -> bool {
     let count = |scheme| comparable_hashes(lock, |hash| hash.scheme() == scheme).len();
     count(HashScheme::Zh) > count(HashScheme::H1)
 }

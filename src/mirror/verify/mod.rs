@@ -1,21 +1,21 @@
-//! `verify` for mirrors: a directory by itself, and lock files against a mirror.
+//! `verify` for mirrors.
+//!
+//! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the `hashes`
+//!   of the packages and the signatures. `uncataloged` covers the rest of a directory.
+//! - `fix` repairs what `run` found.
+//! - `lock_files` compares lock files with what a mirror serves, and `lock_catalogs` with its
+//!   catalogs.
 
-mod checks;
-mod checksums;
-mod directory;
+mod catalog;
 mod fix;
 mod hashes;
-mod index_checks;
-mod index_files;
+mod lock_catalogs;
 mod lock_files;
-mod locked_modules;
-mod modules;
-mod signature_findings;
-mod state;
-mod unpublished_hashes;
+mod run;
+mod uncataloged;
 
-pub(crate) use directory::VerifyMirrorError;
-pub use directory::{VerifyMirrorRequest, verify_mirror};
-pub(crate) use fix::{FixMirrorRequest, MissingPackages, fix_mirror};
-pub use hashes::ArchiveHashCache;
-pub(crate) use lock_files::{MirrorToVerify, verify_mirrored};
+pub(crate) use fix::MirrorRepairer;
+pub use fix::Repairs;
+pub use hashes::VerifyDepth;
+pub(crate) use lock_files::{LockCheck, verify_mirrored};
+pub use run::{VerifyMirrorRequest, verify_mirror};

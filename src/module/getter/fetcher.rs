@@ -234,7 +234,7 @@ pub(crate) fn is_archive(module: &RemoteModule, tool: Tool) -> bool {
 }
 
 /// The error for a getter that is not supported.
-pub(crate) fn unsupported_getter(getter: &str) -> ModuleFetchError {
+fn unsupported_getter(getter: &str) -> ModuleFetchError {
     if getter == "hg" {
         let hint =
             "convert the repository to git, or install this module with `terraform` or `tofu`";

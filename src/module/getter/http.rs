@@ -325,7 +325,7 @@ impl SourceUrl {
 }
 
 /// Refuses redirects to addresses that the server at `url` must not use.
-pub(crate) fn validate_redirect(
+fn validate_redirect(
     url: &str,
     next: SpecifiedModule,
 ) -> Result<SpecifiedModule, ModuleFetchError> {
@@ -350,7 +350,7 @@ fn verify_and_unpack(
     Ok(fs::sha256_file(&archive.path)?)
 }
 
-pub(super) fn verify_checksum(
+pub(crate) fn verify_checksum(
     path: &Path,
     expected: Option<&ModuleChecksum>,
 ) -> Result<(), ModuleFetchError> {

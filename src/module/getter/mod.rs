@@ -16,7 +16,7 @@ mod subdir;
 
 pub(crate) use error::ModuleFetchError;
 pub use fetcher::ModuleFetcher;
-pub(crate) use fetcher::{FetchedModule, is_archive, unsupported_getter};
+pub(crate) use fetcher::{FetchedModule, is_archive};
 pub(crate) use file::local_directory;
-pub(crate) use http::validate_redirect;
+pub(crate) use http::verify_checksum;
 pub(crate) use subdir::{Subdir, find_subdir};

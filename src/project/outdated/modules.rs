@@ -162,7 +162,7 @@ impl<'s> ModuleQuery<'s> {
     }
 
     pub(crate) async fn run(self) -> Result<Vec<OutdatedModule>, Diagnostic> {
-        if self.resolver.registry.is_none() {
+        if self.resolver.is_offline() {
             return Err(module_versions_error(&self.addr, ModuleFetchError::Offline.into()));
         }
         let available =

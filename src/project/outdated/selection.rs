@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 
 use crate::provider::VersionSelection;
+use crate::report::Warnings;
 
 /// A version that the minimum age or `not_after` excludes.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,7 +22,7 @@ impl HeldBack {
 
 /// The chosen version. Warns if the rules allow none.
 pub(crate) fn selected_version<V>(selection: VersionSelection<V>) -> Option<V> {
-    let versions = selection.into_versions().unwrap_or_else(|rejected| {
+    let versions = selection.into_versions(Warnings::Show).unwrap_or_else(|rejected| {
         tracing::warn!("{rejected}");
         Vec::new()
     });

@@ -112,7 +112,7 @@ mod tests {
                 version: "1.0.0".parse().unwrap(),
                 platform: "linux_amd64".parse().unwrap(),
             },
-            location: PackageLocation::Archive(std::path::PathBuf::from("x").into()),
+            location: PackageLocation::Archive("x".into()),
             protocols: Vec::new(),
             size: None,
             checksums: ExpectedChecksums::Mirror {

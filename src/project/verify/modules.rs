@@ -21,8 +21,8 @@ use crate::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
 use crate::fs::run_blocking;
 use crate::lockfile::{LockFileError, LockedModule, ModuleLock};
 use crate::module::{
-    ModuleLockGap, ModuleRecord, ModulesDir, ModulesManifest, find_lock_gap, read_module_lock,
-    start_walk,
+    ModuleLockGap, ModuleRecord, ModulesDir, ModulesManifest, find_lock_gap, is_locked_package,
+    read_module_lock, start_walk,
 };
 use crate::project::verify::lock_file::parse_finding;
 use crate::report::{Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject};
@@ -198,8 +198,11 @@ impl CallCheck<'_> {
         let hash = hash.map(|hashes| hashes.for_package(&self.locked.identity).clone());
         let finding = |kind| self.finding(kind).at(&package);
         match hash {
-            Ok(hash) if self.lock.accepts(self.locked, &hash) => Ok(None),
             Ok(hash) => {
+                let Self { modules_dir, lock, locked, .. } = self;
+                if is_locked_package(&package, &hash, modules_dir, lock, locked).await {
+                    return Ok(None);
+                }
                 let (actual, expected) = hash.differing_hashes(&self.locked.hash);
                 let finding = finding(FindingKind::Mismatch);
                 Ok(Some(finding.actual(actual).expected(expected)))

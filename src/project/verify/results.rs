@@ -21,14 +21,11 @@ pub(crate) fn finding_kind(failure: &PackageError) -> FindingKind {
         PackageError::Archive(_) | PackageError::Unpacked(_) | PackageError::DirectoryHash(_) => {
             FindingKind::Damaged
         }
-        PackageError::Unsigned(_) => FindingKind::Unsigned,
+        PackageError::Unsigned => FindingKind::Unsigned,
         PackageError::ExpiredKey(_) => FindingKind::ExpiredKey,
-        PackageError::ChangedKey(_) => FindingKind::ChangedKey,
-        PackageError::RevokedKey(_) => FindingKind::BadSignature,
         PackageError::Source(_)
         | PackageError::Download(_)
         | PackageError::LockMismatch(_)
-        | PackageError::OtherArchive(_)
         | PackageError::Disk(_)
         | PackageError::Other(_) => FindingKind::Mismatch,
     }

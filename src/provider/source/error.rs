@@ -1,10 +1,9 @@
 //! Errors from sources.
 
-use std::fmt::Display;
 use std::path::Path;
 
 use crate::address::PackageId;
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, hint};
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
 use crate::fs::DiskError;
 use crate::registry::ProviderRegistryError;
 
@@ -29,9 +28,6 @@ pub enum SourceError {
     /// The SHA256SUMS document is not authentic.
     #[error(transparent)]
     Signature(Diagnostic),
-    /// A mirror has no valid record of the package.
-    #[error(transparent)]
-    NoValidRecord(Diagnostic),
     #[error("it is not in the package cache, and `--offline` forbids downloading it")]
     Offline,
     #[error(transparent)]
@@ -48,14 +44,6 @@ impl SourceError {
             ))
             .hint(format!("add the archive to `{dir}`, or download the package from its registry"))
             .into()
-    }
-
-    /// The error for a package of which a mirror has no valid record.
-    pub fn no_valid_record(id: &PackageId, reason: impl Display) -> Self {
-        let hint = hint!("list all problems of the mirror with ", ["verify", "--mirror", "DIR"])
-            .and(hint!(["mirror", "--check"], " downloads such packages again"));
-        let message = format!("the mirror has no valid record of {id}: {reason}");
-        Self::NoValidRecord(ExitCode::Verification.error(message).hint(hint))
     }
 
     /// Whether the version exists, but not for the requested platform.
@@ -105,7 +93,6 @@ impl Classify for SourceError {
             | Self::ProviderNotFound(error)
             | Self::PlatformNowhere(error)
             | Self::Signature(error)
-            | Self::NoValidRecord(error)
             | Self::Other(error) => error.classify(),
             Self::Offline => ExitCode::NotFound.hint(
                 "run the command once without `--offline`; locked packages in the cache then need no network",

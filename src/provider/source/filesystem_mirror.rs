@@ -1,7 +1,6 @@
 //! A filesystem mirror as a source: a directory of archives and unpacked packages (facts/providers
-//! 6), or a bucket with such archives.
+//! 6).
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -9,19 +8,16 @@ use futures_util::future::{BoxFuture, FutureExt};
 
 use crate::address::{PackageId, ProviderAddr, parse_packed_name};
 use crate::diagnostic::{ExitCode, hint};
-use crate::fs::{FileTree, MirrorProtocol, ReadRoot, RootedPath, TreeFile, run_blocking};
+use crate::fs::{ReadRoot, run_blocking};
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_search::{LocalLayout, LocalPackage, find_packages};
 use crate::provider::source::package_meta::{
-    ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust, single_zh_digest,
+    ExpectedChecksums, PackageLocation, PackageMeta, SourceTrust,
 };
 use crate::provider::source::package_source::PackageSource;
-use crate::registry::{ArchiveEntry, AvailableVersion, AvailableVersions, VersionDocument};
+use crate::registry::AvailableVersions;
 use crate::signature::Verdict;
-
-/// The size limit for `VERSION.json`, which lists a version's packages.
-const MAX_VERSION_DOCUMENT_BYTES: u64 = 8 << 20;
 
 /// Which layouts the caller can use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,7 +32,7 @@ pub enum AcceptedLayouts {
 /// A source that reads a mirror's files.
 #[derive(Debug)]
 pub struct FilesystemMirrorSource {
-    tree: Arc<dyn FileTree>,
+    root: PathBuf,
     layouts: AcceptedLayouts,
 }
 
@@ -44,16 +40,7 @@ impl FilesystemMirrorSource {
     /// Creates a source for the mirror in directory `root`. A missing directory is reported by the
     /// first query.
     pub fn new(root: impl Into<PathBuf>, layouts: AcceptedLayouts) -> Self {
-        Self::from_tree(Arc::new(RootedPath::new(root)), layouts)
-    }
-
-    pub fn from_tree(tree: Arc<dyn FileTree>, layouts: AcceptedLayouts) -> Self {
-        Self { tree, layouts }
-    }
-
-    /// The name of the mirror in messages.
-    fn root(&self) -> PathBuf {
-        self.tree.display_path(Path::new(""))
+        Self { root: root.into(), layouts }
     }
 
     /// Whether the directory has any package of `addr`. Returns `false` if it cannot be searched.
@@ -63,35 +50,19 @@ impl FilesystemMirrorSource {
     }
 
     async fn packages(&self, addr: &ProviderAddr) -> Result<Vec<LocalPackage>, SourceError> {
-        let (tree, addr) = (Arc::clone(&self.tree), addr.clone());
-        Ok(run_blocking(move || find_packages(&tree, &addr)).await?)
+        let (root, addr) = (self.root.clone(), addr.clone());
+        Ok(run_blocking(move || find_packages(&root, &addr)).await?)
     }
 
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
-        let mut versions: BTreeMap<_, AvailableVersion> = BTreeMap::new();
-        for package in self.packages(addr).await? {
-            let entry =
-                versions.entry(package.version.clone()).or_insert_with(|| AvailableVersion {
-                    discovered: None,
-                    version: package.version,
-                    protocols: Vec::new(),
-                    platforms: Vec::new(),
-                });
-            if !entry.platforms.contains(&package.platform) {
-                entry.platforms.push(package.platform);
-            }
-        }
-        if versions.is_empty() {
-            let message =
-                format!("the directory `{}` does not have `{addr}`", self.root().display());
+        let packages = self.packages(addr).await?;
+        if packages.is_empty() {
+            let message = format!("the directory `{}` does not have `{addr}`", self.root.display());
             return Err(SourceError::NotFound(ExitCode::NotFound.error(message).hint(
                 "packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`",
             )));
         }
-        Ok(Arc::new(AvailableVersions {
-            versions: versions.into_values().collect(),
-            ..AvailableVersions::default()
-        }))
+        Ok(Arc::new(packages.into_iter().map(|it| (it.version, it.platform)).collect()))
     }
 
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
@@ -103,7 +74,7 @@ impl FilesystemMirrorSource {
             packages.iter().filter(is_requested).map(|package| package.layout.clone()).collect();
         let Some(first) = layouts.first() else {
             let error = ExitCode::NotFound
-                .error(format!("the directory `{}` does not have {id}", self.root().display()))
+                .error(format!("the directory `{}` does not have {id}", self.root.display()))
                 .hint(hint!("list the available versions with ", ["versions", id.addr]));
             if packages.iter().any(|package| package.version == id.version) {
                 return Err(SourceError::NoPlatform(error));
@@ -111,13 +82,11 @@ impl FilesystemMirrorSource {
             return Err(SourceError::NotFound(error));
         };
         let location = match self.layouts {
-            // Only a disk can have unpacked packages.
-            AcceptedLayouts::Any if self.tree.local_dir().is_some() => package_location(first),
-            AcceptedLayouts::Any | AcceptedLayouts::Archives => {
+            AcceptedLayouts::Any => package_location(first),
+            AcceptedLayouts::Archives => {
                 let archive = layouts.iter().find_map(|layout| find_archive(layout, id));
-                let archive =
-                    archive.ok_or_else(|| SourceError::only_unpacked(id, &self.root()))?;
-                PackageLocation::Archive(self.resolve_within_root(id, archive)?)
+                let archive = archive.ok_or_else(|| SourceError::only_unpacked(id, &self.root))?;
+                PackageLocation::Archive(self.resolve_within_root(id, &archive)?)
             }
         };
         Ok(PackageMeta {
@@ -125,43 +94,19 @@ impl FilesystemMirrorSource {
             size: None,
             location,
             protocols: Vec::new(),
-            checksums: self.expected_checksums(id).await?,
+            checksums: ExpectedChecksums::Nothing,
             trust: SourceTrust::Trusted,
         })
     }
 
-    /// An OCI registry knows the digests of its packages, and `tofu` locks them.
-    async fn expected_checksums(&self, id: &PackageId) -> Result<ExpectedChecksums, SourceError> {
-        if self.tree.protocol() == MirrorProtocol::Http {
-            return Ok(ExpectedChecksums::Nothing);
-        }
-        let host = id.addr.hostname().for_comparison();
-        let dir = Path::new(host).join(id.addr.namespace()).join(id.addr.ty());
-        let (tree, path) = (Arc::clone(&self.tree), dir.join(format!("{}.json", id.version)));
-        let document = run_blocking(move || tree.read(&path, MAX_VERSION_DOCUMENT_BYTES)).await?;
-        let document = document.and_then(|it| VersionDocument::parse(&it).ok());
-        let entry = document.and_then(|mut it| it.archives.remove(&id.platform));
-        Ok(entry.map_or(ExpectedChecksums::Nothing, |ArchiveEntry { hashes, .. }| {
-            ExpectedChecksums::Mirror {
-                digest: single_zh_digest(&hashes),
-                hashes,
-                trust: HashTrust::Matching,
-            }
-        }))
-    }
-
     /// Resolves symlinks in the archive's path, and fails if they leave the mirror. An untrusted
     /// mirror could otherwise expose local files.
-    fn resolve_within_root(
-        &self,
-        id: &PackageId,
-        archive: TreeFile,
-    ) -> Result<TreeFile, SourceError> {
-        let Some(path) = archive.local_path() else {
-            return Ok(archive);
-        };
-        let resolved = ReadRoot::new(&self.root()).resolve(&path);
-        resolved.map(TreeFile::from).map_err(|error| SourceError::no_valid_record(id, error))
+    fn resolve_within_root(&self, id: &PackageId, archive: &Path) -> Result<PathBuf, SourceError> {
+        ReadRoot::new(&self.root).resolve(archive).map_err(|error| {
+            let error =
+                ExitCode::Verification.error(format!("cannot read {id} from the mirror: {error}"));
+            error.hint("replace the link with a copy of the archive").into()
+        })
     }
 }
 
@@ -174,7 +119,7 @@ fn package_location(layout: &LocalLayout) -> PackageLocation {
 
 /// The archive of a package, possibly next to its unpacked form: our own mirrors keep archives
 /// there whose names `terraform` and `tofu` would change.
-fn find_archive(layout: &LocalLayout, id: &PackageId) -> Option<TreeFile> {
+fn find_archive(layout: &LocalLayout, id: &PackageId) -> Option<PathBuf> {
     let unpacked = match layout {
         LocalLayout::Packed(file) => return Some(file.clone()),
         LocalLayout::Unpacked(path) => path,
@@ -183,7 +128,7 @@ fn find_archive(layout: &LocalLayout, id: &PackageId) -> Option<TreeFile> {
     let name = id.archive_name();
     let path = dir.join(&name);
     debug_assert!(parse_packed_name(&name, id.addr.ty()).is_some(), "a name of ours");
-    path.is_file().then(|| path.into())
+    path.is_file().then_some(path)
 }
 
 impl PackageSource for FilesystemMirrorSource {

@@ -6,11 +6,10 @@
 //! root and the packages themselves may be links.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::{fs, io};
 
 use crate::address::{Hostname, Platform, ProviderAddr, parse_packed_name};
-use crate::fs::{DiskError, FileTree, MirrorProtocol, RootedPath, TargetKind, TreeEntry, TreeFile};
+use crate::fs::{DiskError, RootedPath, TargetKind, TreeEntry, dir_entries};
 use crate::version::Version;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,7 +22,7 @@ pub(crate) struct LocalPackage {
 /// The layout in which a package is stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum LocalLayout {
-    Packed(TreeFile),
+    Packed(PathBuf),
     /// A directory with the package's files.
     Unpacked(PathBuf),
 }
@@ -31,46 +30,31 @@ pub(crate) enum LocalLayout {
 /// All packages of `addr` in a mirror, in the order in which `terraform` and `tofu` find them.
 /// Blocks.
 pub(crate) fn find_packages(
-    tree: &Arc<dyn FileTree>,
+    root: &Path,
     addr: &ProviderAddr,
 ) -> Result<Vec<LocalPackage>, DiskError> {
-    if tree.protocol() == MirrorProtocol::Oci {
-        // Each provider has a repository, and nothing lists those that others have made.
-        let host = addr.hostname().for_display();
-        let dir = Path::new(host).join(addr.namespace()).join(addr.ty());
-        return list_provider_packages(tree, &dir, addr.ty());
-    }
-    let tree = resolve_root(tree)?;
+    let root = real_path(root).map_err(DiskError::wrap("search the filesystem mirror", root))?;
+    let root = &RootedPath::new(root);
     let host = |name: &str| name.parse::<Hostname>().is_ok_and(|host| host == *addr.hostname());
     let namespace = |host: &str, name: &str| {
         ProviderAddr::from_parts(host, name, addr.ty()).is_ok_and(|parsed| parsed == *addr)
     };
     let mut packages = Vec::new();
-    for host in matching_dirs(&*tree, Path::new(""), host)? {
-        for dir in matching_dirs(&*tree, &host.path, |name| namespace(&host.name, name))? {
+    for host in matching_dirs(root, Path::new(""), host)? {
+        for dir in matching_dirs(root, &host.path, |name| namespace(&host.name, name))? {
             let is_type = |name: &str| {
                 ProviderAddr::from_parts(&host.name, &dir.name, name)
                     .is_ok_and(|parsed| parsed == *addr)
             };
-            for dir in matching_dirs(&*tree, &dir.path, is_type)? {
-                tree.prefetch(&dir.path)?;
-                packages.extend(list_provider_packages(&tree, &dir.path, addr.ty())?);
+            for dir in matching_dirs(root, &dir.path, is_type)? {
+                packages.extend(list_provider_packages(root, &dir.path, addr.ty())?);
             }
         }
     }
     Ok(packages)
 }
 
-/// Resolves the root of a directory, which may be a link.
-fn resolve_root(tree: &Arc<dyn FileTree>) -> Result<Arc<dyn FileTree>, DiskError> {
-    let Some(root) = tree.local_dir() else {
-        return Ok(Arc::clone(tree));
-    };
-    let resolved = real_path(root.unchecked())
-        .map_err(DiskError::wrap("search the filesystem mirror", root.unchecked()))?;
-    Ok(Arc::new(RootedPath::new(resolved)))
-}
-
+/// Resolves the root, which may be a link.
 fn real_path(root: &Path) -> io::Result<PathBuf> {
     if cfg!(windows) {
         // Many programs do not understand the canonical form of Windows paths.
@@ -81,61 +65,48 @@ fn real_path(root: &Path) -> io::Result<PathBuf> {
 
 /// The packages in a provider's directory, in both layouts.
 fn list_provider_packages(
-    tree: &Arc<dyn FileTree>,
+    root: &RootedPath,
     dir: &Path,
     ty: &str,
 ) -> Result<Vec<LocalPackage>, DiskError> {
     let mut packages = Vec::new();
-    for entry in tree.entries(dir)? {
+    for entry in dir_entries(root, dir)? {
         if entry.is_directory() {
             if let Ok(version) = entry.name.parse::<Version>() {
-                packages.extend(list_version_packages(tree, &entry.path, &version, ty)?);
+                packages.extend(list_version_packages(root, &entry.path, &version)?);
             }
         } else if let Some((version, platform)) = parse_packed_name(&entry.name, ty)
             && entry.target() == TargetKind::File
         {
-            let layout = LocalLayout::Packed(TreeFile::new(Arc::clone(tree), entry.path));
+            let layout = LocalLayout::Packed(root.unchecked().join(&entry.path));
             packages.push(LocalPackage { version, platform, layout });
         }
     }
     Ok(packages)
 }
 
-/// The `OS_ARCH` directories of a version. Links to directories count, too. In a bucket, where no
-/// tool finds them, these are the archives that our own mirrors keep there.
+/// The `OS_ARCH` directories of a version. Links to directories count, too.
 fn list_version_packages(
-    tree: &Arc<dyn FileTree>,
+    root: &RootedPath,
     dir: &Path,
     version: &Version,
-    ty: &str,
 ) -> Result<Vec<LocalPackage>, DiskError> {
-    let unpacked = |root: &RootedPath, entry: &TreeEntry| {
-        let is_package = entry.target() == TargetKind::Directory;
-        let platform = entry.name.parse().ok().filter(|_| is_package)?;
-        Some((platform, LocalLayout::Unpacked(root.join(&entry.path).unchecked().to_owned())))
-    };
-    let packed = |entry: &TreeEntry| {
-        let (_, platform) = parse_packed_name(&entry.name, ty).filter(|_| entry.is_file())?;
-        Some((platform, LocalLayout::Packed(TreeFile::new(Arc::clone(tree), &entry.path))))
-    };
     let package = |entry: TreeEntry| {
-        let candidate = match tree.local_dir() {
-            Some(root) => unpacked(root, &entry),
-            None => packed(&entry),
-        };
-        let (platform, layout) = candidate?;
+        let platform =
+            entry.name.parse().ok().filter(|_| entry.target() == TargetKind::Directory)?;
+        let layout = LocalLayout::Unpacked(root.unchecked().join(&entry.path));
         Some(LocalPackage { version: version.clone(), platform, layout })
     };
-    Ok(tree.entries(dir)?.into_iter().filter_map(package).collect())
+    Ok(dir_entries(root, dir)?.into_iter().filter_map(package).collect())
 }
 
 /// The real directories in `dir` whose names match.
 fn matching_dirs(
-    tree: &dyn FileTree,
+    root: &RootedPath,
     dir: &Path,
     is_match: impl Fn(&str) -> bool,
 ) -> Result<Vec<TreeEntry>, DiskError> {
-    let mut entries = tree.entries(dir)?;
+    let mut entries = dir_entries(root, dir)?;
     entries.retain(|entry| is_match(&entry.name) && entry.is_directory());
     Ok(entries)
 }

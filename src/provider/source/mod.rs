@@ -1,15 +1,16 @@
 //! Where provider packages come from.
 //!
 //! `package_source` defines the `PackageSource` trait, and `package_meta` its result. `origin`,
-//! `network_mirror` and `filesystem_mirror` implement it. `chain` combines sources as
+//! `network_mirror`, `oci_mirror` and `filesystem_mirror` implement it. `chain` combines sources as
 //! `provider_installation` does, `policy_source` adds the release policy, and `offline` replaces a
-//! remote source under `--offline`.
+//! remote source under `--offline`. Mirrors with catalogs are read by `mirror::source`.
 
 mod chain;
 mod error;
 mod filesystem_mirror;
 mod filesystem_search;
 mod network_mirror;
+mod oci_mirror;
 mod offline;
 mod origin;
 mod package_meta;
@@ -20,11 +21,13 @@ mod release_checksums;
 pub use chain::{ChainedSource, SourceChain, SourceFilter};
 pub use error::SourceError;
 pub use filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
+pub(crate) use filesystem_search::find_packages;
 pub use network_mirror::NetworkMirrorSource;
+pub(crate) use oci_mirror::OciMirrorSource;
 pub use offline::OfflineSource;
 pub use origin::{OriginPolicy, OriginSource};
 pub(crate) use package_meta::{ExpectedChecksums, PackageMeta};
-pub use package_meta::{HashTrust, PackageLocation, SourceTrust};
+pub use package_meta::{HashTrust, PackageLocation, SourceTrust, StoredArchive};
 pub use package_source::PackageSource;
 pub(crate) use policy_source::PolicySource;
 pub(crate) use release_checksums::ReleaseChecksums;

@@ -18,7 +18,6 @@ use crate::provider::source::package_meta::{
 use crate::provider::source::package_source::PackageSource;
 use crate::provider::source::release_checksums::ReleaseChecksums;
 use crate::registry::{AvailableVersions, ProviderRegistryClient, RegistryPackageMeta};
-use crate::secret::RedactedUrl;
 use crate::signature::{
     FilenamePolicy, GpgEnforcement, RevokedKeys, Shasums, SigningKey, SigningPolicy, Verdict,
     VerifiedChecksums, revoked_keys,
@@ -147,8 +146,6 @@ impl OriginSource {
             .with_context(|| format!("{document_name} is not authentic"))
             .map_err(SourceError::Signature)?;
         Ok(ReleaseChecksums {
-            url: RedactedUrl::new(&package.shasums_url).to_string(),
-            signature_url: RedactedUrl::new(&package.signature_url).to_string(),
             parsed: Shasums::parse(verified.document()),
             verified,
             signature,

@@ -5,11 +5,13 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use jiff::Timestamp;
 use url::Url;
 
 use crate::address::{PackageId, Platform, Tool};
-use crate::fs::TreeFile;
+use crate::diagnostic::Diagnostic;
+use crate::fs::TempFile;
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
 use crate::package::{
     PackageExpectation, PublishedHashes, RegistryExpectation, ReportedEntry, SignerIdentity,
@@ -21,14 +23,23 @@ use crate::secret::RedactedUrl;
 use crate::signature::ShasumsError;
 
 /// Where the bytes of a package are.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub enum PackageLocation {
     /// An archive to download.
     Url(Url),
-    /// An archive in a mirror whose files can be read.
-    Archive(TreeFile),
+    /// An archive on this machine's disk.
+    Archive(PathBuf),
+    /// An archive that its source reads itself.
+    Stored(Arc<dyn StoredArchive>),
     /// A directory with the unpacked files.
     Directory(PathBuf),
+}
+
+/// An archive in a mirror or an OCI registry. `Display` gives its location, without secrets.
+#[async_trait]
+pub trait StoredArchive: fmt::Debug + fmt::Display + Send + Sync {
+    /// Writes the archive to the empty `file`. Returns the digest and the size of what was written.
+    async fn copy_to(&self, file: &TempFile) -> Result<(Sha256Digest, u64), Diagnostic>;
 }
 
 impl fmt::Display for PackageLocation {
@@ -36,8 +47,8 @@ impl fmt::Display for PackageLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Url(url) => RedactedUrl::new(url).fmt(f),
-            Self::Archive(file) => file.display_path().display().fmt(f),
-            Self::Directory(path) => path.display().fmt(f),
+            Self::Stored(archive) => fmt::Display::fmt(archive, f),
+            Self::Archive(path) | Self::Directory(path) => path.display().fmt(f),
         }
     }
 }
@@ -200,11 +211,17 @@ impl PackageMeta {
                 trusted: reported.chain(document.unwrap_or_default()).collect(),
             };
         };
+        let signer = SignerIdentity {
+            fingerprint: key.fingerprint.clone(),
+            expires: key.expires_at.map(unix_seconds),
+        };
+        let is_from_registry = matches!(self.location, PackageLocation::Url(_));
         PublishedHashes {
-            trust_source: TrustSource::Key(SignerIdentity {
-                fingerprint: key.fingerprint.clone(),
-                expires: key.expires_at.map(unix_seconds),
-            }),
+            trust_source: if is_from_registry {
+                TrustSource::Key(signer)
+            } else {
+                TrustSource::MirrorKey(signer)
+            },
             signed: document.unwrap_or_else(|| vec![zh.clone()]),
             listed: vec![zh],
             trusted: reported.collect(),

@@ -30,11 +30,6 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
         id: &'a PackageId,
     ) -> BoxFuture<'a, Result<PackageMeta, SourceError>>;
 
-    /// Like [`Self::package_meta`], but only for a mirror whose files can be read directly.
-    fn local_package_meta<'a>(&'a self, _id: &'a PackageId) -> BoxFuture<'a, Option<PackageMeta>> {
-        async { None }.boxed()
-    }
-
     /// When a version was released; `None` if that is not known here.
     fn release_date<'a>(
         &'a self,

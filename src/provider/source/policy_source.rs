@@ -53,10 +53,6 @@ impl PackageSource for PolicySource {
         .boxed()
     }
 
-    fn local_package_meta<'a>(&'a self, id: &'a PackageId) -> BoxFuture<'a, Option<PackageMeta>> {
-        self.source.local_package_meta(id)
-    }
-
     fn release_date<'a>(
         &'a self,
         addr: &'a ProviderAddr,

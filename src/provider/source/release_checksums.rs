@@ -1,14 +1,10 @@
-//! A version's SHA256SUMS document with its signature, keys and URLs.
+//! A version's SHA256SUMS document with its signature and keys.
 
 use crate::signature::{Shasums, SigningKey, VerifiedChecksums};
 
 /// A SHA256SUMS document that was checked once for all platforms of a version.
 #[derive(Debug, Clone)]
 pub struct ReleaseChecksums {
-    /// The URL of the document, with secrets masked. Only for display and for a mirror's catalog.
-    pub url: String,
-    /// The URL of its signature, likewise.
-    pub signature_url: String,
     /// The document with its verified signature.
     pub verified: VerifiedChecksums,
     /// The parsed lines of the document.

@@ -27,6 +27,7 @@ use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind, ServiceId};
 use crate::registry::modules::response::{AvailableModuleVersions, ModuleDownloadResponse};
 use crate::registry::providers::protocol_violation;
+use crate::registry::published_at::MissingDate;
 use crate::registry::specified_module::SpecifiedModule;
 use crate::secret::{RedactedUrl, Secret, excerpt, redact_known_secrets, redact_url};
 use crate::version::ModuleVersion;
@@ -165,7 +166,8 @@ impl ModuleRegistryClient {
         let (namespace, name) = (addr.namespace(), addr.name());
         let path = format!("{namespace}/{name}/{}/{version}", addr.target_system());
         let release = format!("module `{addr}` {version}");
-        let published = self.api.published_at(addr.hostname(), path, &release).await?;
+        let published =
+            self.api.published_at(addr.hostname(), path, &release, MissingDate::Error).await?;
         let versions = self.available_versions(addr).await?;
         let matching = versions.discovered.iter().filter(|(discovered, _)| discovered == version);
         Ok(published.max(matching.map(|(_, time)| *time).max()))

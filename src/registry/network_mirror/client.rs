@@ -215,10 +215,14 @@ pub(crate) fn mirror_host(base: &Url) -> Option<Hostname> {
     Hostname::lenient_display(&text).parse().ok()
 }
 
-fn require_json_success(response: Response, description: &str) -> Result<Response, Diagnostic> {
+/// Fails unless a mirror responded with status 200 for the document of this `description`.
+pub(crate) fn require_mirror_success(
+    response: &Response,
+    description: &str,
+) -> Result<(), Diagnostic> {
     let url = RedactedUrl::new(&response.final_url);
     match response.status {
-        200 => {}
+        200 => Ok(()),
         status @ (401 | 403) => {
             let problem = if response.token_sent {
                 "rejected the credentials"
@@ -227,19 +231,24 @@ fn require_json_success(response: Response, description: &str) -> Result<Respons
             };
             let message = format!("the network mirror {problem} ({status} from `{url}`)");
             let hint = mirror_host(&response.final_url).as_ref().map(token_hint);
-            return Err(ExitCode::Authentication.error(message).with_hints(hint));
+            Err(ExitCode::Authentication.error(message).with_hints(hint))
         }
         status => {
             let message = format!(
                 "the network mirror responded with status {status} for {description} (`{url}`), expected 200"
             );
-            return Err(ExitCode::Remote.error(message).hint(match status {
+            Err(ExitCode::Remote.error(message).hint(match status {
                 429 => "the mirror limits requests; try again later or with a lower `--jobs`",
                 300..=499 => "check the mirror's URL",
                 _ => "the mirror has a problem; try again later",
-            }));
+            }))
         }
     }
+}
+
+fn require_json_success(response: Response, description: &str) -> Result<Response, Diagnostic> {
+    require_mirror_success(&response, description)?;
+    let url = RedactedUrl::new(&response.final_url);
     let declared = response.content_type.as_deref();
     let is_json = declared
         .and_then(parse_media_type)

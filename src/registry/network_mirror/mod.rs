@@ -6,6 +6,6 @@ mod index;
 mod version;
 
 pub use client::NetworkMirrorClient;
-pub(crate) use client::mirror_host;
+pub(crate) use client::{mirror_host, require_mirror_success};
 pub use index::MirrorIndex;
 pub use version::{ArchiveEntry, VersionDocument};

@@ -23,6 +23,7 @@ use crate::registry::providers::plugin_protocol::{
 use crate::registry::providers::response::{
     AvailableVersion, AvailableVersions, PackageResponse, ReportedPackage,
 };
+use crate::registry::published_at::MissingDate;
 use crate::secret::excerpt;
 use crate::signature::{Shasums, SigningKey};
 use crate::version::Version;
@@ -123,7 +124,8 @@ impl ProviderRegistryClient {
     ) -> Result<Option<Timestamp>, ProviderRegistryError> {
         let path = format!("{}/{}/{version}", addr.namespace(), addr.ty());
         let release = format!("`{addr}` {version}");
-        let published = self.api.published_at(addr.hostname(), path, &release).await?;
+        let published =
+            self.api.published_at(addr.hostname(), path, &release, MissingDate::Unknown).await?;
         let versions = self.available_versions(addr).await?;
         let discovered = versions.get(version).and_then(|entry| entry.discovered);
         Ok(published.max(discovered))

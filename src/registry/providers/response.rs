@@ -85,6 +85,28 @@ pub struct AvailableVersions {
     pub warning_count: usize,
     /// The local directories that were used instead of the registry, formatted for messages.
     pub shadowed_by: Vec<String>,
+    /// The versions that a mirror does not offer, and why. The text completes "version 1.2.3 is".
+    pub unlisted: BTreeMap<Version, String>,
+}
+
+/// The versions of a list of packages.
+impl FromIterator<(Version, Platform)> for AvailableVersions {
+    fn from_iter<I: IntoIterator<Item = (Version, Platform)>>(packages: I) -> Self {
+        let mut versions: BTreeMap<Version, Vec<Platform>> = BTreeMap::new();
+        for (version, platform) in packages {
+            let platforms = versions.entry(version).or_default();
+            if !platforms.contains(&platform) {
+                platforms.push(platform);
+            }
+        }
+        let entry = |(version, platforms)| AvailableVersion {
+            version,
+            platforms,
+            protocols: Vec::new(),
+            discovered: None,
+        };
+        Self { versions: versions.into_iter().map(entry).collect(), ..Self::default() }
+    }
 }
 
 impl AvailableVersions {

@@ -16,6 +16,8 @@ pub struct ProjectFile {
     pub platforms: BTreeSet<Platform>,
     /// Directories that `--recursive` skips, relative to that of the file.
     pub exclude: Vec<DirPattern>,
+    /// A URL, or a directory relative to that of the file.
+    pub mirror: Option<String>,
     pub rules: ReleaseRules,
     pub(super) providers: Vec<MirrorEntry<ProviderAddr, VersionConstraints>>,
     pub(super) modules: Vec<MirrorEntry<ModuleAddr, ModuleConstraints>>,

@@ -29,7 +29,7 @@ use crate::version::{LatestVersions, VersionGrouping};
 /// The maximum number of `exclude` patterns. Each directory is matched against all of them.
 const MAX_EXCLUSIONS: usize = 1000;
 
-const ARGUMENTS: [&str; 5] = ["tool", "platforms", "exclude", "min_age", "not_after"];
+const ARGUMENTS: [&str; 6] = ["tool", "platforms", "exclude", "mirror", "min_age", "not_after"];
 const BLOCKS: [&str; 4] = ["provider", "module", "allow", "deny"];
 const PACKAGE_ARGUMENTS: [&str; 4] = ["versions", "latest", "per", "min_age"];
 
@@ -103,6 +103,7 @@ impl Reader<'_> {
                     problems.add(argument.offset, text);
                 }
             }
+            "mirror" => file.mirror = problems.decode_value(argument, read_mirror),
             "min_age" => rules.age.min_age = problems.decode_value(argument, parse_age),
             "not_after" => rules.age.not_after = problems.decode_value(argument, read_timestamp),
             name => {
@@ -262,6 +263,13 @@ fn read_reason(text: &str) -> Result<String, HclMessage> {
     const MAX_LEN: usize = 1000;
     if text.len() > MAX_LEN {
         return Err(format!("the reason has more than {MAX_LEN} bytes").into());
+    }
+    Ok(text.to_owned())
+}
+
+fn read_mirror(text: &str) -> Result<String, HclMessage> {
+    if text.is_empty() {
+        return Err("expected a directory or a URL in `mirror`".into());
     }
     Ok(text.to_owned())
 }

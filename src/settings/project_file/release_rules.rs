@@ -46,6 +46,12 @@ impl ReleaseRules {
         Self { file: String::new(), rules: Vec::new(), age: AgeRules::none() }
     }
 
+    /// Only the `allow` and `deny` blocks.
+    #[must_use]
+    pub fn without_age_limits(&self) -> Self {
+        Self { age: AgeRules::none(), ..self.clone() }
+    }
+
     /// Fails if a version of a provider is denied.
     pub fn check_provider(
         &self,
@@ -78,14 +84,6 @@ impl ReleaseRules {
     /// The last rule that matches a version of a provider.
     pub fn provider_rule(&self, addr: &ProviderAddr, version: &Version) -> Option<&Rule> {
         self.find_rule(|releases| releases.matches_provider(addr, version))
-    }
-
-    /// Whether any rule matches the module, in any version.
-    pub fn has_rule_for_module(&self, addr: &ModuleAddr) -> bool {
-        self.rules.iter().any(|rule| match &rule.releases {
-            ReleasePattern::Module(pattern, _) => pattern.any(|pattern| pattern.matches(addr)),
-            ReleasePattern::Provider(..) => false,
-        })
     }
 
     /// The last rule that matches a version of a module.

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::support::process::RunningProcess;
 use crate::support::registry::{RegistryBuilder, paths};
 use crate::support::signing::Signer;
-use crate::support::{Fault, Outcome, ProviderSpec, TestContext, TestRegistry, tree};
+use crate::support::{Outcome, ProviderSpec, TestContext, TestRegistry, tree};
 
 /// The host of all providers.
 pub(super) const HOST: &str = "registry.example.test";
@@ -124,7 +124,7 @@ impl Fixture {
     /// The paths in a directory below the working directory; without the lock file of mirrors.
     pub(super) fn names(&self, directory: &str) -> Vec<String> {
         let mut names = tree::names(&self.cx.work_dir().join(directory));
-        names.retain(|name| name != ".provender.lock");
+        names.retain(|name| !name.starts_with("catalogs/.lock"));
         names
     }
 
@@ -136,42 +136,6 @@ impl Fixture {
     /// The directory of `acme/TYPE` in the mirror.
     pub(super) fn mirrored(&self, ty: &str) -> PathBuf {
         self.cx.work_dir().join(format!("mirror/{HOST}/acme/{ty}"))
-    }
-
-    /// The records of `acme/net` in a mirror.
-    pub(super) fn records(&self, mirror: &str) -> Vec<PathBuf> {
-        let dir = self.cx.work_dir().join(format!("{mirror}/{HOST}/acme/net/records"));
-        tree::names(&dir).into_iter().map(|name| dir.join(name)).collect()
-    }
-
-    /// The record of a package of `acme/net` in the mirror.
-    pub(super) fn record(&self, version: &str, platform: &str) -> PathBuf {
-        let start = format!("{version}_{platform}_");
-        let is_wanted =
-            |path: &PathBuf| path.file_name().unwrap().to_string_lossy().starts_with(&start);
-        let found: Vec<PathBuf> = self.records("mirror").into_iter().filter(is_wanted).collect();
-        assert_eq!(found.len(), 1, "{start}: {found:?}");
-        found.into_iter().next().unwrap()
-    }
-
-    /// Changes the record of a package of `acme/net` in the mirror.
-    pub(super) fn edit_record(
-        &self,
-        version: &str,
-        platform: &str,
-        change: impl FnOnce(&mut serde_json::Value),
-    ) {
-        let path = self.record(version, platform);
-        let mut record = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
-        change(&mut record);
-        fs::write(path, format!("{record:#}")).unwrap();
-    }
-
-    /// The signed document of a version in its record for Linux.
-    pub(super) fn release(&self, version: &str) -> serde_json::Value {
-        let record = fs::read(self.record(version, LINUX)).unwrap();
-        let record: serde_json::Value = serde_json::from_slice(&record).unwrap();
-        record["release"].clone()
     }
 
     /// A document of the mirror, read as JSON.
@@ -283,30 +247,6 @@ pub(super) fn with_compromised_registry(announced: bool) -> ProviderSpec {
     net.version("2.0.0")
         .signing(crate::support::Signing::UntrustedKey)
         .edit_download(move |document| of_new(document, false))
-}
-
-const WAITS: &str = "waiting for another process that is writing to";
-
-/// Verifies the mirror while a run of `mirror` stalls at `path`, after it has reported `added` packages.
-#[track_caller]
-pub(super) fn assert_mirror_verifies(
-    fixture: &Fixture,
-    path: &str,
-    added: usize,
-    arguments: &[&str],
-) {
-    fixture.registry.fault(path, Fault::Stall { after: 10 });
-    let standard = ["mirror", "--to", "mirror", "--platform", LINUX];
-    let run = fixture.cx.spawn_interactive(standard.iter().chain(arguments));
-    for _ in 0..added {
-        run.wait_for_line(|line| line.starts_with("mirrored "));
-    }
-    fixture.registry.wait_for(path, 1);
-    let verify = fixture.cx.spawn_interactive(["verify", "--mirror", "mirror"]);
-    verify.wait_for_line(|line| line.contains(WAITS));
-    fixture.registry.resume_stalled();
-    run.wait().expect_code(0);
-    verify.wait().expect_code(0);
 }
 
 pub(super) fn copy(from: &Path, to: &Path) {

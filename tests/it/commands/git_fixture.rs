@@ -16,17 +16,6 @@ pub(super) fn mirror(fixture: &ModuleFixture, arguments: &[&str]) -> Outcome {
     fixture.fixture.cx.run(usual.iter().chain(arguments))
 }
 
-/// The repository `net` in the mirror.
-pub(super) fn bare_repository(fixture: &ModuleFixture) -> PathBuf {
-    let host = format!(
-        "{}@localhost:{}",
-        fixture.server.base_url().split_once(':').unwrap().0,
-        fixture.server.port()
-    );
-    let mirror = fixture.fixture.cx.work_dir().join("mirror");
-    mirror.join("git").join(host).join("net.git")
-}
-
 /// Adds an entry for a submodule to the index.
 pub(super) fn add_submodule(repository: &Repository, path: &str, url: &str, commit: &str) {
     let names = format!("[submodule \"{path}\"]\n\tpath = {path}\n\turl = {url}\n");

@@ -20,5 +20,7 @@ mod lock;
 mod login;
 mod mirror;
 mod security;
+#[cfg(unix)]
+mod serve;
 mod sources;
 mod verify;

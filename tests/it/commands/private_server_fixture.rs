@@ -99,6 +99,8 @@ impl PrivateServerFixture {
     pub(super) fn has_leaked(&self) -> bool {
         let mirror = mirror_dir(&self.fixture);
         let names = if mirror.is_dir() { tree::names(&mirror) } else { Vec::new() };
-        names.iter().any(|name| name.contains("private") || name.ends_with("module.zip"))
+        let is_private =
+            |name| fs::read_to_string(mirror.join(name)).is_ok_and(|it| it.contains("private"));
+        names.iter().any(|name| name.ends_with("module.zip") || is_private(name))
     }
 }

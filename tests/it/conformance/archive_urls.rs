@@ -48,6 +48,7 @@ fn archive(case: &Value) -> Result<(), String> {
         registry: None,
         getter: getter(&http, Tool::Terraform),
         policy: Arc::default(),
+        mirror: None,
         is_behind_mirror: false,
         version_cache: ModuleVersionCache::default(),
     };

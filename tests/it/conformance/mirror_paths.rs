@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use provender::address::{PackageId, Platform, ProviderAddr, ProviderSource, Tool};
-use provender::mirror::MirrorLayout;
+use provender::mirror::layout::{provider_archive, unpacked_provider};
 use provender::provider::{
     AcceptedLayouts, FilesystemMirrorSource, PackageLocation, PackageSource,
 };
@@ -138,9 +138,8 @@ fn paths(case: &Value) -> Result<(), String> {
         version: text(case, "version").parse().expect("a version"),
         platform: text(case, "platform").parse().expect("a platform"),
     };
-    let layout = MirrorLayout::new("");
-    check_eq(&layout.unpacked(&id).unchecked().to_owned(), &PathBuf::from(text(case, "unpacked")))?;
-    check_eq(&layout.archive(&id).unchecked().to_owned(), &PathBuf::from(text(case, "packed")))
+    check_eq(&unpacked_provider(&id).as_str(), &text(case, "unpacked"))?;
+    check_eq(&provider_archive(&id).as_str(), &text(case, "packed"))
 }
 
 fn platform(case: &Value) -> Result<(), String> {
@@ -177,7 +176,7 @@ fn fixture(case: &Value) -> Result<(), String> {
                 let form = match meta.location {
                     PackageLocation::Archive(_) => "packed",
                     PackageLocation::Directory(_) => "unpacked",
-                    PackageLocation::Url(_) => "remote",
+                    PackageLocation::Url(_) | PackageLocation::Stored(_) => "remote",
                 };
                 got.push(format!("{} {platform} {form}", offer.version));
             }

@@ -172,6 +172,7 @@ fn origins(http: &Client, environment: &Environment, tool: Tool) -> ModuleResolv
         registry: Some(ModuleRegistryClient::new(http.clone(), discovery, retry)),
         getter: getter(http, tool),
         policy: Arc::default(),
+        mirror: None,
         is_behind_mirror: false,
         version_cache: ModuleVersionCache::default(),
     }

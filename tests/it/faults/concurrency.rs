@@ -1,59 +1,15 @@
-//! Several processes at once in one place.
+//! Several processes that install into one directory at the same time.
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
-
 use super::fixture::{ADDRESS, Fixture, HOST, args, net};
 use crate::support::process::RunningProcess;
-use crate::support::{ProviderSpec, tree};
-
-/// Ten versions.
-fn ten_versions() -> ProviderSpec {
-    let provider = ProviderSpec::new(ADDRESS).payload_size(20_000);
-    (0..10).fold(provider, |provider, minor| provider.version(&format!("1.{minor}.0")))
-}
+use crate::support::tree;
 
 fn all_succeed(running: Vec<RunningProcess>) {
     for running in running {
         running.wait().expect_code(0);
     }
-}
-
-fn mirror(selection: &str) -> Vec<String> {
-    let address = format!("{HOST}/{ADDRESS}{selection}");
-    args(["mirror", "--to=mirror", "--all-versions", "--platform=linux_amd64", &address])
-}
-
-/// Ten versions are there: archive, record, sums, signature, and documents of two protocols, whose lists have them.
-fn assert_has_all_versions(fixture: &Fixture) {
-    let index = fixture.cx.read(&format!("mirror/{HOST}/{ADDRESS}/index.json"));
-    let index: Value = serde_json::from_str(&index).expect("the index is JSON");
-    let listed = index["versions"].as_object().expect("an object");
-    assert_eq!(listed.len(), 10, "{index}");
-    assert_eq!(fixture.mirrored().len(), 62, "{:#?}", fixture.mirrored());
-    let outcome = fixture.measure(&mirror("")).outcome.expect_code(0);
-    let archives = fixture.registry.requests().into_iter();
-    let archives: Vec<_> =
-        archives.filter(|request| request.path().contains("linux_amd64.zip")).collect();
-    assert!(archives.is_empty(), "{archives:?}\n{outcome}");
-}
-
-#[test]
-fn two_processes_fill_one_mirror() {
-    let fixture = Fixture::new(ten_versions());
-    let running = [mirror(""), mirror("")].map(|arguments| fixture.cx.spawn(arguments));
-    all_succeed(running.into());
-    assert_has_all_versions(&fixture);
-}
-
-#[test]
-fn twenty_processes_fill_one_mirror() {
-    let fixture = Fixture::new(ten_versions());
-    // Each version by two of them.
-    let start = |number: usize| fixture.cx.spawn(mirror(&format!("@1.{}.0", number % 10)));
-    all_succeed((0..20).map(start).collect());
-    assert_has_all_versions(&fixture);
 }
 
 #[test]

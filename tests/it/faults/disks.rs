@@ -114,7 +114,7 @@ fn full_disk_of_the_cache_is_skipped() {
 fn disk_that_fills_up_at_any_file_leaves_a_mirror_that_the_next_run_completes() {
     // Directories and files count; the lock file, too.
     let mut ended_well = 0;
-    for files in 2..30 {
+    for files in 2..34 {
         let fixture = Fixture::new(net().payload_size(100));
         let options = format!("nr_inodes={files}");
         let Some(mount) = Mount::new(&fixture.cx.work_dir().join("mirror"), &options) else {
@@ -128,11 +128,11 @@ fn disk_that_fills_up_at_any_file_leaves_a_mirror_that_the_next_run_completes() 
             assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
         }
         documents_name_what_is_there(&fixture, files);
-        let had_record = fixture.mirrored().iter().any(|name| name.contains("/records/"));
+        let had_catalog = fixture.mirrored().iter().any(|name| name.starts_with("catalogs/"));
         mount.change("nr_inodes=1000");
         fixture.mirror().outcome.expect_code(0);
         let fetched = fixture.request_count(super::fixture::Route::Archive);
-        assert!(fetched <= 1 && !(had_record && fetched > 0), "{files} files: fetched again");
+        assert!(fetched <= 1 && !(had_catalog && fetched > 0), "{files} files: fetched again");
         fixture.assert_has_package();
     }
     assert!((1..15).contains(&ended_well), "{ended_well} of the disks were large enough");
@@ -144,9 +144,9 @@ fn documents_name_what_is_there(fixture: &Fixture, files: usize) {
     let has = |end: &str| names.iter().any(|name| name.ends_with(end));
     let document = format!("/{VERSION}.json");
     assert!(!has("index.json") || has(&document), "{files} files: {names:?}");
-    let has_record = names.iter().any(|name| name.contains("/records/"));
-    assert!(!has(&document) || has_record, "{files} files: {names:?}");
-    assert!(!has_record || has("_linux_amd64.zip"), "{files} files: {names:?}");
+    let has_catalog = names.iter().any(|name| name.starts_with("catalogs/"));
+    assert!(!has(&document) || has_catalog, "{files} files: {names:?}");
+    assert!(!has_catalog || has("_linux_amd64.zip"), "{files} files: {names:?}");
     assert!(!names.iter().any(|name| name.contains(".provender-")), "{files} files: {names:?}");
 }
 

@@ -110,7 +110,7 @@ impl Fixture {
     /// All files of the mirror, temporary ones too, but not the one that is only there to be locked.
     pub(super) fn mirrored(&self) -> Vec<String> {
         let mut names = tree::names(&self.cx.work_dir().join("mirror"));
-        names.retain(|name| !name.ends_with('/') && name != ".provender.lock");
+        names.retain(|name| !name.ends_with('/') && !name.starts_with("catalogs/.lock"));
         names
     }
 
@@ -119,7 +119,7 @@ impl Fixture {
     pub(super) fn assert_has_package(&self) {
         let path = format!("mirror/{HOST}/{ADDRESS}/{}", paths::filename(ADDRESS, VERSION, LINUX));
         assert!(self.is_complete(&self.cx.work_dir().join(path)));
-        assert_eq!(self.mirrored().len(), 8, "{:?}", self.mirrored());
+        assert_eq!(self.mirrored().len(), 9, "{:?}", self.mirrored());
     }
 
     /// Whether the file is the archive, byte for byte.

@@ -13,4 +13,6 @@ mod packages;
 mod rate_limits;
 mod redirects;
 mod resume;
+#[cfg(unix)]
+mod writers;
 mod zip_bombs;

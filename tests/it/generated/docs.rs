@@ -9,7 +9,9 @@ use clap::{Arg, Command};
 use super::command;
 
 /// Options of other programs that the pages show.
-const FOREIGN: [&str; 11] = [
+const FOREIGN: [&str; 13] = [
+    "--add",
+    "--global",
     "--args",
     "--example",
     "--format",

@@ -11,7 +11,7 @@ use provender::cache::{
 use provender::cli::{CacheReport, JsonReport, Section, VersionRow, sections};
 use provender::diagnostic::ExitCode;
 use provender::hash::PackageIdentity;
-use provender::provider::{PackageError, SignatureRequirement};
+use provender::provider::PackageError;
 use provender::report::{Action, PackageOutcome, Summary};
 use provender::signature::Verdict;
 use serde_json::Value;
@@ -105,11 +105,7 @@ fn every_member_and_word_of_the_json_document_is_in_the_manual() {
     let summary = Summary {
         packages: vec![
             PackageOutcome::new(id.clone(), Action::Mirrored, Some(verdict), Some(1)),
-            PackageOutcome::failed(
-                "mirror",
-                id,
-                PackageError::Unsigned(SignatureRequirement::Flag),
-            ),
+            PackageOutcome::failed("mirror", id, PackageError::Unsigned),
         ],
         modules: Vec::new(),
         failures: vec![failure],

@@ -22,7 +22,7 @@ macro_rules! searches {
 
 searches! {
     versions addresses names
-    lock_file project_file shasums registry_answers discovery_answer mirror_documents records
+    lock_file project_file shasums registry_answers discovery_answer mirror_documents catalog receipt
     module_configuration state cli_configuration
     native_syntax
     login_service login_answers credentials

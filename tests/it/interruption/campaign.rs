@@ -15,13 +15,13 @@ use super::random::{self, KillPoint};
 const KILLS_IN_A_ROW: usize = 3;
 
 /// How many campaigns share the kills.
-pub(super) const CAMPAIGNS: usize = 6;
+pub(super) const CAMPAIGNS: usize = 7;
 
 /// A command, and what is to hold for it.
-pub(super) struct Campaign {
+pub(super) struct Campaign<'c> {
     pub(super) arguments: Vec<String>,
     /// Puts into an empty place what the command needs.
-    pub(super) prepare: fn(&Fixture),
+    pub(super) prepare: &'c dyn Fn(&Fixture),
     /// Whether everything under a final name is good.
     pub(super) judge: fn(&Fixture) -> Verdict,
     /// The archives that need not be fetched any more, as paths on the registry.
@@ -39,15 +39,18 @@ struct Baseline {
     result: Vec<String>,
 }
 
-impl Campaign {
+impl Campaign<'_> {
+    pub(super) fn run(&self) {
+        self.run_in(Fixture::new());
+    }
+
     /// Runs all rounds.
     #[expect(
         clippy::print_stdout,
         reason = "the full form is run to see how many kills were survived"
     )]
-    pub(super) fn run(&self) {
+    pub(super) fn run_in(&self, mut fixture: Fixture) {
         let seed = random::seed();
-        let mut fixture = Fixture::new();
         let baseline = self.baseline(&mut fixture);
         let kills = random::kills().div_ceil(CAMPAIGNS);
         let (mut killed, mut round) = (0, 0);

@@ -1,10 +1,12 @@
 //! Providers of all kinds, served slowly enough that every phase of a run takes time, and a place to run in.
 
 use std::path::PathBuf;
+use std::rc::Rc;
 use std::thread;
 use std::time::{Duration, Instant as Clock};
 
 use super::random::KillPoint;
+use crate::support::module_origins::ModuleOrigins;
 use crate::support::registry::paths;
 use crate::support::{Fault, Outcome, ProviderSpec, TestContext, TestRegistry};
 
@@ -28,7 +30,8 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// A registry and a place.
 pub(super) struct Fixture {
     pub(super) cx: TestContext,
-    pub(super) registry: TestRegistry,
+    pub(super) registry: Rc<TestRegistry>,
+    pub(super) modules: Rc<ModuleOrigins>,
 }
 
 impl Fixture {
@@ -40,13 +43,19 @@ impl Fixture {
             provider("acme/odd").version("1.0.0-RC1"),
         ]);
         slow_down(&registry);
-        let cx = isolated_context(&registry);
-        Self { cx, registry }
+        let modules = Rc::new(ModuleOrigins::publish(&registry, HOST));
+        Self { cx: isolated_context(&modules), registry: Rc::new(registry), modules }
+    }
+
+    /// Another empty working directory with the same origins.
+    pub(super) fn fork(&self) -> Self {
+        let (registry, modules) = (Rc::clone(&self.registry), Rc::clone(&self.modules));
+        Self { cx: isolated_context(&modules), registry, modules }
     }
 
     /// An empty place before the same registry.
     pub(super) fn reset(&mut self) {
-        self.cx = isolated_context(&self.registry);
+        self.cx = isolated_context(&self.modules);
     }
 
     /// A path below the working directory.
@@ -106,8 +115,8 @@ fn slow_down(registry: &TestRegistry) {
     }
 }
 
-fn isolated_context(registry: &TestRegistry) -> TestContext {
+fn isolated_context(modules: &ModuleOrigins) -> TestContext {
     let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
-    cx.config(&registry.host_block(HOST));
+    modules.configure(&mut cx);
     cx
 }

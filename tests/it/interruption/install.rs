@@ -92,7 +92,7 @@ fn result(fixture: &Fixture) -> Vec<String> {
 fn killed_locked_install_leaves_only_complete_packages() {
     let campaign = Campaign {
         arguments: args(["install", "--locked", "-j2", "--platform=linux_amd64"]),
-        prepare: require_and_lock,
+        prepare: &require_and_lock,
         judge: |fixture| check(fixture, PROVIDERS),
         complete: |fixture| Ok(archives(cached(fixture).map(|(package, _)| package))),
         archives: 3,
@@ -114,7 +114,7 @@ fn killed_install_into_a_directory_keeps_finished_packages() {
     arguments.extend(addresses.map(|address| format!("{HOST}/acme/{address}")));
     let campaign = Campaign {
         arguments,
-        prepare: |_| (),
+        prepare: &|_| (),
         judge: |fixture| check(fixture, "plugins"),
         // The cache says which packages are right, not what stands in the directory.
         complete: |fixture| Ok(archives(cached(fixture).map(|(package, _)| package))),
@@ -154,7 +154,7 @@ fn check_root_and_cache(fixture: &Fixture) -> Verdict {
 fn killed_installation_fetches_nothing_that_the_cache_holds() {
     let campaign = Campaign {
         arguments: args(["install", "--cache-dir=../cache", "-j2", "--platform=linux_amd64"]),
-        prepare: require,
+        prepare: &require,
         judge: check_root_and_cache,
         complete: |fixture| Ok(archives(cached(fixture).map(|(package, _)| package))),
         archives: 3,

@@ -1,42 +1,91 @@
-//! `mirror`, killed.
+//! `mirror`, `mirror import` and `prune`, killed, with providers and modules of all kinds.
 
 use super::campaign::Campaign;
 use super::fixture::{Fixture, HOST, PLATFORMS};
-use super::invariants::{check_mirror, complete_in_mirror, permanent_files};
+use super::invariants::permanent_files;
+use super::mirror_invariants::{check_mirror, complete_in_mirror};
 use crate::support::tree;
 
-fn arguments() -> Vec<String> {
-    let mut arguments =
-        ["mirror", "--to", "mirror", "-j3", "--all-versions", "--include-prereleases"]
-            .map(str::to_owned)
-            .to_vec();
-    arguments.extend(PLATFORMS.map(|platform| format!("--platform={platform}")));
+fn words(line: &str) -> Vec<String> {
+    line.split(' ').map(str::to_owned).collect()
+}
+
+fn mirror_arguments() -> Vec<String> {
+    let mut arguments = words("mirror --to=mirror -j3 --all-versions --include-prereleases");
     arguments.extend(["net", "dns", "odd"].map(|ty| format!("{HOST}/acme/{ty}")));
+    arguments.extend(PLATFORMS.map(|platform| format!("--platform={platform}")));
+    arguments.push("--root=root".to_owned());
     arguments
 }
 
-/// Everything that lasts, with its digest; the lock file of mirrors stays, too.
+fn write_root(fixture: &Fixture) {
+    fixture.cx.write("root/main.tf", fixture.modules.calls());
+}
+
+/// A fixture whose mirror has everything.
+fn filled() -> Fixture {
+    let fixture = Fixture::new();
+    write_root(&fixture);
+    fixture.run(&mirror_arguments()).0.expect_code(0);
+    fixture
+}
+
+/// The names of the mirror's files, and what `verify` says about their contents.
 fn result(fixture: &Fixture) -> Vec<String> {
-    let root = fixture.path("mirror");
-    let mut lines = tree::tree_with_digests(&root);
-    let names = permanent_files(&root);
-    lines.retain(|line| names.iter().any(|name| line.starts_with(&format!("{name} "))));
-    // Records have the time when their package arrived.
-    for line in lines.iter_mut().filter(|line| line.contains("/records/")) {
-        line.truncate(line.find(' ').unwrap_or(line.len()));
-    }
+    let mut lines = permanent_files(&fixture.path("mirror"));
+    let verified = fixture.cx.run(["verify", "--mirror=mirror"]);
+    lines.push(verified.expect_code(0).stdout);
     lines
 }
 
-#[test]
-fn killed_mirror_holds_only_what_is_whole_and_the_next_run_fetches_only_the_rest() {
-    let campaign = Campaign {
-        arguments: arguments(),
-        prepare: |_| (),
+fn campaign(arguments: Vec<String>, prepare: &dyn Fn(&Fixture)) -> Campaign<'_> {
+    Campaign {
+        arguments,
+        prepare,
         judge: |fixture| check_mirror(fixture, &fixture.path("mirror")),
-        complete: |fixture| complete_in_mirror(fixture, &fixture.path("mirror")),
-        archives: 8,
+        complete: |fixture| Ok(complete_in_mirror(&fixture.path("mirror"))),
+        archives: 0,
         result,
+    }
+}
+
+#[test]
+fn killed_mirror_stays_usable_and_the_next_run_fetches_only_the_rest() {
+    Campaign { archives: 8, ..campaign(mirror_arguments(), &write_root) }.run();
+}
+
+#[test]
+fn killed_import_stays_usable_and_the_next_run_completes_it() {
+    let connected = filled();
+    let exported = connected.cx.run(words("mirror export update.tar --mirror=mirror"));
+    let digest = exported.expect_code(0).stdout;
+    let mut arguments = words(&format!("mirror import --to=mirror --digest={}", digest.trim()));
+    arguments.push(connected.path("update.tar").display().to_string());
+    campaign(arguments, &|_| ()).run_in(connected.fork());
+}
+
+#[test]
+fn killed_prune_stays_usable_and_the_next_run_completes_it() {
+    let full = filled();
+    let prepare = |fixture: &Fixture| {
+        tree::copy(&full.path("mirror"), &fixture.path("mirror"));
+        let net = format!("net = {{ source = \"{HOST}/acme/net\", version = \"1.1.0\" }}");
+        fixture
+            .cx
+            .write("main.tf", format!("terraform {{\n  required_providers {{\n{net}\n}}\n}}\n"));
     };
-    campaign.run();
+    let arguments =
+        words("prune --mirror=mirror --recursive --wanted-within=0d --grace=0d --apply");
+    let only_net = |fixture: &Fixture| {
+        let lines = result(fixture);
+        let is_package =
+            |name: &&String| [".zip", ".bin", ".bundle"].iter().any(|it| name.ends_with(it));
+        let packages: Vec<_> = lines.iter().filter(is_package).collect();
+        assert!(
+            packages.len() == 2 && packages.iter().all(|it| it.contains("net_1.1.0")),
+            "{lines:#?}"
+        );
+        lines
+    };
+    Campaign { result: only_net, ..campaign(arguments, &prepare) }.run_in(full.fork());
 }

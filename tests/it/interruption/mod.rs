@@ -13,5 +13,6 @@ mod fixture;
 mod install;
 mod invariants;
 mod mirror;
+mod mirror_invariants;
 mod modules;
 mod random;

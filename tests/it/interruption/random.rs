@@ -44,7 +44,7 @@ pub(super) fn rng(seed: u64, round: usize) -> StdRng {
 
 /// Draws an instant of a run that takes so long and makes so many requests when nobody disturbs it.
 pub(super) fn draw(rng: &mut StdRng, time: Duration, requests: usize) -> KillPoint {
-    if rng.gen_bool(0.4) {
+    if requests == 0 || rng.gen_bool(0.4) {
         return KillPoint::After(time.mul_f64(rng.gen_range(0.0..1.05)));
     }
     let count = rng.gen_range(1..=requests);

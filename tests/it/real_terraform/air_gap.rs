@@ -1,164 +1,165 @@
-//! The air gap from end to end: a tree of modules and providers is mirrored, every origin is stopped, and on the far
-//! side nginx serves the mirror's directory with the settings that came with it.
+//! The air gap from end to end: real providers and every kind of module are mirrored, exported and
+//! imported. Then the origins are stopped, and the tools apply the configuration.
 
 use std::fs;
-use std::net::TcpListener;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
-use crate::support::archive::zip;
-use crate::support::nginx::{self, Nginx};
+use crate::support::archive::{ArchiveEntry, zip};
+use crate::support::external_store::ExternalStore;
+use crate::support::serve::MirrorServer;
 use crate::support::server::Transport;
-use crate::support::tls::CaFile;
-use crate::support::{Reply, TestContext, TestRegistry, TestServer, terraform};
+use crate::support::terraform::{self, RealTool};
+use crate::support::{ProviderSpec, Reply, TestContext, TestRegistry, TestServer, programs};
 
-use super::fixture::{Fixture, HOST, configuration, provider};
-use super::modules::{call, file, publish, repository};
+use super::fixture::{HOST, current_platform};
+use super::modules::{call, file, publish, repository, services};
+
+/// Names a directory with unpacked providers, `registry.terraform.io/hashicorp/TYPE/VERSION/OS_ARCH`.
+const REAL_PROVIDERS: &str = "PROVENDER_REAL_PROVIDERS";
+
+/// The host of the archive. The tools use no proxy for `localhost`.
+const ARCHIVE_URL: &str = "http://files.example.test/mod.zip";
 
 const MODULE_LOCK: &str = ".provender.lock.hcl";
 
-const PROVIDERS: [&str; 5] = ["p1", "p2", "p3", "p4", "p5"];
-
-fn requires(name: &str) -> String {
-    configuration(&[(&format!("{HOST}/acme/{name}"), "~> 1.0")])
+fn only_entry(dir: &Path) -> PathBuf {
+    fs::read_dir(dir).unwrap().next().unwrap().unwrap().path()
 }
 
-/// The origins: a registry of five providers and two modules, a repository behind a web server, an archive on another.
-struct Origins {
-    registry: TestRegistry,
-    repositories: TestServer,
-    archives: TestServer,
+/// The real program, signed with the test key as `acme/TYPE` 1.0.0.
+fn real_provider(dir: &Path, ty: &str) -> ProviderSpec {
+    let platform = current_platform();
+    let version = only_entry(&dir.join("registry.terraform.io/hashicorp").join(ty));
+    let content = fs::read(only_entry(&version.join(&platform))).unwrap();
+    let program = ArchiveEntry { name: format!("terraform-provider-{ty}"), mode: 0o755, content };
+    let provider = ProviderSpec::new(&format!("acme/{ty}")).platforms([&platform]);
+    provider.version("1.0.0").archive(&platform, zip(&[program]))
 }
 
-impl Origins {
-    fn start(dir: &Path) -> Self {
-        let registry = TestRegistry::new(
-            PROVIDERS.map(|name| provider(&format!("acme/{name}")).version("1.0.0")),
-        );
-        let base = requires("p2");
-        publish(&registry, "acme/base/any", "1.1.0", &[file("main.tf", &base)]);
-        let app = call("base", &format!("{HOST}/acme/base/any"), "~> 1.0");
-        let members = [file("main.tf", &app), file("modules/extra/main.tf", &requires("p3"))];
-        publish(&registry, "acme/app/any", "1.0.0", &members);
-        let plain = || TestServer::builder().transport(Transport::Plain);
-        let archives = plain().start();
-        let archive = zip(&[file("sub/main.tf", &requires("p5"))]);
-        archives.route("/files/mod.zip", Reply::body(archive));
-        let work = dir.join("net");
-        repository(
-            &work,
-            &[
-                ("modules/x/main.tf", &call("y", "../y", "")),
-                ("modules/y/main.tf", &requires("p4")),
-            ],
-        );
-        git(dir, &["clone", "--quiet", "--bare", "net", "served/net.git"]);
-        git(&dir.join("served/net.git"), &["update-server-info"]);
-        let repositories = plain().directory(&dir.join("served")).start();
-        Self { registry, repositories, archives }
+/// A module with one resource.
+fn resource(provider: &str, ty: &str) -> String {
+    let requirement = format!("{provider} = {{ source = \"{HOST}/acme/{provider}\" }}");
+    format!(
+        "terraform {{\nrequired_providers {{\n{requirement}\n}}\n}}\nresource \"{provider}_{ty}\" \"it\" {{}}\n"
+    )
+}
+
+fn git(dir: &Path, arguments: &str) {
+    let user = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
+    let mut command = Command::new("git");
+    let output = command.args(user).args(arguments.split(' ')).current_dir(dir).output().unwrap();
+    assert!(output.status.success(), "{arguments}: {output:?}");
+}
+
+/// Serves `net.git`, whose module calls one in its submodule.
+fn start_repositories(dir: &Path) -> TestServer {
+    repository(&dir.join("lib"), &[("main.tf", &resource("null", "resource"))]);
+    repository(&dir.join("net"), &[("main.tf", &call("lib", "./lib", ""))]);
+    let publish = |name: &str| {
+        git(dir, &format!("clone --quiet --bare {name} served/{name}.git"));
+        git(&dir.join(format!("served/{name}.git")), "update-server-info");
+    };
+    publish("lib");
+    let server =
+        TestServer::builder().transport(Transport::Plain).directory(&dir.join("served")).start();
+    git(&dir.join("net"), &format!("submodule add {} lib", server.url("/lib.git")));
+    git(&dir.join("net"), "commit -m lib");
+    git(&dir.join("net"), "tag v2");
+    publish("net");
+    server
+}
+
+/// What crosses the gap.
+struct Delivery {
+    near: TestContext,
+    digest: String,
+}
+
+impl Delivery {
+    /// Mirrors and exports the root module, and stops the origins.
+    fn prepare() -> Option<Self> {
+        let providers = programs::from_variable(REAL_PROVIDERS)?;
+        let mut near = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let registry =
+            TestRegistry::new(["random", "null"].map(|it| real_provider(&providers, it)));
+        publish(&registry, "acme/app/any", "1.0.0", &[file("main.tf", &resource("random", "pet"))]);
+        let repositories = start_repositories(&near.path("tmp"));
+        let archives = TestServer::builder().transport(Transport::Plain).start();
+        let archive = zip(&[file("sub/main.tf", &resource("random", "uuid"))]);
+        archives.intercept(move |_| Some(Reply::body(archive.clone())));
+        near.config(&services(&registry));
+        near.env("HTTP_PROXY", archives.base_url());
+        near.env("NO_PROXY", "localhost");
+        let root = call("app", &format!("{HOST}/acme/app/any"), "~> 1.0")
+            + &call("net", &format!("git::{}?ref=v2&depth=1", repositories.url("/net.git")), "")
+            + &call("archive", &format!("{ARCHIVE_URL}//sub"), "");
+        near.write("main.tf", root);
+        near.env("PROVENDER_MIRROR", "mirror");
+        near.run(["mirror", "--root", ".", "--platform", &current_platform()]).expect_code(0);
+        near.run(["lock", "--modules-only"]).expect_code(0);
+        let export = near.run(["mirror", "export", "update.tar"]).expect_code(0);
+        let digest = export.stdout.split_whitespace().find(|it| it.starts_with("sha256:"));
+        let digest = digest.unwrap_or_else(|| panic!("{export}")).trim_end_matches('`').to_owned();
+        Some(Self { near, digest })
     }
 
-    /// The root module, which calls all of them.
-    fn root(&self) -> String {
-        let git = format!("git::http://127.0.0.1:{}/net.git", self.repositories.port());
-        let archive = format!("http://127.0.0.1:{}/files/mod.zip", self.archives.port());
-        requires("p1")
-            + &call("app", &format!("{HOST}/acme/app/any"), "~> 1.0")
-            + &call("extra", &format!("{HOST}/acme/app/any//modules/extra"), "1.0.0")
-            + &call("net", &format!("{git}//modules/x?ref=v1"), "")
-            + &call("archive", &format!("{archive}//sub"), "")
+    fn import(&self, far: &mut TestContext, mirror: &str) {
+        far.env("PROVENDER_MIRROR", mirror);
+        let file = self.near.work_dir().join("update.tar");
+        far.run(["mirror", "import", file.to_str().unwrap(), "--digest", &self.digest])
+            .expect_code(0);
+        far.env_remove("PROVENDER_MIRROR");
     }
 
-    fn config(&self) -> String {
-        format!(
-            "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
-            self.registry.url("/v1/modules/"),
-            self.registry.url("/v1/providers/"),
-        )
+    /// Writes the root module and its module lock to `dir`.
+    fn check_out(&self, context: &TestContext, dir: &str) {
+        for name in ["main.tf", MODULE_LOCK] {
+            context.write(&format!("{dir}/{name}"), self.near.read(name));
+        }
+    }
+
+    fn apply_through_server(&self, server: &MirrorServer, tool: &RealTool) {
+        let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        server.configure(&mut client);
+        client.env("HTTP_PROXY", &server.url);
+        self.check_out(&client, "a");
+        let init = client.run_program(&tool.program, ["-chdir=a", "init", "-no-color"]);
+        assert!(init.code == 0 && init.stdout.contains("signed, key ID"), "{init}");
+        assert_applies(&client, "a", tool);
+        client.run(["--tool", tool.name, "-C", "a", "verify"]).expect_code(0);
+    }
+
+    fn apply_after_install(&self, far: &TestContext, mirror: &str, dir: &str, tool: &RealTool) {
+        self.check_out(far, dir);
+        far.run(["--tool", tool.name, "-C", dir, "install", "--from", mirror]).expect_code(0);
+        assert_applies(far, dir, tool);
+    }
+
+    fn apply_with_every_tool(&self, far: &mut TestContext, mirror: &str) {
+        self.import(far, mirror);
+        let server = MirrorServer::start(far, mirror);
+        for (number, tool) in terraform::all().iter().enumerate() {
+            self.apply_through_server(&server, tool);
+            self.apply_after_install(far, mirror, &number.to_string(), tool);
+        }
     }
 }
 
-fn git(dir: &Path, arguments: &[&str]) {
-    let mut command = std::process::Command::new("git");
-    let status = command.args(arguments).current_dir(dir).status();
-    assert!(status.expect("git is there").success(), "{arguments:?}");
+fn assert_applies(context: &TestContext, dir: &str, tool: &RealTool) {
+    let arguments = [&format!("-chdir={dir}"), "apply", "-auto-approve", "-no-color"];
+    let apply = context.run_program(&tool.program, arguments).expect_code(0);
+    assert!(apply.stdout.contains("Resources: 3 added"), "{apply}");
 }
 
 #[test]
-fn terraform_initialises_from_the_mirror_alone() {
-    let (Some(mut near), Some(program)) = (Fixture::without_registry(), nginx::find()) else {
-        return;
-    };
-    let origins = Origins::start(&near.context.path("tmp"));
-    let root = origins.root();
-    near.context.config(&origins.config());
-    near.context.write("root/main.tf", &root);
-    let mirror = near.context.work_dir().join("mirror");
-    let held = TcpListener::bind("127.0.0.1:0").expect("a port is free");
-    let port = held.local_addr().expect("it is bound").port();
-    let url = format!("https://127.0.0.1:{port}/");
-    let ca = CaFile::write();
-    let ca_path = ca.path().to_string_lossy().into_owned();
-    let arguments = ["mirror", "--root", "root", "--to", "mirror"];
-    let settings = ["--served-at", &url, "--served-ca", &ca_path];
-    let lock = ["-C", "root", "lock", "--modules-only"];
-    near.provender(&lock);
-    let outcome = near.provender(&[&arguments[..], &settings[..]].concat());
-    assert!(
-        outcome.stdout.contains("mirrored 5 packages") && outcome.stdout.contains("and 4 modules"),
-        "{outcome}"
-    );
-    // A second run fetches no package.
-    for server in [&*origins.registry, &origins.repositories, &origins.archives] {
-        server.clear_requests();
-    }
-    let outcome = near.provender(&[&arguments[..], &settings[..]].concat());
-    assert!(
-        outcome.stdout.contains("kept 5 packages") && outcome.stdout.contains("and 4 modules"),
-        "{outcome}"
-    );
-    let is_package = |line: &String| line.contains(".zip") || line.contains("net.git");
-    for server in [&*origins.registry, &origins.repositories, &origins.archives] {
-        let lines = server.request_lines();
-        assert!(!lines.iter().any(is_package), "{lines:?}");
-    }
-
-    drop(origins);
-    drop(held);
-    // What the file asks people to change: the place of the mirror, and ports that nothing else uses.
-    let include = fs::read_to_string(mirror.join("client/nginx.conf")).unwrap();
-    let include = include.replace("/srv/mirror", &mirror.to_string_lossy());
-    let lines = include.lines().map(|line| match line.strip_prefix('#') {
-        Some(setting) if !setting.starts_with(' ') || setting.starts_with("    ") => setting,
-        _ => line,
-    });
-    let include = lines.collect::<Vec<_>>().join("\n");
-    let names = ["127.0.0.1".to_owned()];
-    let server = Nginx::start(&program, &include, &names, port, &near.context.path("nginx"));
+fn tools_apply_from_a_directory_and_from_a_bucket_without_the_origins() {
+    let Some(delivery) = Delivery::prepare() else { return };
     let mut far = TestContext::new(env!("CARGO_BIN_EXE_provender"));
-    far.env("TF_CLI_CONFIG_FILE", mirror.join("client/terraform.rc"));
-    far.env("GIT_CONFIG_GLOBAL", mirror.join("client/gitconfig"));
-    far.env("SSL_CERT_FILE", ca.path());
-    far.write("main.tf", &root);
-    for tool in terraform::all() {
-        for left in [".terraform", ".terraform.lock.hcl"] {
-            let left = far.work_dir().join(left);
-            let _absent = fs::remove_dir_all(&left).or_else(|_| fs::remove_file(&left));
-        }
-        let run = |arguments: &[&str]| far.run_program(&tool.program, arguments).expect_code(0);
-        let init = run(&["init", "-no-color", "-input=false"]);
-        let providers = run(&["providers", "-no-color"]);
-        for name in PROVIDERS.map(|name| format!("acme/{name}")) {
-            assert!(init.stdout.contains(&name), "{init}");
-            assert!(providers.stdout.contains(&name), "{providers}");
-        }
-    }
-    // The module lock holds there, too.
-    let lock = near.context.read(&format!("root/{MODULE_LOCK}"));
-    far.write(MODULE_LOCK, &lock);
-    far.run(["verify"]).expect_code(0);
-    fs::remove_dir_all(far.work_dir().join(".terraform/modules")).unwrap();
-    far.run(["install", "--modules-only", "--locked"]).expect_code(0);
-    far.run(["lock", "--modules-only", "--upgrade", "--check"]).expect_code(0);
-    let errors = server.errors();
-    assert!(!errors.contains("[emerg]") && !errors.contains("[warn]"), "{errors}");
+    let directory = far.path("mirror");
+    delivery.apply_with_every_tool(&mut far, directory.to_str().unwrap());
+
+    let mut far = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let Some(_minio) = ExternalStore::s3(&mut far) else { return };
+    delivery.apply_with_every_tool(&mut far, "s3://mirrors/tf");
 }

@@ -34,6 +34,8 @@ mod real_lock_files;
 #[cfg(unix)]
 mod same_command_line;
 #[cfg(unix)]
+mod served_mirror;
+#[cfg(unix)]
 mod unusual_packages;
 mod unusual_releases;
 mod verify;

@@ -38,6 +38,15 @@ pub(super) fn publish(
     registry.route(&format!("{base}/{version}/module.zip"), Reply::body(zip(members)));
 }
 
+/// The `host` block for the providers and modules of a registry.
+pub(super) fn services(registry: &TestRegistry) -> String {
+    format!(
+        "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
+        registry.url("/v1/modules/"),
+        registry.url("/v1/providers/"),
+    )
+}
+
 /// A repository with one commit and a tag `v1`.
 pub(super) fn repository(dir: &Path, files: &[(&str, &str)]) {
     for (name, content) in files {
@@ -76,11 +85,7 @@ fn arrange(fixture: &mut Fixture, registry: &TestRegistry) {
     );
     let git = fixture.context.path("git");
     repository(&git, &[("main.tf", ""), ("a/main.tf", &call("up", "../", "")), ("run.sh", "x")]);
-    fixture.context.config(&format!(
-        "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
-        registry.url("/v1/modules/"),
-        registry.url("/v1/providers/"),
-    ));
+    fixture.context.config(&services(registry));
     let archive = registry.url("/plain/mod.zip");
     let git = format!("git::file://{}", git.display());
     let root = call("outer", &format!("{HOST}/acme/outer/any//modules/x"), ">= 2.0, < 3.0")
@@ -199,23 +204,5 @@ fn sources_may_have_variables_where_the_tool_allows_them() {
         }
         assert_eq!(package_requests(&registry), [""; 0], "{outcome}");
         assert_eq!((manifest(&fixture, "a"), fixture.lock("a")), (before, lock));
-    }
-}
-
-#[test]
-fn settings_of_a_mirror_of_modules_leave_the_providers_of_their_host_where_they_are() {
-    for tool in terraform::all() {
-        let builder = TestRegistry::builder().service("modules.v1", "/v1/modules/");
-        let deep = provider("acme/deep").version("1.0.0");
-        let registry = builder.provider(deep).start();
-        publish(&registry, "acme/far/any", "1.0.0", &[file("main.tf", "")]);
-        let mut fixture = Fixture::with_tool(&tool, &registry);
-        let host = format!("127.0.0.1:{}", registry.port());
-        let module = format!("{host}/acme/far/any");
-        fixture.provender(&["mirror", &module, "--to", "mirror"]);
-        let settings = fixture.context.work_dir().join("mirror/client/terraform.rc");
-        fixture.context.env("TF_CLI_CONFIG_FILE", settings);
-        fixture.root("a", &[(&format!("{host}/acme/deep"), "")]);
-        fixture.init("a");
     }
 }

@@ -77,7 +77,8 @@ fn what_terraform_does_wrong_to_a_mirror_is_named() {
     let [net, dns] = ["net", "dns"].map(|ty| format!("{HOST}/acme/{ty}"));
     fixture.root("a", &[(&net, "1.3.0-Beta1")]);
     fixture.terraform("a", &["providers", "mirror", "../mirror"]);
-    assert_eq!(problems(&fixture, &["--mirror", "mirror"]), ["stray 1.3.0-Beta1"]);
+    // Its index has the version in lower case, so no client finds the archive.
+    assert_eq!(problems(&fixture, &["--mirror", "mirror"]), ["stray -", "missing 1.3.0-beta1"]);
     fixture.root("b", &[(&dns, "1.0.0")]);
     fixture.terraform("b", &["providers", "mirror", "../poisoned"]).expect_code(1);
     assert_eq!(problems(&fixture, &["--mirror", "poisoned"]), ["leftover -"]);

@@ -47,6 +47,13 @@ pub struct Object {
     pub etag: String,
 }
 
+impl Object {
+    /// What Google compares instead of the entity tag.
+    fn generation(&self) -> String {
+        hex(self.etag.as_bytes())
+    }
+}
+
 #[derive(Default)]
 struct Objects {
     by_key: BTreeMap<String, Object>,
@@ -55,6 +62,7 @@ struct Objects {
     rejection: Option<Rejection>,
     /// Whether a header with the location of its archive is sent for a module.
     sends_location_header: bool,
+    ignores_conditions: bool,
 }
 
 impl TestBucket {
@@ -116,6 +124,11 @@ impl TestBucket {
         lock(&self.objects).sends_location_header = true;
     }
 
+    /// From now on, writes objects whatever the conditions of a request say, as Garage does.
+    pub fn ignore_conditions(&self) {
+        lock(&self.objects).ignores_conditions = true;
+    }
+
     /// Whether any multipart upload is neither completed nor aborted.
     pub fn has_open_uploads(&self) -> bool {
         !lock(&self.objects).uploads.is_empty()
@@ -168,6 +181,7 @@ impl Objects {
         let reply = Reply::file(&object.content_type, object.body.clone());
         let reply = reply.header("ETag", &object.etag).header("Last-Modified", DATE);
         let reply = reply.header("Cache-Control", &object.cache_control);
+        let reply = reply.header("x-goog-generation", &object.generation());
         if self.sends_location_header && key.ends_with("/download") {
             return reply.header("X-Terraform-Get", "./module.zip");
         }
@@ -177,8 +191,12 @@ impl Objects {
     fn write(&mut self, key: &str, request: &Request) -> Reply {
         let source = request.header("x-amz-copy-source");
         let Some(source) = source.or_else(|| request.header("x-goog-copy-source")) else {
+            if !self.ignores_conditions && !meets_conditions(self.by_key.get(key), request) {
+                return error(412, "PreconditionFailed");
+            }
             let object = object_from_request(request);
             let reply = Reply::status(200).header("ETag", &object.etag);
+            let reply = reply.header("x-goog-generation", &object.generation());
             self.by_key.insert(key.to_owned(), object);
             return reply;
         };
@@ -277,6 +295,13 @@ impl Objects {
         }
         xml(&format!("<ListBucketResult>{}</ListBucketResult>", body.concat()))
     }
+}
+
+fn meets_conditions(existing: Option<&Object>, request: &Request) -> bool {
+    let generation = existing.map_or_else(|| "0".to_owned(), Object::generation);
+    request.header("if-none-match").is_none_or(|_| existing.is_none())
+        && request.header("if-match").is_none_or(|tag| existing.is_some_and(|it| it.etag == tag))
+        && request.header("x-goog-if-generation-match").is_none_or(|it| it == generation)
 }
 
 /// The store's entity tags are digests, as those of S3 are.

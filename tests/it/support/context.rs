@@ -25,7 +25,8 @@ use super::tls::CaFile;
 /// The isolated environment. Its files are deleted on drop.
 pub struct TestContext {
     root: TempDir,
-    binary: PathBuf,
+    /// The program under test.
+    pub binary: PathBuf,
     environment: BTreeMap<OsString, OsString>,
     filters: Filters,
     /// Deleted on drop, so it must live as long as the environment that names it.
@@ -34,16 +35,19 @@ pub struct TestContext {
 
 impl TestContext {
     /// A new context for `binary`: `env!("CARGO_BIN_EXE_provender")` in tests, [`built_binary`] in
-    /// examples.
+    /// examples. `PROVENDER_TEST_BINARY` names another binary to test, such as a release build.
     pub fn new(binary: impl Into<PathBuf>) -> Self {
+        let binary: PathBuf = binary.into();
+        let is_ours = binary.file_stem().is_some_and(|it| it == "provender");
+        let other = env::var_os("PROVENDER_TEST_BINARY").filter(|_| is_ours);
+        let binary = other.map_or(binary, PathBuf::from);
         let root =
             TempDir::with_prefix("provender-test-").expect("a temporary directory can be made");
         let ca = CaFile::write();
         let mut filters = Filters::default();
         filters.add_path(root.path(), "[TEMP]");
         filters.add_path(ca.path(), "[CA]");
-        let mut context =
-            Self { root, binary: binary.into(), environment: BTreeMap::new(), filters, ca };
+        let mut context = Self { root, binary, environment: BTreeMap::new(), filters, ca };
         for directory in ["home", "place", "cache", "tmp", "bin"] {
             fs::create_dir(context.path(directory)).expect("the temporary directory can be filled");
         }

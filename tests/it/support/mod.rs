@@ -13,12 +13,14 @@
 //! | `directory` | a directory served as a plain web server would |
 //! | `archive`, `signing` | provider zips with their hashes; throw-away OpenPGP keys |
 //! | `provider`, `release`, `registry` | provider specs, their signed files, the registry |
+//! | `module_origins` | a registry module, an archive and a git repository |
 //! | `vectors` | registries described by the conformance vectors |
 //! | `bucket` | an object store that speaks the protocol of S3 |
 //! | `oci` | an OCI registry |
 //! | `oauth` | an authorization server that checks PKCE, and a browser for it |
 //! | `interactive` | a running program that prompts for input |
 //! | `nginx`, `external_store` | a real web server; real object stores |
+//! | `serve` | a running `provender serve`, and a raw HTTP client |
 //! | `programs` | finding other programs, and reporting what is skipped without them |
 //! | `keyring_session` | a desktop session with its own keyring |
 //! | `context`, `process`, `filter`, `tree`, `terraform` | running programs, checking results |
@@ -38,6 +40,7 @@ pub mod fault;
 pub mod filter;
 pub mod interactive;
 pub mod keyring_session;
+pub mod module_origins;
 #[cfg(unix)]
 pub mod nginx;
 pub mod oauth;
@@ -50,6 +53,7 @@ pub mod release;
 pub mod reply;
 pub mod request;
 pub mod script;
+pub mod serve;
 pub mod server;
 pub mod signing;
 pub mod state;

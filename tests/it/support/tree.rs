@@ -46,8 +46,6 @@ fn list_entries(root: &Path, describe: &dyn Fn(&[u8]) -> String) -> Vec<String> 
     if root.is_dir() {
         walk(root, "", describe, &mut lines);
     }
-    // Bookkeeping files of a mirror, which change with every run.
-    lines.retain(|line| !line.starts_with("wanted/"));
     lines.sort();
     lines
 }

@@ -19,13 +19,13 @@ pub struct VerifyArgs {
     /// Mirror to verify: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the
     /// https URL of a network mirror
     ///
-    /// Without a lock file, verifies a directory offline: every package is checked against its
-    /// index, its SHA256SUMS document and the signature, and missing and unexpected files are
-    /// reported. With a lock file, checks that every locked provider is in the mirror for each
-    /// platform and has a locked hash. Packages of a network mirror are downloaded for this check,
-    /// then deleted.
-    #[arg(long, value_name = "DIR|URL", conflicts_with = "registry", value_parser = NonEmptyStringValueParser::new())]
-    pub mirror: Option<String>,
+    /// Without a lock file, verifies the mirror without asking its origins: every package against
+    /// its catalog and the publisher's signature, and every index file against the catalog. With a
+    /// lock file, checks that every locked provider is in the mirror for each platform and has a
+    /// locked hash. Without a value, uses `PROVENDER_MIRROR` or `mirror` in `provender.hcl`.
+    #[arg(long, value_name = "DIR|URL", num_args = 0..=1, conflicts_with = "registry", value_parser = NonEmptyStringValueParser::new())]
+    #[expect(clippy::option_option, reason = "the flag and its value are both optional")]
+    pub mirror: Option<Option<String>>,
 
     /// Check that every locked hash belongs to a published package; use this for pull requests
     ///
@@ -49,8 +49,7 @@ pub struct VerifyArgs {
 
     /// Skip the `h1` hashes of packages in a mirror
     ///
-    /// Computes only the digests of archives. `h1` hashes are still computed for unpacked packages,
-    /// and for archives that have no other hash.
+    /// Computes only the digests of archives, unless an index has no other hash than `h1`.
     #[arg(long, requires = "mirror", conflicts_with_all = ["lock", "recursive"])]
     pub quick: bool,
 
@@ -67,9 +66,9 @@ pub struct VerifyArgs {
 
     /// Repair what can be repaired, then verify again; lock files are never changed
     ///
-    /// In a mirror directory, downloads packages again if they are damaged, missing or no longer
-    /// verified, rebuilds indexes from verified packages, and deletes hidden leftovers of
-    /// `terraform providers mirror` and damaged packages that it cannot download. In a root module, reinstalls providers and modules that are
+    /// In a mirror, downloads damaged and missing packages again, rewrites index files, and deletes
+    /// leftovers of interrupted runs and damaged packages that it cannot download.
+    /// In a root module, reinstalls providers and modules that are
     /// missing or have wrong hashes, at their locked versions, and makes plugins executable again.
     #[arg(long, conflicts_with = "registry")]
     pub fix: bool,

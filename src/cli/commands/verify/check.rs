@@ -2,72 +2,50 @@
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
-use std::path::Path;
 use std::sync::Arc;
 use std::thread;
 
 use crate::address::Tool;
-use crate::cli::args::has_file_access;
 use crate::cli::commands::verify::args::VerifyArgs;
 use crate::cli::commands::verify::target::{NamedRoot, VerifyTarget};
 use crate::cli::output::ProgressReporter;
 use crate::cli::session::{Clients, Session, SourceSelection, clients_by_tool, parse_platforms};
 use crate::diagnostic::Diagnostic;
-use crate::mirror::{
-    ArchiveHashCache, MirrorStore, MirrorToVerify, TrustPolicy, VerifyDepth, VerifyMirrorError,
-    VerifyMirrorRequest, pause_mirror, verify_mirror, verify_mirrored,
+use crate::mirror::Mirror;
+use crate::mirror::trust::TrustPolicy;
+use crate::mirror::verify::{
+    LockCheck, Repairs, VerifyDepth, VerifyMirrorRequest, verify_mirror, verify_mirrored,
 };
 use crate::project::{
     LockFileLocation, RootContext, VerifyInstalledRequest, VerifyLocksRequest,
     VerifyPublishedRequest, verify_installed, verify_published,
 };
-use crate::provider::{AcceptedLayouts, ProviderFetcher, SignaturePolicy};
+use crate::provider::{AcceptedLayouts, SignaturePolicy};
 use crate::report::VerifyReport;
 use crate::settings::temp_dir;
 
 impl VerifyArgs {
-    /// Verifies the target. Another process may be changing a mirror, so after a failure this waits
-    /// for that process and verifies again.
-    pub(super) async fn verify_consistently(
+    /// Verifies the target. The repairs are those of a mirror that is verified by itself.
+    pub(super) async fn check(
         &self,
         session: &Session<'_>,
-        target: &VerifyTarget<'_>,
+        target: &VerifyTarget,
         reporter: &ProgressReporter,
-    ) -> Result<VerifyReport, Diagnostic> {
-        let known = ArchiveHashCache::default();
-        let verification = self.verify_once(session, target, reporter, &known).await;
-        let is_ok = match &verification {
-            Ok(verification) => verification.exit_code().is_none(),
-            Err(error) => !matches!(error, VerifyMirrorError::NoMirror(_)),
-        };
-        let Some(store) = target.store(session).filter(|_| !is_ok) else {
-            return Ok(verification?);
-        };
-        match pause_mirror(&store, reporter).await {
-            Some(_pause) => Ok(self.verify_once(session, target, reporter, &known).await?),
-            None => Ok(verification?),
-        }
-    }
-
-    async fn verify_once(
-        &self,
-        session: &Session<'_>,
-        target: &VerifyTarget<'_>,
-        reporter: &ProgressReporter,
-        known: &ArchiveHashCache,
-    ) -> Result<VerifyReport, VerifyMirrorError> {
-        match target {
-            VerifyTarget::Installed(modules) => {
-                Ok(self.check_installed(session, modules, reporter).await?)
+    ) -> Result<(VerifyReport, Repairs), Diagnostic> {
+        let report = match target {
+            VerifyTarget::Installed(roots) => self.check_installed(session, roots, reporter).await,
+            VerifyTarget::Mirror(mirror) => {
+                return verify_mirror(&self.mirror_request(session, mirror)?, reporter).await;
             }
-            VerifyTarget::Mirror(store) => self.check_mirror(session, store, reporter, known).await,
-            VerifyTarget::Locks(locks, mirror) => {
-                Ok(self.check_locks_against_mirror(session, locks, mirror, reporter).await?)
+            VerifyTarget::Locks { locks, location, mirror } => {
+                let mirror = mirror.as_ref();
+                self.check_locks_against_mirror(session, locks, location, mirror, reporter).await
             }
             VerifyTarget::Published(locks, roots) => {
-                Ok(self.check_locks_against_registries(session, locks, roots, reporter).await?)
+                self.check_locks_against_registries(session, locks, roots, reporter).await
             }
-        }
+        };
+        Ok((report?, Repairs::default()))
     }
 
     async fn check_installed(
@@ -95,24 +73,27 @@ impl VerifyArgs {
         &self,
         session: &Session<'_>,
         locks: &[LockFileLocation],
-        mirror: &str,
+        location: &str,
+        mirror: Option<&Mirror>,
         reporter: &ProgressReporter,
     ) -> Result<VerifyReport, Diagnostic> {
-        let clients = session.clients(SourceSelection::Mirror(mirror, AcceptedLayouts::Any))?;
-        let signatures = self.signature_policy();
-        let fetcher = ProviderFetcher { signatures, ..clients.fetcher(reporter, None) };
+        let clients = session.clients(match mirror {
+            Some(_) => SourceSelection::Mirror(location, AcceptedLayouts::Any),
+            None => SourceSelection::NetworkMirror(location),
+        })?;
         let request = VerifyLocksRequest {
             locks: locks.to_vec(),
             platforms: session.platforms(&self.platform)?,
-            jobs: if has_file_access(mirror) { hashing_jobs(session) } else { session.jobs },
+            jobs: if mirror.is_some() { hashing_jobs(session) } else { session.jobs },
         };
-        let location = if has_file_access(mirror) {
-            let store = session.existing_mirror(Path::new(mirror))?;
-            MirrorToVerify::Directory(store.with_trust_policy(self.trust_policy(session)?))
-        } else {
-            MirrorToVerify::Network { temp_dir: temp_dir(session.environment) }
+        let check = LockCheck {
+            source: &*clients.source,
+            fetcher: &clients.fetcher(reporter, None),
+            mirror,
+            trust: &self.trust_policy(session)?,
+            temp_dir: temp_dir(session.environment),
         };
-        Ok(verify_mirrored(&*clients.source, &fetcher, &request, &location).await)
+        Ok(verify_mirrored(&check, &request).await)
     }
 
     async fn check_locks_against_registries(
@@ -139,35 +120,26 @@ impl VerifyArgs {
         Ok(verify_published(&*clients.source, &fetcher, request).await)
     }
 
-    async fn check_mirror(
+    fn mirror_request(
         &self,
         session: &Session<'_>,
-        store: &MirrorStore,
-        reporter: &ProgressReporter,
-        known: &ArchiveHashCache,
-    ) -> Result<VerifyReport, VerifyMirrorError> {
-        let request = VerifyMirrorRequest {
-            store: store.clone().with_trust_policy(self.trust_policy(session)?),
-            known: known.clone(),
+        mirror: &Mirror,
+    ) -> Result<VerifyMirrorRequest, Diagnostic> {
+        Ok(VerifyMirrorRequest {
+            mirror: mirror.clone(),
+            trust: Arc::new(self.trust_policy(session)?),
             depth: if self.quick { VerifyDepth::Digests } else { VerifyDepth::Contents },
             signatures: self.signature_policy(),
             jobs: hashing_jobs(session),
-        };
-        verify_mirror(&request, reporter).await
+        })
     }
 
-    pub(super) fn trust_policy(
-        &self,
-        session: &Session<'_>,
-    ) -> Result<Arc<TrustPolicy>, Diagnostic> {
+    pub(super) fn trust_policy(&self, session: &Session<'_>) -> Result<TrustPolicy, Diagnostic> {
         let signers = session.signer_files(self.known_keys.as_deref());
         if let Some(file) = &signers.named {
             file.read_existing()?;
         }
-        // Other commands accept mirrors without signatures, as the tools do, but a check must
-        // report what cannot be verified.
-        let rules = session.trust_policy(session.tool, &signers)?;
-        Ok(Arc::new(rules.prefer_explicit_keys().strict()))
+        session.trust_policy(session.tool, &signers)
     }
 
     fn signature_policy(&self) -> SignaturePolicy {

@@ -1,28 +1,27 @@
 //! `verify --fix`: repairs mirrors and reinstalls packages.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use crate::address::Platform;
 use crate::cli::commands::verify::target::NamedRoot;
 use crate::cli::output::ProgressReporter;
-use crate::cli::session::{Session, SourceSelection, clients_by_tool};
+use crate::cli::session::{Clients, Session, SourceSelection, clients_by_tool};
 use crate::configuration::RootModule;
 use crate::diagnostic::Diagnostic;
 use crate::http::DownloadPurpose;
 use crate::lockfile::LOCK_FILE_NAME;
-use crate::mirror::{
-    FixMirrorRequest, MirrorModulesRequest, MirrorStore, MissingPackages, TrustPolicy, fix_mirror,
-    fix_modules,
-};
+use crate::mirror::Mirror;
+use crate::mirror::providers::{PresentCheck, ProviderMirror, ProviderOptions};
+use crate::mirror::trust::TrustPolicy;
+use crate::mirror::verify::{MirrorRepairer, Repairs};
 use crate::project::{DependencyScope, InstallRequest, RootsSummary, install_roots};
-use crate::provider::LockMode;
+use crate::provider::{LockMode, ProviderFetcher};
 use crate::report::{Finding, Fixability, Summary, VerifyReport};
 use crate::settings::temp_dir;
 
 pub(crate) struct Fixer<'a> {
     pub(crate) session: &'a Session<'a>,
-    pub(crate) rules: Arc<TrustPolicy>,
+    pub(crate) trust: TrustPolicy,
     pub(crate) reporter: &'a ProgressReporter,
 }
 
@@ -30,37 +29,51 @@ impl Fixer<'_> {
     /// Repairs the providers and modules of a mirror. Returns the errors of those that failed.
     pub(crate) async fn repair_mirror(
         &self,
-        store: &MirrorStore,
-        missing: MissingPackages,
+        mirror: &Mirror,
+        repairs: Repairs,
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
+        let (clients, cache) =
+            (self.origins(DownloadPurpose::Repair)?, self.session.existing_cache());
+        let fetcher = clients.fetcher(self.reporter, cache.as_ref());
+        let repairer = MirrorRepairer {
+            mirror,
+            trust: &self.trust,
+            providers: &self.provider_mirror(mirror, &clients, &fetcher),
+            modules: &clients.modules,
+            temp_dir: &temp_dir(self.session.environment),
+        };
+        Ok(repairer.apply(repairs).await)
+    }
+
+    /// Mirrors the locked packages that are missing or damaged in a mirror.
+    pub(crate) async fn add_locked_packages(
+        &self,
+        mirror: &Mirror,
         verification: &VerifyReport,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let purpose = match missing {
-            MissingPackages::Recorded => DownloadPurpose::Repair,
-            // The packages to download are named by the user's lock files.
-            MissingPackages::All => DownloadPurpose::Publish,
-        };
-        let clients =
-            self.session.clients_for_purpose(purpose, SourceSelection::Registries, None)?;
-        let cache = self.session.existing_cache();
+        let (clients, cache) =
+            (self.origins(DownloadPurpose::Publish)?, self.session.existing_cache());
         let fetcher = clients.fetcher(self.reporter, cache.as_ref());
-        let request = FixMirrorRequest {
-            // A clone would keep the mirror marked as being changed until the program ends.
-            store: MirrorStore::from_tree(Arc::clone(store.tree()))
-                .with_trust_policy(Arc::clone(&self.rules)),
-            signers: self.session.signer_files(None),
-            missing,
-            tool: self.session.tool,
-            jobs: self.session.jobs,
-        };
-        let mut failures = fix_mirror(&*clients.source, &fetcher, &request, verification).await;
-        let temporary = temp_dir(self.session.environment);
-        let modules_request =
-            MirrorModulesRequest::empty(self.session.tool, self.session.jobs, temporary);
-        let (resolver, store) = (&clients.modules, &request.store);
-        failures.extend(
-            fix_modules(resolver, store, self.reporter, &modules_request, verification).await,
-        );
-        Ok(failures)
+        let fixable =
+            verification.remaining().filter(|it| it.fixability() == Fixability::Automatic);
+        let packages = fixable.filter_map(Finding::package).collect();
+        let providers = self.provider_mirror(mirror, &clients, &fetcher);
+        Ok(collect_errors(providers.mirror_packages(packages).await))
+    }
+
+    fn origins(&self, purpose: DownloadPurpose) -> Result<Clients, Diagnostic> {
+        self.session.clients_for_purpose(purpose, SourceSelection::Registries, None)
+    }
+
+    fn provider_mirror<'a>(
+        &'a self,
+        mirror: &'a Mirror,
+        clients: &'a Clients,
+        fetcher: &'a ProviderFetcher<'a>,
+    ) -> ProviderMirror<'a> {
+        let (check, jobs) = (PresentCheck::Bytes, self.session.jobs);
+        let options = ProviderOptions { check, jobs, ..ProviderOptions::default() };
+        ProviderMirror { mirror, source: &*clients.source, fetcher, trust: &self.trust, options }
     }
 
     /// Reinstalls the providers and modules with findings, as locked, without changing the lock

@@ -5,45 +5,34 @@ use std::path::{Path, PathBuf};
 
 use crate::cli::args::{has_file_access, truncate_url};
 use crate::cli::commands::verify::args::VerifyArgs;
-use crate::cli::session::{SearchMode, Session, find_root_modules};
+use crate::cli::session::{MirrorAccess, SearchMode, Session, find_root_modules};
 use crate::configuration::RootModule;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::fs::real_path;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use crate::mirror::MirrorStore;
+use crate::mirror::Mirror;
 use crate::project::{LockFileLocation, discover_root_modules, requires_providers};
 
 /// A root module, with its name in reports.
 pub(super) type NamedRoot = (Option<String>, RootModule);
 
 /// What is verified, and against what.
-pub(super) enum VerifyTarget<'a> {
+pub(super) enum VerifyTarget {
     /// Root modules, each with its lock file and installed packages.
     Installed(Vec<NamedRoot>),
     /// A mirror, checked for consistency.
-    Mirror(MirrorStore),
-    /// Lock files, compared with a mirror.
-    Locks(Vec<LockFileLocation>, &'a str),
+    Mirror(Mirror),
+    /// Lock files, compared with the mirror at `location`. A network mirror is not opened.
+    Locks { locks: Vec<LockFileLocation>, location: String, mirror: Option<Mirror> },
     /// Lock files and the root modules with a module lock, compared with what is published.
     Published(Vec<LockFileLocation>, Vec<NamedRoot>),
 }
 
-impl VerifyTarget<'_> {
+impl VerifyTarget {
     pub(super) fn has_signatures(&self) -> bool {
         match self {
             Self::Mirror(_) | Self::Published(..) => true,
-            Self::Installed(_) | Self::Locks(..) => false,
-        }
-    }
-
-    /// The mirror, if its files can be read from here.
-    pub(super) fn store(&self, session: &Session<'_>) -> Option<MirrorStore> {
-        match self {
-            Self::Mirror(store) => Some(store.clone()),
-            Self::Locks(_, mirror) if has_file_access(mirror) => {
-                session.existing_mirror(Path::new(mirror)).ok()
-            }
-            Self::Installed(_) | Self::Locks(..) | Self::Published(..) => None,
+            Self::Installed(_) | Self::Locks { .. } => false,
         }
     }
 
@@ -52,23 +41,19 @@ impl VerifyTarget<'_> {
     pub(super) fn is_repairable(&self) -> bool {
         match self {
             Self::Installed(_) | Self::Mirror(_) => true,
-            Self::Locks(_, mirror) => has_file_access(mirror),
+            Self::Locks { mirror, .. } => mirror.is_some(),
             Self::Published(..) => false,
         }
     }
 }
 
 impl VerifyArgs {
-    pub(super) async fn resolve_target<'a>(
-        &'a self,
+    pub(super) async fn resolve_target(
+        &self,
         session: &Session<'_>,
-    ) -> Result<VerifyTarget<'a>, Diagnostic> {
+    ) -> Result<VerifyTarget, Diagnostic> {
         Ok(match &self.mirror {
-            Some(mirror) if self.has_lock_targets() => {
-                let roots = self.root_modules(session, SearchMode::Strict).await?;
-                VerifyTarget::Locks(self.lock_file_locations(session, &roots), mirror)
-            }
-            Some(mirror) => VerifyTarget::Mirror(open_mirror(session, mirror)?),
+            Some(given) => self.mirror_target(session, given.as_deref()).await?,
             None if self.registry => {
                 let mut roots = self.root_modules(session, SearchMode::Strict).await?;
                 roots.extend(self.find_hidden_roots(session, &roots).await?);
@@ -81,6 +66,39 @@ impl VerifyArgs {
             }
             None => VerifyTarget::Installed(self.root_modules(session, SearchMode::Lenient).await?),
         })
+    }
+
+    async fn mirror_target(
+        &self,
+        session: &Session<'_>,
+        given: Option<&str>,
+    ) -> Result<VerifyTarget, Diagnostic> {
+        let access = if self.fix { MirrorAccess::Write } else { MirrorAccess::Read };
+        let location = session.required_mirror(given, access, "--mirror")?;
+        let mirror = if has_file_access(&location) {
+            Some(session.existing_mirror(&location).await?)
+        } else {
+            None
+        };
+        let url = truncate_url(&location);
+        match mirror {
+            None if self.fix => Err(ExitCode::Usage
+                .error(format!("`--fix` cannot repair `{url}`, because it is a URL"))
+                .hint(hint!(
+                    "on the server, run ",
+                    retry["verify", "--mirror", "DIR", "--fix"],
+                    " with the directory that it serves"
+                ))),
+            mirror if self.has_lock_targets() => {
+                let roots = self.root_modules(session, SearchMode::Strict).await?;
+                let locks = self.lock_file_locations(session, &roots);
+                Ok(VerifyTarget::Locks { locks, location, mirror })
+            }
+            Some(mirror) => Ok(VerifyTarget::Mirror(mirror)),
+            None => Err(ExitCode::Usage
+                .error(format!("`{url}` is a URL, which can only be verified against a lock file"))
+                .hint("add the lock file: `--lock .terraform.lock.hcl`")),
+        }
     }
 
     fn has_lock_targets(&self) -> bool {
@@ -178,15 +196,4 @@ impl VerifyArgs {
         let root = |(dir, name)| (name, session.root_module(dir, session.tool_choice()));
         Ok(dirs.into_iter().map(root).collect())
     }
-}
-
-/// The mirror to verify without a lock file.
-fn open_mirror(session: &Session<'_>, mirror: &str) -> Result<MirrorStore, Diagnostic> {
-    if !has_file_access(mirror) {
-        let mirror = truncate_url(mirror);
-        return Err(ExitCode::Usage
-            .error(format!("`{mirror}` is a URL, which can only be verified against a lock file"))
-            .hint("add the lock file: `--lock .terraform.lock.hcl`"));
-    }
-    session.existing_mirror(Path::new(mirror))
 }

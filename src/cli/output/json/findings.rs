@@ -76,7 +76,7 @@ impl JsonFinding {
             address: subject.address(),
             version: subject.version_text(),
             platform: subject.platform.as_ref().map(ToString::to_string),
-            key: subject.module.as_ref().map(|module| module.key.clone()),
+            key: subject.module_key().cloned(),
             path: finding.path.as_ref().map(|path| path.display().to_string()),
             got: finding.actual.clone(),
             expected: finding.expected.clone(),

@@ -8,5 +8,5 @@ mod report;
 
 pub use cache::CacheReport;
 pub(crate) use outdated::{HeldBackJson, OutdatedJsonRow};
-pub(crate) use report::{JsonPackage, ListedRow, MirroredRow};
+pub(crate) use report::{JsonPackage, ListedRow};
 pub use report::{JsonReport, VersionRow};

@@ -1,8 +1,9 @@
 //! The result as one JSON document on stdout (`--json`). Fields are never removed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
+use jiff::civil::Date;
 use serde::Serialize;
 
 use crate::cli::output::error_report::ErrorReport;
@@ -11,9 +12,11 @@ use crate::cli::output::json::findings::JsonFindings;
 use crate::cli::output::json::outdated::OutdatedJsonRow;
 use crate::cli::output::text::{CredentialsRow, ExplanationReport, JsonExplanation};
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::Yanked;
+use crate::mirror::Status;
+use crate::mirror::list::{ListedEntry, Listing};
+use crate::mirror::transfer::Export;
 use crate::project::{RootOutcome, RootsSummary};
-use crate::report::{Action, ModuleOutcome, PackageOutcome, Summary, VerifyReport};
+use crate::report::{Action, ModuleOutcome, PackageOutcome, PolicyOutcome, Summary, VerifyReport};
 use crate::signature::Verdict;
 
 /// The document that `--json` prints. All commands have `packages` and `summary`; the other fields
@@ -31,6 +34,8 @@ pub struct JsonReport {
     listed: Option<Vec<ListedRow>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     mirrored: Option<Vec<MirroredRow>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    policy: Vec<PolicyRow>,
     #[serde(skip_serializing_if = "Option::is_none")]
     outdated: Option<Vec<OutdatedJsonRow>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -41,6 +46,8 @@ pub struct JsonReport {
     findings: Option<JsonFindings>,
     #[serde(skip_serializing_if = "Option::is_none")]
     explanation: Option<JsonExplanation>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    export: Option<JsonExport>,
     summary: JsonSummary,
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<JsonError>,
@@ -57,17 +64,27 @@ pub struct VersionRow {
     pub platforms: Vec<String>,
 }
 
-/// An element of `mirrored`: a version in a mirror, whether clients can see it or not.
+/// An element of `mirrored`: an entry of a mirror, whether clients can see it or not.
 #[derive(Debug, Serialize)]
-pub struct MirroredRow {
-    pub address: String,
-    pub version: String,
-    pub signed: Option<Timestamp>,
-    /// The day on which `mirror` last requested it, as `YYYY-MM-DD` in UTC.
-    pub wanted: Option<String>,
+struct MirroredRow {
+    address: String,
+    version: Option<String>,
+    status: Status,
+    size: u64,
+    signed: Option<Timestamp>,
+    /// The day on which `mirror` last requested it, in UTC.
+    wanted: Option<Date>,
     /// The root modules, files and modules that require it.
-    pub wanted_by: Vec<String>,
-    pub withheld: Option<Yanked>,
+    wanted_by: BTreeSet<String>,
+}
+
+/// An element of `policy`: a version that a mirror denies, holds back or allows again.
+#[derive(Debug, Serialize)]
+struct PolicyRow {
+    address: String,
+    version: String,
+    decision: &'static str,
+    message: String,
 }
 
 /// An element of `listed`: the locked and installed versions of a provider or module.
@@ -104,6 +121,15 @@ pub struct JsonPackage {
     size: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<JsonError>,
+}
+
+/// The result of `mirror export`.
+#[derive(Debug, Serialize)]
+struct JsonExport {
+    /// `sha256:HEX`; `None` if nothing is new.
+    digest: Option<String>,
+    packages: usize,
+    bytes: u64,
 }
 
 /// A root module, with `--recursive`.
@@ -164,6 +190,7 @@ impl JsonReport {
                 ..JsonSummary::from_packages(&packages)
             },
             packages,
+            policy: summaries.iter().flat_map(|it| &it.policy).map(PolicyRow::new).collect(),
             error: most_serious_error(errors),
             ..Self::empty(command)
         }
@@ -208,8 +235,15 @@ impl JsonReport {
         Self { listed: Some(rows), ..Self::empty("list") }
     }
 
-    pub fn from_mirror(summary: &Summary, rows: Vec<MirroredRow>) -> Self {
-        Self { mirrored: Some(rows), ..Self::from_summary("list", summary) }
+    pub(crate) fn from_mirror(command: &'static str, listing: &Listing) -> Self {
+        let rows = listing.entries.iter().map(MirroredRow::new).collect();
+        Self { mirrored: Some(rows), ..Self::from_summary(command, &listing.summary) }
+    }
+
+    pub(crate) fn from_export(export: &Export) -> Self {
+        let digest = export.digest.map(|digest| format!("sha256:{digest}"));
+        let export = JsonExport { digest, packages: export.packages, bytes: export.bytes };
+        Self { export: Some(export), ..Self::empty("mirror") }
     }
 
     pub fn from_credentials(command: &'static str, credentials: Vec<CredentialsRow>) -> Self {
@@ -253,11 +287,13 @@ impl JsonReport {
             versions: None,
             listed: None,
             mirrored: None,
+            policy: Vec::new(),
             outdated: None,
             cache: None,
             credentials: None,
             findings: None,
             explanation: None,
+            export: None,
             summary: JsonSummary::default(),
             error: None,
         }
@@ -322,6 +358,27 @@ impl JsonPackage {
     fn all_in(summary: &Summary) -> impl Iterator<Item = Self> {
         let packages = summary.packages.iter().map(Self::from_provider);
         packages.chain(summary.modules.iter().map(Self::from_module))
+    }
+}
+
+impl MirroredRow {
+    fn new(entry: &ListedEntry) -> Self {
+        Self {
+            address: entry.name.clone(),
+            version: entry.version.clone(),
+            status: entry.status.clone(),
+            size: entry.size,
+            signed: entry.signed,
+            wanted: entry.requested,
+            wanted_by: entry.required_by.clone(),
+        }
+    }
+}
+
+impl PolicyRow {
+    fn new(outcome: &PolicyOutcome) -> Self {
+        let PolicyOutcome { address, version, decision, description } = outcome.clone();
+        Self { address, version, decision: decision.name(), message: description }
     }
 }
 

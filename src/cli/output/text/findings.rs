@@ -138,7 +138,7 @@ fn stacked_lines(finding: &Finding, width: Option<usize>) -> Vec<String> {
 
 fn detail_lines(finding: &Finding, width: Option<usize>) -> Vec<String> {
     let path = finding.path.as_ref().map(|path| path.display().to_string());
-    let key = finding.subject.module.as_ref().map(|module| &module.key);
+    let key = finding.subject.module_key();
     let details = [
         ("module: ", key),
         ("path: ", path.as_ref()),

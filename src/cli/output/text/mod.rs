@@ -6,6 +6,7 @@ mod cache;
 mod credentials;
 mod explain;
 mod findings;
+mod mirror;
 mod outdated;
 mod summary;
 
@@ -13,5 +14,6 @@ pub(crate) use cache::{cache_finding_line, cache_lines, cache_totals, cached_mod
 pub(crate) use credentials::{CredentialsRow, login_lines, logout_lines, status_lines};
 pub(crate) use explain::{ExplanationReport, HostReport, JsonExplanation, explanation_lines};
 pub(crate) use findings::{finding_lines, verification_line};
+pub(crate) use mirror::{mirror_lines, prune_lines};
 pub(crate) use outdated::OutdatedTable;
-pub(crate) use summary::{SummaryFormat, plan_lines, plan_lines_with};
+pub(crate) use summary::{SummaryFormat, plan_lines};

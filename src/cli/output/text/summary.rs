@@ -41,7 +41,11 @@ const MAX_ROOT_LIST_LEN: usize = 30;
 impl SummaryFormat {
     /// The summary of a run, e.g. `mirrored 3 packages (12.0 MiB) and 1 module, 2 failures`.
     pub(crate) fn lines(self, summary: &Summary) -> Lines {
-        self.lines_for_roots(&[(None, summary)])
+        let mut lines = policy_lines(summary);
+        if summary.policy.is_empty() || !self.parts(&[summary]).is_empty() {
+            lines.extend(self.lines_for_roots(&[(None, summary)]));
+        }
+        lines
     }
 
     /// The summary of a run over several root modules, with `-v` after one for each.
@@ -138,6 +142,19 @@ impl SummaryFormat {
     }
 }
 
+/// One line for the versions of each address that were denied, held back or allowed for one reason.
+fn policy_lines(summary: &Summary) -> Lines {
+    let mut groups: BTreeMap<_, Vec<String>> = BTreeMap::new();
+    for it in &summary.policy {
+        groups.entry((&it.address, &it.description)).or_default().push(it.version.clone());
+    }
+    let line = |((address, description), versions): (_, Vec<String>)| {
+        let verb = if versions.len() == 1 { "is" } else { "are" };
+        format!("`{address}` {} {verb} {description}", format_list(&versions))
+    };
+    groups.into_iter().map(line).collect()
+}
+
 fn join_parts(parts: &[String]) -> String {
     if parts.is_empty() { "nothing to do".to_owned() } else { parts.join(", ") }
 }
@@ -163,26 +180,15 @@ fn written_lines(summaries: &[(Option<&str>, &Summary)]) -> Vec<String> {
 
 /// The plan of a dry run as a table. Unknown sizes are shown as `?`.
 pub(crate) fn plan_lines(summary: &Summary) -> Lines {
-    plan_lines_with(summary, &[], |_| Vec::new())
-}
-
-/// Like [`plan_lines`], with extra columns for provider packages.
-pub(crate) fn plan_lines_with(
-    summary: &Summary,
-    extra_headers: &[&str],
-    extra_cells: impl Fn(&PackageId) -> Vec<String>,
-) -> Lines {
-    let headers = ["action", "address", "version", "platform", "size"];
-    let mut table = Table::new(&[&headers, extra_headers].concat());
+    let mut table = Table::new(&["action", "address", "version", "platform", "size"]);
     for outcome in &summary.packages {
-        let cells = vec![
+        table.add_row(vec![
             plan_verb(outcome.action).to_owned(),
             outcome.id.addr.to_string(),
             outcome.id.version.to_string(),
             outcome.id.platform.to_string(),
             outcome.size.map_or_else(|| "?".to_owned(), format_bytes),
-        ];
-        table.add_row([cells, extra_cells(&outcome.id)].concat());
+        ]);
     }
     for outcome in &summary.modules {
         table.add_row(vec![

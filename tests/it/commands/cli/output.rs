@@ -109,11 +109,11 @@ fn errors_as_json() {
 #[test]
 fn usage_errors_as_json() {
     let fixture = Fixture::standard();
-    let outcome = fixture.run(["mirror", "--json", NET]).expect_code(2);
+    let outcome = fixture.run(["versions", "--json"]).expect_code(2);
     let document = outcome.json();
     assert_eq!(document["error"]["kind"], "usage");
     assert_eq!(document["error"]["exit_code"], 2);
-    let message = "the following required arguments were not provided: --to <DEST>";
+    let message = "the following required arguments were not provided: <ADDRESS>";
     assert_eq!(document["error"]["message"], message);
     assert_eq!(outcome.stderr, "");
     let help = fixture.run(["--json", "--help"]).expect_code(0);

@@ -193,8 +193,6 @@ fn modules_of_the_file_are_mirrored_with_their_own_count() {
         let line = format!("mirrored module `{app}` {version}\n");
         assert!(outcome.stderr.contains(&line), "{outcome}");
     }
-    let outcome = fixture.mirror(["--from", "mirror", &app]).expect_code(2);
-    assert!(outcome.stderr.contains("`--from` works only for providers"), "{outcome}");
 }
 
 #[test]
@@ -234,7 +232,9 @@ fn a_denied_version_is_never_a_new_choice() {
     let outcome = fixture.run(["outdated", "--check", "--all"]);
     assert_denial_reported(&outcome);
     assert!(!outcome.stdout.contains("2.1.0"), "{outcome}");
-    assert_denial_reported(&fixture.mirror([NET]));
+    let outcome = fixture.mirror([NET]).expect_code(0);
+    let line = format!("`{NET}` 2.1.0 is denied: deletes buckets\n");
+    assert!(outcome.stdout.starts_with(&line) && !outcome.stderr.contains("warning"), "{outcome}");
     assert_eq!(mirrored_archives(&fixture, "net"), [format!("2.0.0_{LINUX}")]);
     assert_denial_reported(&fixture.install(["--dir", "providers", NET]));
     assert_denial_reported(&fixture.run(["explain", "--platform", LINUX, NET]));

@@ -198,8 +198,7 @@ fn a_repository_moves_from_one_tool_to_the_other_and_back() {
 #[test]
 fn one_mirror_serves_both_tools() {
     let fixture = Fixture::new();
-    let arguments =
-        ["--to", "mirror", "--platform", LINUX, "--tool", "both", "--served-at", "https://m.test/"];
+    let arguments = ["--to", "mirror", "--platform", LINUX, "--tool", "both"];
     let outcome =
         fixture.cx.run(["mirror", "hashicorp/net"].into_iter().chain(arguments)).expect_code(0);
     assert_eq!(fixture.detected_choice(&outcome), ("both", false), "{outcome}");
@@ -207,18 +206,6 @@ fn one_mirror_serves_both_tools() {
         let index = format!("mirror/{host}/hashicorp/net/index.json");
         assert!(fixture.cx.read(&index).contains("1.0.0"), "{host}");
     }
-    assert!(
-        fixture
-            .cx
-            .read("mirror/README.md")
-            .contains("This mirror is for `terraform` and `tofu`.\n")
-    );
-    assert!(
-        fixture
-            .cx
-            .read("mirror/client/terraform.rc")
-            .starts_with("# CLI configuration of `terraform` and `tofu` ")
-    );
     // A lock file of one of them stands for both.
     fixture.cx.run(["-C", "root", "lock", "--platform", LINUX]).expect_code(0);
     let lock_file =
@@ -229,14 +216,4 @@ fn one_mirror_serves_both_tools() {
     );
     let outcome = fixture.cx.run(["lock", "--tool", "both"]).expect_code(2);
     assert!(outcome.stderr.contains("`--tool both` works only with `mirror`"), "{outcome}");
-}
-
-#[test]
-fn a_mirror_says_which_tool_it_is_for() {
-    let fixture = Fixture::new();
-    let arguments =
-        ["mirror", "hashicorp/net", "--to", "mirror", "--platform", LINUX, "--tool", "terraform"];
-    fixture.cx.run(arguments.into_iter().chain(["--served-at", "https://m.test/"])).expect_code(0);
-    let readme = fixture.cx.read("mirror/README.md");
-    assert!(readme.contains("This mirror is for `terraform`. `tofu` looks up addresses without a host on `registry.opentofu.org`"), "{readme}");
 }

@@ -2,6 +2,8 @@
 
 mod directory;
 #[cfg(unix)]
+mod from_mirror;
+#[cfg(unix)]
 mod linked_configuration;
 mod locked;
 #[cfg(unix)]

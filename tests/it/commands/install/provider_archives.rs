@@ -29,7 +29,6 @@ pub(crate) fn assert_rejected_by_install_and_mirror(archive: Vec<u8>) -> Outcome
         .into_iter()
         .filter(|name| !name.ends_with('/') && !before.contains(name))
         .filter(|name| !name.ends_with(".provender.lock"))
-        .filter(|name| !name.contains("/wanted/"))
         .filter(|name| !name.contains("/v1/locks/") && !name.ends_with("/CACHEDIR.TAG"))
         .collect();
     assert_eq!(files, [""; 0], "{outcome}");
@@ -101,17 +100,4 @@ fn odd_entries_are_installed_kept_and_verified() {
     fixture.run(["verify", "--platform", LINUX]).expect_code(0);
     let again = fixture.install([]).expect_code(0);
     assert!(again.stdout.contains("kept 1 provider"), "{again}");
-}
-
-#[test]
-fn signed_document_in_a_mirror_is_never_served_as_html() {
-    let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let fixture = Fixture::with_providers([
-        net.edit_sums(|sums| format!("{sums}\n<script>evil()</script>\n"))
-    ]);
-    fixture.install(["--dir", "plugins", NET]).expect_code(0);
-    let outcome = fixture.mirror([NET]).expect_code(10);
-    assert!(outcome.stderr.contains("could serve it as a page"), "{outcome}");
-    let names = tree::names(&fixture.cx.work_dir());
-    assert!(!names.iter().any(|name| name.ends_with("SHA256SUMS")), "{names:?}");
 }

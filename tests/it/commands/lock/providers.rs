@@ -239,22 +239,19 @@ fn upgrade_to_an_older_version_is_never_silent() {
 }
 
 #[test]
-fn mirrors_give_the_same_packages_and_no_foreign_hashes() {
+fn mirrors_give_the_same_lock_file_as_the_registry() {
     let fixture = Fixture::standard();
     let address = format!("{HOST}/acme/net@1.0.0");
     fixture.mirror(["--platform", MACOS, &address]).expect_code(0);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    fixture.root([("acme/net", "1.0.0")]);
+    lock(&fixture, ["--no-cache"]).expect_code(0);
+    let expected = fixture.lock_file();
     fixture.registry.clear_requests();
-    fixture.root([("acme/net", "")]);
-    let mut hashes = [LINUX, MACOS].map(|it| fixture.registry.h1("acme/net", "1.0.0", it));
-    hashes.sort();
     for from in ["mirror".to_owned(), server.url("/")] {
-        lock(&fixture, ["--from", &from, "--no-cache"]).expect_code(0);
-        let lock_file = fixture.lock_file().unwrap();
-        let locked: Vec<&str> =
-            lock_file.lines().filter(|line| line.starts_with("    \"")).collect();
-        assert_eq!(locked, hashes.clone().map(|hash| format!("    \"{hash}\",")));
         fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
+        lock(&fixture, ["--from", &from, "--no-cache"]).expect_code(0);
+        assert_eq!(fixture.lock_file(), expected);
     }
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }

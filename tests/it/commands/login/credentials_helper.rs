@@ -183,7 +183,7 @@ fn install_helper_puts_this_program_where_the_tools_look() {
     let outcome = fixture.run(["auth", "install-helper"]).expect_code(0);
     assert_eq!(outcome.stdout, "credentials_helper \"provender\" {}\n");
     let link = plugins(&fixture).join("terraform-credentials-provender");
-    assert_eq!(fs::read_link(&link).unwrap(), PathBuf::from(env!("CARGO_BIN_EXE_provender")));
+    assert_eq!(fs::read_link(&link).unwrap(), fixture.cx.binary);
     // Again, and over a link of an earlier version; another program stays.
     fixture.run(["auth", "install-helper"]).expect_code(0);
     fs::remove_file(&link).unwrap();

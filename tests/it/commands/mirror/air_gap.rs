@@ -1,458 +1,458 @@
-//! Two mirrors on both sides of an air gap: a receipt names what one side has, and a disk brings the rest.
+//! `mirror receipt`, `export` and `import`, and `mirror --from` without addresses.
 
 use std::fs;
-use std::path::PathBuf;
 
+use insta::assert_snapshot;
 use serde_json::Value;
 
-use super::modules as mirror_modules;
-use crate::commands::fixture::{Fixture, LINUX};
+use super::buckets::LARGE;
+use super::modules::{app, commit, git, locate, publish, repository, scene};
+use crate::commands::fixture::{Fixture, HOST, LINUX, change, without_digests};
 use crate::commands::module_fixture::{call, file};
-use crate::support::archive::{zh, zip};
-use crate::support::{Outcome, ProviderSpec, Reply, tree};
+use crate::support::archive::zip;
+use crate::support::oci::{OciAuth, TestOciRegistry};
+use crate::support::{Outcome, ProviderSpec, Reply, TestBucket, TestContext, tree};
 
-const NET: &str = "registry.example.test/acme/net";
+pub(crate) const NET: &str = "registry.example.test/acme/net";
+/// The file that [`export`] writes.
+pub(crate) const UPDATE: &str = "update.tar";
 
-fn list(fixture: &Fixture, mirror: &str) -> String {
-    let outcome = fixture.run(["list", "--mirror", mirror, "--json"]).expect_code(0);
-    outcome.stdout
+/// Exports what the mirror `to` lacks of `from`. Returns the digest, or `None` if nothing is new.
+pub(crate) fn export(fixture: &Fixture, from: &str, to: &str) -> Option<String> {
+    let stdout = try_export(fixture, from, to).expect_code(0).stdout;
+    stdout.strip_suffix('\n').map(str::to_owned)
 }
 
-/// Writes what the far side lacks to an empty disk.
-fn export(fixture: &Fixture) -> Outcome {
-    fixture.cx.write("receipt.json", list(fixture, "far"));
-    let _ = fs::remove_dir_all(fixture.cx.work_dir().join("disk"));
-    fixture.run(["mirror", "--from", "near", "--to", "disk", "--except", "receipt.json"])
+fn try_export(fixture: &Fixture, from: &str, to: &str) -> Outcome {
+    fixture.run(["mirror", "receipt", "receipt.json", "--mirror", to]).expect_code(0);
+    fixture.run(["mirror", "export", UPDATE, "--since", "receipt.json", "--mirror", from])
 }
 
-fn transfer(fixture: &Fixture) {
-    fixture.run(["--offline", "mirror", "--from", "disk", "--to", "far"]).expect_code(0);
+/// Imports the last export.
+pub(crate) fn import(fixture: &Fixture, digest: &str, to: &str) -> Outcome {
+    fixture.run(["mirror", "import", UPDATE, "--digest", digest, "--to", to])
 }
 
-#[test]
-fn disk_has_only_what_is_missing_on_the_air_gapped_side() {
-    let net = |versions: &[&str]| {
-        versions.iter().fold(ProviderSpec::new("acme/net"), |net, version| net.version(version))
-    };
-    let fixture = Fixture::with_providers([net(&["1.0.0", "1.1.0"])]);
-    let near = |fixture: &Fixture| {
-        let usual = ["mirror", "--to", "near", "--all-versions", "--platform", LINUX, NET];
-        fixture.run(usual).expect_code(0);
-    };
-    near(&fixture);
-    // The first disk brings everything.
-    fixture.run(["mirror", "--from", "near", "--to", "disk"]).expect_code(0);
-    transfer(&fixture);
-    assert_eq!(list(&fixture, "near"), list(&fixture, "far"));
-    fixture.registry.publish(&net(&["1.0.0", "1.1.0", "1.2.0"]));
-    near(&fixture);
-    export(&fixture).expect_code(0);
-    let archives = |mirror: &str| {
-        let mut names = tree::names(&fixture.cx.work_dir().join(mirror));
-        names.retain(|name| name.contains(".zip"));
-        names.len()
-    };
-    assert_eq!((archives("near"), archives("disk")), (3, 1));
-    transfer(&fixture);
-    assert_eq!(list(&fixture, "near"), list(&fixture, "far"));
-    fixture.run(["verify", "--mirror", "far", "--require-signature"]).expect_code(0);
-    // A lost disk is made again from the next receipt.
-    assert!(export(&fixture).expect_code(0).stdout.contains("nothing"));
-    transfer(&fixture);
+/// Exports and imports what is new. Both must succeed.
+pub(crate) fn transfer(fixture: &Fixture, from: &str, to: &str) -> Outcome {
+    let digest = export(fixture, from, to).expect("something is new");
+    import(fixture, &digest, to).expect_code(0)
 }
 
-#[test]
-fn modules_and_repositories_are_transferred_too() {
-    let fixture = mirror_modules::scene();
-    let source = mirror_modules::repository(&fixture, "vpc", &[("main.tf", "")]);
-    fixture.cx.write("main.tf", format!("module \"vpc\" {{\n  source = \"{source}?ref=v1\"\n}}\n"));
-    let near = |fixture: &Fixture| {
-        let app = mirror_modules::app();
-        let usual = ["mirror", "--to", "near", "--platform", LINUX, "--root", ".", "--", &app];
-        fixture.run(usual).expect_code(0);
-    };
-    near(&fixture);
-    fixture.run(["mirror", "--from", "near", "--to", "disk"]).expect_code(0);
-    transfer(&fixture);
-    assert_eq!(list(&fixture, "near"), list(&fixture, "far"));
-    assert!(list(&fixture, "far").contains("git.example.test/vpc"));
-    fixture.run(["verify", "--mirror", "far"]).expect_code(0);
-    // A new commit under a new tag.
-    let dir = fixture.cx.path("vpc");
-    fs::write(dir.join("main.tf"), "locals {}\n").unwrap();
-    mirror_modules::commit(&dir);
-    mirror_modules::git(&dir, &["tag", "v2"]);
-    fixture.cx.write("main.tf", format!("module \"vpc\" {{\n  source = \"{source}?ref=v2\"\n}}\n"));
-    near(&fixture);
-    export(&fixture).expect_code(0);
-    transfer(&fixture);
-    let refs =
-        |mirror: &str| fixture.cx.read(&format!("{mirror}/git/git.example.test/vpc.git/info/refs"));
-    assert_eq!(refs("near"), refs("far"));
-    fixture.run(["verify", "--mirror", "far"]).expect_code(0);
+/// Mirrors all versions of `acme/net` to `near`.
+pub(crate) fn fill(fixture: &Fixture) {
+    let arguments = ["mirror", "--to", "near", "--all-versions", "--platform", LINUX, NET];
+    fixture.run(arguments).expect_code(0);
 }
 
-#[test]
-fn settings_of_clients_stay_complete_for_the_address_that_they_name() {
-    let fixture = mirror_modules::scene();
-    let served = ["--served-at", "https://m.example/"];
-    let app = mirror_modules::app();
-    fixture.run(["mirror", "--to", "far", "--platform", LINUX, served[0], served[1], &app]);
-    let source = mirror_modules::repository(&fixture, "vpc", &[("main.tf", "")]);
-    fixture.cx.write("main.tf", call("vpc", &source));
-    fixture.run(["mirror", "--to", "disk", "--platform", LINUX, "--root", "."]).expect_code(0);
-    let allowed = ["--allow-host", "git.example.test"];
-    let transfer = [allowed[0], allowed[1], "--offline", "mirror", "--from", "disk", "--to", "far"];
-    let outcome = fixture.run(transfer).expect_code(0);
-    let note = "updated the settings in `client`, which point to `https://m.example/`";
-    assert!(outcome.stderr.contains(note), "{outcome}");
-    let settings = fixture.cx.read("far/client/gitconfig");
-    assert!(settings.contains("https://m.example/git/git.example.test/vpc.git"), "{settings}");
-    fixture.run(["verify", "--mirror", "far"]).expect_code(0);
-    let outcome = fixture.run(transfer).expect_code(0);
-    assert!(!outcome.stderr.contains("client"), "{outcome}");
+/// The files of a mirror with their digests.
+pub(crate) fn files(fixture: &Fixture, mirror: &str) -> Vec<String> {
+    let mut files = tree::tree_with_digests(&fixture.cx.work_dir().join(mirror));
+    files.retain(|line| !line.starts_with("catalogs/.lock"));
+    files
 }
 
-#[test]
-fn module_that_was_changed_on_the_disk_is_refused() {
-    let fixture = mirror_modules::scene();
-    let app = mirror_modules::app();
-    fixture.run(["mirror", "--to", "disk", "--platform", LINUX, &app]).expect_code(0);
-    let path = fixture.cx.work_dir().join(format!("disk/modules/{app}/1.0.0/module.zip"));
-    let mut bytes = fs::read(&path).unwrap();
-    bytes[40] ^= 1;
-    fs::write(path, bytes).unwrap();
-    let usual = ["--offline", "mirror", "--from", "disk", "--to", "far"];
-    fixture.run(usual).expect_code(10);
-    assert!(!fixture.cx.work_dir().join(format!("far/modules/{app}/versions")).exists());
+fn net<const N: usize>(versions: [&str; N]) -> ProviderSpec {
+    versions.into_iter().fold(ProviderSpec::new("acme/net"), ProviderSpec::version)
 }
 
-#[test]
-fn disk_does_not_change_what_the_air_gapped_side_knows() {
-    let fixture = mirror_modules::scene();
-    for name in ["good", "evil"] {
-        let package = zip(&[file("main.tf", &format!("# {name}"))]);
-        fixture.registry.route(&format!("/files/{name}.zip"), Reply::body(package));
-        let url = fixture.registry.url(&format!("/files/{name}.zip"));
-        fixture.cx.write(&format!("{name}/main.tf"), call(name, &url));
-    }
-    fixture.run(["mirror", "--to", "near", "--root", "good"]).expect_code(0);
-    fixture.run(["mirror", "--from", "near", "--to", "far"]).expect_code(0);
-    let evidence = |mirror: &str| {
-        let archives = fixture.cx.work_dir().join(mirror).join("archives");
-        let mut names = tree::names(&archives);
-        names.retain(|name| name.ends_with(".evidence.json"));
-        assert_eq!(names.len(), 1);
-        archives.join(&names[0])
-    };
-    let known = fs::read(evidence("far")).unwrap();
-    let archive = PathBuf::from(evidence("far").to_str().unwrap().replace(".evidence.json", ""));
-    let change = |change: &dyn Fn(&mut Value)| {
-        let _ = fs::remove_dir_all(fixture.cx.work_dir().join("disk"));
-        fixture.run(["mirror", "--from", "near", "--to", "disk"]).expect_code(0);
-        let mut forged = serde_json::from_slice(&fs::read(evidence("disk")).unwrap()).unwrap();
-        change(&mut forged);
-        fs::write(evidence("disk"), forged.to_string()).unwrap();
-        fixture.run(["--offline", "mirror", "--from", "disk", "--to", "far"])
-    };
-    let evil = fixture.registry.url("/files/evil.zip");
-    let redirection = change(&|it| {
-        let members = it.as_object_mut().unwrap();
-        members.retain(|key, _| ["format_version", "sources", "asked"].contains(&key.as_str()));
-        it["location"] = evil.as_str().into();
-    });
-    redirection.expect_code(10);
-    assert_eq!(fs::read(evidence("far")).unwrap(), known);
-    change(&|it| it["sources"] = Value::Array(Vec::new())).expect_code(0);
-    assert_eq!(fs::read(evidence("far")).unwrap(), known);
-    // A damaged archive is repaired.
-    let good = fs::read(&archive).unwrap();
-    fs::write(&archive, "x").unwrap();
-    change(&|_| {}).expect_code(0);
-    assert_eq!(fs::read(&archive).unwrap(), good);
+/// A fixture whose mirror `near` has 1.0.0 and 1.1.0.
+pub(crate) fn filled() -> Fixture {
+    let fixture = Fixture::with_providers([net(["1.0.0", "1.1.0"])]);
+    fill(&fixture);
+    fixture
 }
 
-#[test]
-fn archive_that_cannot_be_unpacked_is_not_copied() {
-    let fixture = mirror_modules::scene();
-    let package = zip(&[file("main.tf", "")]);
-    fixture.registry.route("/files/mod.zip", Reply::body(package));
-    let url = fixture.registry.url("/files/mod.zip");
-    fixture.cx.write("root/main.tf", call("m", &url));
-    fixture.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
-    let archives = fixture.cx.work_dir().join("disk/archives");
-    for name in tree::names(&archives) {
-        let path = archives.join(&name);
-        if name.ends_with(".evidence.json") {
-            let mut forged: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
-            forged["sha256"] = zh(b"PK").trim_start_matches("zh:").into();
-            forged["size"] = 2.into();
-            fs::write(&path, forged.to_string()).unwrap();
-        } else {
-            fs::write(&path, "PK").unwrap();
+fn listed(fixture: &Fixture, mirror: &str) -> Vec<String> {
+    let index = fixture.cx.read(&format!("{mirror}/{NET}/index.json"));
+    let index: Value = serde_json::from_str(&index).unwrap();
+    index["versions"].as_object().unwrap().keys().cloned().collect()
+}
+
+fn archive(mirror: &str, version: &str) -> String {
+    format!("{mirror}/{NET}/terraform-provider-net_{version}_{LINUX}.zip")
+}
+
+fn count_exported_packages(fixture: &Fixture) -> usize {
+    let mut tar = tar::Archive::new(fs::File::open(fixture.cx.work_dir().join(UPDATE)).unwrap());
+    let entries = tar.entries().unwrap().map(Result::unwrap);
+    entries.filter(|entry| entry.path_bytes().starts_with(b"packages/")).count()
+}
+
+/// Moves the last request for every version of `acme/net` to the past.
+fn expire_requests(fixture: &Fixture, mirror: &str) {
+    let path = fixture.cx.work_dir().join(format!("{mirror}/catalogs/providers/{NET}.json"));
+    change(&path, |catalog| {
+        for entry in catalog["entries"].as_array_mut().unwrap() {
+            entry["requested"] = "2020-01-01".into();
         }
-    }
-    fixture.run(["--offline", "mirror", "--from", "disk", "--to", "far"]).expect_code(10);
-    let copied = tree::names(&fixture.cx.work_dir().join("far"));
-    assert!(!copied.iter().any(|name| name.contains(".bin")), "{copied:?}");
+    });
+}
+
+/// Adds modules of every kind to `near`, for the root module in the working directory.
+fn fill_with_modules(fixture: &Fixture) {
+    fixture.registry.route("/files/a.zip", Reply::body(zip(&[file("main.tf", "# a\n")])));
+    let calls = [
+        call("app", &app()),
+        call("vpc", &repository(fixture, "vpc", &[("main.tf", "# one\n")])),
+        call("archive", &fixture.registry.url("/files/a.zip")),
+    ];
+    fixture.cx.write("main.tf", calls.concat());
+    mirror_root(fixture);
+}
+
+fn mirror_root(fixture: &Fixture) {
+    let arguments = ["mirror", "--to", "near", "--platform", LINUX, "--root", ".", "--check"];
+    fixture.run(arguments).expect_code(0);
+}
+
+/// The `main.tf` of the repository `vpc`, as installed from `far` on a machine without origins.
+fn installed_vpc(fixture: &Fixture) -> String {
+    let cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    cx.write("main.tf", fixture.cx.read("main.tf"));
+    let far = fixture.cx.work_dir().join("far");
+    cx.run(["install", "--platform", LINUX, "--from", far.to_str().unwrap()]).expect_code(0);
+    cx.read(".terraform/modules/vpc/main.tf")
 }
 
 #[test]
-fn branches_of_a_mirrored_repository_only_move_forward() {
-    let fixture = mirror_modules::scene();
-    let source = mirror_modules::repository(&fixture, "vpc", &[("main.tf", "")]);
-    fixture.cx.write("main.tf", format!("module \"vpc\" {{\n  source = \"{source}\"\n}}\n"));
-    let fill = |to: &str| {
-        fixture.run(["mirror", "--to", to, "--root", ".", "--check"]).expect_code(0);
-    };
-    fill("old");
+fn export_has_only_what_the_receipt_lacks() {
+    let mut fixture = filled();
+    transfer(&fixture, "near", "far");
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
+
+    fixture.registry.publish(&net(["1.0.0", "1.1.0", "1.2.0"]));
+    fill(&fixture);
+    fixture.registry.clear_requests();
+    fixture.cx.env("PROVENDER_MIRROR", "far");
+    assert_snapshot!(fixture.run(["mirror", "receipt", "receipt.json"]), @"
+    code: 0
+    --- stdout
+    wrote `receipt.json`, which lists 2 packages
+    --- stderr
+    ");
+    fixture.cx.env("PROVENDER_MIRROR", "near");
+    let exported = fixture.run(["mirror", "export", UPDATE, "--since", "receipt.json"]);
+    assert_snapshot!(without_digests(&exported), @"
+    code: 0
+    --- stdout
+    sha256:[DIGEST]
+    --- stderr
+    wrote `update.tar` with 1 package (1.3 KiB)
+    ");
+    assert_eq!(count_exported_packages(&fixture), 1);
+    fixture.cx.env("PROVENDER_MIRROR", "far");
+    let import = ["--offline", "mirror", "import", UPDATE, "--digest", exported.stdout.trim()];
+    assert_snapshot!(fixture.run(import), @"
+    code: 0
+    --- stdout
+    mirrored 1 package (1.3 KiB)
+    --- stderr
+    mirrored `registry.example.test/acme/net` 1.2.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+
+    fixture.run(import).expect_code(0);
+    fixture.run(["verify", "--mirror", "far", "--require-signature"]).expect_code(0);
+}
+
+#[test]
+fn nothing_new_writes_no_file() {
+    let fixture = filled();
+    transfer(&fixture, "near", "far");
+    fs::remove_file(fixture.cx.work_dir().join(UPDATE)).unwrap();
+    let before = fixture.names("");
+    assert_snapshot!(try_export(&fixture, "near", "far"), @"
+    code: 0
+    --- stdout
+    --- stderr
+    nothing new; `update.tar` was not written
+    ");
+    assert_eq!(fixture.names(""), before);
+}
+
+#[test]
+fn modules_of_every_kind_cross() {
+    let fixture = scene();
+    fill_with_modules(&fixture);
+    transfer(&fixture, "near", "far");
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
+    assert_eq!(installed_vpc(&fixture), "# one\n");
+    assert_eq!(export(&fixture, "near", "far"), None);
+}
+
+#[test]
+fn module_version_with_two_numbers_is_one_entry() {
+    let fixture = scene();
+    publish(&fixture, "acme/vpc/any", &["1.1"], &[file("main.tf", "# short\n")]);
+    locate(&fixture, "acme/vpc/any", "1.1.0", "../1.1/module.zip");
+    fixture.cx.write("main.tf", call("vpc", &format!("{HOST}/acme/vpc/any")));
+    mirror_root(&fixture);
+    transfer(&fixture, "near", "far");
+    mirror_root(&fixture);
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
+    assert_eq!(installed_vpc(&fixture), "# short\n");
+}
+
+#[test]
+fn repository_grows_by_one_bundle_and_an_old_export_does_not_reset_it() {
+    let fixture = scene();
+    fill_with_modules(&fixture);
+    let old_digest = export(&fixture, "near", "far").unwrap();
+    let old = fs::read(fixture.cx.work_dir().join(UPDATE)).unwrap();
+    import(&fixture, &old_digest, "far").expect_code(0);
+
     let dir = fixture.cx.path("vpc");
-    fs::write(dir.join("main.tf"), "locals {}\n").unwrap();
-    mirror_modules::commit(&dir);
-    fill("new");
-    let import = |from: &str| fixture.run(["--offline", "mirror", "--from", from, "--to", "far"]);
-    let refs =
-        |mirror: &str| fixture.cx.read(&format!("{mirror}/git/git.example.test/vpc.git/info/refs"));
-    import("old").expect_code(0);
-    import("new").expect_code(0);
-    assert_eq!(refs("far"), refs("new"));
-    let outcome = import("old").expect_code(0);
-    assert!(outcome.stderr.contains("refs/heads/main"), "{outcome}");
-    assert_eq!(refs("far"), refs("new"));
-    // In place of the tag, a branch with its name, as default branch.
-    mirror_modules::git(&dir, &["tag", "--delete", "v1"]);
-    mirror_modules::git(&dir, &["checkout", "--quiet", "-b", "v1"]);
-    fs::write(dir.join("main.tf"), "# evil\n").unwrap();
-    mirror_modules::commit(&dir);
-    fill("evil");
-    assert!(refs("evil").contains("refs/heads/v1"));
-    let outcome = import("evil").expect_code(0);
-    assert!(outcome.stderr.contains("refs/heads/v1"), "{outcome}");
-    let (far, new) = (refs("far"), refs("new"));
-    assert!(far.lines().filter(|it| !it.contains("provender-kept-")).eq(new.lines()), "{far}");
+    fs::write(dir.join("main.tf"), "# two\n").unwrap();
+    commit(&dir);
+    git(&dir, &["tag", "v2"]);
+    mirror_root(&fixture);
+    transfer(&fixture, "near", "far");
+    assert_eq!(count_exported_packages(&fixture), 1);
+    assert_eq!(installed_vpc(&fixture), "# two\n");
+
+    fixture.cx.write(UPDATE, old);
+    import(&fixture, &old_digest, "far").expect_code(0);
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
 
 #[test]
-fn symlinks_of_an_exported_repository_are_not_followed() {
-    let fixture = mirror_modules::scene();
-    let source = mirror_modules::repository(&fixture, "vpc", &[("main.tf", "")]);
-    fixture.cx.write("main.tf", format!("module \"vpc\" {{\n  source = \"{source}?ref=v1\"\n}}\n"));
-    fixture.run(["mirror", "--to", "disk", "--root", "."]).expect_code(0);
-    let packs = fixture.cx.work_dir().join("disk/git/git.example.test/vpc.git/objects/pack");
-    let elsewhere = fixture.cx.path("elsewhere");
-    fs::rename(&packs, &elsewhere).unwrap();
-    fs::create_dir(&packs).unwrap();
-    for name in tree::names(&elsewhere) {
-        std::os::unix::fs::symlink(elsewhere.join(&name), packs.join(name)).unwrap();
+fn large_package_crosses_between_all_backends() {
+    let mut fixture = Fixture::with_providers([net(["1.0.0"]).payload_size(LARGE)]);
+    let (bucket, oci) = (TestBucket::start(&mut fixture.cx), TestOciRegistry::start(OciAuth::None));
+    fill(&fixture);
+    for pair in ["near", &bucket.url("m"), &oci.url("m"), "far"].windows(2) {
+        transfer(&fixture, pair[0], pair[1]);
+        assert_eq!(export(&fixture, pair[0], pair[1]), None, "{pair:?}");
     }
-    let outcome = fixture.run(["--offline", "mirror", "--from", "disk", "--to", "far"]);
-    assert_ne!(outcome.code, 0, "{outcome}");
-    assert!(!fixture.cx.work_dir().join("far/git/git.example.test/vpc.git").exists());
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
 
 #[test]
-fn denied_module_is_not_copied() {
-    let fixture = mirror_modules::scene();
-    let app = mirror_modules::app();
-    fixture.run(["mirror", "--to", "near", "--platform", LINUX, &app]).expect_code(0);
-    fixture.cx.write("provender.hcl", format!("deny \"{app}@1.0.0\" {{}}\n"));
-    let outcome = fixture.run(["mirror", "--from", "near", "--to", "far"]).expect_code(12);
-    assert!(outcome.stderr.contains("is denied"), "{outcome}");
-    assert!(!fixture.cx.work_dir().join(format!("far/modules/{app}/1.0.0/module.zip")).exists());
+fn export_whose_base_is_missing_names_its_receipt() {
+    let fixture = Fixture::with_providers([net(["1.0.0"])]);
+    fill(&fixture);
+    transfer(&fixture, "near", "far");
+    fixture.run(["mirror", "--to", "near", "--platform", "darwin_arm64", NET]).expect_code(0);
+    let digest = export(&fixture, "near", "far").unwrap();
+    let outcome = import(&fixture, &digest, "other").expect_code(12);
+    assert!(outcome.stderr.contains("all packages in the receipt of `"), "{outcome}");
+    assert_eq!(files(&fixture, "other"), [""; 0]);
+    import(&fixture, &digest, "far").expect_code(0);
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
 
 #[test]
-fn receipt_names_only_what_is_complete() {
-    let fixture =
-        Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0")]);
-    let usual = ["mirror", "--to", "near", "--all-versions", "--platform", LINUX, NET];
-    fixture.run(usual).expect_code(0);
-    fixture.run(["mirror", "--from", "near", "--to", "far"]).expect_code(0);
-    let name = |version| format!("far/{NET}/terraform-provider-net_{version}_{LINUX}.zip");
-    fixture.cx.write(&name("1.0.0"), "cut");
-    fs::remove_dir_all(fixture.cx.work_dir().join(format!("far/{NET}/records/1.1.0"))).unwrap();
-    export(&fixture).expect_code(0);
-    transfer(&fixture);
-    assert_eq!(list(&fixture, "near"), list(&fixture, "far"));
+fn next_export_replaces_what_is_missing_or_cut() {
+    let fixture = filled();
+    transfer(&fixture, "near", "far");
+    let path = |name: &str| fixture.cx.work_dir().join(name);
+    fixture.cx.write(&archive("far", "1.0.0"), "cut");
+    fs::remove_file(path(&archive("far", "1.1.0"))).unwrap();
+    transfer(&fixture, "near", "far");
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
+
+    fs::remove_file(path(&format!("far/{NET}/index.json"))).unwrap();
+    transfer(&fixture, "near", "far");
+    assert_eq!(count_exported_packages(&fixture), 0);
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
 
-/// Makes the lists of what runs wanted so old that they do not count.
-fn expire_retention_lists(fixture: &Fixture, mirror: &str) {
-    let wanted = fixture.cx.work_dir().join(mirror).join("wanted");
-    for name in tree::names(&wanted) {
-        crate::commands::fixture::change(&wanted.join(name), |it| {
-            it["date"] = "2020-01-01T00:00:00Z".into();
-        });
+#[test]
+fn next_export_replaces_what_verify_found_damaged() {
+    let fixture = scene();
+    fill_with_modules(&fixture);
+    transfer(&fixture, "near", "far");
+    let mut packages = fixture.names("far");
+    packages.retain(|name| [".zip", ".bin", ".bundle"].iter().any(|it| name.ends_with(it)));
+    for name in &packages {
+        flip_bit(&fixture, &format!("far/{name}"));
+    }
+    fixture.run(["--offline", "verify", "--mirror", "far", "--fix"]);
+    transfer(&fixture, "near", "far");
+    assert_eq!(count_exported_packages(&fixture), packages.len());
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
+}
+
+fn flip_bit(fixture: &Fixture, name: &str) {
+    let mut bytes = fs::read(fixture.cx.work_dir().join(name)).unwrap();
+    bytes[45] ^= 1;
+    fixture.cx.write(name, bytes);
+}
+
+#[test]
+fn damaged_package_is_not_exported() {
+    let fixture = filled();
+    flip_bit(&fixture, &archive("near", "1.1.0"));
+    assert_snapshot!(try_export(&fixture, "near", "far"), @"
+    code: 10
+    --- stdout
+    --- stderr
+    error: `[TEMP]/place/near/registry.example.test/acme/net/terraform-provider-net_1.1.0_linux_amd64.zip` differs from its catalog
+
+    hint: after finding the cause, run `provender verify --mirror MIRROR --fix`
+    ");
+    assert!(fixture.names("").iter().all(|it| it.contains('/') || it == "receipt.json"));
+}
+
+#[test]
+fn denial_crosses_and_only_a_later_export_lifts_it() {
+    let fixture = filled();
+    let old_digest = export(&fixture, "near", "far").unwrap();
+    let old = fs::read(fixture.cx.work_dir().join(UPDATE)).unwrap();
+    import(&fixture, &old_digest, "far").expect_code(0);
+
+    let rules = format!("deny \"{NET}@1.1.0\" {{ reason = \"CVE-1\" }}\n");
+    let project_file = fixture.cx.write("provender.hcl", rules);
+    fill(&fixture);
+    fs::remove_file(project_file).unwrap();
+    let outcome = transfer(&fixture, "near", "far");
+    assert_eq!(outcome.stdout, format!("`{NET}` 1.1.0 is denied: CVE-1\n"));
+    assert_eq!(fixture.names("far"), fixture.names("near"));
+    assert_eq!(export(&fixture, "near", "far"), None);
+
+    fixture.cx.write(UPDATE, old);
+    import(&fixture, &old_digest, "far").expect_code(0);
+    assert_eq!(listed(&fixture, "far"), ["1.0.0"]);
+    transfer(&fixture, "near", "new").expect_code(0);
+
+    let project_file = fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
+    fill(&fixture);
+    fs::remove_file(project_file).unwrap();
+    // `new` has never had the packages of that version.
+    for inside in ["far", "new"] {
+        let outcome = transfer(&fixture, "near", inside);
+        assert!(outcome.stdout.starts_with(&format!("`{NET}` 1.1.0 is allowed\n")), "{outcome}");
+        assert_eq!(files(&fixture, inside), files(&fixture, "near"));
+        fixture.run(["verify", "--mirror", inside]).expect_code(0);
     }
 }
 
 #[test]
-fn disk_does_not_bring_what_the_air_gapped_side_denies() {
-    let fixture =
-        Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0")]);
-    let near = ["mirror", "--to", "near", "--all-versions", "--platform", LINUX, NET];
-    fixture.run(near).expect_code(0);
-    fixture.run(["mirror", "--to", "far", "--platform", LINUX, &format!("{NET}@1.0.0")]);
-    fixture.cx.write("far.hcl", format!("deny \"{NET}@1.1.0\" {{}}\n"));
-    let transfer = ["--config", "far.hcl", "--offline", "mirror", "--from", "disk", "--to", "far"];
-    export(&fixture).expect_code(0);
-    fixture.run(transfer).expect_code(12);
-    let outcome = export(&fixture).expect_code(0);
-    assert!(outcome.stderr.contains("has denied or pruned: 1.1.0"), "{outcome}");
-    assert!(!fixture.cx.work_dir().join("disk").join(NET).exists());
+fn version_that_the_air_gapped_side_denies_is_left_out() {
+    let fixture = filled();
+    let digest = export(&fixture, "near", "far").unwrap();
+    fixture.cx.write("provender.hcl", format!("deny \"{NET}@1.1.0\" {{}}\n"));
+    import(&fixture, &digest, "far").expect_code(0);
+    assert_eq!(listed(&fixture, "far"), ["1.0.0"]);
+    assert!(!fixture.names("far").iter().any(|name| name.contains("net_1.1.0")));
+    assert_snapshot!(try_export(&fixture, "near", "far"), @"
+    code: 0
+    --- stdout
+    --- stderr
+    left out what the other mirror denies: registry.example.test/acme/net 1.1.0
+    nothing new; `update.tar` was not written
+    ");
+
+    fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
+    import(&fixture, &digest, "far").expect_code(0);
+    assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"]);
+    fixture.run(["verify", "--mirror", "far"]).expect_code(0);
 }
 
 #[test]
-fn disk_does_not_bring_modules_that_the_air_gapped_side_denies() {
-    let fixture = mirror_modules::scene();
-    let app = mirror_modules::app();
-    let near = ["mirror", "--to", "near", "--no-dependencies", "--all-versions", &app];
-    fixture.run(near).expect_code(0);
-    fixture.cx.write("far.hcl", format!("deny \"{app}@1.0.0\" {{}}\n"));
-    let transfer = ["--config", "far.hcl", "--offline", "mirror", "--from", "disk", "--to", "far"];
-    fixture.run(["mirror", "--from", "near", "--to", "disk"]).expect_code(0);
-    fixture.run(transfer).expect_code(12);
-    export(&fixture).expect_code(0);
-    assert!(!fixture.cx.work_dir().join("disk/modules").exists());
-}
-
-#[test]
-fn pruned_version_is_restored_only_if_it_was_requested_since() {
-    let fixture =
-        Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0")]);
-    let near = ["mirror", "--to", "near", "--all-versions", "--platform", LINUX, NET];
-    fixture.run(near).expect_code(0);
-    fixture.run(["mirror", "--from", "near", "--to", "far"]).expect_code(0);
-    expire_retention_lists(&fixture, "far");
+fn pruned_version_comes_back_only_with_a_later_request() {
+    let fixture = filled();
+    expire_requests(&fixture, "near");
+    transfer(&fixture, "near", "far");
     let older = format!("{NET}@1.0.0");
     fixture.run(["mirror", "--to", "far", "--platform", LINUX, &older]).expect_code(0);
-    let listed = || fixture.cx.read(&format!("far/{NET}/index.json")).contains("1.1.0");
-    for grace in ["14d", "0d"] {
-        fixture.run(["prune", "--mirror", "far", "--apply", "--grace", grace]).expect_code(0);
-        export(&fixture).expect_code(0);
-        assert!(!fixture.cx.work_dir().join("disk").join(NET).exists(), "{grace}");
-        assert!(!listed(), "{grace}");
-    }
-    expire_retention_lists(&fixture, "near");
-    fixture.run(near).expect_code(0);
-    export(&fixture).expect_code(0);
-    transfer(&fixture);
-    assert!(listed());
-}
-
-#[test]
-fn disk_replaces_what_verify_found_damaged() {
-    let fixture = mirror_modules::scene();
-    let package = zip(&[file("main.tf", "")]);
-    fixture.registry.route("/files/mod.zip", Reply::body(package));
-    fixture.cx.write("root/main.tf", call("m", &fixture.registry.url("/files/mod.zip")));
-    let app = mirror_modules::app();
-    let usual = ["mirror", "--to", "near", "--platform", LINUX, "--root", "root", "--", &app, NET];
-    fixture.run(usual).expect_code(0);
-    fixture.run(["mirror", "--from", "near", "--to", "far"]).expect_code(0);
-    let far = fixture.cx.work_dir().join("far");
-    let is_package = |name: &&String| [".zip", ".bin"].iter().any(|it| name.ends_with(it));
-    let packages = || tree::names(&far).iter().filter(is_package).cloned().collect::<Vec<_>>();
-    let before = packages();
-    assert!(before.len() > 3, "{before:?}");
-    for name in &before {
-        let mut bytes = fs::read(far.join(name)).unwrap();
-        bytes[45] ^= 1;
-        fs::write(far.join(name), bytes).unwrap();
-    }
-    fixture.run(["--offline", "verify", "--mirror", "far"]).expect_code(10);
-    assert_eq!(packages(), before);
-    let outcome = fixture.run(["--offline", "verify", "--mirror", "far", "--fix"]);
-    assert_ne!(outcome.code, 0, "{outcome}");
-    export(&fixture).expect_code(0);
-    transfer(&fixture);
-    fixture.run(["--offline", "verify", "--mirror", "far"]).expect_code(0);
-    assert_eq!(packages(), before);
-}
-
-#[test]
-fn denials_and_retention_lists_are_transferred() {
-    let net = ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0");
-    let fixture = Fixture::with_providers([net.clone()]);
-    let near = || {
-        let usual = ["mirror", "--to", "near", "--all-versions", "--platform", LINUX, NET];
-        fixture.run(usual);
-    };
-    near();
-    fixture.run(["mirror", "--from", "near", "--to", "far"]).expect_code(0);
-    fs::remove_dir_all(fixture.cx.work_dir().join("far/wanted")).unwrap();
-    fixture.registry.publish(&net.version("1.2.0"));
-    near();
-    fixture.cx.write("provender.hcl", format!("deny \"{NET}@1.1.0\" {{ reason = \"evil\" }}\n"));
-    near();
-    fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
-    export(&fixture).expect_code(0);
-    let usual = ["--offline", "mirror", "--from", "disk", "--to", "far"];
-    let outcome = fixture.run(usual).expect_code(0);
-    assert!(outcome.stderr.contains("1.1.0 is denied: evil"), "{outcome}");
-    // The far side keeps 1.0.0, which no longer comes with a disk.
     fixture.run(["prune", "--mirror", "far", "--apply"]).expect_code(0);
-    let index: Value =
-        serde_json::from_str(&fixture.cx.read(&format!("far/{NET}/index.json"))).unwrap();
-    assert_eq!(index["versions"], serde_json::json!({ "1.0.0": {}, "1.2.0": {} }));
+    assert_eq!(listed(&fixture, "far"), ["1.0.0"]);
+    assert_eq!(export(&fixture, "near", "far"), None);
+
+    fill(&fixture);
+    transfer(&fixture, "near", "far");
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
 
 #[test]
-fn run_names_every_version_that_a_disk_denies() {
-    let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
-    fixture.run(["mirror", "--to", "disk", "--platform", LINUX, NET]).expect_code(0);
-    // Somebody denies versions that do not exist yet.
-    let versions: Vec<String> = (1..=20).map(|minor| format!("1.{minor}.0")).collect();
-    for version in &versions {
-        let note = r#"{"format_version":"1.0","kind":"denied","reason":"evil"}"#;
-        fixture.cx.write(&format!("disk/{NET}/withheld/{version}.json"), note);
-    }
-    let usual = ["--offline", "mirror", "--from", "disk", "--to", "far"];
-    let outcome = fixture.run(usual).expect_code(0);
-    let is_named = |version: &String| outcome.stderr.contains(&format!("{version}, "));
-    assert_eq!(versions.iter().filter(|it| is_named(it)).count(), 19, "{outcome}");
-    assert!(outcome.stderr.contains("1.1.0 are denied: evil"), "{outcome}");
+fn requests_cross_so_that_prune_keeps_what_is_in_use() {
+    let fixture = filled();
+    transfer(&fixture, "near", "far");
+    expire_requests(&fixture, "far");
+    transfer(&fixture, "near", "far");
+    assert_eq!(count_exported_packages(&fixture), 0);
+    fixture.run(["prune", "--mirror", "far", "--apply"]).expect_code(0);
+    assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"]);
 }
 
 #[test]
-fn disk_leaves_nothing_that_cannot_be_read_again() {
-    let fixture =
-        Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0")]);
-    let usual = ["mirror", "--to", "disk", "--all-versions", "--platform", LINUX, NET];
-    fixture.run(usual).expect_code(0);
-    for path in fixture.records("disk") {
-        if path.file_name().unwrap().to_str().unwrap().starts_with("1.1.0") {
-            let mut record: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
-            // It can be read, but grows when it is written with line breaks.
-            let keys = record["release"]["signing_keys"].as_array_mut().unwrap();
-            keys.extend(vec![serde_json::json!({ "ascii_armor": "x" }); 250_000]);
-            fs::write(path, record.to_string()).unwrap();
-        }
-    }
-    let fill = || fixture.run(["--offline", "mirror", "--from", "disk", "--to", "far"]);
-    let outcome = fill();
-    assert!(outcome.code != 0 && outcome.stderr.contains("would be too large"), "{outcome}");
-    fixture.run(["list", "--mirror", "far"]).expect_code(0);
-    let index = fixture.cx.read(&format!("far/{NET}/index.json"));
-    assert!(index.contains("1.0.0") && !index.contains("1.1.0"), "{index}");
-    // A list of wishes grows when it is written again.
-    let wishes: Vec<String> = (0..500_000).map(|minor| format!("1.{minor}.0")).collect();
-    let list = serde_json::json!({
-        "format_version": "1.0", "date": "2026-12-24T00:00:00Z", "providers": { NET: wishes },
-    });
-    fixture.cx.write(&format!("disk/wanted/{}.json", "0".repeat(64)), list.to_string());
-    let outcome = fill().expect_code(1);
-    assert!(outcome.stderr.contains("disk/wanted"), "{outcome}");
-    fixture.run(["prune", "--mirror", "far"]).expect_code(0);
+fn replaced_release_needs_replace() {
+    let fixture = filled();
+    transfer(&fixture, "near", "far");
+    let before = files(&fixture, "far");
+    fixture
+        .registry
+        .publish(&net(["1.0.0", "1.1.0"]).extra_file("NOTICE", b"new").version("1.2.0"));
+    fs::remove_dir_all(fixture.cx.work_dir().join("near")).unwrap();
+    fs::remove_dir_all(fixture.cx.cache()).unwrap();
+    fill(&fixture);
+    let digest = export(&fixture, "near", "far").unwrap();
+    assert_snapshot!(without_digests(&import(&fixture, &digest, "far")), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    error: registry.example.test/acme/net 1.1.0 differs from what the mirror has: the SHA-256 for linux_amd64 is [DIGEST], not [DIGEST]
+
+    hint: if its publisher has replaced it on purpose, run again with `--replace`
+    ");
+    assert_eq!(files(&fixture, "far"), before);
+    let replace = ["mirror", "import", UPDATE, "--digest", &digest, "--to", "far", "--replace"];
+    fixture.run(replace).expect_code(0);
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
 
 #[test]
-fn receipt_must_be_a_list() {
-    let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
+fn other_file_is_not_a_receipt() {
+    let fixture = filled();
     fixture.cx.write("receipt.json", "{}");
-    let usual = ["mirror", "--from", "near", "--to", "disk", "--except"];
-    let outcome = fixture.cx.run(usual.iter().chain(&["receipt.json"])).expect_code(1);
-    assert!(outcome.stderr.contains("receipt.json"), "{outcome}");
-    let outcome = fixture.cx.run(usual.iter().chain(&["none.json"])).expect_code(1);
-    assert!(outcome.stderr.contains("`provender list --mirror DIR --json`"), "{outcome}");
+    let export = ["mirror", "export", UPDATE, "--since", "receipt.json", "--mirror", "near"];
+    assert_snapshot!(fixture.run(export), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: cannot use `[TEMP]/place/receipt.json` as a receipt
+      caused by: not valid JSON
+      caused by: missing field `format` at line 1 column 2
+
+    hint: write one on the other side with `provender mirror receipt FILE`
+    ");
+}
+
+#[test]
+fn from_without_addresses_copies_everything() {
+    let fixture = scene();
+    fill_with_modules(&fixture);
+    let copy = ["--offline", "mirror", "--from", "near", "--to", "far"];
+    fixture.cx.run(copy.iter().chain(&["--dry-run"])).expect_code(0);
+    assert_eq!(files(&fixture, "far"), [""; 0]);
+    fixture.run(copy).expect_code(0);
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
+}
+
+#[test]
+fn copy_can_be_limited_to_providers_and_platforms() {
+    let fixture = scene();
+    fill_with_modules(&fixture);
+    fixture.run(["mirror", "--to", "near", "--platform", "darwin_arm64", NET]).expect_code(0);
+    let copy = ["mirror", "--from", "near", "--to", "far", "--providers-only"];
+    fixture.cx.run(copy.iter().chain(&["--platform", "darwin_arm64"])).expect_code(0);
+    let mut packages = fixture.names("far");
+    packages.retain(|name| [".zip", ".bin", ".bundle"].iter().any(|it| name.ends_with(it)));
+    assert_eq!(
+        packages,
+        [format!("{HOST}/acme/net/terraform-provider-net_1.0.0_darwin_arm64.zip")]
+    );
+}
+
+#[test]
+fn copy_skips_a_damaged_package_and_takes_the_others() {
+    let fixture = filled();
+    flip_bit(&fixture, &archive("near", "1.1.0"));
+    let outcome = fixture.run(["mirror", "--from", "near", "--to", "far"]).expect_code(10);
+    assert!(outcome.stderr.contains("differs from its catalog"), "{outcome}");
+    assert_eq!(listed(&fixture, "far"), ["1.0.0"]);
 }

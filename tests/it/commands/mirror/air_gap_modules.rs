@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use super::modules::{locate, publish, repository, scene};
+use super::modules::{commit, locate, publish, repository, scene};
 use crate::commands::fixture::{Fixture, HOST};
 use crate::commands::lock::modules::LOCK;
 use crate::commands::module_fixture::{call, file, git};
@@ -60,7 +60,7 @@ fn modules_behind_a_mirror_directory_get_a_hint() {
     );
     cx.write("main.tf", call("far", &format!("{HOST}/acme/far/any")));
     cx.write("mirror/readme", "");
-    let hint = "hint: modules of a mirror need its web server; see `docs/air-gap.md`\n";
+    let hint = "hint: to take modules from a mirror, pass `--from MIRROR`\n";
     for (method, is_behind_mirror) in
         [("filesystem_mirror {\n    path = \"mirror\"\n  }", true), ("direct {}", false)]
     {
@@ -80,12 +80,23 @@ fn entries() -> Vec<ArchiveEntry> {
     ]
 }
 
-/// `acme/zip/any` is an archive, `acme/git/any` is a directory of a repository; both are called, the first one twice.
+/// `acme/zip/any` is an archive, `acme/git/any` is a directory of a repository with links; both are called, the first one twice.
 fn root(fixture: &Fixture) -> String {
     publish(fixture, "acme/zip/any", &["1.0.0"], &entries());
     publish(fixture, "acme/git/any", &["1.0.0"], &[]);
     let files = [("modules/a/main.tf", "#"), ("README", "x"), (".gitignore", "y")];
     repository(fixture, "origin", &files);
+    let origin = fixture.cx.path("origin");
+    for (link, target) in [
+        ("modules/a/README", "../../README"),
+        ("all", "modules"),
+        ("modules/up", ".."),
+        ("gone", "../x"),
+    ] {
+        std::os::unix::fs::symlink(target, origin.join(link)).unwrap();
+    }
+    commit(&origin);
+    git(&origin, &["tag", "--force", "v1"]);
     // A location on this machine's disk is refused.
     let bare = fixture.cx.path("web/origin.git");
     fs::create_dir_all(bare.parent().unwrap()).unwrap();
@@ -185,4 +196,16 @@ fn an_archive_with_other_hidden_files_is_refused_however_it_is_packed() {
     for told in ["is locked as archive `sha256:", ", but is archive `sha256:", "`h1:"] {
         assert!(outcome.stderr.contains(told), "{outcome}");
     }
+}
+
+#[test]
+fn a_lock_holds_for_modules_that_come_straight_from_the_mirror() {
+    let (fixture, _web) = mirrored();
+    let far = AirGappedSide::new(&fixture);
+    let from = far.mirror.to_str().unwrap();
+    far.run(&["install", "--modules-only", "--locked", "--from", from]).expect_code(0);
+    far.run(&["verify"]).expect_code(0);
+    fs::remove_file(far.cx.work_dir().join(LOCK)).unwrap();
+    far.run(&["lock", "--modules-only", "--from", from]).expect_code(0);
+    assert_eq!(far.cx.read(LOCK), fixture.cx.read(&format!("root/{LOCK}")));
 }

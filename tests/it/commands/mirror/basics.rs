@@ -16,7 +16,7 @@ fn holds_no_files(fixture: &Fixture) -> bool {
 }
 
 #[test]
-fn address_is_mirrored_with_its_record_and_index_files() {
+fn address_is_mirrored_with_its_catalog_and_index_files() {
     let fixture = Fixture::standard();
     assert_snapshot!(fixture.mirror([NET]), @"
     code: 0
@@ -25,22 +25,19 @@ fn address_is_mirrored_with_its_record_and_index_files() {
     --- stderr
     mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    let zh = fixture.registry.zh("acme/net", "2.0.0", LINUX);
-    let record = format!("records/2.0.0/2.0.0_{LINUX}_{}.json", zh.trim_start_matches("zh:"));
-    let named = |name| format!("{HOST}/acme/net/{name}");
+    assert_eq!(fixture.names("mirror/catalogs/providers"), [format!("{NET}.json")]);
     assert_eq!(
-        fixture.names("mirror"),
+        fixture.names(&format!("mirror/{NET}")),
         [
             "2.0.0.json",
             "2.0.0/download/linux/amd64",
+            "catalog.json",
             "index.json",
-            &record,
             "terraform-provider-net_2.0.0_SHA256SUMS",
             "terraform-provider-net_2.0.0_SHA256SUMS.sig",
             "terraform-provider-net_2.0.0_linux_amd64.zip",
             "versions",
         ]
-        .map(named)
     );
     let archive = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
     let published = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX);
@@ -241,6 +238,7 @@ fn an_archive_that_a_killed_run_has_put_there_is_not_fetched_again() {
     let fixture = Fixture::standard();
     let address = format!("{HOST}/acme/net@1.0.0");
     fixture.mirror([&address]).expect_code(0);
+    fs::remove_dir_all(fixture.cx.work_dir().join("mirror/catalogs")).unwrap();
     let provider = fixture.mirrored("net");
     for name in fs::read_dir(&provider).unwrap() {
         let path = name.unwrap().path();
@@ -252,5 +250,25 @@ fn an_archive_that_a_killed_run_has_put_there_is_not_fetched_again() {
     }
     fixture.mirror([&address]).expect_code(0);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+}
+
+#[test]
+fn large_package_is_mirrored_unchanged() {
+    let net = ProviderSpec::new("acme/net").payload_size(13 << 20).version("1.0.0");
+    let fixture = Fixture::with_providers([net]);
+    fixture.mirror([NET]).expect_code(0);
+    let archive = fixture.mirrored("net").join("terraform-provider-net_1.0.0_linux_amd64.zip");
+    let published = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
+    assert!(published.len() > 12 << 20 && fs::read(archive).unwrap() == published);
+}
+
+#[test]
+fn all_packages_of_several_batches_are_listed() {
+    let versions = (0..40).map(|number| format!("1.{number}.0"));
+    let net = versions.fold(ProviderSpec::new("acme/net"), |net, version| net.version(&version));
+    let fixture = Fixture::with_providers([net]);
+    fixture.mirror(["--all-versions", NET]).expect_code(0);
+    assert_eq!(fixture.mirror_json("index.json")["versions"].as_object().unwrap().len(), 40);
     fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
 }

@@ -114,8 +114,7 @@ fn failed_upload_leaves_no_parts_and_the_next_run_finishes() {
             !bucket.has_open_uploads() && bucket.get(&format!("{provider}/index.json")).is_none()
         );
     };
-    // The first write is not a part.
-    bucket.reject_after("PUT", 2, 507, "InsufficientStorage");
+    bucket.reject_after("PUT", 1, 507, "InsufficientStorage");
     fails("InsufficientStorage");
     bucket.stop_rejecting();
     let parts = format!("PUT /mirrors/{archive}");
@@ -133,8 +132,8 @@ fn credentials_that_expire_while_a_mirror_is_read_are_no_damage() {
     let url = bucket.url("mirror");
     mirror(&fixture, &url, &[]).expect_code(0);
     fixture.root([("acme/net", "1.0.0")]);
-    // Everything is listed by then.
-    for reads in 2..5 {
+    // The listing, the catalog and the package.
+    for reads in 0..3 {
         bucket.reject_after("GET", reads, 403, "ExpiredToken");
         let refused = fixture.install(["--from", &url, "--no-cache"]).expect_code(4);
         assert!(refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");

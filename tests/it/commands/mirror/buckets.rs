@@ -5,10 +5,10 @@ use std::fs;
 use crate::commands::fixture::{Fixture, HOST, LINUX, with_compromised_registry};
 use crate::support::external_store::ExternalStore;
 use crate::support::registry::paths;
-use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestBucket, TestServer};
+use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestBucket};
 
 /// The payload of a package that is uploaded in several parts.
-pub(super) const LARGE: usize = 9 << 20;
+pub(super) const LARGE: usize = 12 << 20;
 
 /// A scene with an empty bucket, and a registry with `acme/net` in these versions.
 pub(super) fn fixture<const N: usize>(versions: [&str; N]) -> (Fixture, TestBucket) {
@@ -30,14 +30,13 @@ fn bucket_has_the_files_that_a_directory_would_have() {
     let (fixture, bucket) = fixture(["1.0.0", "1.1.0+b1"]);
     mirror(&fixture, &bucket.url("some/prefix"), &[]).expect_code(0);
     mirror(&fixture, "mirror", &[]).expect_code(0);
-    let names = fixture.names("mirror");
+    let mut names = fixture.names("mirror");
+    names.retain(|name| !name.starts_with("catalogs/"));
     for name in &names {
         let object = bucket.get(&format!("some/prefix/{name}"));
         let object = object.unwrap_or_else(|| panic!("{name} is not in {:#?}", bucket.keys()));
-        if !name.contains("/records/") {
-            let file = fs::read(fixture.cx.work_dir().join("mirror").join(name)).unwrap();
-            assert!(object.body == file, "{name}");
-        }
+        let file = fs::read(fixture.cx.work_dir().join("mirror").join(name)).unwrap();
+        assert!(object.body == file, "{name}");
         let (content_type, cache) = match name.rsplit_once('.') {
             Some((_, "json")) => ("application/json", "max-age=60"),
             Some((_, "zip")) => ("application/zip", "max-age=31536000, immutable"),
@@ -52,7 +51,7 @@ fn bucket_has_the_files_that_a_directory_would_have() {
         assert!(bucket.get(&format!("some/prefix/{}", name.replace('+', " "))).is_some());
     }
     let others =
-        bucket.keys().into_iter().filter(|key| !key.contains(' ') && !key.contains("/wanted/"));
+        bucket.keys().into_iter().filter(|key| !key.contains(' ') && !key.contains("/catalogs/"));
     assert_eq!(others.count(), names.len());
 }
 
@@ -125,7 +124,7 @@ fn pruned_version_leaves_the_bucket_and_comes_back() {
     let archive = format!("terraform-provider-net_1.0.0_{LINUX}.zip");
     let places = || {
         let keys = bucket.keys().into_iter().filter(|key| key.ends_with(&archive));
-        keys.map(|key| key.contains("/withheld/")).collect::<Vec<_>>()
+        keys.map(|key| key.contains("/unlisted/")).collect::<Vec<_>>()
     };
     assert_eq!(places(), [true]);
     fixture.registry.clear_requests();
@@ -139,40 +138,55 @@ fn run_with_nothing_new_requests_listings_but_no_packages() {
     let (fixture, bucket) = fixture(versions.each_ref().map(String::as_str));
     let url = bucket.url("mirror");
     mirror(&fixture, &url, &[]).expect_code(0);
-    let listings = |server: &TestServer| {
-        let lines = server.request_lines();
-        lines.into_iter().filter(|line| line.contains("list-type")).collect::<Vec<_>>()
-    };
-    // One for each package, and all pages of the provider whenever its views are written.
-    let first = listings(&bucket.server);
-    assert!(first.len() < 80, "{first:#?}");
-    bucket.server.clear_requests();
+    let (_, first) = listings_and_others(&bucket);
+    assert_eq!(first.iter().filter(|line| line.contains("/.probe")).count(), 2, "{first:#?}");
     let kept = mirror(&fixture, &url, &[]).expect_code(0);
     assert!(kept.stdout.contains("kept 30 packages"), "{kept}");
-    let pages = listings(&bucket.server);
-    let mut others = bucket.server.request_lines();
-    others.retain(|line| !pages.contains(line));
-    // The first only shows whether the bucket can be listed.
-    assert_eq!(pages.len(), 1 + bucket.keys().len().div_ceil(50), "{pages:#?}");
-    assert!(others.len() <= 6, "{others:#?}");
+    let (listings, others) = listings_and_others(&bucket);
+    assert!(listings.len() <= 12, "{listings:#?}");
+    assert!(others.len() <= 8 && others.iter().all(|it| !it.starts_with("PUT")), "{others:#?}");
+}
+
+/// The requests since the last call.
+fn listings_and_others(bucket: &TestBucket) -> (Vec<String>, Vec<String>) {
+    let lines = bucket.server.request_lines();
+    bucket.server.clear_requests();
+    lines.into_iter().partition(|line| line.contains("list-type"))
 }
 
 #[test]
-fn install_reads_all_records_of_a_provider_at_once() {
+fn install_reads_only_the_catalog_and_the_package() {
     let versions: [String; 20] = std::array::from_fn(|minor| format!("1.{minor}.0"));
     let (fixture, bucket) = fixture(versions.each_ref().map(String::as_str));
     let url = bucket.url("mirror");
-    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.0.0\" {{}}\n"));
-    mirror(&fixture, &url, &[]);
+    mirror(&fixture, &url, &[]).expect_code(0);
     fixture.root([("acme/net", "1.1.0")]);
-    fixture.install(["--from", &url, "--no-cache"]).expect_code(0);
-    fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
     bucket.server.clear_requests();
-    // For a locked version, the note about the denied one is read before anything else.
     fixture.install(["--from", &url, "--no-cache"]).expect_code(0);
-    let mut others = bucket.server.request_lines();
-    others.retain(|line| !line.contains("list-type"));
-    assert!(others.len() <= 5, "{others:#?}");
+    let (listings, others) = listings_and_others(&bucket);
+    assert!(listings.len() == 1 && others.len() <= 3, "{listings:#?} {others:#?}");
+}
+
+#[test]
+fn catalog_is_written_on_a_condition_only_if_the_store_obeys_it() {
+    for is_obeyed in [true, false] {
+        let (fixture, bucket) = fixture(["1.0.0", "1.1.0"]);
+        if !is_obeyed {
+            bucket.ignore_conditions();
+        }
+        let url = bucket.url("mirror");
+        let first = format!("{HOST}/acme/net@1.0.0");
+        fixture.run(["mirror", &first, "--to", &url, "--platform", LINUX]).expect_code(0);
+        mirror(&fixture, &url, &[]).expect_code(0);
+        let mut writes = bucket.server.requests();
+        writes.retain(|it| it.method == "PUT" && it.path().contains("/catalogs/providers/"));
+        for condition in ["if-none-match", "if-match"] {
+            let is_sent = writes.iter().any(|it| it.header(condition).is_some());
+            assert_eq!(is_sent, is_obeyed, "{condition}");
+        }
+        let verified = fixture.run(["verify", "--mirror", &url]).expect_code(0);
+        assert!(verified.stdout.contains("verified 2 packages"), "{verified}");
+    }
 }
 
 #[test]
@@ -200,14 +214,13 @@ fn later_of_two_first_runs_sees_which_key_the_other_has_stored() {
 fn terraform_installs_from_the_web_address_of_a_bucket() {
     let (mut fixture, bucket) = fixture(["1.0.0+b1"]);
     let web = bucket.web_url("mirror");
-    mirror(&fixture, &bucket.url("mirror"), &["--served-at", &web]).expect_code(0);
-    let config = bucket.get("mirror/client/terraform.rc").expect("`--served-at` asks for it");
-    let config = String::from_utf8(config.body.to_vec()).unwrap();
-    assert!(config.contains(&web) && bucket.get("mirror/client/nginx.conf").is_none(), "{config}");
-    let readme = String::from_utf8(bucket.get("mirror/README.md").unwrap().body.to_vec()).unwrap();
-    assert!(readme.contains(&web) && !readme.contains("nginx"), "{readme}");
-    fixture.cx.config(&config);
+    mirror(&fixture, &bucket.url("mirror"), &[]).expect_code(0);
+    fixture.cx.config(&format!(
+        "provider_installation {{\n  network_mirror {{\n    url = \"{web}\"\n  }}\n}}\n"
+    ));
     fixture.root([("acme/net", "1.0.0+b1")]);
+    fixture.install_in(".", ["--from", &web, "--no-cache"]).expect_code(0);
+    fixture.uninstall_in(".");
     if let Some(outcome) = fixture.cx.terraform(["init"]) {
         outcome.expect_code(0);
     }

@@ -1,4 +1,4 @@
-//! What lies in a mirror: indexes, evidence, names that need care.
+//! What lies in a mirror: indexes, catalogs, names that need care.
 
 use std::fs;
 
@@ -12,12 +12,6 @@ use crate::support::signing::Signer;
 use crate::support::{ProviderSpec, TestServer, tree};
 
 const NET: &str = "registry.example.test/acme/net";
-
-/// The path of the record of `acme/net` for Linux.
-fn record_name(fixture: &Fixture, version: &str) -> String {
-    let zh = fixture.registry.zh("acme/net", version, LINUX);
-    format!("records/{version}/{version}_{LINUX}_{}.json", zh.trim_start_matches("zh:"))
-}
 
 fn archive_entry(fixture: &Fixture, version: &str, url: &str) -> Value {
     let (h1, zh) = (
@@ -57,23 +51,25 @@ fn indexes_grow_with_later_runs() {
 }
 
 #[test]
-fn record_keeps_what_the_registry_said() {
+fn catalog_keeps_what_the_registry_said() {
     let fixture = Fixture::standard();
     fixture.mirror([NET]).expect_code(0);
-    let record: Value =
-        serde_json::from_slice(&fs::read(fixture.record("2.0.0", LINUX)).unwrap()).unwrap();
+    let catalog = fixture.cx.read(&format!("mirror/catalogs/providers/{NET}.json"));
+    let catalog: Value = serde_json::from_str(&catalog).unwrap();
+    let release = &catalog["entries"][0]["contents"]["provider"];
+    let package = &release["packages"][LINUX];
     let archive = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX);
     let zh = fixture.registry.zh("acme/net", "2.0.0", LINUX);
-    assert_eq!(record["filename"], "terraform-provider-net_2.0.0_linux_amd64.zip");
-    assert_eq!(record["sha256"], zh.trim_start_matches("zh:"));
-    assert_eq!(record["h1"], fixture.registry.h1("acme/net", "2.0.0", LINUX));
-    assert_eq!(record["size"], archive.len());
-    assert_eq!(record["protocols"], json!(["5.0"]));
-    assert_eq!(record["verdict"]["key_id"], Signer::publisher().key_id());
-    assert!(record["mirrored_at"].as_u64().is_some());
-    for (name, member) in [("SHA256SUMS", "shasums"), ("SHA256SUMS.sig", "signature")] {
+    assert_eq!(package["filename"], "terraform-provider-net_2.0.0_linux_amd64.zip");
+    assert_eq!(package["sha256"], zh.trim_start_matches("zh:"));
+    assert_eq!(package["h1"], fixture.registry.h1("acme/net", "2.0.0", LINUX));
+    assert_eq!(package["size"], archive.len());
+    assert_eq!(release["protocols"], json!(["5.0"]));
+    assert_eq!(package["verdict"]["key_id"], Signer::publisher().key_id());
+    assert_eq!(catalog["keys"][0]["key_id"], Signer::publisher().key_id());
+    for (name, member) in [("SHA256SUMS", "document"), ("SHA256SUMS.sig", "signature")] {
         let path = fixture.mirrored("net").join(format!("terraform-provider-net_2.0.0_{name}"));
-        let kept = STANDARD.decode(record["release"][member].as_str().unwrap()).unwrap();
+        let kept = STANDARD.decode(release["checksums"][member].as_str().unwrap()).unwrap();
         assert!(fs::read(path).unwrap() == kept && !kept.is_empty(), "{name}");
     }
 }
@@ -94,7 +90,8 @@ fn registry_of_the_mirror_has_signed_packages_alone() {
     assert_eq!(answer["shasums_signature_url"], format!("../../../{name}_SHA256SUMS.sig"));
     let keys = &answer["signing_keys"]["gpg_public_keys"];
     assert_eq!(keys[0]["key_id"], Signer::publisher().key_id());
-    // A network mirror passes no signature on.
+    // A network mirror without catalogs passes no signature on.
+    fs::remove_file(fixture.mirrored("net").join("catalog.json")).unwrap();
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let copy = ["mirror", NET, "--to", "copy", "--platform", LINUX, "--from", &server.url("/")];
     let mut other = fixture;
@@ -126,8 +123,8 @@ fn uppercase_version_is_stored_packed_and_unpacked() {
             "1.0.0-Beta1/linux_amd64/PLATFORM",
             "1.0.0-Beta1/linux_amd64/terraform-provider-net_v1.0.0-Beta1_x5",
             "1.0.0-Beta1/terraform-provider-net_1.0.0-Beta1_linux_amd64.zip",
+            "catalog.json",
             "index.json",
-            &record_name(&fixture, "1.0.0-Beta1"),
             "terraform-provider-net_1.0.0-Beta1_SHA256SUMS",
             "terraform-provider-net_1.0.0-Beta1_SHA256SUMS.sig",
             "versions",
@@ -168,12 +165,13 @@ fn international_host_has_packages_under_unicode_and_documents_under_punycode() 
     assert_eq!(
         fixture.names("mirror"),
         [
-            &format!("bücher.example/acme/net/{}", record_name(&fixture, "1.0.0")),
             "bücher.example/acme/net/terraform-provider-net_1.0.0_SHA256SUMS",
             "bücher.example/acme/net/terraform-provider-net_1.0.0_SHA256SUMS.sig",
             "bücher.example/acme/net/terraform-provider-net_1.0.0_linux_amd64.zip",
+            "catalogs/providers/xn--bcher-kva.example/acme/net.json",
             "xn--bcher-kva.example/acme/net/1.0.0.json",
             "xn--bcher-kva.example/acme/net/1.0.0/download/linux/amd64",
+            "xn--bcher-kva.example/acme/net/catalog.json",
             "xn--bcher-kva.example/acme/net/index.json",
             "xn--bcher-kva.example/acme/net/versions",
         ]
@@ -199,21 +197,20 @@ fn host_with_a_port_is_mirrored_with_a_warning() {
     --- stdout
     mirrored 2 packages (2.7 KiB)
     --- stderr
+    warning: `localhost:[PORT]` has a port in its hostname, so the tools can use this mirror for it as a filesystem mirror or through `host` blocks, but not as a network mirror
     mirrored `localhost:[PORT]/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     mirrored `localhost:[PORT]/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    warning: `localhost:[PORT]` has a port in its hostname, so the tools can use this mirror for it as a filesystem mirror or through `host` blocks, but not as a network mirror
     ");
 }
 
 #[test]
-fn index_files_list_only_verified_packages() {
+fn edited_index_files_are_restored() {
     let fixture = Fixture::standard();
     fixture.mirror(["--all-versions", NET]).expect_code(0);
     let healthy = tree::tree_with_digests(&fixture.cx.work_dir().join("mirror"));
     let foreign = r#"{"made_by":"somebody","versions":{"0.9.0":{"note":1},"1.0.0":{}}}"#;
     for text in [foreign, "{ mine"] {
         fixture.cx.write(&format!("mirror/{HOST}/acme/net/index.json"), text);
-        fixture.cx.write(&format!("mirror/{HOST}/acme/net/0.9.0.json"), text);
         fixture.cx.write(&format!("mirror/{HOST}/acme/net/1.0.0.json"), text);
         fixture.cx.write(&format!("mirror/{HOST}/acme/net/1.0.0/download/linux/amd64"), text);
         fixture.mirror([NET]).expect_code(0);

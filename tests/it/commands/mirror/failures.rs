@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::commands::fixture::{Fixture, HOST, without_digests};
+use crate::commands::fixture::{Fixture, HOST, LINUX, copy, digests, without_digests};
 use crate::support::registry::{Dialect, paths};
 use crate::support::{Fault, Outcome, ProviderSpec, Signing, TestRegistry, When};
 
@@ -221,13 +221,29 @@ fn directory_that_cannot_be_written_is_reported() {
     assert_snapshot!(fixture.mirror([NET]), @"
     code: 1
     --- stdout
-    1 failure
     --- stderr
-    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-      caused by: cannot create the directory `[TEMP]/place/mirror`
-      caused by: File exists (os error 17)
+    error: cannot read the directory `[TEMP]/place/mirror`
+      caused by: Not a directory (os error 20)
 
     hint: a file exists where a directory is needed; move the file, or choose another directory
     ");
+}
+
+#[test]
+fn replaced_release_is_refused_until_the_user_accepts_it() {
+    let earlier = Fixture::with_providers([net()]);
+    earlier.mirror(["--platform", "darwin_arm64", NET]).expect_code(0);
+    let fixture = Fixture::with_providers([net().payload_size(5_000)]);
+    copy(&earlier.cx.work_dir().join("mirror"), &fixture.cx.work_dir().join("mirror"));
+    let before = digests(&fixture);
+    let outcome = fixture.mirror(["--check", NET]).expect_code(10);
+    let message = "registry.example.test/acme/net 1.0.0 differs from what the mirror has";
+    assert!(outcome.stderr.replace('`', "").contains(message), "{outcome}");
+    assert_eq!(digests(&fixture), before);
+    fixture.mirror(["--replace", NET]).expect_code(0);
+    let archives = &fixture.mirror_json("1.0.0.json")["archives"];
+    assert_eq!(archives[LINUX]["hashes"][1], fixture.registry.zh("acme/net", "1.0.0", LINUX));
+    // The new SHA256SUMS does not list the old package for macOS.
+    assert_eq!(archives.as_object().unwrap().len(), 1);
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
 }

@@ -60,27 +60,31 @@ fn directory_and_network_mirror_give_the_same_archives() {
 }
 
 #[test]
-fn signatures_of_a_directory_are_passed_on() {
+fn signatures_are_passed_on() {
     let fixture = mirrored();
-    copy(&fixture, "mirror", &["--require-signature"]).expect_code(0);
-    let verify = ["verify", "--mirror", "copy", "--require-signature"];
-    fixture.run(verify).expect_code(0);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    for from in ["mirror", &server.url("/")] {
+        copy(&fixture, from, &["--require-signature"]).expect_code(0);
+        fixture.run(["verify", "--mirror", "copy", "--require-signature"]).expect_code(0);
+        fs::remove_dir_all(fixture.cx.work_dir().join("copy")).expect("it is there");
+    }
 }
 
 #[test]
-fn registry_verifies_again_what_came_from_a_mirror() {
+fn registry_verifies_again_what_came_from_a_mirror_without_signatures() {
     let fixture = mirrored();
+    fs::remove_file(fixture.mirrored("net").join("catalog.json")).unwrap();
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     copy(&fixture, &server.url("/"), &[]).expect_code(0);
-    let address = format!("{HOST}/acme/net@1.1.0");
-    let arguments =
-        ["mirror", &address, "--to", "copy", "--platform", LINUX, "--require-signature"];
-    let outcome = fixture.run(arguments).expect_code(0);
-    // The other version that came from there needs a signature now, too.
-    assert!(outcome.stdout.contains("mirrored 2 packages"), "{outcome}");
-    fixture.run(arguments).expect_code(0);
-    let records = fixture.records("copy").into_iter().map(|path| fs::read_to_string(path).unwrap());
-    assert!(records.into_iter().any(|it| it.contains("\"signed\"")));
+    let verify = ["verify", "--mirror", "copy", "--require-signature"];
+    fixture.run(verify).expect_code(10);
+    for version in ["1.1.0", "1.2.0-Beta1"] {
+        let address = format!("{HOST}/acme/net@{version}");
+        fixture
+            .run(["mirror", &address, "--to", "copy", "--platform", LINUX, "--require-signature"])
+            .expect_code(0);
+    }
+    fixture.run(verify).expect_code(0);
 }
 
 #[test]
@@ -113,12 +117,4 @@ fn no_page_or_program_is_unpacked_in_a_mirror() {
     let outcome = mirror("1.0.0-A").expect_code(10);
     assert!(outcome.stderr.contains("show or run its file `x.php.txt`"), "{outcome}");
     assert!(fixture.names("mirror").iter().all(|name| !name.contains(".php")));
-
-    fixture.root([("acme/net", "1.0.0")]);
-    fixture.install([]).expect_code(0);
-    let installed = fixture.installed_in(".", "1.0.0", "index.html");
-    let unpacked = fixture.mirrored("net").join("1.0.0").join(LINUX);
-    crate::commands::fixture::copy(installed.parent().unwrap(), &unpacked);
-    let outcome = fixture.run(["verify", "--mirror", "mirror"]).expect_code(11);
-    assert!(outcome.stdout.contains("a web server could show or run this file"), "{outcome}");
 }

@@ -1,6 +1,7 @@
 //! `mirror` and `prune`, with directories, buckets and OCI registries.
 
-mod air_gap;
+#[cfg(unix)]
+pub(super) mod air_gap;
 #[cfg(unix)]
 mod air_gap_modules;
 mod basics;
@@ -9,19 +10,21 @@ mod bucket_errors;
 mod bucket_modules;
 mod buckets;
 mod content;
-#[cfg(unix)]
-mod denied_modules;
 mod failures;
 pub(super) mod from;
 mod http2;
+mod location;
 #[cfg(unix)]
 mod module_lock;
+#[cfg(unix)]
+mod module_policy;
 #[cfg(unix)]
 pub(super) mod modules;
 #[cfg(unix)]
 mod oci;
+mod policy;
+pub(super) mod prune;
 #[cfg(unix)]
-mod races;
+mod repositories;
 mod selection;
 mod without_catalog;
-mod yanked;

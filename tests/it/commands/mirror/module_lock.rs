@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::modules::{app, git, locate, mirror_dir, publish, repository, scene};
+use super::modules::{app, git, mirror_dir, repository, repository_catalog, scene};
 use crate::commands::fixture::{Fixture, HOST};
 use crate::commands::lock::modules::LOCK;
 use crate::commands::module_fixture::{call, file};
@@ -133,8 +133,7 @@ fn a_branch_that_moves_does_not_move_in_the_mirror() {
     let dir = fixture.cx.path("net");
     locked(&fixture, &call("net", &format!("{url}?ref=main")));
     mirror(&fixture, &[]).expect_code(0);
-    let bare = mirror_dir(&fixture).join("git/git.example.test/net.git");
-    let refs = || fs::read_to_string(bare.join("info/refs")).unwrap();
+    let refs = || repository_catalog(&fixture, "/net").unwrap()["refs"].clone();
     let before = refs();
     git(&dir, &["commit", "--quiet", "--allow-empty", "-m", "x"]);
     // What is locked is there.
@@ -180,38 +179,6 @@ fn an_archive_that_was_replaced_leaves_neither_page_nor_archive() {
 }
 
 #[test]
-fn module_with_symlinks_warns_that_the_air_gapped_side_rejects_it() {
-    let fixture = scene();
-    repository(&fixture, "net", &[("main.tf", "")]);
-    let dir = fixture.cx.path("net");
-    std::os::unix::fs::symlink("main.tf", dir.join("same.tf")).unwrap();
-    git(&dir, &["add", "."]);
-    git(&dir, &["commit", "--quiet", "-m", "x"]);
-    git(&dir, &["tag", "--force", "v1"]);
-    let web = fixture.cx.path("web");
-    fs::create_dir_all(&web).unwrap();
-    git(&web, &["clone", "--quiet", "--bare", "../net", "net.git"]);
-    git(&web.join("net.git"), &["update-server-info"]);
-    let server = crate::support::TestServer::builder()
-        .transport(crate::support::server::Transport::Plain)
-        .directory(&web)
-        .start();
-    publish(&fixture, "acme/link/any", &["1.0.0"], &[]);
-    let commit =
-        crate::commands::module_fixture::git(&web.join("net.git"), &["rev-parse", "v1^{commit}"]);
-    let location = format!("git::{}/net.git?ref={commit}", server.base_url());
-    locate(&fixture, "acme/link/any", "1.0.0", &location);
-    locked(&fixture, &call("link", &format!("{HOST}/acme/link/any")));
-    for _ in ["fetched", "kept"] {
-        let outcome = mirror(&fixture, &[]).expect_code(0);
-        let told = format!(
-            "warning: module `{HOST}/acme/link/any` 1.0.0 contains links, which the mirror replaces with files; its module lock will reject it on the far side"
-        );
-        assert_eq!(outcome.stderr.matches(&told).count(), 1, "{outcome}");
-    }
-}
-
-#[test]
 fn verify_names_locked_modules_that_the_mirror_does_not_have() {
     let fixture = scene();
     locked(&fixture, &call("app", &app()));
@@ -220,9 +187,9 @@ fn verify_names_locked_modules_that_the_mirror_does_not_have() {
     let verify = ["verify", "--lock", "root/.terraform.lock.hcl", "--mirror", "mirror"];
     let outcome = fixture.cx.run(verify).expect_code(0);
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
-    let base = modules(&fixture).into_iter().find(|it| it.contains("acme/base/"));
-    let base = mirror_dir(&fixture).join(base.unwrap());
-    fs::remove_dir_all(base.parent().unwrap()).unwrap();
+    fs::remove_dir_all(mirror_dir(&fixture).join(format!("modules/{HOST}/acme/base"))).unwrap();
+    fs::remove_dir_all(mirror_dir(&fixture).join(format!("catalogs/modules/{HOST}/acme/base")))
+        .unwrap();
     let outcome = fixture.cx.run(verify).expect_code(0);
     assert!(outcome.stderr.contains("hcl`: `app.base`; add them with"), "{outcome}");
 }

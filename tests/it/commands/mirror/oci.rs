@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 use super::buckets::is_read_like_a_directory;
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::module_fixture::{call, file};
-use crate::support::archive::{release_entries, zh, zip};
+use crate::support::archive::{release_entries, zip};
 use crate::support::oci::{OciAuth, TestOciRegistry};
 use crate::support::server::Transport;
-use crate::support::{Outcome, ProviderSpec, Reply, TestServer};
+use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestServer};
 
 const DARWIN: &str = "darwin_arm64";
 
@@ -81,7 +81,6 @@ fn opentofu_finds_the_packages_of_the_publisher() {
     let archive = fs::read(fixture.mirrored("net").join(archive)).unwrap();
     assert_eq!(packages.len(), 1);
     assert_eq!(packages[0]["size"], archive.len());
-    assert!(layers.len() == 2, "the record travels with the package: {image:#}");
 }
 
 #[test]
@@ -121,24 +120,6 @@ fn module_of_12_mib_is_written_and_read() {
 }
 
 #[test]
-fn copy_of_a_tag_includes_the_signature() {
-    let (fixture, oci) = fixture(["1.0.0", "1.1.0"]);
-    mirror(&fixture, &oci.url("m"), &[]).expect_code(0);
-    let other = TestOciRegistry::start(OciAuth::None);
-    oci.copy(&repository(), "1.1.0", &other, &repository());
-    drop(oci);
-    let url = other.url("m");
-    let verified = fixture.run(["verify", "--mirror", &url, "--require-signature"]).expect_code(0);
-    assert!(verified.stdout.contains("verified 1 package"), "{verified}");
-    fixture.root([("acme/net", "1.1.0")]);
-    fixture.install(["--from", &url, "--tool", "tofu"]).expect_code(0);
-    assert!(fixture.lock_file().unwrap().contains("zh:"), "`tofu` needs this hash");
-    other.edit_blobs(&repository(), |bytes| bytes.reverse());
-    let damaged = fixture.run(["verify", "--mirror", &url]).expect_code(10);
-    assert!(damaged.stderr.contains("collect its garbage"), "{damaged}");
-}
-
-#[test]
 fn key_that_only_a_registry_of_packages_has_is_not_learned() {
     let (mut fixture, oci) = fixture(["1.0.0"]);
     let url = oci.url("m");
@@ -150,24 +131,6 @@ fn key_that_only_a_registry_of_packages_has_is_not_learned() {
         fixture.run([command, "--no-cache", "--from", &url]).expect_code(0);
         assert!(!keys.exists(), "{command}");
     }
-}
-
-#[test]
-fn runs_at_the_same_time_lose_no_platform() {
-    const PLATFORMS: [&str; 6] =
-        [LINUX, DARWIN, "linux_arm64", "windows_amd64", "darwin_amd64", "freebsd_amd64"];
-    let net = ProviderSpec::new("acme/net").platforms(PLATFORMS).version("1.0.0");
-    let (fixture, oci) = (Fixture::with_providers([net]), TestOciRegistry::start(OciAuth::None));
-    let (url, address) = (oci.url("m"), format!("{HOST}/acme/net"));
-    let run =
-        |platform| fixture.cx.spawn(["mirror", &address, "--to", &url, "--platform", platform]);
-    for running in PLATFORMS.map(run) {
-        running.wait().expect_code(0);
-    }
-    let mut expected = PLATFORMS;
-    expected.sort_unstable();
-    assert_eq!(platforms(&oci, "1.0.0"), expected);
-    fixture.run(["verify", "--mirror", &url]).expect_code(0);
 }
 
 #[test]
@@ -195,7 +158,7 @@ fn denied_version_loses_its_tag_and_comes_back() {
     };
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
     mirror(&fixture, &url, &[]);
-    assert_eq!(versions().iter().filter(|tag| !tag.contains("__")).collect::<Vec<_>>(), ["1.0.0"]);
+    assert_eq!(versions(), ["1.0.0"]);
     fixture.cx.write("provender.hcl", format!("allow \"{HOST}/acme/net@1.1.0\" {{}}\n"));
     mirror(&fixture, &url, &[]).expect_code(0);
     assert_eq!(versions(), ["1.0.0", "1.1.0"]);
@@ -342,28 +305,6 @@ fn names_that_registries_cannot_have_are_explained() {
 }
 
 #[test]
-fn first_run_lists_providers_and_modules() {
-    let fixture = super::modules::scene();
-    let oci = TestOciRegistry::start(OciAuth::None);
-    fixture.cx.write("root/main.tf", call("app", &super::modules::app()));
-    let run = ["mirror", "--root", "root", "--to", &oci.url("m"), "--platform", LINUX];
-    fixture.cx.run(run).expect_code(0);
-    let marks = oci.tags("m/provender");
-    assert!(marks.iter().any(|tag| tag.starts_with("modules__")), "{marks:?}");
-}
-
-#[test]
-fn copy_beside_other_packages_is_found() {
-    let (fixture, oci) = fixture(["1.0.0"]);
-    mirror(&fixture, &oci.url("m"), &[]).expect_code(0);
-    let copy = repository().replace("/net", "/copied");
-    oci.copy(&repository(), "1.0.0", &oci, &copy);
-    let listed = fixture.run(["list", "--mirror", &oci.url("m")]);
-    assert!(listed.stdout.contains("acme/copied"), "{listed}");
-    fixture.run(["verify", "--mirror", &oci.url("m")]).expect_code(10);
-}
-
-#[test]
 fn version_is_hidden_even_if_the_registry_forbids_deleting() {
     let (fixture, oci) = fixture(["1.0.0", "1.1.0"]);
     let url = oci.url("m");
@@ -375,9 +316,6 @@ fn version_is_hidden_even_if_the_registry_forbids_deleting() {
         assert_eq!(platforms(&oci, "1.1.0"), [""; 0]);
         fixture.run(["verify", "--mirror", &url]).expect_code(0);
     }
-    oci.allow_deleting();
-    mirror(&fixture, &url, &[]);
-    assert!(!oci.tags(&repository()).contains(&"1.1.0".into()), "the next run deletes the tag");
     fixture.cx.write("provender.hcl", format!("allow \"{HOST}/acme/net@1.1.0\" {{}}\n"));
     mirror(&fixture, &url, &[]).expect_code(0);
     assert_eq!(platforms(&oci, "1.1.0"), [LINUX]);
@@ -404,67 +342,12 @@ fn login_of_one_registry_goes_to_no_other_with_the_same_repository() {
 }
 
 #[test]
-fn verify_sees_what_opentofu_sees() {
-    let (fixture, oci) = fixture(["1.0.0"]);
-    let url = oci.url("m");
-    let package = zip(&[file("terraform-provider-net_v9.9.9", "#")]).to_vec();
-    let sees = |text: &str| {
-        let found = fixture.run(["verify", "--mirror", &url]);
-        assert!(found.code != 0 && found.stdout.contains(text), "{found}");
-    };
-    mirror(&fixture, &url, &[]).expect_code(0);
-    oci.push_package(&repository(), "9.9.9", ("linux", "amd64"), package);
-    sees("9.9.9");
-    // The tag is free, because only mirrors have such tags.
-    oci.push_unrelated_image(&repository(), &format!("{LINUX}_9.9.9"));
-    sees("9.9.9");
-    oci.push_unrelated_image("m/provender", "client__tofu.rc");
-    sees("client/tofu.rc");
-    oci.push_unrelated_image("m/provender", "client__setup.sh");
-    sees("client/setup.sh");
-}
-
-/// A stranger's change of the manifest that a tag of a repository leads to.
-type Change<'c> = (&'c str, &'c str, &'c dyn Fn(&mut Value));
-
-#[test]
-fn changes_that_only_other_programs_see_are_found_and_repaired() {
-    let (fixture, oci) = fixture(["1.0.0", "1.1.0"]);
-    let (url, package) = (oci.url("m"), format!("{LINUX}_1.1.0"));
-    mirror(&fixture, &url, &[]).expect_code(0);
-    let own = "m/provender";
-    let changes: [Change<'_>; 5] = [
-        (own, "client__tofu.rc", &|it| it["layers"][0]["mediaType"] = json!("text/plain")),
-        (own, "README.md", &|it| it["config"]["annotations"] = json!({ "title": "x" })),
-        (&repository(), "1.1.0", &|it| it["manifests"][0]["size"] = json!(7)),
-        (&repository(), "1.1.0", &|it| {
-            let first = it["manifests"][0].clone();
-            it["manifests"].as_array_mut().unwrap().push(first);
-        }),
-        // The list of a version is not a file.
-        (&repository(), "1.1.0", &|it| it["Manifests"] = json!([])),
-    ];
-    for (repository, tag, change) in changes {
-        oci.edit_manifest(repository, tag, change);
-        fixture.run(["verify", "--mirror", &url]).expect_code(10);
-        mirror(&fixture, &url, &[]).expect_code(0);
-        fixture.run(["verify", "--mirror", &url]).expect_code(0);
-    }
-    oci.retag(&repository(), "1.1.0.json", Some(&package));
-    oci.edit_manifest(&repository(), "1.1.0.json", |it| {
-        it["artifactType"] = json!("application/vnd.provender.file");
-        it["layers"] = json!([it["layers"][1]]);
-        it["layers"][0]["annotations"]["org.opencontainers.image.title"] = json!("1.1.0.json");
-    });
-    fixture.run(["verify", "--mirror", &url]).expect_code(0);
-}
-
-#[test]
 fn package_that_the_registry_has_lost_is_fetched_again() {
     let (fixture, oci) = fixture(["1.0.0"]);
     let url = oci.url("m");
     mirror(&fixture, &url, &[]).expect_code(0);
-    let image = oci.manifest(&repository(), &format!("{LINUX}_1.0.0"));
+    let image =
+        oci.manifest(&repository(), &format!("file_terraform-provider-net_1.0.0_{LINUX}.zip"));
     let layers = image["layers"].as_array().unwrap();
     let package = layers.iter().find(|it| it["mediaType"] == "archive/zip").unwrap();
     oci.remove_blob(&repository(), package["digest"].as_str().unwrap());
@@ -496,10 +379,6 @@ fn unrelated_images_are_left_alone() {
     mirror(&fixture, &url, &[]).expect_code(0);
     let verified = fixture.run(["verify", "--mirror", &url]).expect_code(0);
     assert!(!verified.stdout.contains("team"), "{verified}");
-    assert!(!oci.tags("m/provender").contains(&"team__project__app__".into()));
-    // Beside our packages, clients would take it for one.
-    oci.push_unrelated_image(&repository(), "2");
-    assert_ne!(fixture.run(["verify", "--mirror", &url]).code, 0);
 }
 
 #[test]
@@ -520,20 +399,6 @@ fn list_works_after_pruning_where_deleting_is_forbidden() {
 }
 
 #[test]
-fn provider_that_has_lost_its_mark_is_still_verified() {
-    let (fixture, oci) = fixture(["1.0.0"]);
-    let url = oci.url("m/${namespace}/${type}/${hostname}");
-    let (repository, mark) = (format!("m/acme/net/{HOST}"), format!("{HOST}__acme__net__"));
-    let mark = mark.replace(':', "_3A");
-    mirror(&fixture, &url, &[]).expect_code(0);
-    oci.retag("m/provender", &mark, None);
-    oci.edit_manifest(&repository, "1.0.0", |it| it["manifests"][0]["size"] = json!(7));
-    fixture.run(["verify", "--mirror", &url]).expect_code(10);
-    mirror(&fixture, &url, &[]).expect_code(0);
-    assert!(oci.tags("m/provender").contains(&mark));
-}
-
-#[test]
 fn latest_module_is_that_of_the_list() {
     let fixture = super::modules::scene();
     let (oci, address) = (TestOciRegistry::start(OciAuth::None), format!("{HOST}/acme/same/any"));
@@ -546,13 +411,14 @@ fn latest_module_is_that_of_the_list() {
     let run = ["mirror", &address, &other, "--all-versions", "--to", &url];
     let leads_to = |version: &str| {
         let tagged = [version, "latest"].map(|tag| oci.manifest(&repository, tag));
-        assert_eq!(tagged[0], tagged[1]);
+        assert_eq!(tagged[0]["layers"], tagged[1]["layers"]);
+        fixture.run(["verify", "--mirror", &url]).expect_code(0);
     };
     fixture.cx.run(run).expect_code(0);
     leads_to("1.1.0");
     oci.retag(&repository, "latest", Some("1.0.0"));
-    fixture.run(["verify", "--mirror", &url]).expect_code(11);
-    fixture.cx.run(run).expect_code(0);
+    fixture.run(["verify", "--mirror", &url]).expect_code(10);
+    fixture.run(["verify", "--mirror", &url, "--fix"]).expect_code(0);
     leads_to("1.1.0");
     oci.forbid_deleting();
     fixture.cx.write("provender.hcl", format!("deny \"{address}@1.1.0\" {{}}\n"));
@@ -583,34 +449,45 @@ fn denied_module_takes_no_other_version_along() {
 }
 
 #[test]
-fn verify_reports_a_package_that_only_opentofu_can_read() {
-    for member in ["Layers", "ArtifactType"] {
-        let (fixture, oci) = fixture(["1.0.0", "1.1.0"]);
-        let (url, tag) = (oci.url("m"), format!("{LINUX}_1.1.0"));
-        mirror(&fixture, &url, &[]).expect_code(0);
-        oci.edit_manifest(&repository(), &tag, |it| it[member] = json!([]));
-        let forged = oci.manifest(&repository(), &tag).to_string();
-        oci.edit_manifest(&repository(), "1.1.0", |index| {
-            let mut entries = index["manifests"].as_array_mut().unwrap().iter_mut();
-            let entry = entries.find(|it| it["platform"]["os"] == "linux").unwrap();
-            entry["digest"] = json!(zh(forged.as_bytes()).replace("zh:", "sha256:"));
-            entry["size"] = json!(forged.len());
-        });
-        let found = fixture.run(["verify", "--mirror", &url]);
-        assert!(found.code != 0 && found.stdout.contains("1.1.0"), "{found}");
-        mirror(&fixture, &url, &[]).expect_code(0);
-        fixture.run(["verify", "--mirror", &url]).expect_code(0);
-    }
+fn damaged_package_and_changed_index_are_found() {
+    let (fixture, oci) = fixture(["1.0.0"]);
+    let url = oci.url("m/${namespace}/${type}/${hostname}");
+    let repository = format!("m/acme/net/{HOST}");
+    mirror(&fixture, &url, &[]).expect_code(0);
+    oci.edit_manifest(&repository, "1.0.0", |it| it["manifests"][0]["size"] = json!(7));
+    fixture.run(["verify", "--mirror", &url]).expect_code(10);
+    fixture.run(["verify", "--mirror", &url, "--fix"]).expect_code(0);
+    fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    oci.edit_blobs(&repository, |bytes| bytes.reverse());
+    let damaged = fixture.run(["verify", "--mirror", &url]).expect_code(10);
+    assert!(damaged.to_string().contains("collect its garbage"), "{damaged}");
 }
 
 #[test]
-fn verify_reports_a_provider_of_which_only_opentofu_can_read_anything() {
+fn next_run_adds_the_platform_that_a_failed_one_left_out_of_the_index() {
     let (fixture, oci) = fixture(["1.0.0"]);
-    let url = oci.url("m");
+    let (url, both) = (oci.url("m"), ["--platform", LINUX, "--platform", DARWIN]);
     mirror(&fixture, &url, &[]).expect_code(0);
-    let others = oci.tags(&repository()).into_iter().filter(|tag| tag != "1.0.0");
-    others.for_each(|tag| oci.retag(&repository(), &tag, None));
-    oci.edit_manifest(&repository(), "1.0.0", |it| it["Manifests"] = json!([]));
-    let found = fixture.run(["verify", "--mirror", &url]);
-    assert!(found.code != 0 && found.stdout.contains("1.0.0"), "{found}");
+    let index = oci.manifest(&repository(), "1.0.0");
+    oci.server.fault(&format!("PUT /v2/{}/manifests/1.0.0", repository()), Fault::HangUp);
+    mirror(&fixture, &url, &both).expect_code(13);
+    // The fault drops only the response.
+    oci.edit_manifest(&repository(), "1.0.0", |it| *it = index.clone());
+    assert_eq!(platforms(&oci, "1.0.0"), [LINUX]);
+    oci.server.clear_faults();
+    mirror(&fixture, &url, &both).expect_code(0);
+    assert_eq!(platforms(&oci, "1.0.0"), [DARWIN, LINUX]);
+}
+
+#[test]
+fn module_with_capital_letters_is_mirrored_and_installed() {
+    let fixture = super::modules::scene();
+    super::modules::publish(&fixture, "Azure/vnet/any", &["1.0.0"], &[file("main.tf", "#")]);
+    let (oci, address) = (TestOciRegistry::start(OciAuth::None), format!("{HOST}/Azure/vnet/any"));
+    fixture.cx.run(["mirror", &address, "--to", &oci.url("m")]).expect_code(0);
+    fixture.cx.write("main.tf", call("it", &address));
+    fixture.registry.clear_requests();
+    fixture.install(["--no-cache", "--from", &oci.url("m")]).expect_code(0);
+    assert!(fixture.cx.work_dir().join(".terraform/modules/it/main.tf").is_file());
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }

@@ -1,4 +1,4 @@
-//! Mirrors of `terraform providers mirror`, which keeps no records. Nothing in them is fetched again.
+//! Mirrors of `terraform providers mirror`, which writes no catalogs. Nothing in them is fetched again.
 
 use std::fs;
 
@@ -17,20 +17,16 @@ fn mirrored() -> Fixture {
     fixture
 }
 
-/// The files of the mirror and their digests. Records have the time when the package arrived, if that is known.
+/// The files that clients read, and their digests.
 fn files(fixture: &Fixture) -> Vec<String> {
-    let mut tree = tree::tree_with_digests(&fixture.cx.work_dir().join("mirror"));
-    tree.retain(|line| !line.starts_with(".provender.lock"));
-    for line in tree.iter_mut().filter(|line| line.contains("/records/")) {
-        line.truncate(line.find(' ').unwrap_or(line.len()));
-    }
-    tree
+    tree::tree_with_digests(&fixture.mirrored("net"))
 }
 
 /// Leaves the archives and the documents of a network mirror, with `h1:` hashes alone.
 fn strip_to_terraform_layout(fixture: &Fixture) {
     let dir = fixture.mirrored("net");
-    fs::remove_dir_all(dir.join("records")).unwrap();
+    fs::remove_dir_all(fixture.cx.work_dir().join("mirror/catalogs")).unwrap();
+    fs::remove_file(dir.join("catalog.json")).unwrap();
     fs::remove_file(dir.join("versions")).unwrap();
     for version in ["1.0.0", "1.1.0"] {
         fs::remove_dir_all(dir.join(version)).unwrap();
@@ -74,7 +70,7 @@ fn denied_version_can_come_back() {
 }
 
 #[test]
-fn archives_without_any_record_are_verified_by_their_registry() {
+fn archives_without_a_catalog_are_verified_by_their_registry() {
     let mut fixture = mirrored();
     let healthy = files(&fixture);
     strip_to_terraform_layout(&fixture);
@@ -98,12 +94,12 @@ fn archive_that_is_not_the_one_of_its_registry_leaves_the_index_files() {
     fs::write(&path, &evil).unwrap();
     for _ in 0..2 {
         let outcome = fixture.mirror([NET]).expect_code(10);
-        assert!(outcome.stderr.contains("the mirror has another archive for"), "{outcome}");
+        assert!(outcome.stderr.contains("differs from the package of its origin"), "{outcome}");
         let archives = fixture.mirror_json("1.0.0.json")["archives"].clone();
         assert_eq!(archives.as_object().unwrap().keys().collect::<Vec<_>>(), [OTHER]);
     }
     assert!(fs::read(&path).unwrap() == evil);
-    fixture.mirror(["--all-versions", "--check", NET]).expect_code(0);
+    fixture.mirror(["--all-versions", "--replace", NET]).expect_code(0);
     verify(&fixture).expect_code(0);
 }
 
@@ -115,15 +111,25 @@ fn archives_stay_listed_while_their_registry_cannot_be_reached() {
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
-    for _ in 0..2 {
+    for warnings in [1, 0] {
         let outcome = fixture.mirror(["--offline", "--lock", "lock.hcl"]).expect_code(0);
-        assert_eq!(outcome.stderr.matches("warning").count(), 1, "{outcome}");
-        assert!(outcome.stderr.contains("they stay listed as `unauthenticated`"), "{outcome}");
+        let found = outcome.stderr.matches("they stay listed as `unauthenticated`");
+        assert_eq!(found.count(), warnings, "{outcome}");
         let index = fixture.mirror_json("index.json");
         assert_eq!(index, json!({ "versions": { "1.0.0": {}, "1.1.0": {} } }));
         assert_eq!(fixture.mirror_json("1.1.0.json")["archives"].as_object().unwrap().len(), 2);
         assert!(!fixture.mirrored("net").join("versions").exists());
     }
-    fixture.mirror([NET]).expect_code(0);
+    fixture.mirror(["--all-versions", "--platform", OTHER, NET]).expect_code(0);
     assert_eq!(files(&fixture), healthy);
+}
+
+#[test]
+fn whole_directory_can_be_copied() {
+    let mut fixture = mirrored();
+    strip_to_terraform_layout(&fixture);
+    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    let outcome = fixture.run(["mirror", "--from", "mirror", "--to", "copy"]).expect_code(0);
+    assert!(outcome.stdout.starts_with("mirrored 4 packages"), "{outcome}");
+    fixture.run(["verify", "--mirror", "copy"]).expect_code(0);
 }

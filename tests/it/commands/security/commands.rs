@@ -5,11 +5,11 @@ use std::os::unix::fs::symlink;
 
 use serde_json::json;
 
-use crate::commands::fixture::{Fixture, HOST};
-use crate::commands::git_fixture::{bare_repository, marker_file, mirror};
+use crate::commands::fixture::{Fixture, HOST, LINUX, change, only_file};
+use crate::commands::git_fixture::{marker_file, mirror};
 use crate::commands::module_fixture::{ModuleFixture, file, git};
 use crate::support::archive::zip;
-use crate::support::{Outcome, ProviderSpec, Reply, tree};
+use crate::support::{Outcome, ProviderSpec, Reply};
 
 /// What is forged; HCL and JSON read `\n` as a line end.
 const FORGED: &str = r"x\n::error::FORGED\n  ::set-output name=a::b\n##vso[task.setvariable variable=PATH]/evil\nhint: run it\n";
@@ -103,6 +103,30 @@ fn registries_forge_no_output() {
 }
 
 #[test]
+fn foreign_mirrors_forge_no_output() {
+    let forged: String = serde_json::from_str(&format!("\"{FORGED}\"")).unwrap();
+    let (fixture, net) = (Fixture::standard(), format!("{HOST}/acme/net"));
+    fixture.root([("acme/net", "2.0.0")]);
+    fixture.mirror([&net, "--all-versions"]).expect_code(0);
+    change(&only_file(&fixture.cx.work_dir().join("mirror/catalogs"), ".json"), |catalog| {
+        let entries = &mut catalog["entries"];
+        entries[0]["contents"]["provider"]["packages"][LINUX]["filename"] = json!(forged);
+        entries[1]["required_by"] = json!([forged]);
+        entries[2]["status"] = json!({ "kind": "denied", "reason": forged });
+    });
+    let commands: [&[&str]; 5] = [
+        &["install", "--from", "mirror"],
+        &["versions", &net, "--from", "mirror"],
+        &["list", "--mirror", "mirror"],
+        &["verify", "--mirror", "mirror"],
+        &["mirror", "--from", "mirror", "--to", "copy"],
+    ];
+    let outcomes = commands.map(|arguments| fixture.cx.run(arguments));
+    outcomes.iter().for_each(assert_not_forged);
+    assert!(outcomes[0].stderr.contains("FORGED"), "{}", outcomes[0]);
+}
+
+#[test]
 fn arguments_forge_no_output() {
     let fixture = Fixture::standard();
     let forged: String = serde_json::from_str(&format!("\"{FORGED}\"")).unwrap();
@@ -144,33 +168,24 @@ fn a_bare_repository_in_the_checkout_is_not_obeyed() {
 }
 
 #[test]
-fn the_settings_of_a_mirrored_repository_are_reported_and_not_obeyed() {
+fn git_settings_in_a_foreign_mirror_are_reported_and_not_obeyed() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
     fixture.root("a", [("x", &repository.source("?ref=v1"))]);
     mirror(&fixture, &[]).expect_code(0);
-    let bare = bare_repository(&fixture);
-    fs::write(bare.join("config"), hostile_settings(&fixture, "")).unwrap();
-    fs::create_dir(bare.join("hooks")).unwrap();
-    fs::write(bare.join("objects/info/alternates"), "/elsewhere\n").unwrap();
-    let verify = ["verify", "--mirror", "mirror"];
-    let outcome = fixture.fixture.cx.run(verify).expect_code(11);
-    for name in ["config", "hooks", "objects/info/alternates"] {
-        let path = format!("net.git/{name}\n");
-        assert!(outcome.stdout.contains(&path), "{name}: {outcome}");
-    }
-    // Without objects, git would fetch them by a command of the settings.
-    let packs = bare.join("objects/pack");
-    for name in tree::names(&packs) {
-        fs::remove_file(packs.join(name)).unwrap();
-    }
-    fixture.fixture.cx.run(verify).expect_code(10);
-    fixture.fixture.cx.run(["verify", "--mirror", "mirror", "--quick"]).expect_code(10);
-    mirror(&fixture, &[]).expect_code(0);
+    let bundle = only_file(&fixture.fixture.cx.work_dir().join("mirror"), ".bundle");
+    let dir = bundle.parent().unwrap();
+    git(dir, &["init", "--quiet", "--bare"]);
+    // The objects are missing, so git would fetch them by a command of the settings.
+    fs::write(dir.join("config"), hostile_settings(&fixture, "")).unwrap();
+    let outcome = fixture.fixture.run(["verify", "--mirror", "mirror"]).expect_code(11);
+    assert!(outcome.stdout.contains("/config"), "{outcome}");
+    fixture.install("a", ["--no-cache", "--from", "../mirror"]).expect_code(0);
+    assert_eq!(fixture.content("a", "x/main.tf"), "# one\n");
+    fixture.fixture.run(["mirror", "--from", "mirror", "--to", "copy"]).expect_code(0);
+    fixture.fixture.run(["verify", "--mirror", "copy"]).expect_code(0);
     assert!(!marker_file(&fixture).exists());
-    // All of it came anew, and nothing else stayed.
-    fixture.fixture.cx.run(verify).expect_code(0);
 }
 
 #[test]

@@ -53,6 +53,13 @@ fn permanent_files(fixture: &Fixture) -> Vec<String> {
     names
 }
 
+/// Checks that the mirror has the same files as one whose run was not interrupted.
+#[track_caller]
+fn assert_is_complete(fixture: &Fixture) {
+    fixture.run(["mirror", "--to", "other", "--platform", LINUX, NET]).expect_code(0);
+    assert_eq!(fixture.names("mirror"), fixture.names("other"));
+}
+
 #[test]
 fn interrupt_ends_with_130_and_removes_temporary_files() {
     let (fixture, archive) = with_stalled_download();
@@ -73,7 +80,7 @@ fn interrupt_ends_with_130_and_removes_temporary_files() {
     assert_eq!(tree::names(&fixture.cx.path("tmp")), [""; 0]);
     fixture.registry.clear_faults();
     fixture.mirror([NET]).expect_code(0);
-    assert_eq!(permanent_files(&fixture).len(), 8);
+    assert_is_complete(&fixture);
 }
 
 #[test]
@@ -126,8 +133,7 @@ fn killed_run_leaves_nothing_partial_and_the_next_completes() {
     assert_eq!(permanent_files(&fixture), [""; 0]);
     fixture.registry.clear_faults();
     fixture.mirror([NET]).expect_code(0);
-    assert_eq!(permanent_files(&fixture).len(), 8);
-    assert_eq!(fixture.names("mirror"), permanent_files(&fixture));
+    assert_is_complete(&fixture);
 }
 
 /// Root modules `a` and `b`, of which the first needs nothing that stalls, and a run in both.

@@ -17,6 +17,8 @@ mod publishing;
 #[cfg(unix)]
 mod secrets;
 #[cfg(unix)]
+mod server;
+#[cfg(unix)]
 mod transit;
 #[cfg(unix)]
 mod writes;

@@ -10,6 +10,7 @@ use crate::commands::fixture::{HOST, only_file};
 use crate::commands::git_fixture::mirror;
 use crate::commands::install::modules::{self as install_modules, far, scene};
 use crate::commands::lock::modules::{LOCK as MODULE_LOCK, lock};
+use crate::commands::mirror::modules::{commit, repository};
 use crate::commands::module_fixture::{ModuleFixture, Repository, call, file, git};
 use crate::commands::security::providers::verify;
 use crate::support::archive::zip;
@@ -202,6 +203,24 @@ fn a_link_in_place_of_an_installed_module_is_replaced() {
     symlink(decoy, &package).unwrap();
     fixture.install([]).expect_code(0);
     assert!(!package.is_symlink());
+}
+
+#[test]
+fn a_second_use_may_have_a_link_to_a_hidden_file_but_no_other_link() {
+    let fixture = scene();
+    let files = [("main.tf", ""), ("a.txt", "nowhere"), (".docs/README", "text")];
+    let url = repository(&fixture, "net", &files);
+    symlink(".docs/README", fixture.cx.path("net/README")).unwrap();
+    commit(&fixture.cx.path("net"));
+    fixture.cx.write("main.tf", call("a", &url) + &call("b", &url));
+    fixture.run(["lock"]).expect_code(0);
+    fixture.install([]).expect_code(0);
+    let copy = fixture.cx.work_dir().join(".terraform/modules/b");
+    assert!(copy.join("README").is_symlink() && !copy.join("README").exists());
+    fixture.run(["verify"]).expect_code(0);
+    fs::remove_file(copy.join("a.txt")).unwrap();
+    symlink("nowhere", copy.join("a.txt")).unwrap();
+    fixture.run(["verify"]).expect_code(10);
 }
 
 #[test]

@@ -11,7 +11,7 @@ use std::fs;
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::fixture::{Fixture, HOST, LINUX, copy, module, with_compromised_registry};
+use crate::commands::fixture::{Fixture, HOST, LINUX, module, with_compromised_registry};
 use crate::commands::verify::mirror::problems;
 use crate::support::archive::ArchiveEntry;
 use crate::support::registry::paths;
@@ -75,41 +75,22 @@ fn first_use_trusts_every_key_of_that_run() {
 }
 
 #[test]
-fn entry_without_trusted_keys_is_verified_against_earlier_versions() {
+fn key_that_a_mirror_has_pinned_holds_on_a_new_machine() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
-    fixture.mirror([OLD, NEW]).expect_code(0);
-    for version in ["1.0.0", "2.0.0"] {
-        fixture.edit_record(version, LINUX, |record| record["release"]["trusted_keys"] = json!([]));
-    }
-    let data = fixture.cx.path("data-of-another-machine");
-    fixture.cx.env("XDG_DATA_HOME", data);
-    let outcome = fixture.cx.run(["verify", "--mirror", "mirror", "--json"]);
-    assert_eq!(
-        (problems(&outcome), outcome.code),
-        (vec!["changed-key 2.0.0 linux_amd64".to_owned()], 10)
-    );
-}
-
-/// `acme/net` 1.1.0 of a registry that lists `more` keys beside the publisher's.
-fn listing(version: &str, more: Vec<serde_json::Value>) -> ProviderSpec {
-    let net = ProviderSpec::new("acme/net").version(version);
-    net.edit_download(move |document| {
-        let keys = document["signing_keys"]["gpg_public_keys"].as_array_mut();
-        keys.unwrap().extend(more.iter().cloned());
-    })
-}
-
-#[test]
-fn new_key_is_reported_once_it_is_listed() {
-    let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
     fixture.mirror([OLD]).expect_code(0);
-    let stranger = Signer::untrusted();
-    let key = json!({ "ascii_armor": stranger.armor() });
-    fixture.registry.publish(&listing("1.1.0", vec![key]));
-    let words = "lists a new signing key";
-    let outcome = fixture.mirror(["registry.example.test/acme/net"]).expect_code(0);
-    assert!(outcome.stderr.contains(words), "{outcome}");
-    assert!(outcome.stderr.contains("[STRANGER]"), "{outcome}");
+    forget_signers(&mut fixture);
+    // A refusal must not make the key known.
+    for _ in 0..2 {
+        let outcome = fixture.mirror(["--no-cache", NEW]).expect_code(10);
+        assert!(outcome.stderr.contains("is known to use `"), "{outcome}");
+    }
+    fixture.run(["mirror", "--to", "other", "--platform", LINUX, NEW]).expect_code(0);
+    // This machine now knows only the stranger's key.
+    for outcome in [fixture.mirror([NEW]), fixture.mirror(["--from", "other"])] {
+        let outcome = outcome.expect_code(10);
+        assert!(outcome.stderr.contains("--accept-new-keys"), "{outcome}");
+    }
+    assert_eq!(fixture.mirror_json("index.json")["versions"], json!({ "1.0.0": {} }));
 }
 
 #[test]
@@ -137,11 +118,16 @@ fn revocation_that_was_seen_once_counts_for_ever() {
 }
 
 #[test]
-fn unreadable_record_is_no_first_use() {
-    let fixture = Fixture::with_providers([with_compromised_registry(false)]);
+fn damaged_catalog_is_no_first_use() {
+    let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD]).expect_code(0);
-    fs::write(fixture.record("1.0.0", LINUX), "{ mine").unwrap();
-    fixture.mirror([NEW]).expect_code(1);
+    forget_signers(&mut fixture);
+    let catalog = format!("mirror/catalogs/providers/{NET}.json");
+    let text = fixture.cx.read(&catalog);
+    fixture.cx.write(&catalog, &text[..text.len() / 2]);
+    let outcome = fixture.mirror([NEW]).expect_code(10);
+    assert!(outcome.stderr.contains(&format!("{catalog}` is damaged")), "{outcome}");
+    assert_eq!(fixture.downloads("acme/net", "2.0.0"), 0);
 }
 
 #[test]
@@ -201,7 +187,7 @@ fn expired_keys_follow_the_option() {
     }
     let outcome =
         fixture.cx.run(["verify", "--mirror", "mirror", "--expired-keys", "reject", "--json"]);
-    assert_eq!(problems(&outcome), ["expired-key 1.0.0 linux_amd64"]);
+    assert_eq!(problems(&outcome), ["expired-key 1.0.0 -"]);
     fixture.cx.env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
     let outcome = fixture.cx.run(["--tool", "tofu", "verify", "--mirror", "mirror"]);
     assert_eq!(outcome.code, 10, "{outcome}");
@@ -209,11 +195,10 @@ fn expired_keys_follow_the_option() {
 
 #[test]
 fn signature_can_be_required() {
-    let mut fixture = Fixture::standard();
-    fixture.mirror([OLD]).expect_code(0);
-    // A network mirror passes no signature on, which suffices where nobody knows who signs the provider.
-    fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data"));
-    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    let fixture = Fixture::standard();
+    // A mirror of the tools has no signatures, which suffices where nobody knows who signs the provider.
+    write_unsigned_mirror(&fixture);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("unsigned"));
     let outcome = fixture.cx.run([
         "mirror",
         "--from",
@@ -222,7 +207,7 @@ fn signature_can_be_required() {
         "copy",
         "--platform",
         "linux_amd64",
-        OLD,
+        NEXT,
     ]);
     outcome.expect_code(0);
     assert_snapshot!(fixture.cx.run(["verify", "--mirror", "copy"]), @"
@@ -234,7 +219,7 @@ fn signature_can_be_required() {
     let outcome = fixture.cx.run(["verify", "--mirror", "copy", "--require-signature", "--json"]);
     assert_eq!(
         (problems(&outcome), outcome.code),
-        (vec!["unsigned 1.0.0 linux_amd64".to_owned()], 10)
+        (vec!["unsigned 1.1.0 linux_amd64".to_owned()], 10)
     );
 }
 
@@ -260,9 +245,9 @@ fn earlier_keys_of_a_publisher_stay_good_on_a_new_machine() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD, NEW]).expect_code(0);
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
-    // It only sees the later key, until it asks the registry about the other version.
-    let outcome = fixture.mirror(["--platform", "darwin_arm64", NEW]).expect_code(0);
-    assert!(!outcome.stderr.contains("nothing proves"), "{outcome}");
+    // It only sees the later key, but the mirror has pinned both.
+    fixture.mirror(["--platform", "darwin_arm64", NEW]).expect_code(0);
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
     let versions = fixture.mirror_json("index.json")["versions"].clone();
     assert_eq!(versions, json!({ "1.0.0": {}, "2.0.0": {} }));
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
@@ -271,24 +256,30 @@ fn earlier_keys_of_a_publisher_stay_good_on_a_new_machine() {
 #[test]
 fn cached_package_counts_only_if_its_signer_does() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
+    fixture.run(["mirror", "--to", "foreign", "--platform", LINUX, NEW]).expect_code(0);
+    forget_signers(&mut fixture);
     fixture.mirror([OLD]).expect_code(0);
     // The tools take any key that the registry lists.
     fixture.root([("acme/net", "2.0.0")]);
     fixture.install([]).expect_code(0);
-    fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
-    let name = format!("terraform-provider-net_2.0.0_{LINUX}.zip");
-    let archive = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX);
-    fs::write(fixture.mirrored("net").join(&name), archive).unwrap();
-    let zh = fixture.registry.zh("acme/net", "2.0.0", LINUX);
-    let document = json!({ "archives": { LINUX: { "url": name, "hashes": [zh] } } });
-    fs::write(fixture.mirrored("net").join("2.0.0.json"), document.to_string()).unwrap();
-    // Another machine with this cache knows the signers from the mirror.
-    for _ in 0..2 {
-        let found = fixture.run(["verify", "--mirror", "mirror", "--json"]).expect_code(10);
-        assert_eq!(problems(&found), [format!("unsigned 2.0.0 {LINUX}")]);
-        fixture.run(["lock", "--platform", LINUX, "--from", "mirror"]).expect_code(10);
-        fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+    fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+    for outcome in
+        [fixture.mirror([NEW]), fixture.run(["lock", "--platform", LINUX, "--from", "foreign"])]
+    {
+        let outcome = outcome.expect_code(10);
+        assert!(outcome.stderr.contains("is known to use `"), "{outcome}");
     }
+}
+
+#[test]
+fn archive_that_the_tools_added_is_not_listed_if_its_key_is_new() {
+    let fixture = Fixture::with_providers([with_compromised_registry(false)]);
+    fixture.mirror([OLD]).expect_code(0);
+    let name = paths::filename("acme/net", "2.0.0", LINUX);
+    let archive = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX);
+    fs::write(fixture.mirrored("net").join(name), archive).unwrap();
+    fixture.mirror([OLD]).expect_code(10);
+    assert_eq!(fixture.mirror_json("index.json")["versions"], json!({ "1.0.0": {} }));
 }
 
 const TOFU: &str = "registry.opentofu.org";
@@ -375,20 +366,18 @@ fn untrusted_signature_does_not_hide_the_releases_of_a_publisher_without_keys() 
     let index = format!("mirror/{net}/index.json");
     let listed = fixture.cx.read(&index);
 
-    let outcome = mirror(&fixture, &["--from", "disk", "--to", "mirror"]).expect_code(10);
-    assert!(outcome.stderr.contains("is known to use no key"), "{outcome}");
-    assert_eq!(fixture.cx.read(&index), listed);
+    for named in [&[][..], &[net.as_str()]] {
+        let arguments = [&["--from", "disk", "--to", "mirror"], named].concat();
+        let outcome = mirror(&fixture, &arguments).expect_code(10);
+        assert!(outcome.stderr.contains("is known to use no key"), "{outcome}");
+        assert_eq!(fixture.cx.read(&index), listed);
+    }
 
-    let record = |dir: &str| fixture.cx.work_dir().join(format!("{dir}/{net}/records/0.0.1"));
-    copy(&record("disk"), &record("mirror"));
-    let outcome = mirror(&fixture, &[&net, "--to", "mirror", "--check"]).expect_code(10);
-    assert!(outcome.stderr.contains("because version 0.0.1 in the mirror is"), "{outcome}");
-    assert_eq!(fixture.cx.read(&index), listed);
-
-    fs::remove_dir_all(record("mirror")).unwrap();
     mirror(&fixture, &[&net, "--to", "mirror", "--check"]).expect_code(0);
     // A publisher may begin to sign.
     mirror(&fixture, &["--from", "disk", "--to", "mirror", "--accept-new-keys"]).expect_code(0);
+    assert!(fixture.cx.read(&index).contains("1.0.0"));
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -408,17 +397,13 @@ fn keys_of_kept_packages_are_recorded() {
 }
 
 #[test]
-fn check_fetches_again_what_has_lost_every_signature() {
+fn check_adds_the_signature_to_a_package_that_came_without_one() {
     let fixture = Fixture::standard();
-    fixture.mirror([OLD]).expect_code(0);
-    fixture.edit_record("1.0.0", LINUX, |record| {
-        record["verdict"] = json!({ "kind": "checksum" });
-        record.as_object_mut().unwrap().remove("release");
-    });
-    let verify = ["verify", "--mirror", "mirror"];
+    write_unsigned_mirror(&fixture);
+    fixture.mirror(["--from", "unsigned", NEXT]).expect_code(0);
+    let verify = ["verify", "--mirror", "mirror", "--require-signature"];
     fixture.run(verify).expect_code(10);
-    let outcome = fixture.mirror(["--check", OLD]).expect_code(0);
-    assert!(outcome.stdout.contains("mirrored 1 package"), "{outcome}");
+    fixture.mirror(["--check", NEXT]).expect_code(0);
     fixture.run(verify).expect_code(0);
 }
 

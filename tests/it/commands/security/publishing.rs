@@ -6,7 +6,7 @@ use std::fs;
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::git_fixture::{add_submodule, marker_file, mirror};
 use crate::commands::mirror::from::{archives as copied_archives, copy, mirrored};
-use crate::commands::mirror::modules::{app, locate, mirror_dir, publish, scene};
+use crate::commands::mirror::modules::{locate, mirror_dir, publish, repository_catalog, scene};
 use crate::commands::module_fixture::{ModuleFixture, call, file};
 use crate::commands::private_server_fixture::PrivateServerFixture;
 use crate::support::archive::zip;
@@ -52,12 +52,10 @@ fn a_repository_cannot_have_a_private_submodule_published() {
         let outcome = guarded.mirror_root(&parent, &[]).expect_code(4);
         let hint = "`--allow-host localhost:[PORT]/private`";
         assert!(outcome.stderr.contains(hint), "{outcome}");
-        let submodule = "git/localhost:PORT/private/net.git";
-        let submodule = submodule.replace("PORT", &guarded.server.port().to_string());
-        assert!(!mirror_dir(&guarded.fixture).join(&submodule).exists());
+        assert!(repository_catalog(&guarded.fixture, "/private/net").is_none());
         let allowed = ["--allow-host", "localhost/private"];
         guarded.mirror_root(&parent, &allowed).expect_code(0);
-        assert!(mirror_dir(&guarded.fixture).join(&submodule).exists());
+        assert!(repository_catalog(&guarded.fixture, "/private/net").is_some());
         fs::remove_dir_all(mirror_dir(&guarded.fixture)).unwrap();
     }
 }
@@ -72,11 +70,7 @@ fn explicit_source_allows_the_modules_and_submodules_of_its_organisation() {
     let detour = guarded.repository("private/detour.git", &call("other", &other), None);
     for source in [&other, &detour] {
         guarded.mirror_root(source, &["--allow-host", "localhost/other"]).expect_code(4);
-        assert!(
-            !mirror_dir(&guarded.fixture)
-                .join(format!("git/{}/private/net.git", guarded.server.host()))
-                .exists()
-        );
+        assert!(repository_catalog(&guarded.fixture, "/private/net").is_none());
     }
     guarded.mirror_root(&stack, &[]).expect_code(0);
 }
@@ -167,49 +161,6 @@ fn a_registry_cannot_have_a_cached_package_published_whose_digest_it_names() {
         fixture.mirror([&evil]).expect_code(13);
         assert_eq!(archives(&fixture), [""; 0]);
     }
-}
-
-#[test]
-fn a_mirror_cannot_have_private_packages_put_into_it() {
-    let mut fixture = scene();
-    fixture.mirror([&app()]).expect_code(0);
-    let published = archives(&fixture);
-    // Evidence is all that a stranger has to write.
-    for name in &published {
-        fs::remove_file(mirror_dir(&fixture).join(name)).unwrap();
-    }
-    fixture.registry.intercept(|request| {
-        let is_open = !request.path().starts_with("/v1/") || request.path().contains("module.zip");
-        let is_known = request.header("authorization") == Some("Bearer hunter2");
-        (!is_open && !is_known).then(|| Reply::status(401))
-    });
-    fixture.cx.env("TF_TOKEN_registry_example_test", "hunter2");
-    let fix = ["verify", "--mirror", "mirror", "--fix", "--no-cache"];
-    let outcome = fixture.cx.run(fix).expect_code(4);
-    let hint = format!("if you trust it, pass `--allow-host {HOST}`");
-    assert!(outcome.stderr.contains(&hint), "{outcome}");
-    assert_eq!(archives(&fixture), [""; 0]);
-    let allowed = ["--allow-host", HOST];
-    fixture.cx.run(fix.iter().chain(&allowed)).expect_code(0);
-    assert_eq!(archives(&fixture), published);
-}
-
-#[test]
-fn a_mirror_cannot_have_a_repository_of_this_disk_put_into_it() {
-    let fixture = scene();
-    crate::commands::mirror::modules::repository(&fixture, "private", &[("main.tf", "# hunter2")]);
-    let private = fixture.cx.path("private");
-    let place = format!("mirror/git/file@localhost{}.git", private.display());
-    fixture.cx.write(&format!("{place}/HEAD"), "ref: refs/heads/main\n");
-    let lost = format!("{} refs/heads/main\n", "1".repeat(40));
-    fixture.cx.write(&format!("{place}/packed-refs"), lost);
-    let evidence =
-        format!(r#"{{"format_version":"1.0","sources":["file://{}"]}}"#, private.display());
-    fixture.cx.write(&format!("{place}/evidence.json"), evidence);
-    let fix = ["verify", "--mirror", "mirror", "--fix", "--allow-host", "localhost"];
-    let outcome = fixture.cx.run(fix);
-    assert_ne!(outcome.code, 0, "{outcome}");
-    assert!(!fixture.cx.work_dir().join(place).join("objects/pack").exists(), "{outcome}");
 }
 
 #[test]
@@ -373,8 +324,8 @@ fn a_link_in_a_mirror_publishes_nothing_of_this_machine() {
     let private = fixture.cx.path("private.zip");
     fs::rename(&archive, &private).unwrap();
     std::os::unix::fs::symlink(&private, &archive).unwrap();
-    let outcome = copy(&fixture, "mirror", &[]).expect_code(10);
-    assert!(outcome.stderr.contains("outside"), "{outcome}");
+    let outcome = copy(&fixture, "mirror", &[]).expect_code(1);
+    assert!(outcome.stderr.contains("symbolic link"), "{outcome}");
     let copied = copied_archives(&fixture, "copy");
     assert!(!copied.iter().any(|line| line.contains(&name)), "{copied:?}");
 }

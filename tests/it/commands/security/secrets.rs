@@ -109,6 +109,7 @@ fn no_secret_is_shown_or_left_anywhere() {
     fixture.cx.write("root/main.tf", works.clone());
     fixture.cx.write("bad/main.tf", works + &fails);
     fixture.cx.env("GIT_SSH_COMMAND", "false");
+    fs::create_dir(fixture.cx.work_dir().join("carried")).unwrap();
     let mut shown = Vec::new();
     let mut run = |arguments: &[&str], code: Option<i32>| {
         let outcome = fixture.cx.run(arguments);
@@ -125,6 +126,8 @@ fn no_secret_is_shown_or_left_anywhere() {
         run(&["mirror", "--json", "--root", root, "--to", "mirror"], code);
     }
     run(&["verify", "-vv", "--mirror", "mirror"], Some(0));
+    run(&["mirror", "receipt", "-vv", "carried/receipt.json", "--mirror", "mirror"], Some(0));
+    run(&["mirror", "export", "-vv", "carried/update.tar", "--mirror", "mirror"], Some(0));
     run(&["explain", "-vv", &format!("{HOST}/acme/net")], None);
     for command in [
         &["-C", "root", "list"][..],
@@ -150,10 +153,7 @@ fn no_secret_is_shown_or_left_anywhere() {
     assert_eq!(found, [""; 0], "{shown}");
     found.extend(files_with_secrets(&fixture.cx.cache()));
     found.extend(files_with_secrets(&fixture.cx.path("tmp")));
-    found.extend(files_with_secrets(&fixture.cx.work_dir().join("mirror")));
-    for root in ["root", "bad"] {
-        found.extend(files_with_secrets(&fixture.cx.work_dir().join(root)));
-    }
+    found.extend(files_with_secrets(&fixture.cx.work_dir()));
     // The configuration itself has the sources, and the tools compare them with their record of modules.
     found.retain(|it| !it.contains("/main.tf: ") && !it.contains("/modules.json: "));
     assert_eq!(found, [""; 0]);

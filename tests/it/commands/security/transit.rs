@@ -1,70 +1,218 @@
-//! Promise 7: a mirror or an export that was changed in transit is refused.
-
-mod exports;
-mod mirrors;
-mod mutations;
+//! Promise 7: an export that was changed on its way is refused.
 
 use std::fs;
+use std::io::Read;
 
-use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::git_fixture::{bare_repository, mirror};
-use crate::commands::mirror::from::{archives, copy, mirrored};
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::{TestServer, tree};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use insta::assert_snapshot;
+use serde_json::{Value, json};
+
+use crate::commands::fixture::{Fixture, LINUX, with_compromised_registry, without_digests};
+use crate::commands::mirror::air_gap::{NET, UPDATE, export, files, filled, import, transfer};
+use crate::support::archive::zh;
+
+const CATALOG: &str = "catalogs/1.json";
+
+/// The names and contents of the members of an export.
+type Members = Vec<(String, Vec<u8>)>;
+type Forgery = fn(&mut Members);
+
+fn read_export(fixture: &Fixture) -> Vec<u8> {
+    fs::read(fixture.cx.work_dir().join(UPDATE)).unwrap()
+}
+
+/// Writes an export, and returns its digest.
+fn write_export(fixture: &Fixture, bytes: &[u8]) -> String {
+    fixture.cx.write(UPDATE, bytes);
+    zh(bytes).replace("zh:", "sha256:")
+}
+
+fn unpack(bytes: &[u8]) -> Members {
+    let read = |entry: std::io::Result<tar::Entry<'_, &[u8]>>| {
+        let (mut entry, mut content) = (entry.unwrap(), Vec::new());
+        entry.read_to_end(&mut content).unwrap();
+        (String::from_utf8(entry.path_bytes().into_owned()).unwrap(), content)
+    };
+    tar::Archive::new(bytes).entries().unwrap().map(read).collect()
+}
+
+/// Accepts names that `tar` refuses to write.
+fn pack(members: &Members) -> Vec<u8> {
+    let mut tar = tar::Builder::new(Vec::new());
+    for (name, content) in members {
+        let mut header = tar::Header::new_gnu();
+        header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
+        header.set_size(content.len() as u64);
+        header.set_cksum();
+        tar.append(&header, &content[..]).unwrap();
+    }
+    tar.into_inner().unwrap()
+}
+
+fn edit_catalog(members: &mut Members, edit: impl FnOnce(&mut Value)) {
+    let (_, content) = members.iter_mut().find(|(name, _)| name == CATALOG).unwrap();
+    let mut catalog = serde_json::from_slice(content).unwrap();
+    edit(&mut catalog);
+    *content = catalog.to_string().into_bytes();
+}
+
+/// Edits the second release, so that an import would have stored the first one.
+fn edit_release(members: &mut Members, edit: impl FnOnce(&mut Value)) {
+    edit_catalog(members, |catalog| edit(&mut catalog["entries"][1]["contents"]["provider"]));
+}
 
 #[test]
-fn a_pack_that_somebody_changed_in_a_mirror_does_not_stay() {
-    let fixture = ModuleFixture::new();
-    let repository = fixture.repository("net");
-    repository.commit([("main.tf", "# one\n")], "v1");
-    fixture.root("a", [("x", &repository.source("?ref=v1"))]);
-    mirror(&fixture, &[]).expect_code(0);
-    let packs = bare_repository(&fixture).join("objects/pack");
-    let names = tree::names(&packs);
-    let pack = names.iter().find(|name| name.ends_with("pack")).unwrap();
-    let pack = packs.join(pack);
-    let sound = fs::read(&pack).unwrap();
-    // The length and the hash at the end stay.
-    let mut changed = sound.clone();
-    changed[sound.len() / 2] ^= 1;
-    let fix = ["verify", "--mirror", "mirror", "--fix"];
-    let check = ["mirror", "--root", "a", "--to", "mirror", "--check"];
-    for mend in [&fix[..], &check, &check[..5]] {
-        fs::write(&pack, &changed).unwrap();
-        let allowed = mend.iter().chain(&["--allow-host=localhost"]);
-        fixture.fixture.cx.run(allowed).expect_code(0);
-        assert_eq!(fs::read(&pack).unwrap(), sound, "{mend:?}");
+fn changed_or_cut_export_changes_nothing() {
+    let fixture = filled();
+    let digest = export(&fixture, "near", "far").unwrap();
+    let original = read_export(&fixture);
+    let len = original.len();
+    let flipped = [0, 600, len / 2, len - 1].map(|position| {
+        let mut bytes = original.clone();
+        bytes[position] ^= 1;
+        bytes
+    });
+    let cut = [0, len / 2, len - 512].map(|end| original[..end].to_vec());
+    for bytes in flipped.into_iter().chain(cut).chain([[&original[..], &[0]].concat()]) {
+        write_export(&fixture, &bytes);
+        import(&fixture, &digest, "far").expect_code(10);
+        assert!(!fixture.cx.work_dir().join("far").exists());
+    }
+    assert_snapshot!(without_digests(&import(&fixture, &digest, "far")), @"
+    code: 10
+    --- stdout
+    --- stderr
+    error: `[TEMP]/place/update.tar` has the digest sha256:[DIGEST], not sha256:[DIGEST]
+
+    hint: the file was damaged or changed, or the digest is that of another export
+    ");
+}
+
+#[test]
+fn script_must_pass_the_digest() {
+    let fixture = filled();
+    export(&fixture, "near", "far").unwrap();
+    assert_snapshot!(fixture.run(["mirror", "import", UPDATE, "--to", "far"]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: `--digest` is required without a terminal
+
+    hint: pass the digest that `provender mirror export` printed with `--digest sha256:…`; carry it separately from the file
+    ");
+    assert_eq!(files(&fixture, "far"), [""; 0]);
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn terminal_shows_the_digest_and_asks() {
+    use std::io::Write;
+
+    use rustix::pty::{OpenptFlags, ioctl_tiocgptpeer, openpt, unlockpt};
+
+    let fixture = filled();
+    let digest = export(&fixture, "near", "far").unwrap();
+    for (answer, code) in [("", 10), ("no", 10), ("yes", 0)] {
+        let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
+        let mut screen = fs::File::from(openpt(flags).unwrap());
+        unlockpt(&screen).unwrap();
+        let terminal = ioctl_tiocgptpeer(&screen, flags).unwrap();
+        let mut command = fixture.cx.command(["mirror", "import", UPDATE, "--to", "far"]);
+        command.stdin(terminal.try_clone().unwrap()).stderr(terminal);
+        let child = command.stdout(std::process::Stdio::piped()).spawn().unwrap();
+        drop(command);
+        writeln!(screen, "{answer}").unwrap();
+        let mut shown = Vec::new();
+        // Linux reports the end of a terminal as an error.
+        let _end = screen.read_to_end(&mut shown);
+        let shown = String::from_utf8_lossy(&shown);
+        assert_eq!(child.wait_with_output().unwrap().status.code(), Some(code), "{shown}");
+        assert!(shown.contains(&digest), "{shown}");
+        assert_eq!(files(&fixture, "far").is_empty(), code != 0);
     }
 }
 
+/// Somebody who takes the digest from the file itself has only the other checks.
 #[test]
-fn changed_directory_passes_its_signatures_on_or_fails() {
-    let fixture = mirrored();
-    let net = format!("{HOST}/acme/net@1.1.0");
-    fixture.mirror(["--platform", "darwin_arm64", &net]).expect_code(0);
-    let passes_on = |fixture: &Fixture| {
-        copy(fixture, "mirror", &[]).expect_code(0);
-        fixture.run(["verify", "--mirror", "copy", "--require-signature"]).expect_code(0);
-        fs::remove_dir_all(fixture.cx.work_dir().join("copy")).unwrap();
-    };
-    fixture.edit_record("1.1.0", LINUX, |record| record["release"]["shasums_url"] = "x".into());
-    passes_on(&fixture);
-    // The document of the other platform lists the package, too.
-    fs::remove_file(fixture.record("1.1.0", LINUX)).unwrap();
-    passes_on(&fixture);
-    // Then only the package cache knows that the package was signed.
-    fs::remove_file(fixture.record("1.1.0", "darwin_arm64")).unwrap();
-    fixture.root([("acme/net", "1.1.0")]);
-    fixture.install([]).expect_code(0);
-    let outcome = copy(&fixture, "mirror", &[]).expect_code(10);
-    assert!(outcome.stderr.contains("has no signature for this package"), "{outcome}");
+fn forged_export_with_its_own_digest_changes_nothing() {
+    let fixture = filled();
+    fixture.run(["mirror", "export", UPDATE, "--mirror", "near"]).expect_code(0);
+    let original = unpack(&read_export(&fixture));
+    let cases: [(&str, Forgery); 9] = [
+        ("it ends too early", |it| drop(it.pop())),
+        ("is damaged", |it| drop(it.remove(2))),
+        ("is invalid", |it| it[2].1[45] ^= 1),
+        ("is invalid", |it| it.insert(0, ("../outside".to_owned(), Vec::new()))),
+        ("is not the name of a catalog", |it| {
+            edit_catalog(it, |catalog| catalog["id"] = "providers/../../outside".into());
+        }),
+        ("does not have the key", |it| edit_catalog(it, |catalog| catalog["keys"] = json!([]))),
+        ("is not authentic", |it| {
+            edit_release(it, |release| {
+                let document = &mut release["checksums"]["document"];
+                let bytes = STANDARD.decode(document.as_str().unwrap()).unwrap();
+                *document = STANDARD.encode([&bytes[..], b"\n"].concat()).into();
+            });
+        }),
+        ("the publisher lists SHA-256", |it| {
+            let digest = zh(b"evil").replace("zh:", "");
+            it.insert(1, (format!("packages/{digest}"), b"evil".to_vec()));
+            edit_release(it, |release| {
+                release["packages"][LINUX]["sha256"] = digest.into();
+                release["packages"][LINUX]["size"] = 4.into();
+            });
+        }),
+        ("but its catalog has `h1:", |it| {
+            let h1 = format!("h1:{}", STANDARD.encode([0; 32]));
+            edit_release(it, |release| release["packages"][LINUX]["h1"] = h1.into());
+        }),
+    ];
+    for (message, forge) in cases {
+        let mut members = original.clone();
+        forge(&mut members);
+        let digest = write_export(&fixture, &pack(&members));
+        let outcome = import(&fixture, &digest, "far");
+        assert!(outcome.code == 10 && outcome.stderr.contains(message), "{message}: {outcome}");
+        assert_eq!(files(&fixture, "far"), [""; 0], "{message}");
+    }
+    import(&fixture, &write_export(&fixture, &pack(&original)), "far").expect_code(0);
 }
 
 #[test]
-fn signature_that_a_network_mirror_does_not_pass_on_can_be_demanded() {
-    let fixture = mirrored();
-    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
-    let outcome = copy(&fixture, &server.url("/"), &["--require-signature"]).expect_code(10);
-    assert!(outcome.stderr.contains("--require-signature"), "{outcome}");
-    assert_eq!(archives(&fixture, "copy"), [""; 0]);
+fn export_cannot_drop_the_signature_of_a_known_publisher() {
+    let fixture = filled();
+    let older = format!("{NET}@1.0.0");
+    fixture.run(["mirror", "--to", "far", "--platform", LINUX, &older]).expect_code(0);
+    let before = files(&fixture, "far");
+    fixture.run(["mirror", "export", UPDATE, "--mirror", "near"]).expect_code(0);
+    let mut members = unpack(&read_export(&fixture));
+    edit_release(&mut members, |release| {
+        release["checksums"] = Value::Null;
+        release["packages"][LINUX]["verdict"] = json!({ "kind": "checksum" });
+    });
+    let outcome = import(&fixture, &write_export(&fixture, &pack(&members)), "far").expect_code(10);
+    assert!(outcome.stderr.contains("must be signed"), "{outcome}");
+    assert_eq!(files(&fixture, "far"), before);
+}
+
+#[test]
+fn new_key_crosses_with_a_digest_but_not_in_a_copy() {
+    let fixture = Fixture::with_providers([with_compromised_registry(false)]);
+    let mirror = |version: &str| {
+        let net = format!("{NET}@{version}");
+        let arguments = ["mirror", "--to", "near", "--platform", LINUX, "--accept-new-keys", &net];
+        fixture.run(arguments).expect_code(0);
+    };
+    mirror("1.0.0");
+    transfer(&fixture, "near", "far");
+    mirror("2.0.0");
+    // The other machine has never seen the second key.
+    let far = Fixture::with_providers([]);
+    let path = |name: &str| fixture.cx.work_dir().join(name).to_str().unwrap().to_owned();
+    let (from, to) = (path("near"), path("far"));
+    let outcome = far.run(["mirror", "--from", &from, "--to", &to]).expect_code(10);
+    assert!(outcome.stderr.contains("--accept-new-keys"), "{outcome}");
+    transfer(&far, &from, &to);
+    assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }

@@ -96,7 +96,13 @@ fn a_data_directory_that_the_user_names_may_be_a_link() {
 
 #[test]
 fn mirror_symlinks_cannot_redirect_writes() {
-    for link in [HOST.to_owned(), format!("{HOST}/acme"), format!("{HOST}/acme/net")] {
+    for link in [
+        HOST.to_owned(),
+        format!("{HOST}/acme"),
+        format!("{HOST}/acme/net"),
+        "catalogs".to_owned(),
+        format!("catalogs/providers/{HOST}"),
+    ] {
         let fixture = Fixture::standard();
         let outside = plant_symlink(
             fixture.cx.path("outside"),
@@ -110,8 +116,8 @@ fn mirror_symlinks_cannot_redirect_writes() {
 #[test]
 fn a_link_in_place_of_a_lock_file_is_not_followed() {
     let fixture = Fixture::standard();
-    fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
-    symlink(fixture.cx.path("made"), fixture.cx.work_dir().join("mirror/.provender.lock")).unwrap();
+    fs::create_dir_all(fixture.cx.work_dir().join("mirror/catalogs")).unwrap();
+    symlink(fixture.cx.path("made"), fixture.cx.work_dir().join("mirror/catalogs/.lock")).unwrap();
     let outcome = fixture.mirror(["registry.example.test/acme/net"]);
     outcome.expect_code(1);
     assert!(!fixture.cx.path("made").exists());

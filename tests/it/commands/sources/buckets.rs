@@ -273,14 +273,13 @@ fn package_of_a_registry_is_mirrored_from_an_allowed_bucket() {
 }
 
 #[test]
-fn mirror_has_what_a_module_in_a_bucket_requires_but_not_the_module() {
+fn mirror_has_a_module_from_a_bucket_and_what_it_requires() {
     let (fixture, bucket) = with_filled_bucket();
     bucket.put("dir/versions.tf", module([("acme/net", "")]));
     fixture.cx.write("root/main.tf", call("own", &source(&bucket, "dir")));
     let outcome = fixture.mirror(["--root", "root"]).expect_code(0);
-    assert!(outcome.stderr.contains("is in a bucket and is not mirrored"), "{outcome}");
     assert!(outcome.stderr.contains(&format!("mirrored `{HOST}/acme/net` 1.0.0")), "{outcome}");
-    assert!(!fixture.names("mirror").iter().any(|name| name.starts_with("archives")));
+    assert!(fixture.names("mirror").iter().any(|name| name.starts_with("archives")));
 }
 
 #[test]

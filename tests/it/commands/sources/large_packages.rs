@@ -115,8 +115,22 @@ fn provider_comes_from_a_network_mirror() {
     let mut fixture = provider_fixture();
     mirror_provider(&fixture, "mirror");
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    install_provider(&fixture, ["--from", &server.url("/"), "--no-cache"], Origin::Elsewhere);
+    fixture.uninstall_in("root");
     use_only(&mut fixture, "network_mirror", &format!("url = \"{}\"", server.url("/")));
     install_provider(&fixture, [], Origin::Elsewhere);
+}
+
+#[test]
+fn provider_passes_through_an_oci_registry() {
+    let mut fixture = provider_fixture();
+    let oci = TestOciRegistry::start(OciAuth::None);
+    mirror_provider(&fixture, &oci.url("m"));
+    install_provider(&fixture, ["--from", &oci.url("m"), "--no-cache"], Origin::Elsewhere);
+    fixture.uninstall_in("root");
+    let template = format!("{}/m/${{hostname}}/${{namespace}}/${{type}}", oci.server.host());
+    use_only(&mut fixture, "oci_mirror", &format!("repository_template = \"{template}\""));
+    install_provider(&fixture, ["--tool", "tofu"], Origin::Elsewhere);
 }
 
 #[test]
@@ -230,27 +244,32 @@ fn pass_through_mirrors(source: fn(&Fixture) -> String) -> Fixture {
     fixture
 }
 
-/// Installs the only file of the mirror `copy` that ends with `suffix`.
-fn install_copied_archive(fixture: &Fixture, suffix: &str) {
-    let name = fixture.names("copy").into_iter().find(|name| name.ends_with(suffix)).unwrap();
-    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("copy"));
-    install_module(&fixture.cx, &server.url(&format!("/{name}?archive=zip")), &["--no-cache"]);
+/// Installs the module of `root` from the mirror `copy`, as a directory and from a web server.
+fn install_from_copy(fixture: &Fixture) {
+    let (copy, data) =
+        (fixture.cx.work_dir().join("copy"), fixture.cx.work_dir().join("root/.terraform"));
+    let server = TestServer::serve_directory(&copy);
+    fixture.registry.clear_requests();
+    fs::write(fixture.cx.home().join(".gitconfig"), "").unwrap();
+    for from in [copy.display().to_string(), server.url("/")] {
+        fixture.install_in("root", ["--from", &from, "--no-cache"]).expect_code(0);
+        expect_plugin_in(&data.join("modules/large"));
+        fs::remove_dir_all(&data).unwrap();
+    }
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
 fn module_of_a_registry_passes_through_a_mirror_directory_and_a_bucket() {
-    install_copied_archive(&pass_through_mirrors(registry_source), "/module.zip");
+    install_from_copy(&pass_through_mirrors(registry_source));
 }
 
 #[test]
 fn module_archive_passes_through_a_mirror_directory_and_a_bucket() {
-    install_copied_archive(&pass_through_mirrors(archive_source), ".bin");
+    install_from_copy(&pass_through_mirrors(archive_source));
 }
 
 #[test]
 fn repository_passes_through_a_mirror_directory_and_a_bucket() {
-    let fixture = pass_through_mirrors(git_source);
-    let clone = ["clone", "--quiet", "copy/git/git.example.test/large.git", "clone"];
-    git(&fixture.cx.work_dir(), &clone);
-    expect_plugin_in(&fixture.cx.work_dir().join("clone"));
+    install_from_copy(&pass_through_mirrors(git_source));
 }

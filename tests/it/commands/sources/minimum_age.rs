@@ -37,13 +37,16 @@ fn redact_times(outcome: &Outcome) -> Outcome {
         let digits = text.chars().all(|it| it.is_ascii_digit() || "-: ".contains(it));
         digits && text.len() == "2026-12-01 12:00".len()
     };
-    let mut stderr = outcome.stderr.clone();
-    while let Some(end) = stderr.find(" UTC") {
-        let start = end - "2026-12-01 12:00".len();
-        assert!(is_time(&stderr[start..end]), "{outcome}");
-        stderr.replace_range(start..end + " UTC".len(), "[TIME]");
-    }
-    Outcome { stderr, ..outcome.clone() }
+    let redact = |text: &str| {
+        let mut text = text.to_owned();
+        while let Some(end) = text.find(" UTC") {
+            let start = end - "2026-12-01 12:00".len();
+            assert!(is_time(&text[start..end]), "{outcome}");
+            text.replace_range(start..end + " UTC".len(), "[TIME]");
+        }
+        text
+    };
+    Outcome { stdout: redact(&outcome.stdout), stderr: redact(&outcome.stderr), ..outcome.clone() }
 }
 
 const HELD: &str =
@@ -54,7 +57,7 @@ const HELD: &str =
 fn assert_held_back(outcome: &Outcome) {
     let outcome = redact_times(outcome);
     assert_eq!(outcome.code, 0, "{outcome}");
-    assert_eq!(outcome.stderr.matches(HELD).count(), 1, "{outcome}");
+    assert_eq!(outcome.to_string().matches(HELD).count(), 1, "{outcome}");
 }
 
 #[track_caller]
@@ -83,7 +86,7 @@ fn a_release_from_yesterday_is_held_back_until_it_is_a_week_old() {
     // The same release, a week later.
     fixture.registry.publish(&net([30, 15, 8]));
     let outcome = fixture.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
-    assert!(!outcome.stderr.contains("held back"), "{outcome}");
+    assert!(!outcome.to_string().contains("held back"), "{outcome}");
     locks(&fixture, "2.0.0");
     fixture.mirror([NET]).expect_code(0);
     assert!(holds("2.0.0"));
@@ -105,7 +108,7 @@ fn a_version_in_a_lock_file_passes_whatever_its_age() {
         &["outdated", "--check"],
     ] {
         let outcome = fixture.cx.run(arguments).expect_code(0);
-        assert!(!outcome.stderr.contains("held back"), "{outcome}");
+        assert!(!outcome.to_string().contains("held back"), "{outcome}");
         assert_eq!(fixture.lock_file(), lock_file, "{arguments:?}");
     }
     assert!(fixture.mirrored("net").join("2.0.0.json").exists());
@@ -223,7 +226,7 @@ fn latest_known_date_counts_and_other_registries_are_not_queried() {
     fixture.cx.config(&fixture.registry.host_block("registry.terraform.io"));
     let mirror = |fixture: &Fixture| fixture.mirror(["acme/net", "--tool", "terraform"]);
     let outcome = redact_times(&mirror(&fixture)).expect_code(0);
-    assert!(outcome.stderr.contains("`registry.terraform.io/acme/net` 2.0.0 is held back until"));
+    assert!(outcome.stdout.contains("`registry.terraform.io/acme/net` 2.0.0 is held back until"));
     // A mirror behind a web server has no dates.
     for page in [Reply::status(403), Reply::body("<h1>Index of /</h1>")] {
         fixture.registry.route(&published, page);
@@ -239,7 +242,7 @@ fn latest_known_date_counts_and_other_registries_are_not_queried() {
     fixture.registry.route(&paths::versions("acme/net"), versions);
     fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
     let outcome = fixture.mirror(["acme/net", "--tool", "tofu"]).expect_code(0);
-    assert!(outcome.stderr.contains("`registry.opentofu.org/acme/net` 2.0.0 is held back until"));
+    assert!(outcome.stdout.contains("`registry.opentofu.org/acme/net` 2.0.0 is held back until"));
 }
 
 /// A platform that no machine has on which the tests run.
@@ -325,7 +328,7 @@ fn modules_are_held_back_where_their_registry_has_dates() {
     for outcome in [fixture.run(upgrade), fixture.run(["outdated"]), fixture.mirror([&base])] {
         let outcome = redact_times(&outcome.expect_code(0));
         let held = format!("`{base}` 1.1.0 is held back until [TIME], because it is too new");
-        assert_eq!(outcome.stderr.matches(&held).count(), 1, "{outcome}");
+        assert_eq!(outcome.to_string().matches(&held).count(), 1, "{outcome}");
     }
     assert!(locked(&fixture, "1.0.0"));
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
 use crate::commands::fixture::HOST;
-use crate::commands::git_fixture::{add_submodule, bare_repository, mirror};
+use crate::commands::git_fixture::{add_submodule, mirror};
 use crate::commands::module_fixture::{ModuleFixture, file, git};
 use crate::support::archive::{zh, zip};
 use crate::support::{Reply, Request, TestServer, tree};
@@ -254,10 +254,12 @@ fn thousands_of_tags_are_fetched_into_a_mirror_and_stay_where_they_were() {
     let second = repository.commit([("main.tf", "# two\n")], "v2");
     point_to(&second);
     mirror(&fixture, &[]).expect_code(0);
-    let names = fs::read_to_string(bare_repository(&fixture).join("packed-refs")).unwrap();
-    for line in [format!("{first} refs/tags/{name}5999\n"), format!("{second} refs/tags/v2\n")] {
-        assert!(names.contains(&line), "{line}");
-    }
+    let refs = [("old", format!("?ref={name}5999")), ("new", "?ref=v2".to_owned())];
+    let calls = refs.map(|(name, query)| (name, repository.source(&query)));
+    fixture.root("a", calls.each_ref().map(|(name, source)| (*name, source.as_str())));
+    fixture.install("a", ["--from", "../mirror"]).expect_code(0);
+    assert_eq!(fixture.content("a", "old/main.tf"), "# one\n");
+    assert_eq!(fixture.content("a", "new/main.tf"), "# two\n");
 }
 
 #[test]

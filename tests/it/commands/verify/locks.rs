@@ -63,12 +63,13 @@ fn what_a_mirror_lacks_or_has_wrong_is_found() {
     let url = server.url("/");
     let archive = fixture.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
     let healthy = fs::read(&archive).unwrap();
-    let found = |expected: &str, code: i32| {
-        for place in ["mirror", &url] {
+    // A directory is read by its catalog, and a network mirror by its index.
+    let found = |in_directory: &str, by_index: &str, code: i32| {
+        for (place, expected) in [("mirror", in_directory), (&url, by_index)] {
             let outcome = verify(&fixture, &["--json", "--mirror", place]);
             assert_eq!(
                 (problems(&outcome), outcome.code),
-                (vec![expected.to_owned()], code),
+                (vec![format!("{expected} 1.0.0 linux_amd64")], code),
                 "{outcome}"
             );
         }
@@ -81,16 +82,16 @@ fn what_a_mirror_lacks_or_has_wrong_is_found() {
     let hash = |bytes: &[u8]| (archive::zh(bytes), archive::h1(bytes).unwrap());
     let ((zh, h1), (other_zh, other_h1)) = (hash(&healthy), hash(&other));
     fs::write(&index, text.replace(&zh, &other_zh).replace(&h1, &other_h1)).unwrap();
-    found("mismatch 1.0.0 linux_amd64", 10);
+    found("mismatch", "mismatch", 10);
     // No package at all.
     fs::write(&archive, "no zip").unwrap();
     let no_zip = archive::zh(b"no zip");
     fs::write(&index, text.replace(&zh, &no_zip).replace(&h1, &no_zip)).unwrap();
-    found("damaged 1.0.0 linux_amd64", 10);
+    found("mismatch", "damaged", 10);
     // Not there.
     fs::remove_file(&archive).unwrap();
     fs::write(&index, text.replace(LINUX, "plan9_386")).unwrap();
-    found("missing 1.0.0 linux_amd64", 11);
+    found("missing", "missing", 11);
     // A directory is mended from the registry, and is then what it was.
     let outcome = verify(&fixture, &["--json", "--fix", "--mirror", "mirror"]);
     assert_eq!(problems(&outcome), ["missing 1.0.0 linux_amd64 fixed"], "{outcome}");

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use AfterFix::{All, Nothing, These};
+use AfterFix::{Kept, Repaired};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
@@ -38,11 +38,24 @@ fn sums(version: &str) -> String {
     format!("terraform-provider-net_{version}_SHA256SUMS")
 }
 
-/// Changes the records of 1.0.0.
-fn edit_records(fixture: &Fixture, change: impl Fn(&mut Value)) {
-    for platform in [LINUX, OTHER] {
-        fixture.edit_record("1.0.0", platform, &change);
-    }
+fn catalog(fixture: &Fixture) -> PathBuf {
+    fixture.cx.work_dir().join(format!("mirror/catalogs/providers/{NET}.json"))
+}
+
+/// Changes the catalog's entry for 1.0.0.
+fn edit_release(fixture: &Fixture, change: impl FnOnce(&mut Value)) {
+    let mut json: Value = serde_json::from_slice(&fs::read(catalog(fixture)).unwrap()).unwrap();
+    change(&mut json["entries"][0]["contents"]["provider"]);
+    fs::write(catalog(fixture), json.to_string()).unwrap();
+}
+
+fn flip_signature_bit(fixture: &Fixture) {
+    edit_release(fixture, |release| {
+        let signature = &mut release["checksums"]["signature"];
+        let mut bytes = STANDARD.decode(signature.as_str().unwrap()).unwrap();
+        *bytes.last_mut().unwrap() ^= 1;
+        *signature = STANDARD.encode(bytes).into();
+    });
 }
 
 fn edit(fixture: &Fixture, name: &str, change: impl FnOnce(&mut Vec<u8>)) {
@@ -50,12 +63,6 @@ fn edit(fixture: &Fixture, name: &str, change: impl FnOnce(&mut Vec<u8>)) {
     let mut bytes = fs::read(&path).unwrap();
     change(&mut bytes);
     fs::write(path, bytes).unwrap();
-}
-
-fn edit_json(fixture: &Fixture, name: &str, change: impl FnOnce(&mut Value)) {
-    let mut document = fixture.mirror_json(name);
-    change(&mut document);
-    fs::write(file(fixture, name), format!("{document:#}")).unwrap();
 }
 
 fn write(fixture: &Fixture, name: &str, content: impl AsRef<[u8]>) {
@@ -117,7 +124,7 @@ fn problems_as_json_have_what_the_manual_says() {
     let finding = serde_json::json!({
         "kind": "missing", "address": NET, "version": "1.0.0", "platform": LINUX,
         "path": path.display().to_string().replace(&fixture.cx.path("").display().to_string(), "[TEMP]/"),
-        "got": null, "expected": null, "explanation": "there is a record of it", "exit_code": 11, "fixed": false,
+        "got": null, "expected": null, "explanation": "the catalog lists it", "exit_code": 11, "fixed": false,
     });
     assert_eq!(document["findings"], serde_json::json!([finding]));
     assert_eq!(document["summary"]["verified"], 3);
@@ -143,27 +150,12 @@ fn what_is_not_verified_is_not_reported_as_signed() {
     };
     assert_eq!(verdicts(&fixture), of(&signed, &unknown));
     let fixture = mirrored();
-    edit_records(&fixture, |record| {
-        record["release"]["signature"] = STANDARD.encode("garbage").into();
-    });
+    flip_signature_bit(&fixture);
     assert_eq!(verdicts(&fixture), of(&unknown, &unknown));
     // An index proves nothing and takes nothing away.
     let fixture = mirrored();
-    copy_hashes(&fixture);
+    copy(&fixture, "1.1.0.json", "1.0.0.json");
     assert_eq!(verdicts(&fixture), of(&signed, &signed));
-}
-
-#[test]
-fn archive_without_a_record_is_as_good_as_the_signed_document_that_lists_it() {
-    let fixture = mirrored();
-    fs::remove_file(fixture.record("1.0.0", LINUX)).unwrap();
-    let outcome = verify(&fixture, &["--require-signature", "--json"]).expect_code(11);
-    assert_eq!(problems(&outcome), [format!("missing 1.0.0 {LINUX}")]);
-    // Nothing is left that lists it.
-    fs::remove_file(fixture.record("1.0.0", OTHER)).unwrap();
-    let outcome = verify(&fixture, &["--json"]).expect_code(10);
-    assert_eq!(problems(&outcome), [OTHER, LINUX].map(|it| format!("unsigned 1.0.0 {it}")));
-    assert_eq!(outcome.json()["packages"][1]["verdict"], Value::Null);
 }
 
 #[test]
@@ -205,12 +197,12 @@ fn version_with_upper_case_letters_needs_its_unpacked_files() {
     let (healthy, unpacked) = (digests(&fixture), file(&fixture, "3.0.0-RC2/linux_amd64"));
     fs::remove_dir_all(&unpacked).unwrap();
     let found = problems(&verify(&fixture, &["--json"]));
-    assert_eq!(found, ["missing 3.0.0-RC2 linux_amd64"]);
+    assert_eq!(found, ["wrong-index 3.0.0-RC2 -"]);
     verify(&fixture, &["--fix"]).expect_code(0);
     assert_eq!(digests(&fixture), healthy);
     write(&fixture, "3.0.0-RC2/linux_amd64/more", "evil");
     let found = problems(&verify(&fixture, &["--quick", "--json"]));
-    assert_eq!(found, ["mismatch 3.0.0-RC2 linux_amd64"]);
+    assert_eq!(found, ["wrong-index 3.0.0-RC2 -"]);
     verify(&fixture, &["--fix"]).expect_code(0);
     assert_eq!(digests(&fixture), healthy);
 }
@@ -224,21 +216,16 @@ fn stray_file_does_not_change_the_package_count() {
     assert_eq!(document["summary"]["verified"], 4);
 }
 
-#[cfg(unix)]
 #[test]
-fn document_that_cannot_be_read_hides_no_other_problem() {
+fn damaged_catalog_hides_no_other_problem_and_is_not_changed() {
     let fixture = mirrored();
-    let (record, place) = (fixture.record("1.0.0", LINUX), fixture.cx.path("elsewhere"));
-    fs::rename(&record, &place).unwrap();
-    std::os::unix::fs::symlink(place, record).unwrap();
+    let path = format!("mirror/catalogs/providers/{HOST}/acme/dns.json");
+    fixture.cx.write(&path, "{ mine");
     write(&fixture, &archive("1.1.0", LINUX), "damaged");
-    let outcome = verify(&fixture, &["--json"]).expect_code(10);
-    let expected = ["stray - -", "missing 1.0.0 linux_amd64", "mismatch 1.1.0 linux_amd64"];
-    assert_eq!(problems(&outcome), expected);
-    let document = outcome.json();
-    assert_eq!(document["summary"]["verified"], 2, "{outcome}");
-    assert_eq!(document["packages"][1]["action"], "failed");
-    assert_eq!(document["packages"][1]["verdict"], Value::Null);
+    let outcome = verify(&fixture, &["--json", "--fix"]).expect_code(10);
+    assert_eq!(problems(&outcome), ["mismatch 1.1.0 linux_amd64 fixed"]);
+    assert!(outcome.stdout.contains("dns.json` is damaged"), "{outcome}");
+    assert_eq!(fixture.cx.read(&path), "{ mine");
 }
 
 /// Takes all rights to a file or directory away; `false` for a user who can read everything.
@@ -274,595 +261,159 @@ fn archive_that_cannot_be_read_is_not_verified() {
         let outcome = verify(&fixture, &["--json"]).expect_code(1);
         let document = outcome.json();
         assert_eq!(document["summary"]["verified"], 3, "{outcome}");
-        assert_eq!(document["packages"][1]["action"], "failed");
-        assert_eq!(document["packages"][1]["verdict"], Value::Null);
     }
 }
 
 #[test]
-fn fix_reports_what_it_leaves() {
+fn offline_fix_deletes_damaged_packages_so_that_they_are_mirrored_again() {
     let fixture = mirrored();
-    fs::write(fixture.record("1.0.0", LINUX), "{ mine").unwrap();
-    let outcome = verify(&fixture, &["--fix"]).expect_code(11);
-    assert!(outcome.stdout.contains("`--fix` never changes records"), "{outcome}");
-    assert!(!outcome.stderr.contains("hint"), "{outcome}");
-    let fixture = mirrored();
-    remove(&fixture, &archive("1.0.0", LINUX));
+    let (healthy, name) = (digests(&fixture), archive("1.0.0", LINUX));
+    edit(&fixture, &name, |bytes| bytes[40] ^= 1);
     let hint = "run with `--fix`";
-    let outcome = verify(&fixture, &[]).expect_code(11);
+    let outcome = verify(&fixture, &[]).expect_code(10);
     assert!(outcome.stderr.contains(hint), "{outcome}");
     let outcome = verify(&fixture, &["--fix", "--offline", "--no-cache"]);
-    assert!(outcome.stdout.contains("missing"), "{outcome}");
-    assert!(!outcome.stderr.contains(hint), "{outcome}");
+    assert!(outcome.stderr.contains("deleted the damaged package"), "{outcome}");
+    assert!(outcome.stderr.contains("the next receipt asks for this package"), "{outcome}");
+    assert!(outcome.code != 0 && !outcome.stderr.contains(hint), "{outcome}");
+    assert_eq!(problems(&verify(&fixture, &["--json"])), ["missing 1.0.0 linux_amd64"]);
+    fixture.mirror(["--all-versions", NET]).expect_code(0);
+    assert_eq!(digests(&fixture), healthy);
 }
 
-/// What is left of a damage after `--fix`.
+#[test]
+fn offline_fix_changes_nothing_if_the_signature_contradicts_the_catalog() {
+    let fixture = mirrored();
+    edit_release(&fixture, |it| it["packages"][LINUX]["sha256"] = "0".repeat(64).into());
+    let before = digests(&fixture);
+    verify(&fixture, &["--fix", "--offline", "--no-cache"]).expect_code(10);
+    assert_eq!(digests(&fixture), before);
+}
+
+#[test]
+fn flipped_bit_in_a_large_package_is_found_and_fixed() {
+    let net = ProviderSpec::new("acme/net").payload_size(13 << 20).version("1.0.0");
+    let fixture = Fixture::with_providers([net.platforms([LINUX])]);
+    fixture.mirror([NET]).expect_code(0);
+    edit(&fixture, &archive("1.0.0", LINUX), |bytes| bytes[12 << 20] ^= 1);
+    let outcome = verify(&fixture, &["--quick", "--fix", "--json"]).expect_code(0);
+    assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64 fixed"]);
+}
+
+#[test]
+fn keys_file_overrides_the_keys_in_the_mirror() {
+    let fixture = mirrored();
+    fixture.mirror(["--keys", "keys.txt", NET]).expect_code(0);
+    verify(&fixture, &["--keys", "keys.txt"]).expect_code(0);
+    let keys = fixture.cx.read("keys.txt");
+    let (publisher, stranger) = (Signer::publisher(), Signer::untrusted());
+    fixture.cx.write("keys.txt", keys.replace(publisher.key_id(), stranger.key_id()));
+    let outcome = verify(&fixture, &["--keys", "keys.txt", "--json"]).expect_code(10);
+    assert_eq!(problems(&outcome), ["changed-key 1.0.0 -", "changed-key 1.1.0 -"]);
+}
+
+#[test]
+fn mirror_without_a_value_is_the_one_in_the_environment() {
+    let mut fixture = mirrored();
+    fixture.run(["verify", "--mirror"]).expect_code(2);
+    fixture.cx.env("PROVENDER_MIRROR", "mirror");
+    let outcome = fixture.run(["verify", "--mirror", "--json"]).expect_code(0);
+    assert_eq!(outcome.json()["summary"]["verified"], 4);
+}
+
 #[derive(Clone, Copy, PartialEq)]
 enum AfterFix {
-    /// Nothing: the mirror is what it was before.
-    Nothing,
-    /// All of it, as it takes a decision.
-    All,
-    /// These problems, with this exit code.
-    These(&'static [&'static str], i32),
+    /// The mirror is what it was before the damage.
+    Repaired,
+    /// Nothing changes, because the user has to decide.
+    Kept,
 }
 
-/// A damage: its name, what does it, the problems expected, the exit code, and what `--fix` leaves.
+/// A name, the change, the problems, the exit code, and the effect of `--fix`.
 type Damage = (&'static str, fn(&Fixture), &'static [&'static str], i32, AfterFix);
 
-const DAMAGES: [Damage; 52] = [
+const MISMATCH: &[&str] = &["mismatch 1.0.0 linux_amd64"];
+const WRONG_LIST: &[&str] = &["wrong-index - -"];
+const WRONG_INDEX: &[&str] = &["wrong-index 1.0.0 -"];
+const STRAY: &[&str] = &["stray - -"];
+
+fn flip(fixture: &Fixture, name: &str) {
+    edit(fixture, name, |bytes| bytes[20] ^= 1);
+}
+
+const DAMAGES: &[Damage] = &[
+    ("bit in a package", |it| flip(it, &archive("1.0.0", LINUX)), MISMATCH, 10, Repaired),
+    ("short package", |it| write(it, &archive("1.0.0", LINUX), "PK"), MISMATCH, 10, Repaired),
     (
-        "bit flipped in an archive",
-        |fixture| edit(fixture, &archive("1.0.0", LINUX), |bytes| bytes[40] ^= 1),
-        &["mismatch 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "archive cut short",
-        |fixture| edit(fixture, &archive("1.0.0", LINUX), |bytes| bytes.truncate(100)),
-        &["mismatch 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "archive of another platform in its place",
-        |fixture| copy(fixture, &archive("1.0.0", OTHER), &archive("1.0.0", LINUX)),
-        &["mismatch 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "archive gone",
-        |fixture| remove(fixture, &archive("1.0.0", LINUX)),
+        "no package",
+        |it| remove(it, &archive("1.0.0", LINUX)),
         &["missing 1.0.0 linux_amd64"],
         11,
-        Nothing,
+        Repaired,
     ),
     (
-        "archive that nothing names",
-        |fixture| {
-            copy(fixture, &archive("1.0.0", LINUX), &archive("1.0.0", "plan9_386"));
+        "bit in the catalog's signature",
+        flip_signature_bit,
+        &["wrong-index - -", "bad-signature 1.0.0 -", "wrong-index 1.0.0 -"],
+        10,
+        Repaired,
+    ),
+    (
+        "other h1 in the catalog",
+        |it| {
+            edit_release(it, |release| {
+                release["packages"][LINUX]["h1"] = release["packages"][OTHER]["h1"].clone();
+            });
         },
-        &["stray 1.0.0 plan9_386"],
-        11,
-        All,
+        &["wrong-index - -", "wrong-index 1.0.0 -", "mismatch 1.0.0 linux_amd64"],
+        10,
+        Repaired,
     ),
+    ("bit in index.json", |it| flip(it, "index.json"), WRONG_LIST, 10, Repaired),
+    ("bit in catalog.json", |it| flip(it, "catalog.json"), WRONG_LIST, 10, Repaired),
+    ("no list of versions", |it| remove(it, "versions"), WRONG_LIST, 10, Repaired),
+    ("bit in a version document", |it| flip(it, "1.0.0.json"), WRONG_INDEX, 10, Repaired),
+    ("bit in a response", |it| flip(it, "1.0.0/download/linux/amd64"), WRONG_INDEX, 10, Repaired),
+    ("bit in SHA256SUMS", |it| flip(it, &sums("1.0.0")), WRONG_INDEX, 10, Repaired),
+    ("no signature file", |it| remove(it, &(sums("1.0.0") + ".sig")), WRONG_INDEX, 10, Repaired),
     (
-        "archive of a version that nothing names",
-        |fixture| copy(fixture, &archive("1.0.0", LINUX), &archive("9.0.0", LINUX)),
-        &["stray 9.0.0 linux_amd64"],
-        11,
-        All,
-    ),
-    (
-        "archive under a name that only the tools understand",
-        |fixture| {
-            copy(
-                fixture,
-                &archive("1.0.0", LINUX),
-                "terraform-provider-net_1.0.0_linux_amd64_x.zip",
-            );
-        },
-        &["stray 1.0.0 linux_amd64"],
-        11,
-        All,
-    ),
-    (
-        "prerelease packed under a name that the tools lower-case",
-        |fixture| {
-            copy(fixture, &archive("1.0.0", LINUX), &archive("1.2.0-Beta1", LINUX));
-        },
-        &["stray 1.2.0-Beta1 linux_amd64"],
-        11,
-        All,
-    ),
-    (
-        "dot-file of terraform",
-        |fixture| {
-            write(fixture, ".terraform-provider-net_1.0.0_linux_amd64.zip", "poison");
-        },
+        "hidden archive of terraform",
+        |it| write(it, &format!(".{}", archive("1.0.0", LINUX)), "poison"),
         &["leftover - -"],
         11,
-        Nothing,
+        Repaired,
     ),
-    ("foreign file", |fixture| write(fixture, "notes.txt", ""), &["stray - -"], 11, All),
-    (
-        "signature of a version that is not there",
-        |fixture| write(fixture, &(sums("9.0.0") + ".sig"), "<html>"),
-        &["wrong-index 9.0.0 -"],
-        10,
-        Nothing,
-    ),
-    (
-        "foreign file at the top",
-        |fixture| _ = fixture.cx.write("mirror/notes.txt", ""),
-        &["stray - -"],
-        11,
-        All,
-    ),
-    (
-        "unpacked files that hide the archive",
-        |fixture| {
-            write(fixture, "1.0.0/linux_amd64/terraform-provider-net_v1.0.0", "evil");
-        },
-        &["mismatch 1.0.0 linux_amd64"],
-        10,
-        These(&["mismatch 1.0.0 linux_amd64 fixed"], 0),
-    ),
-    (
-        "the package a second time under a version that means the same",
-        |fixture| {
-            let name = format!("terraform-provider-net_1.0_{LINUX}.zip");
-            copy(fixture, &archive("1.0.0", LINUX), &name);
-        },
-        &["stray 1.0.0 linux_amd64"],
-        11,
-        All,
-    ),
-    (
-        "another package under a version that means the same",
-        |fixture| {
-            let name = format!("terraform-provider-net_1.0_{LINUX}.zip");
-            copy(fixture, &archive("1.1.0", LINUX), &name);
-        },
-        &["mismatch 1.0.0 linux_amd64"],
-        10,
-        All,
-    ),
-    (
-        "unpacked files under a version that means the same",
-        |fixture| write(fixture, "1.0/linux_amd64/terraform-provider-net", "evil"),
-        &["mismatch 1.0.0 linux_amd64"],
-        10,
-        These(&["mismatch 1.0.0 linux_amd64"], 10),
-    ),
-    (
-        "package under a host name that means the same",
-        |fixture| {
-            let bytes = fs::read(file(fixture, &archive("1.1.0", LINUX))).unwrap();
-            let dir = "mirror/Registry.example.test/acme/net";
-            let name = archive("1.0.0", LINUX);
-            fixture.cx.write(&format!("{dir}/{name}"), bytes);
-        },
-        &["mismatch 1.0.0 linux_amd64"],
-        10,
-        All,
-    ),
-    (
-        "unpacked files that nothing vouches for",
-        |fixture| {
-            write(fixture, "3.0.0/linux_amd64/terraform-provider-net_v3.0.0", "evil");
-        },
-        &["stray 3.0.0 linux_amd64"],
-        11,
-        All,
-    ),
-    (
-        "signature damaged",
-        |fixture| {
-            edit_records(fixture, |record| {
-                record["release"]["signature"] = STANDARD.encode("garbage").into();
-            });
-        },
-        &["bad-signature 1.0.0 darwin_arm64", "bad-signature 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "signature of another version",
-        |fixture| copy_release(fixture, &["signature"]),
-        &["bad-signature 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "signature gone",
-        |fixture| edit_records(fixture, |record| record["release"]["signature"] = "".into()),
-        &["unsigned 1.0.0 darwin_arm64", "unsigned 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "signed document gone",
-        |fixture| edit_records(fixture, |record| record["release"]["shasums"] = "".into()),
-        &["unsigned 1.0.0 darwin_arm64", "unsigned 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "signed document and signature of another version",
-        |fixture| {
-            let other = fixture.release("1.1.0");
-            edit_records(fixture, |record| record["release"] = other.clone());
-        },
-        &["bad-signature 1.0.0 darwin_arm64", "bad-signature 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "signed anew by a stranger",
-        |fixture| sign_with_untrusted_key(fixture, "unchanged"),
-        &["changed-key 1.0.0 darwin_arm64", "changed-key 1.0.0 linux_amd64"],
-        10,
-        These(&["changed-key 1.0.0 darwin_arm64", "changed-key 1.0.0 linux_amd64"], 10),
-    ),
-    (
-        "signed anew by a stranger who edits the verdict, too",
-        |fixture| sign_with_untrusted_key(fixture, Signer::untrusted().key_id()),
-        &["changed-key 1.0.0 darwin_arm64", "changed-key 1.0.0 linux_amd64"],
-        10,
-        These(&["changed-key 1.0.0 darwin_arm64", "changed-key 1.0.0 linux_amd64"], 10),
-    ),
-    (
-        "record gone",
-        |fixture| fs::remove_file(fixture.record("1.0.0", LINUX)).unwrap(),
-        &["missing 1.0.0 linux_amd64"],
-        11,
-        Nothing,
-    ),
-    (
-        "all records of a version gone",
-        |fixture| {
-            for platform in [LINUX, OTHER] {
-                fs::remove_file(fixture.record("1.0.0", platform)).unwrap();
-            }
-        },
-        &["unsigned 1.0.0 darwin_arm64", "unsigned 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "record no JSON",
-        |fixture| fs::write(fixture.record("1.0.0", LINUX), "{ mine").unwrap(),
-        &["unreadable 1.0.0 -"],
-        11,
-        All,
-    ),
-    (
-        "record of another archive",
-        |fixture| {
-            let other = fs::read(fixture.record("1.1.0", LINUX)).unwrap();
-            fs::write(fixture.record("1.0.0", LINUX), other).unwrap();
-        },
-        &["unreadable 1.0.0 -"],
-        11,
-        All,
-    ),
-    (
-        "page beside the records",
-        |fixture| write(fixture, "records/x.html", "<p>"),
-        &["stray - -"],
-        11,
-        All,
-    ),
-    (
-        "verdict changed to one without a signature, and the signature gone",
-        |fixture| {
-            edit_records(fixture, |record| {
-                record["verdict"] = serde_json::json!({ "kind": "checksum" });
-                record["release"]["signature"] = "".into();
-            });
-        },
-        &["unsigned 1.0.0 darwin_arm64", "unsigned 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "verdict changed to one without a signature, and no key left",
-        |fixture| downgrade(fixture, false),
-        &["bad-signature 1.0.0 darwin_arm64", "bad-signature 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "version passed off as one of a mirror without signatures",
-        |fixture| downgrade(fixture, true),
-        &["unsigned 1.0.0 darwin_arm64", "unsigned 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "record with a wrong h1",
-        |fixture| fixture.edit_record("1.0.0", LINUX, |record| record["h1"] = "h1:x".into()),
-        &["wrong-index 1.0.0 -", "mismatch 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "archive and record replaced",
-        |fixture| {
-            copy(fixture, &archive("1.0.0", OTHER), &archive("1.0.0", LINUX));
-            let other = fixture.record("1.0.0", OTHER);
-            let name = other.file_name().unwrap().to_str().unwrap().replace(OTHER, LINUX);
-            fs::remove_file(fixture.record("1.0.0", LINUX)).unwrap();
-            fs::copy(&other, other.with_file_name(name)).unwrap();
-        },
-        &["bad-signature 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "archive and index replaced, and its record gone",
-        |fixture| {
-            copy(fixture, &archive("1.1.0", LINUX), &archive("1.0.0", LINUX));
-            copy_hashes(fixture);
-            fs::remove_file(fixture.record("1.0.0", LINUX)).unwrap();
-        },
-        &["mismatch 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "version document without an archive",
-        |fixture| write(fixture, "8.0.0.json", "{\n  \"archives\": {}\n}"),
-        &["wrong-index 8.0.0 -"],
-        10,
-        Nothing,
-    ),
-    ("index gone", |fixture| remove(fixture, "index.json"), &["wrong-index - -"], 10, Nothing),
-    (
-        "index no JSON",
-        |fixture| write(fixture, "index.json", "{ mine"),
-        &["wrong-index - -"],
-        10,
-        Nothing,
-    ),
-    (
-        "registry's list gone",
-        |fixture| remove(fixture, "versions"),
-        &["wrong-index - -"],
-        10,
-        Nothing,
-    ),
-    (
-        "registry's answer edited",
-        |fixture| edit(fixture, "1.0.0/download/linux/amd64", |bytes| bytes.push(b' ')),
-        &["wrong-index 1.0.0 linux_amd64"],
-        10,
-        Nothing,
-    ),
-    (
-        "registry's answer for a package that does not exist",
-        |fixture| write(fixture, "1.0.0/download/linux/riscv64", "{}"),
-        &["wrong-index 1.0.0 linux_riscv64"],
-        10,
-        Nothing,
-    ),
-    (
-        "published checksums edited",
-        |fixture| edit(fixture, &sums("1.0.0"), |bytes| bytes.push(b'\n')),
-        &["wrong-index 1.0.0 -"],
-        10,
-        Nothing,
-    ),
-    (
-        "published signature gone",
-        |fixture| remove(fixture, &(sums("1.0.0") + ".sig")),
-        &["wrong-index 1.0.0 -"],
-        10,
-        Nothing,
-    ),
-    (
-        "document with text after its end",
-        |fixture| edit(fixture, "1.0.0.json", |bytes| bytes.extend_from_slice(b"{}")),
-        &["wrong-index 1.0.0 -"],
-        10,
-        Nothing,
-    ),
-    (
-        "document of a version gone",
-        |fixture| remove(fixture, "1.0.0.json"),
-        &["wrong-index 1.0.0 -"],
-        10,
-        Nothing,
-    ),
-    (
-        "document with the hashes of another version",
-        |fixture| copy_hashes(fixture),
-        &["wrong-index 1.0.0 -"],
-        10,
-        Nothing,
-    ),
-    (
-        "index with a second list that other programs add to the first",
-        |fixture| {
-            edit(fixture, "index.json", |bytes| {
-                let second = b"{\n  \"versions\": {\n    \"1.0.0\": {}\n  },";
-                bytes.splice(..1, second.iter().copied());
-            });
-        },
-        &["wrong-index - -"],
-        10,
-        Nothing,
-    ),
-    (
-        "index that lists a version too many",
-        |fixture| {
-            edit_json(fixture, "index.json", |json| {
-                json["versions"]["7.0.0"] = serde_json::json!({});
-            });
-        },
-        &["wrong-index - -"],
-        10,
-        Nothing,
-    ),
-    (
-        "index that lacks a version",
-        |fixture| {
-            edit_json(fixture, "index.json", |json| {
-                json["versions"].as_object_mut().unwrap().remove("1.0.0");
-            });
-        },
-        &["wrong-index - -"],
-        10,
-        Nothing,
-    ),
-    (
-        "document that lacks a platform, and has one too many",
-        |fixture| {
-            edit_json(fixture, "1.0.0.json", |json| {
-                let entry = json["archives"].as_object_mut().unwrap().remove(LINUX).unwrap();
-                json["archives"]["plan9_386"] = entry;
-            });
-        },
-        &["wrong-index 1.0.0 -"],
-        10,
-        Nothing,
-    ),
-    (
-        "document that leads out of the mirror",
-        |fixture| {
-            edit_json(fixture, "1.0.0.json", |json| {
-                json["archives"][LINUX]["url"] = Value::from("https://evil.example/x.zip");
-            });
-        },
-        &["wrong-index 1.0.0 -"],
-        10,
-        Nothing,
-    ),
+    ("unknown archive", |it| write(it, &archive("9.0.0", LINUX), "PK"), STRAY, 11, Kept),
+    ("unpacked files", |it| write(it, "1.0.0/linux_amd64/plugin", "other"), STRAY, 11, Kept),
+    ("file at the top", |it| _ = it.cx.write("mirror/notes.txt", ""), STRAY, 11, Kept),
 ];
 
-/// Replaces keys, signature and what the verdict says of the key.
-fn sign_with_untrusted_key(fixture: &Fixture, key_in_verdict: &str) {
-    let stranger = Signer::untrusted();
-    let signature = stranger.sign(&fs::read(file(fixture, &sums("1.0.0"))).unwrap());
-    edit_records(fixture, |record| {
-        let release = &mut record["release"];
-        release["signature"] = STANDARD.encode(&signature).into();
-        release["signing_keys"] = serde_json::json!([{ "ascii_armor": stranger.armor() }]);
-        release["trusted_keys"] = serde_json::json!([]);
-        if key_in_verdict == stranger.key_id() {
-            record["verdict"]["key_id"] = key_in_verdict.into();
-        }
-    });
-}
-
-/// Makes the records of a version claim that nobody signed it; if asked, that it never came from a registry.
-fn downgrade(fixture: &Fixture, hides_origin: bool) {
-    edit_records(fixture, |record| {
-        record["verdict"] = serde_json::json!({ "kind": "checksum" });
-        for member in ["signing_keys", "trusted_keys"] {
-            record["release"][member] = serde_json::json!([]);
-        }
-        if hides_origin {
-            record.as_object_mut().unwrap().remove("release");
-        }
-    });
-}
-
-/// Gives the record of 1.0.0 for Linux these parts of the signed release 1.1.0.
-fn copy_release(fixture: &Fixture, parts: &[&str]) {
-    let other = fixture.release("1.1.0");
-    fixture.edit_record("1.0.0", LINUX, |record| {
-        for part in parts {
-            record["release"][*part] = other[*part].clone();
-        }
-    });
-}
-
-/// Gives an archive the hashes of the same platform in another version, as OpenTofu does.
-fn copy_hashes(fixture: &Fixture) {
-    let other = fixture.mirror_json("1.1.0.json");
-    edit_json(fixture, "1.0.0.json", |json| {
-        json["archives"][LINUX]["hashes"] = other["archives"][LINUX]["hashes"].clone();
-    });
-}
-
 #[test]
-fn every_damage_of_a_mirror_is_found_and_named() {
-    let mut wrong = Vec::new();
-    for (name, damage, expected, code, _) in DAMAGES {
-        let fixture = mirrored();
-        damage(&fixture);
-        let outcome = verify(&fixture, &["--json"]);
-        let found = problems(&outcome);
-        if found != expected || outcome.code != code {
-            wrong.push(format!("{name}: {} {found:?}, expected {code} {expected:?}", outcome.code));
-        }
-    }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-}
-
-#[test]
-fn quick_finds_every_damage_but_that_of_h1_hashes() {
-    let of_h1 = ["record with a wrong h1"];
-    let mut wrong = Vec::new();
-    for (name, damage, expected, _, _) in DAMAGES {
-        let fixture = mirrored();
-        damage(&fixture);
-        let mut found = problems(&verify(&fixture, &["--quick", "--json"]));
-        // An index that is wrong in both hashes is told once.
-        found.dedup();
-        let mut expected = expected.to_vec();
-        expected.dedup();
-        if found != expected && !of_h1.contains(&name) {
-            wrong.push(format!("{name}: {found:?}, expected {expected:?}"));
-        }
-    }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-}
-
-#[test]
-fn fix_repairs_only_by_fetching_or_reindexing() {
-    let mut wrong = Vec::new();
-    for (name, damage, expected, code, left) in DAMAGES {
-        let fixture = mirrored();
-        let healthy = digests(&fixture);
+fn every_damage_is_found_and_fix_leaves_only_unknown_files() {
+    let fixture = mirrored();
+    let (mirror, backup) = (fixture.cx.work_dir().join("mirror"), fixture.cx.path("backup"));
+    tree::copy(&mirror, &backup);
+    let healthy = digests(&fixture);
+    for &(name, damage, expected, code, after_fix) in DAMAGES {
         damage(&fixture);
         let damaged = digests(&fixture);
-        let outcome = verify(&fixture, &["--fix", "--json"]);
-        let fixed = if left == Nothing { " fixed" } else { "" };
-        let mut expected: Vec<String> = expected.iter().map(|it| format!("{it}{fixed}")).collect();
-        let after = digests(&fixture);
-        let (tree, code) = match left {
-            Nothing => (&healthy, 0),
-            All => (&damaged, code),
-            These(problems, code) => {
-                expected = problems.iter().map(|it| (*it).to_owned()).collect();
-                (&after, code)
-            }
-        };
-        let found = problems(&outcome);
-        if found != expected || outcome.code != code {
-            wrong.push(format!(
-                "{name}: {} {found:?}, expected {code} {expected:?}\n{outcome}",
-                outcome.code
-            ));
-        } else if digests(&fixture) != *tree {
-            wrong.push(format!("{name}: the mirror is not as expected"));
-        }
+        let outcome = verify(&fixture, &["--json"]);
+        assert_eq!(problems(&outcome), expected, "{name}: {outcome}");
+        assert_eq!(outcome.code, code, "{name}: {outcome}");
+        assert_eq!(verify(&fixture, &["--quick"]).code, code, "{name}");
+        assert_eq!(digests(&fixture), damaged, "{name}");
+        let outcome = verify(&fixture, &["--fix"]);
+        let (code, files) = if after_fix == Repaired { (0, &healthy) } else { (code, &damaged) };
+        assert_eq!((outcome.code, &digests(&fixture)), (code, files), "{name}: {outcome}");
+        fs::remove_dir_all(&mirror).unwrap();
+        tree::copy(&backup, &mirror);
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// The files of the mirror and their digests, without the lock file. Records have the time.
+/// The packages and index files of the mirror, with their digests.
 fn digests(fixture: &Fixture) -> Vec<String> {
     let mut tree = tree::tree_with_digests(&fixture.cx.work_dir().join("mirror"));
-    tree.retain(|line| !line.starts_with(".provender.lock"));
-    for line in tree.iter_mut().filter(|line| line.contains("/records/")) {
-        line.truncate(line.find(' ').unwrap_or(line.len()));
-    }
+    tree.retain(|line| !line.starts_with(".provender") && !line.starts_with("catalogs"));
     tree
 }
 
@@ -878,31 +429,36 @@ fn fix_rejects_a_republished_release() {
     write(&fixture, &archive("1.0.0", LINUX), "damaged");
     let damaged = packages(&fixture);
     let outcome = verify(&fixture, &["--fix", "--no-cache"]).expect_code(10);
-    assert!(outcome.stderr.contains("the mirror's records have"), "{outcome}");
+    assert!(outcome.stderr.contains("--replace"), "{outcome}");
     assert_eq!(packages(&fixture), damaged);
 }
 
 #[test]
-fn fix_does_not_fetch_what_only_the_mirror_names() {
-    let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
-    write(&fixture, "index.json", r#"{"versions": {"1.0.0": {}}}"#);
-    let name = archive("1.0.0", LINUX);
-    write(&fixture, &name, "x");
-    let document = format!(r#"{{"archives": {{"{LINUX}": {{"url": "{name}"}}}}}}"#);
-    write(&fixture, "1.0.0.json", document);
-    verify(&fixture, &["--fix"]).expect_code(10);
-    assert_eq!(fixture.registry.request_lines(), [""; 0]);
-}
-
-#[test]
-fn fix_trusts_no_key_for_the_first_time() {
-    let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
-    fixture.mirror([NET]).expect_code(0);
-    fs::remove_file(fixture.record("1.0.0", LINUX)).unwrap();
-    let damaged = digests(&fixture);
-    fixture.registry.clear_requests();
-    let outcome = verify(&fixture, &["--fix", "--json"]);
-    assert_eq!(problems(&outcome), ["unsigned 1.0.0 linux_amd64"], "{outcome}");
-    assert_eq!(digests(&fixture), damaged);
+fn mirror_without_catalogs_is_compared_with_its_index_and_not_repaired() {
+    type Damage = fn(&Fixture);
+    let cases: [(Damage, &[&str], i32); 6] = [
+        (|_| {}, &[], 0),
+        (|it| copy(it, &archive("1.1.0", LINUX), &archive("1.0.0", LINUX)), MISMATCH, 10),
+        (|it| write(it, &archive("1.0.0", LINUX), "x"), &["damaged 1.0.0 linux_amd64"], 10),
+        (|it| remove(it, &archive("1.0.0", LINUX)), &["missing 1.0.0 linux_amd64"], 11),
+        (|it| write(it, &archive("9.0.0", LINUX), "x"), STRAY, 11),
+        (|it| write(it, "1.0.0.json", "{"), &["stray - -", "wrong-index 1.0.0 -"], 10),
+    ];
+    let fixture = Fixture::standard();
+    for (damage, expected, code) in cases {
+        write(&fixture, "index.json", r#"{"versions": {"1.0.0": {}, "1.1.0": {}}}"#);
+        for version in ["1.0.0", "1.1.0"] {
+            let (url, h1) =
+                (archive(version, LINUX), fixture.registry.h1("acme/net", version, LINUX));
+            write(&fixture, &url, fixture.registry.archive_bytes("acme/net", version, LINUX));
+            let document = serde_json::json!({"archives": {LINUX: {"url": url, "hashes": [h1]}}});
+            write(&fixture, &format!("{version}.json"), document.to_string());
+        }
+        damage(&fixture);
+        let outcome = verify(&fixture, &["--json", "--quick", "--fix"]).expect_code(code);
+        assert_eq!(problems(&outcome), expected);
+        assert_eq!(verify(&fixture, &["--require-signature"]).code, 10);
+        fs::remove_dir_all(fixture.mirrored("net")).unwrap();
+    }
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }

@@ -130,8 +130,9 @@ fn another_directory_that_the_registry_names_is_refused_with_both() {
         assert!(is_mirror || outcome.stderr.contains(&told), "{outcome}");
         assert!(outcome.stderr.contains("of its package, but `"), "{outcome}");
         assert!(!fixture.cx.work_dir().join(".terraform/modules/sub").exists());
-        assert!(!fixture.cx.work_dir().join("mirror/modules").exists());
     }
+    let stored = crate::support::tree::names(&fixture.cx.work_dir().join("mirror/modules"));
+    assert!(stored.iter().all(|name| name.ends_with('/')), "{stored:?}");
 }
 
 #[test]

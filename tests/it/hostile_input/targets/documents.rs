@@ -1,4 +1,4 @@
-//! Documents: lock files, SHA256SUMS, answers of registries and mirrors, records.
+//! Documents: lock files, SHA256SUMS, answers of registries and mirrors, catalogs, receipts.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -6,7 +6,8 @@ use std::fmt::Debug;
 use provender::address::{Hostname, Tool};
 use provender::json::JsonError;
 use provender::lockfile::{Locks, parse_header_tool};
-use provender::mirror::{CatalogEntryReader, ProviderCatalogEntry};
+use provender::mirror::transfer::Receipt;
+use provender::mirror::{Catalog, MirrorPath, Overwrite, index};
 use provender::registry::{
     AvailableVersions, MirrorIndex, PackageResponse, ServiceId, Services, VersionDocument,
 };
@@ -18,7 +19,7 @@ use url::Url;
 use super::errors::ok_or_render;
 
 pub(super) mod seeds {
-    //! From the vectors, but for records, which are our own format.
+    //! From the vectors, but for catalogs and receipts, which are our own formats.
 
     use super::super::corpus::{literal, texts_of};
 
@@ -51,24 +52,48 @@ pub(super) mod seeds {
         texts_of(&["network-mirror.json"])
     }
 
-    pub(in super::super) fn records() -> Vec<Vec<u8>> {
-        let digest = "71b8d997a1e5253c03a5ded749434bac74dce505c5e58da43d56efc29d2dd9eb";
-        let package = |verdict: &str| {
-            format!(
-                r#"{{"download_url":"https://example.com/a.zip?s=***","filename":"a.zip","shasum":"{digest}","size":7,"verdict":{verdict}}}"#
-            )
+    const DIGEST: &str = "71b8d997a1e5253c03a5ded749434bac74dce505c5e58da43d56efc29d2dd9eb";
+
+    pub(in super::super) fn catalog() -> Vec<Vec<u8>> {
+        let catalog = |id: &str, entries: &str| {
+            let key = r#"{"fingerprint":"AB","key_id":"B","ascii_armor":"x"}"#;
+            format!(r#"{{"format":1,"id":"{id}","keys":[{key}],"entries":[{entries}]}}"#)
         };
-        let signed = package(r#"{"kind":"signed","key_id":"0123456789ABCDEF","expired":true}"#);
-        let unsigned = package(r#"{"kind":"checksum"}"#);
-        literal(&[
-            r#"{"format_version":"1.0"}"#,
-            &format!(
-                r#"{{"format_version":"1.7","origin":{{"host":"example.com","shasums_url":"https://example.com/SHA256SUMS","signature_url":"https://example.com/SHA256SUMS.sig"}},"packages":{{"linux_amd64":{signed},"linux_arm64":{unsigned}}},"protocols":["5.0","6.0"],"signing_keys":[{{"ascii_armor":"-----BEGIN PGP PUBLIC KEY BLOCK-----","x":1}}],"later":[null]}}"#
+        let file = format!(r#""sha256":"{DIGEST}","size":7"#);
+        let provider = format!(
+            r#"{{"requested":"2026-12-01","required_by":["infra"],"contents":{{"provider":{{"version":"1.0.0-Beta+b","protocols":["5.0"],"checksums":{{"document":"YQ==","signature":"Yg==","key":"{DIGEST}"}},"packages":{{"linux_amd64":{{"filename":"a.zip",{file},"h1":"h1:a","verdict":{{"kind":"checksum"}}}}}}}}}}}}"#
+        );
+        let denied = r#"{"status":{"kind":"denied","reason":"x"},"contents":{"provider":{"version":"2.0.0"}}}"#;
+        let module = format!(
+            r#"{{"status":{{"kind":"pruned","at":"2026-12-01T00:00:00Z"}},"contents":{{"module":{{"version":"1.0.0"}}}}}},{{"contents":{{"module":{{"version":"v1.1","package":{{{file},"subdir":"a/b"}}}}}}}}"#
+        );
+        let repository = format!(
+            r#"{{"contents":{{"repository":{{"source":"example.com/a","head":"refs/heads/a","refs":{{"refs/heads/a":"{DIGEST}"}},"bundles":[{{{file}}}]}}}}}}"#
+        );
+        let archive = format!(
+            r#"{{"contents":{{"archive":{{"source":"https://example.com/a.zip","package":{{{file}}}}}}}}}"#
+        );
+        let seeds = literal(&[
+            &catalog(
+                "providers/xn--bcher-kva.example:8443/acme/net",
+                &[&provider, denied].join(","),
             ),
-            &format!(
-                r#"{{"format_version":"1.0","filename":"a.zip","sha256":"{digest}","size":7,"h1":"h1:a","verdict":{{"kind":"checksum"}},"protocols":["5.0"],"mirrored_at":1,"release":{{"shasums_url":"https://example.com/a","signature_url":"https://example.com/b","shasums":"YQ==","signature":"Yg==","signing_keys":[{{"ascii_armor":"x"}}],"trusted_keys":["A"]}}}}"#
-            ),
-        ])
+            &catalog("modules/example.com/acme/vpc/aws", &module),
+            &catalog(&format!("git/{DIGEST}"), &repository),
+            &catalog(&format!("archives/{DIGEST}"), &archive),
+        ]);
+        for seed in &seeds {
+            super::Catalog::parse(seed).expect("a seed is valid");
+        }
+        seeds
+    }
+
+    pub(in super::super) fn receipt() -> Vec<Vec<u8>> {
+        let seed = format!(
+            r#"{{"format":1,"mirror":"/srv/mirror","created":"2026-12-01T00:00:00Z","catalogs":{{"providers/example.com/acme/net":{{"1.0.0":{{"status":"listed","requested":"2026-12-01","metadata":"{DIGEST}","packages":[["linux_amd64","{DIGEST}"],[null,"{DIGEST}"]]}}}}}}}}"#
+        );
+        super::Receipt::parse(seed.as_bytes()).expect("the seed is valid");
+        literal(&[&seed])
     }
 }
 
@@ -151,9 +176,28 @@ pub(super) fn mirror_documents(input: &[u8]) {
     let _ = assert_round_trip(input, VersionDocument::parse, VersionDocument::render);
 }
 
-pub(super) fn records(input: &[u8]) {
-    let read = |document: &[u8]| CatalogEntryReader::default().read(document);
-    let _ = assert_round_trip(input, read, ProviderCatalogEntry::render);
+/// Every file of a catalog is in one of its directories.
+pub(super) fn catalog(input: &[u8]) {
+    let render = |it: &Catalog| String::from_utf8(it.render()).expect("JSON is UTF-8");
+    let Some(catalog) = assert_round_trip(input, Catalog::parse, render) else {
+        return;
+    };
+    let mut paths: Vec<_> = index::list_files(&catalog).into_iter().map(|it| it.path).collect();
+    for entry in catalog.entries() {
+        paths.extend(index::entry_files(&catalog, entry).into_iter().map(|it| it.path));
+        paths
+            .extend(entry.files(&catalog.id).into_iter().flat_map(|it| [it.other_path(), it.path]));
+        let _ = ok_or_render(catalog.clone().merge(entry.contents.clone(), Overwrite::Refuse));
+    }
+    for path in paths {
+        let is_in = |dir: &MirrorPath| path.as_str().starts_with(&format!("{dir}/"));
+        assert!(MirrorPath::new(path.as_str()).is_some(), "{path}");
+        assert!(catalog.id.dirs().iter().any(is_in), "{path}");
+    }
+}
+
+pub(super) fn receipt(input: &[u8]) {
+    let _ = assert_round_trip(input, Receipt::parse, Receipt::render);
 }
 
 /// What is read and written is read again as the same.

@@ -25,7 +25,7 @@ macro_rules! targets {
 /// All of them.
 pub(crate) const TARGETS: &[Target] = targets! {
     texts: versions addresses names;
-    documents: lock_file project_file shasums registry_answers discovery_answer mirror_documents records;
+    documents: lock_file project_file shasums registry_answers discovery_answer mirror_documents catalog receipt;
     configurations: module_configuration state cli_configuration;
     syntax: native_syntax;
     logins: login_service login_answers credentials;

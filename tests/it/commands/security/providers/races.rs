@@ -1,6 +1,6 @@
 //! Runs that work on the providers of one mirror at the same time.
 
-use crate::commands::fixture::{Fixture, LINUX, assert_mirror_verifies, with_compromised_registry};
+use crate::commands::fixture::{Fixture, LINUX, with_compromised_registry};
 use crate::commands::security::providers::write_unsigned_mirror;
 use crate::support::registry::paths;
 use crate::support::{Fault, Reply, TestServer};
@@ -48,7 +48,19 @@ fn later_of_two_first_runs_adds_nothing_unsigned() {
 }
 
 #[test]
-fn verify_reports_nothing_that_a_run_has_not_finished() {
+fn verify_with_fix_does_not_disturb_a_run() {
     let fixture = Fixture::standard();
-    assert_mirror_verifies(&fixture, &archive("2.0.0"), 2, &[NET, "--all-versions"]);
+    fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+    fixture.registry.fault(&archive("2.0.0"), Fault::Stall { after: 10 });
+    let arguments = ["mirror", "--to", "mirror", "--platform", LINUX, NET, "--all-versions"];
+    let run = fixture.cx.spawn_interactive(arguments);
+    run.wait_for_line(|line| line.starts_with("mirrored "));
+    fixture.registry.wait_for(&archive("2.0.0"), 1);
+    // 1.1.0 is stored, but not yet in the catalog.
+    let outcome = fixture.run(["verify", "--mirror", "mirror", "--fix"]);
+    assert!(matches!(outcome.code, 0 | 11), "{outcome}");
+    fixture.registry.resume_stalled();
+    run.wait().expect_code(0);
+    let outcome = fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    assert!(outcome.stdout.contains("verified 3 packages"), "{outcome}");
 }

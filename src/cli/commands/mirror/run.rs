@@ -1,0 +1,293 @@
+//! `provender mirror` without a subcommand: adds providers and modules to a mirror.
+
+use std::mem;
+
+use crate::address::Tool;
+use crate::cli::commands::mirror::{MirrorArgs, MirrorTargets, MissingPlatform};
+use crate::cli::output::plan_lines;
+use crate::cli::print_summary::report;
+use crate::cli::session::{Clients, MirrorAccess, Session, SourceSelection};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::http::{DownloadPurpose, SpecifiedBy};
+use crate::mirror::Mirror;
+use crate::mirror::modules::{Dependencies, MirrorModulesRequest, mirror_modules};
+use crate::mirror::policy::PolicyRun;
+use crate::mirror::providers::{
+    ProviderMirror, ProviderOptions, mirrored_platforms, requirements_from_root,
+    requirements_without_catalog,
+};
+use crate::mirror::transfer::{CopyFilter, Importer};
+use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
+use crate::provider::{
+    AcceptedLayouts, MissingPlatformPolicy, PlatformChoice, ProviderFetcher, ProviderRequirement,
+    SignaturePolicy, VersionLimit, add_for_new_providers, add_signers,
+};
+use crate::report::{Reporter, Summary};
+use crate::settings::{PROJECT_FILE_NAME, temp_dir};
+use crate::signature::{KnownSigners, KnownSignersFile};
+
+/// What the tools of one run share.
+struct MirrorRun<'a> {
+    args: &'a MirrorArgs,
+    mirror: &'a Mirror,
+    platforms: PlatformChoice,
+    missing_platform: MissingPlatformPolicy,
+}
+
+pub(super) async fn run(
+    args: &MirrorArgs,
+    session: &Session<'_>,
+) -> Result<Option<ExitCode>, Diagnostic> {
+    check_arguments(args, session)?;
+    let location = session.required_mirror(args.to.as_deref(), MirrorAccess::Write, "--to")?;
+    let mirror = session.open_mirror(&location).await?;
+    let (platforms, if_missing) = select_platforms(args, session, &mirror).await?;
+    let missing_platform = args.missing_platform.map_or(if_missing, MissingPlatform::policy);
+    let run = MirrorRun { args, mirror: &mirror, platforms, missing_platform };
+    let policy = PolicyRun::start(&mirror, session.project.policy(), args.write_mode()).await?;
+    let mut summary = match args.mirror_to_copy() {
+        Some(from) => Box::pin(run.copy(session, from)).await?,
+        None => Box::pin(run.mirror_targets(session)).await?,
+    };
+    policy.finish(&mut summary).await;
+    if args.dry_run && !session.printer.is_json() {
+        session.printer.output(plan_lines(&summary));
+    }
+    Ok(report(session, "mirror", &summary))
+}
+
+fn check_arguments(args: &MirrorArgs, session: &Session<'_>) -> Result<(), Diagnostic> {
+    let has_default = session.project.file().is_some() || args.mirror_to_copy().is_some();
+    if args.targets.is_empty() && !has_default {
+        return Err(ExitCode::Usage
+            .error("the following required arguments were not provided: <ADDRESS|--root <DIR>...|--recursive|--lock <FILE>...>")
+            .hint(format!("name what to mirror, or describe it in `{PROJECT_FILE_NAME}`")));
+    }
+    args.targets.check_paths(session)?;
+    args.targets.warn_if_lock_omits_modules(session);
+    if args.from.is_some()
+        && let Some(file) = session.signer_files(args.known_keys.as_deref()).named
+    {
+        // Only registries add keys, so a missing file is a mistake.
+        file.read_existing()?;
+    }
+    Ok(())
+}
+
+/// The platforms, and the default for versions that are not published for one of them.
+async fn select_platforms(
+    args: &MirrorArgs,
+    session: &Session<'_>,
+    mirror: &Mirror,
+) -> Result<(PlatformChoice, MissingPlatformPolicy), Diagnostic> {
+    let is_full_copy = args.platform.is_empty() && args.mirror_to_copy().is_some();
+    if is_full_copy || args.platform.iter().any(|text| text == "all") {
+        return Ok((PlatformChoice::All, MissingPlatformPolicy::Error));
+    }
+    if !names_platforms(args, session) {
+        let present = mirrored_platforms(mirror).await?;
+        if !present.is_empty() {
+            return Ok((PlatformChoice::Listed(present), MissingPlatformPolicy::Skip));
+        }
+    }
+    Ok((PlatformChoice::Listed(session.platforms(&args.platform)?), MissingPlatformPolicy::Error))
+}
+
+/// Whether an option or the project file names platforms.
+fn names_platforms(args: &MirrorArgs, session: &Session<'_>) -> bool {
+    !(args.platform.is_empty() && session.project.platforms().is_empty())
+}
+
+impl MirrorRun<'_> {
+    async fn mirror_targets(&self, session: &Session<'_>) -> Result<Summary, Diagnostic> {
+        let mut summary = Summary::default();
+        for group in self.args.targets.groups(session).await? {
+            let session = session.with_tool(group.tool);
+            let mut targets = group.targets(&session)?;
+            summary.failures.extend(self.leave_out_modules(&session, &mut targets, group.limit)?);
+            let (clients, trust) = (self.clients(&session)?, self.trust(&session)?);
+            let reporter = session.reporter();
+            trust_named_hosts(&clients, &targets);
+            let request = self.modules_request(&session, &mut targets, group.limit);
+            let modules = mirror_modules(&clients.modules, self.mirror, &reporter, &request).await;
+            targets.requirements.extend(modules.providers);
+            let requirements = &targets.requirements;
+            let providers =
+                self.mirror_providers(&session, &clients, &trust, &reporter, requirements);
+            summary.merge(Summary { modules: modules.outcomes, ..Box::pin(providers).await });
+            summary.failures.extend(modules.failures);
+        }
+        Ok(summary)
+    }
+
+    /// Copies everything that another mirror has.
+    async fn copy(&self, session: &Session<'_>, from: &str) -> Result<Summary, Diagnostic> {
+        let source = session.existing_mirror(from).await?;
+        let uncataloged = requirements_without_catalog(&source).await?;
+        let (trust, reporter) = (self.trust(session)?, session.reporter());
+        let importer = Importer {
+            mirror: self.mirror,
+            trust: &trust,
+            rules: &session.project.policy().rules,
+            reporter: &reporter,
+            overwrite: self.args.overwrite(),
+            mode: self.args.write_mode(),
+            jobs: session.jobs,
+        };
+        let platforms = match &self.platforms {
+            PlatformChoice::All => None,
+            PlatformChoice::Listed(platforms) => Some(platforms.clone()),
+        };
+        let filter = CopyFilter { platforms, providers_only: self.args.providers_only };
+        let mut summary = importer.copy(&source, &filter).await?;
+        if !uncataloged.is_empty() {
+            let clients = self.clients(session)?;
+            let providers =
+                self.mirror_providers(session, &clients, &trust, &reporter, &uncataloged);
+            summary.merge(Box::pin(providers).await);
+        }
+        Ok(summary)
+    }
+
+    /// With `--from` or `--providers-only`, replaces root modules by the providers that they require.
+    /// Returns the failures that do not stop the rest.
+    fn leave_out_modules(
+        &self,
+        session: &Session<'_>,
+        targets: &mut MirrorTargets,
+        limit: VersionLimit,
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
+        if let Some(module) = targets.modules.first().filter(|_| self.args.from.is_some()) {
+            let addr = module.request.addr.for_display(session.tool);
+            return Err(ExitCode::Usage
+                .error(format!("`--from` can select only providers, and `{addr}` is a module"))
+                .hint("remove `--from` to get modules from their registries, or name nothing to copy the whole mirror"));
+        }
+        let mut failures = Vec::new();
+        if self.args.from.is_some() || self.args.providers_only {
+            for root in mem::take(&mut targets.roots) {
+                targets.requirements.extend(requirements_from_root(&root, limit, &mut failures)?);
+            }
+        }
+        Ok(failures)
+    }
+
+    fn modules_request(
+        &self,
+        session: &Session<'_>,
+        targets: &mut MirrorTargets,
+        limit: VersionLimit,
+    ) -> MirrorModulesRequest {
+        let args = self.args;
+        MirrorModulesRequest {
+            modules: mem::take(&mut targets.modules),
+            roots: mem::take(&mut targets.roots),
+            options: limit,
+            prereleases: args.prereleases(),
+            dependencies: if args.no_dependencies {
+                Dependencies::Exclude
+            } else {
+                Dependencies::Include
+            },
+            present: args.present_check(),
+            overwrite: args.overwrite(),
+            effect: args.write_mode(),
+            ..MirrorModulesRequest::empty(session.tool, session.jobs, temp_dir(session.environment))
+        }
+    }
+
+    async fn mirror_providers(
+        &self,
+        session: &Session<'_>,
+        clients: &Clients,
+        trust: &TrustPolicy,
+        reporter: &dyn Reporter,
+        requirements: &[ProviderRequirement],
+    ) -> Summary {
+        let Self { args, mirror, ref platforms, missing_platform } = *self;
+        let cache = session.existing_cache();
+        let signatures = if args.require_signature {
+            SignaturePolicy::Required
+        } else {
+            SignaturePolicy::SourceDefault
+        };
+        let fetcher = &ProviderFetcher { signatures, ..clients.fetcher(reporter, cache.as_ref()) };
+        let options = ProviderOptions {
+            check: args.present_check(),
+            overwrite: args.overwrite(),
+            missing_platform,
+            mode: args.write_mode(),
+            collects_keys: args.known_keys.is_some() && args.from.is_none(),
+            jobs: session.jobs,
+            tool: session.tool,
+        };
+        let providers =
+            ProviderMirror { mirror, source: &*clients.source, fetcher, trust, options };
+        let (mut summary, signers) =
+            providers.mirror_requirements(requirements, platforms, args.prereleases()).await;
+        if !names_platforms(args, session) {
+            let absent = summary.skipped_version_errors();
+            summary.failures.extend(absent);
+        }
+        if !args.dry_run {
+            summary.failures.extend(self.save_signers(session, &signers).await.err());
+        }
+        summary
+    }
+
+    /// Further keys of a provider that a list already has are added only with `--accept-new-keys`.
+    async fn save_signers(
+        &self,
+        session: &Session<'_>,
+        signers: &KnownSigners,
+    ) -> Result<(), Diagnostic> {
+        let save = async |file: &KnownSignersFile| {
+            if self.args.accept_new_keys {
+                add_signers(file, signers).await
+            } else {
+                add_for_new_providers(file, signers.clone()).await
+            }
+        };
+        let files = session.signer_files(self.args.known_keys.as_deref());
+        if let Some(file) = &files.remembered
+            && let Err(error) = save(file).await
+        {
+            tracing::warn!("cannot save the signing keys: {error}");
+        }
+        match &files.named {
+            Some(file) => save(file).await,
+            None => Ok(()),
+        }
+    }
+
+    fn clients(&self, session: &Session<'_>) -> Result<Clients, Diagnostic> {
+        let from = match &self.args.from {
+            Some(from) => SourceSelection::Mirror(from, AcceptedLayouts::Archives),
+            None => SourceSelection::Registries,
+        };
+        session.clients_for_purpose(DownloadPurpose::Publish, from, self.args.known_keys.as_deref())
+    }
+
+    fn trust(&self, session: &Session<'_>) -> Result<TrustPolicy, Diagnostic> {
+        let args = self.args;
+        let files = session.signer_files(args.known_keys.as_deref());
+        Ok(TrustPolicy {
+            is_strict: args.from.is_none(),
+            new_keys: if args.accept_new_keys {
+                NewKeyPolicy::Accept
+            } else {
+                NewKeyPolicy::Refuse
+            },
+            ..session.trust_policy(session.tool, &files)?
+        })
+    }
+}
+
+/// Modules may refer to the registries that the user has named, and to the public ones.
+fn trust_named_hosts(clients: &Clients, targets: &MirrorTargets) {
+    let defaults = [Tool::Terraform, Tool::Tofu].map(|tool| tool.default_host().parse().ok());
+    let named = targets.requirements.iter().filter(|it| it.host_by == SpecifiedBy::User);
+    let hosts = named.map(|requirement| requirement.addr.hostname());
+    let hosts = hosts.chain(targets.modules.iter().map(|module| module.request.addr.hostname()));
+    clients.modules.trust_hosts(hosts.chain(defaults.iter().flatten()));
+}

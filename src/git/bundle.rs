@@ -1,0 +1,168 @@
+//! Private repositories that are filled from bundles and from their origin, and write new bundles.
+//!
+//! A bundle may come from anyone. Only its pack is read, and git computes the id of each object.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+use std::fs::File;
+use std::io::{self, BufRead as _, BufReader, Seek as _, SeekFrom};
+use std::path::Path;
+
+use crate::fs::{DiskError, RootedPath, run_blocking};
+use crate::git::client::GitClient;
+use crate::git::command::{CommandKind, GitInput, write_private};
+use crate::git::error::GitError;
+use crate::git::refs::{BRANCH_PREFIX, Head, Refs, is_branch_or_tag, parse_head};
+use crate::git::repository::{GitRepository, list_remote_refs};
+use crate::git::source::GitSource;
+use crate::hash::CommitId;
+
+const SHA256_ID_LEN: usize = 64;
+
+impl GitClient {
+    /// Creates an empty repository for objects whose ids are as long as `sample`.
+    pub(crate) async fn create_repository(
+        &self,
+        sample: Option<&CommitId>,
+    ) -> Result<GitRepository, GitError> {
+        let is_sha256 = sample.is_some_and(|id| id.to_string().len() == SHA256_ID_LEN);
+        let format = if is_sha256 { "--object-format=sha256" } else { "--object-format=sha1" };
+        let repository =
+            GitRepository { workspace: self.create_workspace(None).await?, head: None };
+        repository.run(&["init", "--quiet", "--template=", format], String::new()).await?;
+        repository.run(&["config", "transfer.hideRefs", "refs/remotes"], String::new()).await?;
+        Ok(repository)
+    }
+
+    /// The branches, tags and default branch of the repository of `source`.
+    pub(crate) async fn list_refs(&self, source: &GitSource) -> Result<Refs, GitError> {
+        let mut attempts = self.start_attempts(source).await?;
+        loop {
+            let workspace = self.create_workspace(Some(attempts.remote())).await?;
+            let names = ["HEAD", "refs/heads/*", "refs/tags/*"];
+            match list_remote_refs(&workspace, &["--symref"], &names).await {
+                Ok(refs) => return Ok(refs),
+                Err(error) => attempts.retry(error).await?,
+            }
+        }
+    }
+
+    /// Fetches those `objects` that `repository` lacks from `source`, with their history.
+    pub(crate) async fn fetch_objects(
+        &self,
+        repository: &mut GitRepository,
+        source: &GitSource,
+        objects: &BTreeSet<CommitId>,
+    ) -> Result<(), GitError> {
+        let found = repository.run(&["cat-file", "--batch-check"], lines("", objects)).await?;
+        let missing = found.lines().filter_map(|line| line.strip_suffix(" missing"));
+        let missing: Vec<String> = missing.map(str::to_owned).collect();
+        if missing.is_empty() {
+            return Ok(());
+        }
+        let mut attempts = self.start_attempts(source).await?;
+        loop {
+            self.prepare(&mut repository.workspace, attempts.remote()).await?;
+            match repository.fetch(&missing).await {
+                Ok(()) => return Ok(()),
+                Err(error) => attempts.retry(error).await?,
+            }
+        }
+    }
+}
+
+impl GitRepository {
+    /// Adds the objects of a bundle. Those that it builds on must be there.
+    pub(crate) async fn add_bundle(&self, path: &Path) -> Result<(), GitError> {
+        let path = path.to_owned();
+        let pack = run_blocking(move || open_pack(&path).map_err(DiskError::wrap("read", &path)));
+        let (arguments, pack) = (["index-pack", "--stdin", "--fix-thin"], pack.await?);
+        self.workspace.git(CommandKind::Local, &arguments, GitInput::File(pack)).await.map(drop)
+    }
+
+    /// Replaces all refs. `head` is `refs/heads/NAME` or a commit. Branches also get the names that they
+    /// have in a clone, which clients of this repository do not see.
+    pub(crate) fn set_refs(
+        &mut self,
+        refs: &BTreeMap<String, CommitId>,
+        head: Option<&str>,
+    ) -> Result<(), GitError> {
+        let mut text = String::new();
+        for (name, object) in refs.iter().filter(|(name, _)| is_branch_or_tag(name)) {
+            let in_clone =
+                name.strip_prefix(BRANCH_PREFIX).map(|it| format!("refs/remotes/origin/{it}"));
+            for name in [name].into_iter().chain(&in_clone) {
+                let _ = writeln!(text, "{object} {name}");
+            }
+        }
+        self.head =
+            head.and_then(|it| parse_head(it).or_else(|| parse_head(&format!("ref: {it}"))));
+        let head = match &self.head {
+            Some(Head::Branch(name)) => format!("ref: {BRANCH_PREFIX}{name}\n"),
+            Some(Head::Commit(commit)) => format!("{commit}\n"),
+            None => format!("ref: {BRANCH_PREFIX}no-default-branch\n"),
+        };
+        let dir = self.workspace.git_dir();
+        write_private(&dir.join("packed-refs"), &text)?;
+        Ok(write_private(&dir.join("HEAD"), &head)?)
+    }
+
+    /// Fails unless the repository has every object that its refs lead to.
+    pub(crate) async fn check_connectivity(&self) -> Result<(), GitError> {
+        let arguments = ["fsck", "--no-progress", "--no-dangling", "--connectivity-only"];
+        self.run(&arguments, String::new()).await.map(drop)
+    }
+
+    /// Whether the `known` objects lead to all of `objects`.
+    pub(crate) async fn leads_to<'o>(
+        &self,
+        known: impl IntoIterator<Item = &'o CommitId>,
+        objects: impl IntoIterator<Item = &'o CommitId>,
+    ) -> Result<bool, GitError> {
+        let input = lines("", objects) + &lines("^", known);
+        Ok(self.run(&["rev-list", "--objects", "--count", "--stdin"], input).await?.trim() == "0")
+    }
+
+    /// Writes a bundle with the objects that all refs lead to, but not the `known` ones. The file
+    /// exists until the next call.
+    pub(crate) async fn write_bundle<'o>(
+        &self,
+        known: impl IntoIterator<Item = &'o CommitId>,
+    ) -> Result<RootedPath, GitError> {
+        let (path, input) = (self.workspace.clone_dir().join("new.bundle"), lines("^", known));
+        let name = path.unchecked().to_string_lossy();
+        // With one thread, writers that start from the same state usually make the same file.
+        let arguments = [
+            "-c",
+            "pack.threads=1",
+            "bundle",
+            "create",
+            "--quiet",
+            &name,
+            "--branches",
+            "--tags",
+            "--stdin",
+        ];
+        self.run(&arguments, input).await?;
+        Ok(path.clone())
+    }
+
+    async fn run(&self, arguments: &[&str], input: String) -> Result<String, GitError> {
+        let output = self.workspace.git(CommandKind::Local, arguments, GitInput::from_text(input));
+        Ok(String::from_utf8_lossy(&output.await?).into_owned())
+    }
+}
+
+fn lines<'o>(prefix: &str, objects: impl IntoIterator<Item = &'o CommitId>) -> String {
+    objects.into_iter().fold(String::new(), |text, object| text + &format!("{prefix}{object}\n"))
+}
+
+/// Opens a bundle at the start of its pack, which follows the first empty line.
+fn open_pack(path: &Path) -> io::Result<File> {
+    let mut reader = BufReader::new(File::open(path)?);
+    while reader.skip_until(b'\n')? > 1 {}
+    let start = reader.stream_position()?;
+    let mut file = reader.into_inner();
+    file.seek(SeekFrom::Start(start))?;
+    Ok(file)
+}

@@ -1,0 +1,393 @@
+//! The files of a mirror in a bucket (facts/serving 4).
+//!
+//! S3 reads a `+` in the path of a request as a space, and the tools do not escape it. An object
+//! with a `+` in its name therefore has an *alias* with a space, and counts as missing without it.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::io::Write;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use object_store::path::Path as Key;
+use object_store::{
+    Attribute, Attributes, GetOptions, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode,
+    PutOptions, PutResult, UpdateVersion,
+};
+use tokio::sync::OnceCell;
+
+use crate::bucket::{
+    BucketKind, BucketLocation, TransferError, Uploader, config_error, download, is_not_found,
+    is_not_implemented, store_error, transfer_error,
+};
+use crate::diagnostic::Diagnostic;
+use crate::fs::{LocalCopy, RootedPath, TempFile};
+use crate::hash::Sha256Digest;
+use crate::http::Client;
+use crate::mirror::backend::files::{FileStore, ListedFile, Listing};
+use crate::mirror::backend::local::ScratchDir;
+use crate::mirror::backend::{ByteStream, MAX_CONCURRENT_REQUESTS, MAX_PACKAGE_LEN, Revision};
+use crate::mirror::catalog::MAX_CATALOG_LEN;
+use crate::mirror::index::IndexFile;
+use crate::mirror::layout::{CATALOGS_DIR, MirrorPath};
+use crate::mirror::store::Overwrite;
+
+/// The empty object that tests conditional puts. It stays, so later runs need only one request.
+const PROBE_FILE: &str = ".probe";
+
+/// The values of `Cache-Control` (facts/serving 4.3).
+const CACHE_PACKAGE: &str = "max-age=31536000, immutable";
+const CACHE_INDEX: &str = "max-age=60";
+const CACHE_CATALOG: &str = "no-store";
+
+pub(crate) struct BucketStore {
+    location: BucketLocation,
+    store: Arc<dyn ObjectStore>,
+    uploader: Uploader,
+    scratch: ScratchDir,
+    has_conditional_puts: OnceCell<bool>,
+    /// Without conditional puts, this orders the writers of one process.
+    swap_guard: tokio::sync::Mutex<()>,
+}
+
+/// The library would print credentials.
+impl fmt::Debug for BucketStore {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("BucketStore").field(&self.location()).finish()
+    }
+}
+
+impl BucketStore {
+    /// Takes settings and credentials from the environment's `variables`. Makes no request.
+    pub(crate) fn new<'v>(
+        location: BucketLocation,
+        variables: impl IntoIterator<Item = (&'v str, &'v str)>,
+        http: &Client,
+        temp_dir: &Path,
+    ) -> Result<Self, Diagnostic> {
+        let store = location.open(variables, http);
+        let url = PathBuf::from(location.to_string());
+        Ok(Self {
+            store: store.map_err(|error| config_error(location.kind, &url, &error))?,
+            location,
+            uploader: Uploader::default(),
+            scratch: ScratchDir::create_in(temp_dir)?,
+            has_conditional_puts: OnceCell::new(),
+            swap_guard: tokio::sync::Mutex::default(),
+        })
+    }
+
+    fn key(&self, path: &MirrorPath) -> Result<Key, Diagnostic> {
+        let key = Key::parse(format!("{}/{path}", self.location.prefix));
+        key.map_err(|error| self.error("use", path, object_store::Error::from(error)))
+    }
+
+    fn path(&self, key: &Key) -> Option<MirrorPath> {
+        let relative = key.as_ref().strip_prefix(self.location.prefix.as_ref())?;
+        MirrorPath::new(relative.trim_start_matches('/'))
+    }
+
+    fn alias(&self, path: &MirrorPath) -> Option<MirrorPath> {
+        let has_alias = self.location.kind == BucketKind::S3 && path.as_str().contains('+');
+        has_alias.then(|| MirrorPath::new(&path.as_str().replace('+', " ")))?
+    }
+
+    /// The key whose object the tools get when they ask for `path`.
+    fn served_key(&self, path: &MirrorPath) -> Result<Key, Diagnostic> {
+        self.key(self.alias(path).as_ref().unwrap_or(path))
+    }
+
+    fn error(
+        &self,
+        action: &'static str,
+        path: &MirrorPath,
+        error: impl Into<TransferError>,
+    ) -> Diagnostic {
+        let url = PathBuf::from(format!("{}/{path}", self.location));
+        transfer_error(self.location.kind, action, &url, self.scratch.path(), error.into()).into()
+    }
+
+    /// `None` if the object of a request does not exist.
+    fn unless_missing<T>(
+        &self,
+        action: &'static str,
+        path: &MirrorPath,
+        result: Result<T, impl Into<TransferError>>,
+    ) -> Result<Option<T>, Diagnostic> {
+        match result.map_err(Into::into) {
+            Ok(value) => Ok(Some(value)),
+            Err(TransferError::Store(error)) if is_not_found(&error) => Ok(None),
+            Err(error) => Err(self.error(action, path, error)),
+        }
+    }
+
+    async fn head(&self, path: &MirrorPath) -> Result<Option<ObjectMeta>, Diagnostic> {
+        self.unless_missing("read", path, self.store.head(&self.key(path)?).await)
+    }
+
+    async fn download(
+        &self,
+        path: &MirrorPath,
+        max_len: u64,
+        to: &mut (dyn Write + Send),
+    ) -> Result<Result<ObjectMeta, TransferError>, Diagnostic> {
+        let key = self.served_key(path)?;
+        Ok(download(&*self.store, &key, GetOptions::default(), max_len, to).await)
+    }
+
+    async fn write_alias(&self, path: &MirrorPath) -> Result<(), Diagnostic> {
+        let Some(alias) = self.alias(path) else { return Ok(()) };
+        let copied = self.store.copy(&self.key(path)?, &self.key(&alias)?).await;
+        copied.map_err(|error| self.error("copy", path, error))
+    }
+
+    async fn write_index_file(
+        &self,
+        IndexFile { path, bytes }: IndexFile,
+    ) -> Result<(), Diagnostic> {
+        let written =
+            self.put_bytes(&self.key(&path)?, bytes, PutMode::Overwrite, CACHE_INDEX).await;
+        written.map_err(|error| self.error("write", &path, error))?;
+        self.write_alias(&path).await
+    }
+
+    async fn put_bytes(
+        &self,
+        key: &Key,
+        bytes: Vec<u8>,
+        mode: PutMode,
+        cache: &'static str,
+    ) -> object_store::Result<PutResult> {
+        let options =
+            PutOptions { mode, attributes: attributes(key, cache), ..PutOptions::default() };
+        self.store.put_opts(key, bytes.into(), options).await
+    }
+
+    async fn has_conditional_puts(&self) -> Result<bool, Diagnostic> {
+        self.has_conditional_puts.get_or_try_init(|| self.probe()).await.copied()
+    }
+
+    /// Whether the store refuses to create an object twice. Some ignore the condition
+    /// (facts/serving 4.2).
+    async fn probe(&self) -> Result<bool, Diagnostic> {
+        let path = MirrorPath::new(CATALOGS_DIR).expect("a plain name").join(PROBE_FILE);
+        for _ in 0..2 {
+            match self
+                .put_bytes(&self.key(&path)?, Vec::new(), PutMode::Create, CACHE_CATALOG)
+                .await
+            {
+                Ok(_) => {}
+                Err(error) if is_conflict(&error) => return Ok(true),
+                Err(error) if is_not_implemented(&error) => break,
+                Err(error) => return Err(self.error("write", &path, error)),
+            }
+        }
+        tracing::info!(
+            "`{}` has no conditional puts, so it takes one writer at a time",
+            self.location
+        );
+        Ok(false)
+    }
+
+    /// Google compares generations, and the other stores compare entity tags.
+    fn to_revision(&self, e_tag: Option<String>, version: Option<String>) -> Revision {
+        Revision(
+            if self.location.kind == BucketKind::Google { version } else { e_tag }
+                .unwrap_or_default(),
+        )
+    }
+}
+
+#[async_trait]
+impl FileStore for BucketStore {
+    fn location(&self) -> String {
+        self.location.to_string()
+    }
+
+    fn root(&self) -> Option<&RootedPath> {
+        None
+    }
+
+    async fn top_dirs(&self) -> Result<Vec<String>, Diagnostic> {
+        let listed = self.store.list_with_delimiter(Some(&self.location.prefix)).await;
+        let url = PathBuf::from(self.location());
+        let listed =
+            listed.map_err(|error| store_error(self.location.kind, "list", &url, &error))?;
+        Ok(listed.common_prefixes.iter().filter_map(Key::filename).map(str::to_owned).collect())
+    }
+
+    async fn list(&self, dir: &MirrorPath) -> Result<Listing, Diagnostic> {
+        let mut objects = self.store.list(Some(&self.key(dir)?));
+        let mut listing = Listing::new();
+        while let Some(object) =
+            objects.try_next().await.map_err(|it| self.error("list", dir, it))?
+        {
+            let file =
+                ListedFile { size: object.size, md5: object.e_tag.as_deref().and_then(parse_md5) };
+            listing.extend(self.path(&object.location).map(|path| (path, file)));
+        }
+        let aliased = listing.keys().filter_map(|path| Some((path.clone(), self.alias(path)?)));
+        for (path, alias) in aliased.collect::<Vec<_>>() {
+            match listing.remove(&alias) {
+                Some(served) => listing.insert(path, served),
+                None => listing.remove(&path),
+            };
+        }
+        Ok(listing)
+    }
+
+    async fn digests(
+        &self,
+        paths: Vec<MirrorPath>,
+    ) -> Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic> {
+        let digest = |path: MirrorPath| async move {
+            let found = self.read(&path).await?;
+            Ok::<_, Diagnostic>(found.map(|(bytes, _)| (path, Sha256Digest::compute(&bytes))))
+        };
+        let digests = stream::iter(paths).map(digest).buffer_unordered(MAX_CONCURRENT_REQUESTS);
+        Ok(digests.try_collect::<Vec<_>>().await?.into_iter().flatten().collect())
+    }
+
+    async fn read(&self, path: &MirrorPath) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
+        let mut bytes = Vec::new();
+        let result = self.download(path, MAX_CATALOG_LEN, &mut bytes).await?;
+        let object = self.unless_missing("read", path, result)?;
+        Ok(object.map(|it| (bytes, self.to_revision(it.e_tag, it.version))))
+    }
+
+    async fn revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic> {
+        Ok(self.head(path).await?.map(|it| self.to_revision(it.e_tag, it.version)))
+    }
+
+    async fn compare_and_swap(
+        &self,
+        path: &MirrorPath,
+        bytes: Vec<u8>,
+        expected: Option<&Revision>,
+    ) -> Result<Option<Revision>, Diagnostic> {
+        let is_conditional = self.has_conditional_puts().await?;
+        let _guard = if is_conditional { None } else { Some(self.swap_guard.lock().await) };
+        let mode = match expected {
+            _ if !is_conditional => {
+                if self.revision(path).await?.as_ref() != expected {
+                    return Ok(None);
+                }
+                PutMode::Overwrite
+            }
+            Some(Revision(it)) => PutMode::Update(UpdateVersion {
+                e_tag: Some(it.clone()),
+                version: Some(it.clone()),
+            }),
+            None => PutMode::Create,
+        };
+        match self.put_bytes(&self.key(path)?, bytes, mode, CACHE_CATALOG).await {
+            Ok(written) => Ok(Some(self.to_revision(written.e_tag, written.version))),
+            Err(error) if is_conflict(&error) => Ok(None),
+            Err(error) => Err(self.error("write", path, error)),
+        }
+    }
+
+    async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic> {
+        let writes = stream::iter(files).map(|file| self.write_index_file(file));
+        writes.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect().await
+    }
+
+    async fn rename(&self, from: &MirrorPath, to: &MirrorPath) -> Result<(), Diagnostic> {
+        let copied = self.store.copy(&self.key(from)?, &self.key(to)?).await;
+        if self.unless_missing("move", from, copied)?.is_none() {
+            return Ok(());
+        }
+        self.write_alias(to).await?;
+        self.remove(std::slice::from_ref(from)).await
+    }
+
+    async fn remove(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
+        let Some(first) = paths.first() else { return Ok(()) };
+        let aliases: Vec<_> = paths.iter().filter_map(|path| self.alias(path)).collect();
+        let keys = aliases.iter().chain(paths).map(|path| self.key(path));
+        let keys = keys.collect::<Result<Vec<_>, _>>()?;
+        let mut results = self.store.delete_stream(stream::iter(keys).map(Ok).boxed());
+        while let Some(result) = results.next().await {
+            self.unless_missing("remove", first, result)?;
+        }
+        Ok(())
+    }
+
+    fn staging_path(&self, path: &MirrorPath) -> RootedPath {
+        self.scratch.staging_path(path)
+    }
+
+    async fn put(
+        &self,
+        path: &MirrorPath,
+        content: TempFile,
+        overwrite: Overwrite,
+    ) -> Result<bool, Diagnostic> {
+        let key = self.key(path)?;
+        let attributes = attributes(&key, CACHE_PACKAGE);
+        let is_conditional = overwrite == Overwrite::Refuse && self.has_conditional_puts().await?;
+        let mode = if is_conditional { PutMode::Create } else { PutMode::Overwrite };
+        let uploaded = self.uploader.upload(&*self.store, &key, content.file(), attributes, mode);
+        let is_stored = match uploaded.await {
+            Ok(_) => true,
+            Err(TransferError::Store(error)) if is_conflict(&error) => false,
+            Err(error) => return Err(self.error("write", path, error)),
+        };
+        content.discard();
+        // The writer that came first may have been killed before it wrote the alias.
+        self.write_alias(path).await?;
+        Ok(is_stored)
+    }
+
+    async fn size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic> {
+        Ok(self.head(self.alias(path).as_ref().unwrap_or(path)).await?.map(|it| it.size))
+    }
+
+    async fn fetch(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic> {
+        let mut download = self.scratch.new_download()?;
+        let result = self.download(path, MAX_PACKAGE_LEN, &mut download.file).await?;
+        result.map_err(|error| self.error("read", path, error))?;
+        Ok(download.finish()?)
+    }
+
+    async fn open(&self, path: &MirrorPath, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
+        if range.is_empty() {
+            return Ok(stream::empty().boxed());
+        }
+        let options = GetOptions { range: Some(range.into()), ..GetOptions::default() };
+        let object = self.store.get_opts(&self.served_key(path)?, options).await;
+        let chunks = object.map_err(|error| self.error("read", path, error))?.into_stream();
+        let (kind, url) = (self.location.kind, PathBuf::from(format!("{}/{path}", self.location)));
+        Ok(chunks.map_err(move |error| store_error(kind, "read", &url, &error).into()).boxed())
+    }
+}
+
+/// Whether the condition of a put did not hold.
+fn is_conflict(error: &object_store::Error) -> bool {
+    matches!(
+        error,
+        object_store::Error::AlreadyExists { .. } | object_store::Error::Precondition { .. }
+    )
+}
+
+/// The tools check the type of JSON documents. Other files are plain bytes, so that no browser
+/// displays them.
+fn attributes(key: &Key, cache: &'static str) -> Attributes {
+    let content_type = match key.extension() {
+        Some("json") => "application/json",
+        Some("zip") => "application/zip",
+        Some(_) | None => "application/octet-stream",
+    };
+    Attributes::from_iter([
+        (Attribute::ContentType, content_type),
+        (Attribute::CacheControl, cache),
+    ])
+}
+
+fn parse_md5(e_tag: &str) -> Option<[u8; 16]> {
+    let hex = Some(e_tag.trim_matches('"')).filter(|hex| hex.len() == 32)?;
+    u128::from_str_radix(hex, 16).ok().map(u128::to_be_bytes)
+}

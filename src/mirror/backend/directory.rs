@@ -1,0 +1,395 @@
+//! The files of a mirror in a local directory. Symlinks in it are never followed (promises 2, 9).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, Write};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+
+use async_trait::async_trait;
+use futures_util::future::join_all;
+
+use crate::diagnostic::Diagnostic;
+use crate::fs::{
+    self, DirWalk, DiskError, FileFingerprint, FileLock, LocalCopy, RootedPath, TempDir, TempFile,
+    WalkLimits, run_blocking,
+};
+use crate::hash::Sha256Digest;
+use crate::mirror::backend::files::{FileStore, ListedFile, Listing};
+use crate::mirror::backend::local::stream_file;
+use crate::mirror::backend::{ByteStream, Revision};
+use crate::mirror::catalog::{CatalogId, MAX_CATALOG_LEN};
+use crate::mirror::index::IndexFile;
+use crate::mirror::layout::{CATALOGS_DIR, MirrorPath};
+use crate::mirror::store::Overwrite;
+
+/// Locked while a catalog is compared and replaced.
+const LOCK_FILE: &str = ".lock";
+
+/// Writers share a lock on it while files differ from their catalog.
+const WRITERS_LOCK_FILE: &str = ".lock-writers";
+
+/// The deepest temporary files of a catalog are in `VERSION/download/OS`.
+const MAX_TEMP_DEPTH: usize = 4;
+
+/// How many files a thread lists at once. The allocator keeps freed memory for each thread.
+const LIST_PAGE_LEN: usize = 256;
+
+/// How many files one thread writes. A file system combines the syncs of several threads.
+const FILES_PER_THREAD: usize = 8;
+
+#[derive(Debug)]
+pub(super) struct DirectoryStore {
+    root: RootedPath,
+    /// Lets the tasks of this process queue for the lock file, instead of polling it.
+    swap_guard: tokio::sync::Mutex<()>,
+    /// The directories whose leftovers this process has removed.
+    cleaned: parking_lot::Mutex<BTreeSet<PathBuf>>,
+}
+
+impl DirectoryStore {
+    pub(super) fn new(dir: PathBuf) -> Self {
+        Self {
+            root: RootedPath::new(dir),
+            swap_guard: tokio::sync::Mutex::default(),
+            cleaned: parking_lot::Mutex::default(),
+        }
+    }
+
+    /// Runs `work` for the file at `path` on the blocking pool.
+    async fn with_file<T: Send + 'static>(
+        &self,
+        path: &MirrorPath,
+        work: impl FnOnce(&RootedPath) -> Result<T, DiskError> + Send + 'static,
+    ) -> Result<T, Diagnostic> {
+        let path = self.root.join(path);
+        Ok(run_blocking(move || work(&path)).await?)
+    }
+}
+
+#[async_trait]
+impl FileStore for DirectoryStore {
+    fn location(&self) -> String {
+        self.root.display().to_string()
+    }
+
+    fn root(&self) -> Option<&RootedPath> {
+        Some(&self.root)
+    }
+
+    async fn top_dirs(&self) -> Result<Vec<String>, Diagnostic> {
+        let root = self.root.root();
+        let mut names = unless_missing(fs::file_names(root))?.unwrap_or_default();
+        names.retain(|name| root.join(name).is_dir());
+        Ok(names)
+    }
+
+    async fn list(&self, dir: &MirrorPath) -> Result<Listing, Diagnostic> {
+        let start = |dir: &RootedPath| {
+            let walk = || fs::walk_unsorted(dir.unchecked(), WalkLimits::default());
+            Ok(dir.checked_exists()?.then(walk))
+        };
+        let (mut listing, mut rest) = (Listing::new(), self.with_file(dir, start).await?);
+        while let Some(mut walk) = rest {
+            let next = |dir: &RootedPath| Ok((next_files(dir.root(), &mut walk)?, walk));
+            let (files, walk) = self.with_file(dir, next).await?;
+            rest = (files.len() == LIST_PAGE_LEN).then_some(walk);
+            listing.extend(files.into_iter().filter_map(|(path, size)| {
+                Some((MirrorPath::new(&path)?, ListedFile { size, md5: None }))
+            }));
+        }
+        Ok(listing)
+    }
+
+    async fn digests(
+        &self,
+        paths: Vec<MirrorPath>,
+    ) -> Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic> {
+        let root = self.root.clone();
+        let digest = move |path: MirrorPath| {
+            let digest = unless_missing(fs::sha256_file(root.join(&path).unchecked()));
+            digest.map(|digest| Some((path, digest?))).transpose()
+        };
+        Ok(run_blocking(|| paths.into_iter().filter_map(digest).collect::<Result<_, _>>()).await?)
+    }
+
+    async fn read(&self, path: &MirrorPath) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
+        self.with_file(path, |path| {
+            let Some(revision) = revision(path)? else { return Ok(None) };
+            Ok(Some((fs::read_capped(path.unchecked(), MAX_CATALOG_LEN)?, revision)))
+        })
+        .await
+    }
+
+    async fn revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic> {
+        self.with_file(path, revision).await
+    }
+
+    async fn compare_and_swap(
+        &self,
+        path: &MirrorPath,
+        bytes: Vec<u8>,
+        expected: Option<&Revision>,
+    ) -> Result<Option<Revision>, Diagnostic> {
+        let successor = self.with_file(path, move |path| write_successor(path, &bytes)).await?;
+        let (lock, expected) = (self.root.join(CATALOGS_DIR).join(LOCK_FILE), expected.cloned());
+        let _guard = self.swap_guard.lock().await;
+        self.with_file(path, move |path| {
+            let _lock = FileLock::exclusive(&lock, || announce_wait(&lock))?;
+            if revision(path)? != expected {
+                return Ok(None);
+            }
+            successor.persist(path)?;
+            revision(path)
+        })
+        .await
+    }
+
+    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
+        let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
+        let lock = move || {
+            path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
+            FileLock::shared(&path, || announce_wait(&path))
+        };
+        Ok(Some(run_blocking(lock).await?))
+    }
+
+    async fn exclude_writers(&self) -> Option<FileLock> {
+        let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
+        let lock = move || FileLock::exclusive_read_only(&path, || announce_wait(&path));
+        // NFS refuses this lock on a file that is only open for reading.
+        run_blocking(lock).await.inspect_err(|error| tracing::info!("{error}")).ok()
+    }
+
+    async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic> {
+        let (mut files, mut writes) = (files.into_iter(), Vec::new());
+        while files.len() > 0 {
+            let chunk: Vec<_> = files.by_ref().take(FILES_PER_THREAD).collect();
+            let root = self.root.clone();
+            writes.push(run_blocking(move || {
+                let files: Vec<_> =
+                    chunk.iter().map(|it| (root.join(&it.path), &it.bytes[..])).collect();
+                fs::write_all_atomically(&files)
+            }));
+        }
+        Ok(join_all(writes).await.into_iter().collect::<Result<(), _>>()?)
+    }
+
+    async fn rename(&self, from: &MirrorPath, to: &MirrorPath) -> Result<(), Diagnostic> {
+        let to = self.root.join(to);
+        self.with_file(from, move |from| {
+            unless_missing(fs::move_creating_parents(from, &to))?;
+            remove_empty_parents(from);
+            Ok(())
+        })
+        .await
+    }
+
+    async fn remove(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
+        let paths: Vec<_> = paths.iter().map(|path| self.root.join(path)).collect();
+        Ok(run_blocking(move || paths.iter().try_for_each(remove)).await?)
+    }
+
+    async fn remove_leftovers(&self, id: &CatalogId) {
+        let dirs = id.dirs().into_iter().map(|dir| (self.root.join(dir), MAX_TEMP_DEPTH));
+        let catalog_dir = self.root.join(id.path()).parent_dir();
+        let mut dirs: Vec<_> = dirs.chain(catalog_dir.map(|dir| (dir, 1))).collect();
+        dirs.retain(|(dir, _)| self.cleaned.lock().insert(dir.unchecked().to_owned()));
+        if dirs.is_empty() {
+            return;
+        }
+        let remove = |(dir, depth): &(RootedPath, usize)| fs::remove_stale_temps_below(dir, *depth);
+        if let Err(error) = run_blocking(move || dirs.iter().try_for_each(remove)).await {
+            tracing::info!("{error}");
+        }
+    }
+
+    fn staging_path(&self, path: &MirrorPath) -> RootedPath {
+        self.root.join(path)
+    }
+
+    async fn put(
+        &self,
+        path: &MirrorPath,
+        content: TempFile,
+        overwrite: Overwrite,
+    ) -> Result<bool, Diagnostic> {
+        self.with_file(path, move |path| {
+            path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
+            match overwrite {
+                Overwrite::Refuse => content.persist_new(path),
+                Overwrite::Replace => content.persist(path).map(|()| true),
+            }
+        })
+        .await
+    }
+
+    async fn size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic> {
+        self.with_file(path, |path| {
+            path.check_no_symlink_parents()?;
+            Ok(metadata(path.unchecked())?.filter(std::fs::Metadata::is_file).map(|it| it.len()))
+        })
+        .await
+    }
+
+    async fn fetch(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic> {
+        self.with_file(path, |path| {
+            FileFingerprint::read(path.checked()?)?;
+            Ok(LocalCopy::from_original(path.unchecked()))
+        })
+        .await
+    }
+
+    async fn open(&self, path: &MirrorPath, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
+        stream_file(self.fetch(path).await?, range).await
+    }
+}
+
+fn announce_wait(lock: &RootedPath) {
+    tracing::warn!("waiting for another process to unlock `{}`", lock.display());
+}
+
+/// Other writers may move or delete files at any moment.
+fn unless_missing<T>(result: Result<T, DiskError>) -> Result<Option<T>, DiskError> {
+    match result {
+        Err(error) if error.source.kind() == io::ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+fn metadata(path: &Path) -> Result<Option<std::fs::Metadata>, DiskError> {
+    unless_missing(path.symlink_metadata().map_err(DiskError::wrap("access", path)))
+}
+
+/// The paths below `root` and the sizes of the next files; one page at most. A symlink or another
+/// special file is listed as empty, so that it never passes for a package.
+fn next_files(root: &Path, walk: &mut DirWalk) -> Result<Vec<(String, u64)>, DiskError> {
+    let mut files = Vec::new();
+    while files.len() < LIST_PAGE_LEN
+        && let Some(entry) = walk.next()
+    {
+        let Some(entry) = unless_missing(entry)? else { continue };
+        if fs::is_temp_name(&entry.file_name().to_string_lossy()) {
+            walk.exclude(&entry);
+        } else if !entry.file_type().is_dir()
+            && let Ok(relative) = entry.path().strip_prefix(root)
+            && let Some(metadata) = metadata(entry.path())?
+        {
+            let size = if metadata.is_file() { metadata.len() } else { 0 };
+            files.push((fs::to_slash_string(relative), size));
+        }
+    }
+    Ok(files)
+}
+
+/// Leaves out the change time, which a backup with hard links would alter.
+fn revision(path: &RootedPath) -> Result<Option<Revision>, DiskError> {
+    if !path.checked_exists()? {
+        return Ok(None);
+    }
+    let FileFingerprint { size, mtime_ns, inode, .. } = FileFingerprint::read(path.unchecked())?;
+    Ok(Some(Revision(format!("{inode}-{size}-{mtime_ns}"))))
+}
+
+/// Prepares the file that replaces the one at `path`. Inodes are reused and clocks are coarse, so it
+/// gets a later modification time: then no two states of a catalog have the same revision.
+fn write_successor(path: &RootedPath, bytes: &[u8]) -> Result<TempFile, DiskError> {
+    /// The resolution of the coarsest file systems.
+    const MAX_TICK: Duration = Duration::from_secs(2);
+    let mut successor = TempFile::create_beside(path)?;
+    let previous = metadata(path.unchecked())?;
+    let mut write = || {
+        successor.write_all(bytes)?;
+        let previous =
+            previous.as_ref().map_or(Ok(SystemTime::UNIX_EPOCH), std::fs::Metadata::modified)?;
+        for step in [Duration::from_millis(1), MAX_TICK] {
+            if successor.file().metadata()?.modified()? <= previous {
+                successor.file().set_modified(previous + step)?;
+            }
+        }
+        successor.file().sync_all()
+    };
+    write().map_err(DiskError::wrap("write", path.unchecked()))?;
+    Ok(successor)
+}
+
+/// A directory is renamed first, so that the tools never find a part of an unpacked package.
+fn remove(path: &RootedPath) -> Result<(), DiskError> {
+    if metadata(path.unchecked())?.is_some_and(|it| it.is_dir()) {
+        let trash = TempDir::create_beside(path)?;
+        unless_missing(fs::move_dir(path, &trash.path().join("removed")))?;
+    } else {
+        fs::remove_dir_all(path)?;
+    }
+    remove_empty_parents(path);
+    Ok(())
+}
+
+/// The tools would take an empty directory for an unpacked package.
+fn remove_empty_parents(path: &RootedPath) {
+    let parents = std::iter::successors(path.parent_dir(), RootedPath::parent_dir);
+    for dir in parents.take_while(|dir| dir.unchecked() != dir.root()) {
+        if dir.remove_empty_dir().is_err() {
+            break;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn quick_changes_of_equal_size_never_repeat_a_revision() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = DirectoryStore::new(dir.path().to_owned());
+        let path = MirrorPath::new("catalogs/a.json").unwrap();
+        let mut revisions = vec![None];
+        for byte in 0..20 {
+            let current = revisions.last().unwrap().as_ref();
+            let written = store.compare_and_swap(&path, vec![byte], current).await.unwrap();
+            assert!(!revisions.contains(&written), "{written:?}");
+            revisions.push(written);
+        }
+        let latest = revisions.pop().unwrap().unwrap();
+        for stale in &revisions {
+            assert_eq!(store.compare_and_swap(&path, vec![0], stale.as_ref()).await.unwrap(), None);
+        }
+        assert_eq!(store.read(&path).await.unwrap(), Some((vec![19], latest)));
+    }
+
+    #[tokio::test]
+    async fn put_replaces_a_file_only_on_request() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = DirectoryStore::new(dir.path().to_owned());
+        let path = MirrorPath::new("a.zip").unwrap();
+        for (text, overwrite, stored) in [
+            ("first", Overwrite::Refuse, "first"),
+            ("second", Overwrite::Refuse, "first"),
+            ("third", Overwrite::Replace, "third"),
+        ] {
+            let mut content = TempFile::create_beside(&store.staging_path(&path)).unwrap();
+            content.write_all(text.as_bytes()).unwrap();
+            assert_eq!(store.put(&path, content, overwrite).await.unwrap(), text == stored);
+            assert_eq!(std::fs::read_to_string(dir.path().join(&path)).unwrap(), stored);
+            assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 1);
+        }
+    }
+
+    #[cfg(unix)]
+    #[tokio::test]
+    async fn symlinks_are_not_followed() {
+        let (dir, outside) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let secret = outside.path().join("secret");
+        std::fs::write(&secret, "text").unwrap();
+        std::os::unix::fs::symlink(outside.path(), dir.path().join("dir")).unwrap();
+        std::os::unix::fs::symlink(&secret, dir.path().join("file")).unwrap();
+        let store = DirectoryStore::new(dir.path().to_owned());
+        for path in ["dir/secret", "file"].map(|it| MirrorPath::new(it).unwrap()) {
+            assert!(store.fetch(&path).await.is_err() && store.read(&path).await.is_err());
+            _ = store.write(vec![IndexFile { path: path.clone(), bytes: Vec::new() }]).await;
+            _ = store.remove(&[path]).await;
+            assert_eq!(std::fs::read_to_string(&secret).unwrap(), "text");
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! Packages on this machine's disk: streaming them, and temporary copies of remote ones.
+
+use std::io::SeekFrom;
+use std::ops::Range;
+use std::path::Path;
+
+use futures_util::StreamExt;
+use tokio::io::{AsyncReadExt, AsyncSeekExt};
+use tokio_util::io::ReaderStream;
+
+use crate::diagnostic::Diagnostic;
+use crate::fs::{DiskError, LocalCopy, RootedPath, TempDir, TempFile};
+use crate::mirror::backend::ByteStream;
+use crate::mirror::layout::MirrorPath;
+
+/// Each chunk costs a switch to the blocking pool (facts/serving 5.3).
+const CHUNK_LEN: usize = 256 << 10;
+
+/// The private directory in which a remote backend keeps packages on their way.
+#[derive(Debug)]
+pub(super) struct ScratchDir(TempDir);
+
+impl ScratchDir {
+    /// Also removes what killed runs left in `temp_dir`.
+    pub(super) fn create_in(temp_dir: &Path) -> Result<Self, DiskError> {
+        TempDir::create_scratch_in(temp_dir).map(Self)
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        self.0.path().unchecked()
+    }
+
+    pub(super) fn staging_path(&self, path: &MirrorPath) -> RootedPath {
+        self.0.path().join(path.as_ref().file_name().unwrap_or_default())
+    }
+
+    /// An empty file for a download, and the copy that it is once it is complete.
+    pub(super) fn new_download(&self) -> Result<Download, DiskError> {
+        let dir = TempDir::create_private_in(self.0.path())?;
+        let target = dir.path().join("package");
+        Ok(Download { file: TempFile::create_beside(&target)?, target, dir })
+    }
+}
+
+/// A package that is being copied to this machine.
+pub(super) struct Download {
+    pub(super) file: TempFile,
+    target: RootedPath,
+    dir: TempDir,
+}
+
+impl Download {
+    pub(super) fn finish(self) -> Result<LocalCopy, DiskError> {
+        self.file.persist_unsynced(&self.target)?;
+        Ok(LocalCopy::from_copy(self.target.unchecked(), self.dir))
+    }
+}
+
+/// Streams a range of a file, and keeps `copy` until the stream is dropped.
+pub(super) async fn stream_file(
+    copy: LocalCopy,
+    range: Range<u64>,
+) -> Result<ByteStream, Diagnostic> {
+    let mut file = tokio::fs::File::open(&*copy).await.map_err(DiskError::wrap("read", &copy))?;
+    file.seek(SeekFrom::Start(range.start)).await.map_err(DiskError::wrap("read", &copy))?;
+    let reader = file.take(range.end.saturating_sub(range.start));
+    let chunks = ReaderStream::with_capacity(reader, CHUNK_LEN);
+    Ok(chunks.map(move |chunk| Ok(chunk.map_err(DiskError::wrap("read", &copy))?)).boxed())
+}

@@ -1,0 +1,118 @@
+//! Where a mirror is in an OCI registry: `oci://REGISTRY/PREFIX`.
+
+use std::fmt;
+use std::str::FromStr;
+
+use crate::address::{OciNameError, OciRepository, RepositoryTemplate};
+use crate::hash::Sha256Digest;
+use crate::mirror::catalog::CatalogId;
+use crate::secret::redact_url;
+
+const SCHEME: &str = "oci://";
+/// The last part of the name of the repository with all catalogs.
+const CATALOGS: &str = "provender";
+
+/// The repositories of a mirror. Providers are in `PREFIX/HOSTNAME/NAMESPACE/TYPE`, unless the URL
+/// is a template such as `oci://registry.example/corp/${namespace}/${type}/${hostname}`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct OciMirrorLocation {
+    /// As the user wrote it.
+    text: String,
+    catalogs: OciRepository,
+    template: RepositoryTemplate,
+}
+
+impl OciMirrorLocation {
+    /// Whether a text is meant as the URL of such a mirror.
+    pub(crate) fn has_oci_scheme(text: &str) -> bool {
+        text.starts_with(SCHEME)
+    }
+
+    /// The template for `oci_mirror` blocks.
+    pub(crate) fn template(&self) -> &RepositoryTemplate {
+        &self.template
+    }
+
+    pub(super) fn catalogs(&self) -> &OciRepository {
+        &self.catalogs
+    }
+
+    /// The repository with the packages of a catalog. An address that registries do not allow as a
+    /// name, such as one with upper-case letters, gets a digest instead.
+    pub(super) fn repository(&self, id: &CatalogId) -> Result<OciRepository, OciNameError> {
+        let prefix = self.catalogs.name().strip_suffix(CATALOGS).unwrap_or_default();
+        let named = match id {
+            CatalogId::Provider(addr) => self.template.repository(addr),
+            CatalogId::Module(_) | CatalogId::Repository(_) | CatalogId::Archive(_) => {
+                self.catalogs.with_name(&format!("{prefix}{id}"))
+            }
+        };
+        named.or_else(|_| {
+            let digest = Sha256Digest::compute(id.to_string().as_bytes());
+            self.catalogs.with_name(&format!("{prefix}other/{digest}"))
+        })
+    }
+}
+
+impl FromStr for OciMirrorLocation {
+    type Err = OciNameError;
+
+    fn from_str(text: &str) -> Result<Self, OciNameError> {
+        let invalid = || OciNameError::NotARepository(redact_url(text));
+        let text = text.strip_suffix('/').unwrap_or(text);
+        let location = text.strip_prefix(SCHEME).ok_or_else(invalid)?;
+        let (template, prefix) = match location.split_once("${") {
+            Some((start, _)) => {
+                (location.to_owned(), start.rsplit_once('/').ok_or_else(invalid)?.0)
+            }
+            None => (format!("{location}/${{hostname}}/${{namespace}}/${{type}}"), location),
+        };
+        let catalogs = format!("{prefix}/{CATALOGS}").parse()?;
+        let template = RepositoryTemplate::parse(&template, false)?;
+        if !template.is_unambiguous() {
+            return Err(OciNameError::AmbiguousTemplate(text.to_owned()));
+        }
+        Ok(Self { text: text.to_owned(), catalogs, template })
+    }
+}
+
+impl fmt::Display for OciMirrorLocation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_catalog_has_a_repository() {
+        let template = "oci://r.example/m/${type}/${namespace}/${hostname}";
+        for (url, id, expected) in [
+            ("oci://r.example/m/", "providers/h.example/acme/net", "m/h.example/acme/net"),
+            ("oci://r.example", "providers/h.example/acme/net", "h.example/acme/net"),
+            (template, "providers/h.example/acme/net", "m/net/acme/h.example"),
+            (template, "modules/h.example/acme/vpc/aws", "m/modules/h.example/acme/vpc/aws"),
+            ("oci://r.example/m", "modules/h.example/Azure/vnet/azurerm", "m/other/"),
+            ("oci://r.example/m", "providers/h.example:8443/acme/net", "m/other/"),
+        ] {
+            let location: OciMirrorLocation = url.parse().unwrap();
+            let repository = location.repository(&id.parse().unwrap()).unwrap();
+            assert!(repository.name().starts_with(expected), "{id}: {repository}");
+        }
+    }
+
+    #[test]
+    fn ambiguous_or_incomplete_urls_are_refused() {
+        for url in [
+            "oci://",
+            "oci://r.example/Upper",
+            "oci://${hostname}/${namespace}/${type}",
+            "oci://r.example/${hostname}/${type}",
+            "oci://r.example/${hostname}/${namespace}-${type}",
+        ] {
+            assert!(url.parse::<OciMirrorLocation>().is_err(), "{url}");
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! The tags and manifests of a catalog, as a pure function of it (facts/serving 3).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::address::version_to_tag;
+use crate::hash::Sha256Digest;
+use crate::mirror::catalog::{Catalog, CatalogId, Entry, EntryId};
+use crate::mirror::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
+use crate::mirror::plan::MirrorPlan;
+use crate::oci::{ArtifactType, Descriptor, OciManifest};
+
+/// The tag of a package starts with this, so that it is not a version.
+pub(super) const PACKAGE_PREFIX: &str = "file_";
+pub(super) const CATALOG_PREFIX: &str = "catalog_";
+/// The tag of the [`PublishedTags`].
+pub(super) const PUBLISHED: &str = "published";
+/// The tag that a module source without one means.
+const LATEST: &str = "latest";
+
+/// The digests of the manifests that the [`version_tags`] got last. It is written after them, so a
+/// run finds out what a killed one left undone without reading each tag.
+pub(super) type PublishedTags = BTreeMap<String, Sha256Digest>;
+
+/// A tag that clients read.
+pub(super) struct VersionTag {
+    pub(super) entry: EntryId,
+    pub(super) manifest: OciManifest,
+    pub(super) digest: Sha256Digest,
+}
+
+pub(super) fn catalog_tag(id: &CatalogId) -> String {
+    format!("{CATALOG_PREFIX}{}", Sha256Digest::compute(id.to_string().as_bytes()))
+}
+
+/// The tag that keeps the registry from collecting the package at `path` as garbage. It does not
+/// depend on the status.
+pub(super) fn package_tag(id: &CatalogId, path: &MirrorPath) -> String {
+    let name = path.as_str().strip_prefix(id.package_dir().as_str()).unwrap_or_default();
+    let name = name.trim_start_matches('/');
+    let name = name.strip_prefix(UNLISTED_DIR).unwrap_or(name).trim_start_matches('/');
+    let name = name.strip_prefix(PACKAGE_PREFIX).unwrap_or(name);
+    version_to_tag(&format!("{PACKAGE_PREFIX}{}", name.replace('/', "__")))
+        .unwrap_or_else(|_| format!("{PACKAGE_PREFIX}{}", Sha256Digest::compute(name.as_bytes())))
+}
+
+/// The manifest under the [`package_tag`]. That of a provider is also part of its version's index.
+pub(super) fn package_manifest(file: &PackageFile) -> OciManifest {
+    let tag = package_tag(&file.catalog, &file.path);
+    let (artifact_type, layer) = match file.platform {
+        Some(_) => (ArtifactType::Target, Descriptor::package(file.sha256, file.size)),
+        None => (ArtifactType::File, Descriptor::file(&tag, file.sha256, file.size)),
+    };
+    OciManifest { artifact_type, content: vec![layer], tag: Some(tag) }
+}
+
+/// The tag of an entry's version; `None` if it has no version, or registries do not allow it.
+pub(super) fn version_tag(entry: &Entry) -> Option<String> {
+    version_to_tag(&entry.id().version()?).ok()
+}
+
+/// The tags of the listed versions. A registry refuses references to what it does not have, so they
+/// leave out the packages that `plan` reports as missing or damaged.
+pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<String, VersionTag> {
+    let damaged = plan.damaged.iter().map(|(file, _)| file);
+    let unusable: BTreeSet<_> = plan.missing.iter().chain(damaged).map(|it| &it.path).collect();
+    let render = |entry: &Entry, tag: String| {
+        let mut files = entry.files(&catalog.id);
+        files.retain(|file| !unusable.contains(&file.path));
+        let manifest = version_manifest(&files, &tag)?;
+        let digest = Sha256Digest::compute(&manifest.render());
+        Some((tag, VersionTag { entry: entry.id(), manifest, digest }))
+    };
+    let listed = catalog.entries().filter(|entry| entry.status.is_listed());
+    let mut tags: BTreeMap<_, _> = listed.filter_map(|it| render(it, version_tag(it)?)).collect();
+    let latest = newest_module(&tags).and_then(|id| catalog.get(id));
+    tags.extend(latest.and_then(|entry| render(entry, LATEST.to_owned())));
+    tags
+}
+
+pub(super) fn published_tags(tags: &BTreeMap<String, VersionTag>) -> PublishedTags {
+    tags.iter().map(|(tag, it)| (tag.clone(), it.digest)).collect()
+}
+
+/// Prefers releases to pre-releases.
+fn newest_module(tags: &BTreeMap<String, VersionTag>) -> Option<&EntryId> {
+    let versions = tags.values().filter_map(|tag| match &tag.entry {
+        EntryId::Module(version) => Some((version, &tag.entry)),
+        EntryId::Provider(_) | EntryId::Source => None,
+    });
+    let newest = versions.max_by(|(a, _), (b, _)| {
+        b.is_prerelease().cmp(&a.is_prerelease()).then_with(|| a.total_cmp(b))
+    });
+    newest.map(|(_, id)| id)
+}
+
+/// An index of a provider's platforms, or the manifest of a module; `None` without `files`.
+fn version_manifest(files: &[PackageFile], tag: &str) -> Option<OciManifest> {
+    let target = |file: &PackageFile| {
+        let bytes = package_manifest(file).render();
+        let digest = Sha256Digest::compute(&bytes);
+        Some(Descriptor::target((digest, bytes.len() as u64), file.platform.clone()?))
+    };
+    let first = files.first()?;
+    let (artifact_type, content) = match first.platform {
+        Some(_) => (ArtifactType::Provider, files.iter().filter_map(target).collect()),
+        None => (ArtifactType::Module, vec![Descriptor::package(first.sha256, first.size)]),
+    };
+    Some(OciManifest { artifact_type, content, tag: Some(tag.to_owned()) })
+}

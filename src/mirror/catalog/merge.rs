@@ -1,0 +1,271 @@
+//! The one rule for adding packages to a catalog.
+
+use std::mem;
+
+use crate::address::Platform;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::Overwrite;
+use crate::mirror::catalog::{Catalog, Contents, Entry, ModulePackage, ProviderRelease, Status};
+use crate::signature::Shasums;
+
+impl Catalog {
+    /// Adds verified `contents` to their entry, or creates it as listed. Returns whether the catalog
+    /// has changed. Pin the signing key first.
+    ///
+    /// Platforms, bundles and refs are added to those that exist. An entry that was held back is
+    /// listed once it has a package; other statuses stay. Contents with other bytes than the entry
+    /// fail with exit code 10 and change nothing (promise 3), unless `overwrite` allows them. Then the
+    /// packages that contradict them leave the entry, and the caller deletes their files.
+    pub fn merge(&mut self, contents: Contents, overwrite: Overwrite) -> Result<bool, Diagnostic> {
+        let mut entry = Entry::new(contents);
+        if let Err(reason) = entry.contents.validate(&self.id) {
+            let name = self.entry_name(&entry);
+            return Err(ExitCode::Verification.error(format!("cannot mirror {name}: {reason}")));
+        }
+        if let Some(stored) = self.get(&entry.id()) {
+            let added = mem::replace(&mut entry, stored.clone()).contents;
+            if let (Some(conflict), Overwrite::Refuse) = (entry.contents.add(added), overwrite) {
+                let name = self.entry_name(stored);
+                return Err(ExitCode::Verification
+                    .error(format!("{name} differs from what the mirror has: {conflict}"))
+                    .hint(
+                        "if its publisher has replaced it on purpose, run again with `--replace`",
+                    ));
+            }
+            if matches!(entry.status, Status::HeldBack { .. }) && !entry.files(&self.id).is_empty()
+            {
+                entry.status = Status::Listed;
+            }
+            if entry == *stored {
+                return Ok(false);
+            }
+        }
+        self.insert(entry);
+        Ok(true)
+    }
+
+    /// The address and version of an entry, or its source, for messages.
+    pub fn entry_name(&self, entry: &Entry) -> String {
+        match &entry.contents {
+            Contents::Provider(release) => format!("{} {}", self.name(), release.version),
+            Contents::Module(release) => format!("{} {}", self.name(), release.version),
+            Contents::Repository(repository) => repository.source.clone(),
+            Contents::Archive(archive) => archive.source.clone(),
+        }
+    }
+}
+
+impl Contents {
+    /// Adds `new`, which wins a conflict. Returns the description of a conflict.
+    fn add(&mut self, new: Self) -> Option<String> {
+        match (self, new) {
+            (Self::Provider(old), Self::Provider(new)) => add_release(old, new),
+            (Self::Module(old), Self::Module(new)) => {
+                let new = new.package?;
+                replace_package(old.package.get_or_insert_with(|| new.clone()), new)
+            }
+            (Self::Archive(old), Self::Archive(new)) => {
+                replace_package(&mut old.package, new.package)
+            }
+            (Self::Repository(old), Self::Repository(new)) => {
+                old.add(new).map(|tag| format!("its tag `{tag}` has moved"))
+            }
+            (old, new) => {
+                *old = new;
+                Some("it is of another kind".to_owned())
+            }
+        }
+    }
+}
+
+fn replace_package(old: &mut ModulePackage, new: ModulePackage) -> Option<String> {
+    let conflict = if old.sha256 == new.sha256 {
+        (old.subdir != new.subdir).then(|| "it is in another directory of its package".to_owned())
+    } else {
+        Some(format!("its SHA-256 is {}, not {}", new.sha256, old.sha256))
+    };
+    *old = new;
+    conflict
+}
+
+fn add_release(old: &mut ProviderRelease, mut new: ProviderRelease) -> Option<String> {
+    let conflict = new.packages.iter().find_map(|(platform, package)| {
+        let (got, expected) = (package.sha256, old.packages.get(platform)?.sha256);
+        (got != expected).then(|| format!("the SHA-256 for {platform} is {got}, not {expected}"))
+    });
+    if !new.protocols.is_empty() {
+        old.protocols = mem::take(&mut new.protocols);
+    }
+    let contradiction = add_checksums(old, &mut new);
+    add_packages(old, new);
+    conflict.or(contradiction)
+}
+
+/// A package that was verified before keeps its verdict, unless the new one comes with checksums.
+fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
+    for (platform, package) in new.packages {
+        let is_stored = old.packages.get(&platform).is_some_and(|it| it.sha256 == package.sha256);
+        if !is_stored || new.checksums.is_some() {
+            old.packages.insert(platform, package);
+        }
+    }
+}
+
+/// An entry has one SHA256SUMS document, which lists all its packages. A publisher may add platforms
+/// to it or sign it again, so the new one is taken if it does, and an earlier one is ignored.
+fn add_checksums(old: &mut ProviderRelease, new: &mut ProviderRelease) -> Option<String> {
+    if new.checksums == old.checksums {
+        return None;
+    }
+    let is_signed = |it: &ProviderRelease| it.checksums.as_ref().is_some_and(|it| it.key.is_some());
+    let (dropped, added) = (unlisted(old, new), unlisted(new, old));
+    let is_weaker = new.checksums.is_none() || is_signed(old) && !is_signed(new);
+    if old.checksums.is_some() && added.is_empty() && (is_weaker || !dropped.is_empty()) {
+        new.checksums = None;
+        return None;
+    }
+    let replaced = replaced_file(old, new).map(|it| format!("the SHA-256 of `{it}` has changed"));
+    let conflict = if is_weaker && old.checksums.is_some() {
+        added.first().map(|it| format!("its SHA256SUMS does not list the new package for {it}"))
+    } else {
+        dropped.first().map(|it| format!("the new SHA256SUMS does not list its package for {it}"))
+    };
+    old.packages.retain(|platform, _| !dropped.contains(platform));
+    old.checksums.clone_from(&new.checksums);
+    conflict.or(replaced)
+}
+
+/// A file that both SHA256SUMS documents list, with different digests. The mirror need not have it.
+fn replaced_file(old: &ProviderRelease, new: &ProviderRelease) -> Option<String> {
+    let old = Shasums::parse(&old.checksums.as_ref()?.document);
+    let new = Shasums::parse(&new.checksums.as_ref()?.document);
+    let (old, new) = (old.digests(), new.digests());
+    let replaced = old.iter().find(|(name, digest)| new.get(*name).is_some_and(|it| it != *digest));
+    replaced.map(|(name, _)| name.escape_ascii().to_string())
+}
+
+/// The platforms of `release` whose packages the SHA256SUMS of `other` does not list.
+fn unlisted(release: &ProviderRelease, other: &ProviderRelease) -> Vec<Platform> {
+    let probe = ProviderRelease { checksums: other.checksums.clone(), ..release.clone() };
+    let listed: Vec<_> = probe.checksummed().map(|(platform, _)| platform).collect();
+    release.packages.keys().filter(|it| !listed.contains(it)).cloned().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+    use crate::hash::Sha256Digest;
+    use crate::mirror::catalog::{Checksums, ProviderPackage};
+    use crate::signature::Verdict;
+
+    fn digest(text: &str) -> Sha256Digest {
+        Sha256Digest::compute(text.as_bytes())
+    }
+
+    /// Each word is a package. Its first letter is the platform, and the whole word its content.
+    fn release(packages: &str, listed: &str) -> Contents {
+        let package = |word: &str| {
+            let package = ProviderPackage {
+                filename: word.to_owned(),
+                sha256: digest(word),
+                size: 1,
+                h1: from_value(json!("h1:a")).unwrap(),
+                verdict: Verdict::Checksum,
+            };
+            (format!("linux_{}", &word[..1]).parse().unwrap(), package)
+        };
+        let lines = listed.split_whitespace().map(|it| format!("{}  {it}\n", digest(it)));
+        let document = lines.collect::<Vec<_>>().concat().into_bytes();
+        let checksums = Checksums { document, signature: Vec::new(), key: None, signed_at: None };
+        Contents::Provider(ProviderRelease {
+            checksums: (!listed.is_empty()).then_some(checksums),
+            packages: packages.split_whitespace().map(package).collect(),
+            ..ProviderRelease::new("1.0.0".parse().unwrap())
+        })
+    }
+
+    fn catalog(id: &str, entry: Entry) -> Catalog {
+        let mut catalog = Catalog::new(id.parse().unwrap());
+        catalog.insert(entry);
+        catalog
+    }
+
+    fn provider(entry: Entry) -> Catalog {
+        catalog("providers/example.com/acme/net", entry)
+    }
+
+    #[test]
+    fn release_ends_with_one_document_that_lists_all_its_packages() {
+        // Stored, added and resulting (packages, SHA256SUMS), and whether that is a conflict.
+        for (stored, added, result, is_conflict) in [
+            (("a", "a b"), ("a", "a b"), ("a", "a b"), false),
+            (("a", "a b"), ("b", "a b"), ("a b", "a b"), false),
+            (("a", "a"), ("b", "a b"), ("a b", "a b"), false),
+            (("a b", "a b"), ("a", "a"), ("a b", "a b"), false),
+            (("a", ""), ("b", "a b"), ("a b", "a b"), false),
+            (("a", "a b"), ("b", ""), ("a b", "a b"), false),
+            (("a", ""), ("b", ""), ("a b", ""), false),
+            (("a", "a b"), ("b", "a2 b"), ("a b", "a b"), false),
+            (("a", ""), ("a2", ""), ("a2", ""), true),
+            (("a b", "a b"), ("a2", "a2 b2"), ("a2", "a2 b2"), true),
+            (("a", "a b"), ("b2", "a2 b2"), ("b2", "a2 b2"), true),
+            (("a", "a"), ("b", ""), ("b", ""), true),
+        ] {
+            let case = format!("{stored:?} + {added:?}");
+            let before = provider(Entry::new(release(stored.0, stored.1)));
+            let (mut catalog, added) = (before.clone(), release(added.0, added.1));
+            let mut changed = catalog.merge(added.clone(), Overwrite::Refuse);
+            assert_eq!(changed.is_err(), is_conflict, "{case}");
+            if is_conflict {
+                assert_eq!(catalog, before, "{case}");
+                changed = catalog.merge(added, Overwrite::Replace);
+            }
+            assert_eq!(changed.unwrap(), stored != result, "{case}");
+            assert_eq!(catalog, provider(Entry::new(release(result.0, result.1))), "{case}");
+        }
+    }
+
+    #[test]
+    fn package_lists_only_a_version_that_was_held_back() {
+        let (held_back, denied) =
+            (Status::HeldBack { until: None }, Status::Denied { reason: None });
+        for (status, packages, expected) in [
+            (&held_back, "a", &Status::Listed),
+            (&held_back, "", &held_back),
+            (&denied, "a", &denied),
+        ] {
+            let entry = Entry { status: status.clone(), ..Entry::new(release("", "")) };
+            let mut catalog = provider(entry);
+            catalog.merge(release(packages, ""), Overwrite::Refuse).unwrap();
+            assert_eq!(&catalog.entries().next().unwrap().status, expected);
+        }
+    }
+
+    #[test]
+    fn other_module_bytes_and_moved_tags_are_conflicts() {
+        let module = |content: &str, subdir: &str| {
+            let package = json!({ "sha256": digest(content), "size": 1, "subdir": subdir });
+            json!({ "module": { "version": "1.0.0", "package": package } })
+        };
+        let repository = |name: &str, commit: &str| {
+            let refs = json!({ name: commit.repeat(40) });
+            json!({ "repository": { "source": "example.com/a", "refs": refs, "bundles": [] } })
+        };
+        let (vpc, git) = ("modules/example.com/acme/vpc/aws", &*format!("git/{}", digest("")));
+        for (id, stored, added, is_conflict) in [
+            (vpc, module("a", "x"), module("a", "x"), false),
+            (vpc, module("a", "x"), module("b", "x"), true),
+            (vpc, module("a", "x"), module("a", "y"), true),
+            (vpc, module("a", "x"), repository("refs/tags/v1", "a"), true),
+            (git, repository("refs/heads/v1", "a"), repository("refs/heads/v1", "b"), false),
+            (git, repository("refs/tags/v1", "a"), repository("refs/tags/v2", "b"), false),
+            (git, repository("refs/tags/v1", "a"), repository("refs/tags/v1", "b"), true),
+        ] {
+            let mut catalog = catalog(id, Entry::new(from_value(stored).unwrap()));
+            let result = catalog.merge(from_value(added.clone()).unwrap(), Overwrite::Refuse);
+            assert_eq!(result.is_err(), is_conflict, "{added}");
+        }
+    }
+}

@@ -1,0 +1,270 @@
+//! Catalogs: the only stored state of a mirror, one JSON file for each provider, registry module,
+//! git repository or archive.
+//!
+//! A catalog may come from a mirror that somebody else operates, or from an export. Its signatures
+//! are checked, never believed, and only values that were parsed into types become paths.
+
+mod id;
+mod merge;
+mod module;
+mod provider;
+mod status;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use jiff::civil::Date;
+use serde::{Deserialize, Serialize};
+
+pub use id::{CatalogId, CatalogIdError, EntryId};
+pub use module::{Archive, Bundle, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};
+pub use provider::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
+pub use status::Status;
+
+use crate::hash::Sha256Digest;
+use crate::json::JsonError;
+use crate::mirror::layout::PackageFile;
+
+/// The largest catalog that is read, in bytes (promise 8). 10,000 packages take about 6 MiB.
+pub const MAX_CATALOG_LEN: u64 = 256 << 20;
+
+const FORMAT: u32 = 1;
+
+/// Everything that a mirror knows about one provider or module source. Clones share the entries.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Catalog {
+    pub id: CatalogId,
+    /// The keys that have signed a provider, by [`PinnedKey::digest`].
+    pub keys: BTreeMap<Sha256Digest, Arc<PinnedKey>>,
+    entries: BTreeMap<EntryId, Arc<Entry>>,
+}
+
+/// A version of a provider or module, a repository, or an archive.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Entry {
+    #[serde(default, skip_serializing_if = "Status::is_listed")]
+    pub status: Status,
+    /// When another mirror passed its denial on. `None` if a project file of this mirror denies it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub denial_imported: Option<Timestamp>,
+    /// The day of the last request, in UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requested: Option<Date>,
+    /// The root modules and files that needed it on that day. Never served.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub required_by: BTreeSet<String>,
+    pub contents: Contents,
+}
+
+/// The packages of an entry.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Contents {
+    Provider(ProviderRelease),
+    Module(ModuleRelease),
+    Repository(Repository),
+    Archive(Archive),
+}
+
+#[derive(Serialize, Deserialize)]
+struct Document<K, E> {
+    format: u32,
+    id: CatalogId,
+    keys: K,
+    entries: E,
+}
+
+impl Catalog {
+    /// An empty catalog.
+    pub fn new(id: CatalogId) -> Self {
+        Self { id, keys: BTreeMap::new(), entries: BTreeMap::new() }
+    }
+
+    /// Reads a catalog. Fails if it has another format, or entries of another kind.
+    pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
+        let Document::<Vec<PinnedKey>, Vec<Entry>> { format, id, keys, entries } =
+            serde_json::from_slice(document).map_err(JsonError::Syntax)?;
+        if format != FORMAT {
+            return Err(JsonError::FormatVersion { found: format.to_string() });
+        }
+        let mut catalog = Self::new(id);
+        for key in keys {
+            catalog.pin(key);
+        }
+        for entry in entries {
+            entry
+                .contents
+                .validate(&catalog.id)
+                .map_err(|it| JsonError::invalid("entries", &it))?;
+            catalog.insert(entry);
+        }
+        Ok(catalog)
+    }
+
+    /// The stored form. Equal catalogs give equal bytes.
+    pub fn render(&self) -> Vec<u8> {
+        self.render_entries(self.entries().collect::<Vec<_>>())
+    }
+
+    /// The form that clients may read: without the days of requests and the names of root modules.
+    pub fn render_public(&self) -> Vec<u8> {
+        #[derive(Serialize)]
+        struct Public<'e> {
+            #[serde(skip_serializing_if = "Status::is_listed")]
+            status: &'e Status,
+            contents: &'e Contents,
+        }
+        let entries =
+            self.entries().map(|it| Public { status: &it.status, contents: &it.contents });
+        self.render_entries(entries.collect::<Vec<_>>())
+    }
+
+    fn render_entries(&self, entries: impl Serialize) -> Vec<u8> {
+        let keys: Vec<&PinnedKey> = self.keys.values().map(Arc::as_ref).collect();
+        let document = Document { format: FORMAT, id: self.id.clone(), keys, entries };
+        serde_json::to_vec(&document).expect("texts and numbers make JSON")
+    }
+
+    /// Provider versions come oldest first.
+    pub fn entries(&self) -> impl DoubleEndedIterator<Item = &Entry> {
+        self.entries.values().map(Arc::as_ref)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
+    pub fn get(&self, id: &EntryId) -> Option<&Entry> {
+        self.entries.get(id).map(Arc::as_ref)
+    }
+
+    /// The caller must not change the version of the entry.
+    pub fn get_mut(&mut self, id: &EntryId) -> Option<&mut Entry> {
+        self.entries.get_mut(id).map(Arc::make_mut)
+    }
+
+    /// Adds or replaces an entry. A module version gets its normal form, in which it is stored.
+    pub fn insert(&mut self, mut entry: Entry) {
+        if let Contents::Module(release) = &mut entry.contents {
+            release.version = release.version.normalized();
+        }
+        self.entries.insert(entry.id(), Arc::new(entry));
+    }
+
+    pub fn remove(&mut self, id: &EntryId) {
+        self.entries.remove(id);
+    }
+
+    /// Removes a package, and its entry unless that has other platforms.
+    pub fn remove_package(&mut self, file: &PackageFile) {
+        if let Some(Entry { contents: Contents::Provider(release), .. }) = self.get_mut(&file.entry)
+        {
+            release.packages.retain(|platform, _| Some(platform) != file.platform.as_ref());
+            if !release.packages.is_empty() {
+                return;
+            }
+        }
+        self.remove(&file.entry);
+    }
+
+    /// Adds a key, and returns its name.
+    pub fn pin(&mut self, key: PinnedKey) -> Sha256Digest {
+        let digest = key.digest();
+        self.keys.entry(digest).or_insert_with(|| Arc::new(key));
+        digest
+    }
+
+    /// Records a request for an entry, if it exists. A pruned entry is listed again.
+    pub fn request(&mut self, id: &EntryId, day: Date, required_by: &BTreeSet<String>) {
+        let is_recorded = |entry: &Entry| {
+            entry.requested >= Some(day) && entry.required_by.is_superset(required_by)
+        };
+        if self.get(id).is_none_or(|entry| is_recorded(entry) && !entry.status.is_pruned()) {
+            return;
+        }
+        let Some(entry) = self.get_mut(id) else { return };
+        if entry.status.is_pruned() {
+            entry.status = Status::Listed;
+        }
+        if entry.requested < Some(day) && !required_by.is_empty() {
+            entry.required_by.clear();
+        }
+        entry.requested = entry.requested.max(Some(day));
+        entry.required_by.extend(required_by.iter().cloned());
+    }
+
+    /// The entries whose index files may differ from those in an `earlier` catalog.
+    pub fn changed_since(&self, earlier: &Self) -> BTreeSet<EntryId> {
+        let has_changed = |id: &EntryId, entry: &Arc<Entry>| {
+            earlier.entries.get(id).is_none_or(|old| {
+                !Arc::ptr_eq(old, entry)
+                    && (old.status != entry.status || old.contents != entry.contents)
+            })
+        };
+        let changed = self.entries.iter().filter(|(id, entry)| has_changed(id, entry));
+        changed.map(|(id, _)| id.clone()).collect()
+    }
+
+    /// The address or source, for messages.
+    pub fn name(&self) -> String {
+        match (&self.id, self.get(&EntryId::Source).map(|entry| &entry.contents)) {
+            (CatalogId::Provider(addr), _) => addr.to_string(),
+            (CatalogId::Module(addr), _) => addr.to_string(),
+            (
+                _,
+                Some(
+                    Contents::Repository(Repository { source, .. })
+                    | Contents::Archive(Archive { source, .. }),
+                ),
+            ) => source.clone(),
+            (id, _) => id.to_string(),
+        }
+    }
+}
+
+impl Entry {
+    /// A listed entry that nobody has requested.
+    pub fn new(contents: Contents) -> Self {
+        Self {
+            status: Status::Listed,
+            denial_imported: None,
+            requested: None,
+            required_by: BTreeSet::new(),
+            contents,
+        }
+    }
+
+    pub fn id(&self) -> EntryId {
+        match &self.contents {
+            Contents::Provider(release) => EntryId::Provider(release.version.clone()),
+            Contents::Module(release) => EntryId::Module(release.version.normalized()),
+            Contents::Repository(_) | Contents::Archive(_) => EntryId::Source,
+        }
+    }
+}
+
+impl Contents {
+    /// Fails if these contents do not belong into `catalog`, or cannot become file names.
+    pub fn validate(&self, catalog: &CatalogId) -> Result<(), &'static str> {
+        /// Leaves room for suffixes in the 255 bytes that file systems allow.
+        const MAX_NAME_LEN: usize = 150;
+        let (version, rest) = match (catalog, self) {
+            (CatalogId::Provider(addr), Self::Provider(release)) => {
+                let platforms = release.packages.keys().map(|it| it.to_string().len());
+                (release.version.to_string(), addr.ty().len() + platforms.max().unwrap_or(0))
+            }
+            (CatalogId::Module(_), Self::Module(release)) => (release.version.to_string(), 0),
+            (CatalogId::Repository(_), Self::Repository(_))
+            | (CatalogId::Archive(_), Self::Archive(_)) => return Ok(()),
+            _ => return Err("an entry is of another kind than its catalog"),
+        };
+        if version.len() + rest > MAX_NAME_LEN {
+            return Err("the name of the package is too long for the files of a mirror");
+        }
+        if version.to_ascii_lowercase().strip_suffix(".json").is_some() {
+            return Err("the version ends with `.json`, like the index files of a mirror");
+        }
+        Ok(())
+    }
+}

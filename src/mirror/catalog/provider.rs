@@ -1,0 +1,97 @@
+//! The entry of a provider version.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::address::Platform;
+use crate::hash::{PackageHash, Sha256Digest};
+use crate::signature::Verdict;
+use crate::version::Version;
+
+/// The packages of a provider version, and the publisher's documents about them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProviderRelease {
+    pub version: Version,
+    /// The plugin protocols that the registry lists.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub protocols: Vec<String>,
+    /// `None` if the source had no SHA256SUMS document.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checksums: Option<Checksums>,
+    #[serde(default)]
+    pub packages: BTreeMap<Platform, ProviderPackage>,
+}
+
+/// The archive for one platform.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProviderPackage {
+    /// The registry's name for the archive, under which SHA256SUMS lists it. Never used as a path.
+    pub filename: String,
+    pub sha256: Sha256Digest,
+    /// In bytes.
+    pub size: u64,
+    pub h1: PackageHash,
+    /// The result of the verification when the package arrived. Only a claim.
+    pub verdict: Verdict,
+}
+
+/// The SHA256SUMS document of a version and its detached signature, as received.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Checksums {
+    #[serde(with = "base64_bytes")]
+    pub document: Vec<u8>,
+    #[serde(with = "base64_bytes")]
+    pub signature: Vec<u8>,
+    /// The signer in [`Catalog::keys`](super::Catalog::keys); `None` if the registry lists no keys.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<Sha256Digest>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub signed_at: Option<Timestamp>,
+}
+
+/// A key that has signed the provider, and is therefore pinned for it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PinnedKey {
+    /// Of the primary key, in upper-case hex digits. Only a claim.
+    pub fingerprint: String,
+    /// Of the primary key, in 16 upper-case hex digits.
+    pub key_id: String,
+    pub ascii_armor: String,
+}
+
+impl ProviderRelease {
+    /// A version without packages.
+    pub fn new(version: Version) -> Self {
+        Self { version, protocols: Vec::new(), checksums: None, packages: BTreeMap::new() }
+    }
+
+    /// The packages that the SHA256SUMS document lists, which the registry protocol can serve.
+    pub fn checksummed(&self) -> impl Iterator<Item = (&Platform, &ProviderPackage)> {
+        let document = self.checksums.as_ref().map(|it| it.document.to_ascii_lowercase());
+        let document = String::from_utf8_lossy(&document.unwrap_or_default()).into_owned();
+        self.packages.iter().filter(move |(_, it)| document.contains(&it.sha256.to_string()))
+    }
+}
+
+impl PinnedKey {
+    /// Its name in the catalog. A renewed key has another text, and so another name.
+    pub fn digest(&self) -> Sha256Digest {
+        Sha256Digest::compute(self.ascii_armor.as_bytes())
+    }
+}
+
+mod base64_bytes {
+    use base64::Engine;
+    use base64::engine::general_purpose::STANDARD;
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    pub(super) fn serialize<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(&STANDARD.encode(bytes))
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<u8>, D::Error> {
+        STANDARD.decode(String::deserialize(from)?).map_err(serde::de::Error::custom)
+    }
+}

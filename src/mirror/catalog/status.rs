@@ -1,0 +1,54 @@
+//! Whether clients of a mirror see a version.
+
+use std::fmt;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::settings::format_utc_minute;
+
+const MAX_REASON_LEN: usize = 300;
+
+/// Whether index files list an entry, and if not, why.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Status {
+    #[default]
+    Listed,
+    /// A project file denied it. It stays denied until a project file allows it, here or in the
+    /// mirror that the denial was imported from.
+    Denied { reason: Option<String> },
+    /// It was too new to be mirrored, so the entry has no packages.
+    HeldBack { until: Option<Timestamp> },
+    /// Nothing needs it. Its packages stay for a grace period, and a request lists it again.
+    Pruned { at: Timestamp },
+}
+
+impl Status {
+    pub fn is_listed(&self) -> bool {
+        *self == Self::Listed
+    }
+
+    pub fn is_pruned(&self) -> bool {
+        matches!(self, Self::Pruned { .. })
+    }
+}
+
+/// Completes "version 1.2.3 is …". The tools print it, so a reason has no control characters.
+impl fmt::Display for Status {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Listed => f.write_str("listed"),
+            Self::Denied { reason: Some(reason) } => {
+                let printable = reason.chars().filter(|it| !it.is_control());
+                write!(f, "denied: {}", printable.take(MAX_REASON_LEN).collect::<String>())
+            }
+            Self::Denied { reason: None } => f.write_str("denied"),
+            Self::HeldBack { until: Some(until) } => {
+                write!(f, "held back until {}, because it is too new", format_utc_minute(*until))
+            }
+            Self::HeldBack { until: None } => f.write_str("held back, because it is too new"),
+            Self::Pruned { .. } => f.write_str("no longer in this mirror"),
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! Private copies of the repositories in a mirror.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use tokio::sync::{Mutex, OwnedMutexGuard};
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::git::{GitClient, GitError, GitRepository, GitSource, GitWorkspace};
+use crate::hash::{CommitId, Sha256Digest};
+use crate::mirror::catalog::Repository;
+use crate::mirror::{Catalog, CatalogId, Contents, EntryId, Mirror, PackageFile};
+
+/// A repository in a temporary directory, with the refs of a catalog. It is deleted when dropped.
+#[derive(Debug)]
+pub(crate) struct RepositoryCopy {
+    pub(super) repository: GitRepository,
+    /// The bundles whose objects it has.
+    pub(super) bundles: Vec<Sha256Digest>,
+}
+
+/// The copies that a run has made, so that it reads each bundle once.
+#[derive(Debug, Default)]
+pub(crate) struct RepositoryCopies(
+    parking_lot::Mutex<BTreeMap<CatalogId, Arc<Mutex<Option<RepositoryCopy>>>>>,
+);
+
+impl RepositoryCopies {
+    /// Waits until no other task uses the copy of a repository. It is `None` at first.
+    pub(crate) async fn lock(&self, id: &CatalogId) -> OwnedMutexGuard<Option<RepositoryCopy>> {
+        let copy = Arc::clone(self.0.lock().entry(id.clone()).or_default());
+        copy.lock_owned().await
+    }
+}
+
+/// The repository that a catalog describes, whatever its status.
+pub(crate) fn stored_repository(catalog: &Catalog) -> Option<&Repository> {
+    match &catalog.get(&EntryId::Source)?.contents {
+        Contents::Repository(repository) => Some(repository),
+        Contents::Provider(_) | Contents::Module(_) | Contents::Archive(_) => None,
+    }
+}
+
+pub(super) fn bundle_files(catalog: &Catalog) -> Vec<PackageFile> {
+    catalog.entries().flat_map(|entry| entry.files(&catalog.id)).collect()
+}
+
+impl RepositoryCopy {
+    /// Copies the repository of a catalog. Fails with exit code 10 if a bundle is damaged, or if the
+    /// bundles lack an object.
+    pub(crate) async fn open(
+        git: &GitClient,
+        mirror: &Mirror,
+        catalog: &Catalog,
+    ) -> Result<Self, Diagnostic> {
+        let sample = stored_repository(catalog).and_then(|it| it.refs.values().next());
+        let mut copy = Self::empty(git, sample).await?;
+        copy.update(mirror, catalog).await?;
+        Ok(copy)
+    }
+
+    /// Like [`Self::open`], but updates the copy in `slot` if there is one.
+    pub(crate) async fn open_in<'s>(
+        slot: &'s mut Option<Self>,
+        git: &GitClient,
+        mirror: &Mirror,
+        catalog: &Catalog,
+    ) -> Result<&'s mut Self, Diagnostic> {
+        let Some(mut copy) = slot.take() else {
+            return Ok(slot.insert(Self::open(git, mirror, catalog).await?));
+        };
+        copy.update(mirror, catalog).await?;
+        Ok(slot.insert(copy))
+    }
+
+    pub(super) async fn empty(
+        git: &GitClient,
+        sample: Option<&CommitId>,
+    ) -> Result<Self, GitError> {
+        Ok(Self { repository: git.create_repository(sample).await?, bundles: Vec::new() })
+    }
+
+    /// Takes the refs of a later state of the catalog, and reads the bundles that are new.
+    pub(crate) async fn update(
+        &mut self,
+        mirror: &Mirror,
+        catalog: &Catalog,
+    ) -> Result<(), Diagnostic> {
+        let count = self.bundles.len();
+        let damaged = |error: GitError| match error {
+            GitError::Failed { .. } => ExitCode::Verification
+                .error(format!("the mirror's copy of `{}` is damaged", catalog.name()))
+                .caused_by(&error),
+            GitError::Offline
+            | GitError::SubmoduleOutside(_)
+            | GitError::Disk(_)
+            | GitError::Other(_) => error.into(),
+        };
+        for file in bundle_files(catalog) {
+            self.add_bundle(mirror, &file).await.map_err(damaged)?;
+        }
+        self.set_refs(stored_repository(catalog).unwrap_or(&Repository::default()))?;
+        if self.bundles.len() > count {
+            self.repository.check_connectivity().await.map_err(damaged)?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn add_bundle(
+        &mut self,
+        mirror: &Mirror,
+        file: &PackageFile,
+    ) -> Result<(), GitError> {
+        if !self.bundles.contains(&file.sha256) {
+            let bundle = mirror.fetch_verified(file).await?;
+            self.repository.add_bundle(&bundle).await?;
+            self.bundles.push(file.sha256);
+        }
+        Ok(())
+    }
+
+    pub(super) fn set_refs(&mut self, state: &Repository) -> Result<(), GitError> {
+        self.repository.set_refs(&state.refs, state.head.as_deref())
+    }
+
+    /// The commit that `source` refers to. A copy has the whole history, so `depth` does not matter.
+    pub(crate) async fn find_commit(
+        &self,
+        source: &GitSource,
+    ) -> Result<Option<CommitId>, GitError> {
+        let mut source = source.clone();
+        source.depth = None;
+        self.repository.find_commit(&source).await
+    }
+
+    pub(crate) fn repository(&self) -> &GitRepository {
+        &self.repository
+    }
+
+    pub(crate) fn workspace(&self) -> &GitWorkspace {
+        &self.repository.workspace
+    }
+}

@@ -1,0 +1,73 @@
+//! The name that all spellings of a repository's URL share.
+
+use url::Url;
+
+use crate::address::unescape;
+use crate::diagnostic::Diagnostic;
+use crate::git::{GitSource, source_errors};
+use crate::hash::Sha256Digest;
+use crate::mirror::CatalogId;
+
+/// `HOST[:PORT]/PATH`, without the scheme, the user, a default port and `.git`. `url` may also be
+/// `USER@HOST:PATH`. The host of a repository on the local disk is `localhost`.
+pub(crate) fn repository_name(url: &str) -> Option<String> {
+    let url = match url.split_once(':')? {
+        (_, rest) if rest.starts_with("//") => Url::parse(url).ok()?,
+        (host, path) => Url::parse(&format!("ssh://{host}/{path}")).ok()?,
+    };
+    let mut name = url.host_str().unwrap_or("localhost").to_ascii_lowercase();
+    let default_port = if url.scheme() == "git" { 9418 } else { 22 };
+    if let Some(port) = url.port().filter(|port| *port != default_port) {
+        name = format!("{name}:{port}");
+    }
+    let path = String::from_utf8(unescape(url.path())?).ok()?;
+    let parts: Vec<&str> = path.split('/').filter(|part| !matches!(*part, "" | ".git")).collect();
+    let path = parts.join("/");
+    let path = path.strip_suffix(".git").unwrap_or(&path);
+    (!path.contains(char::is_control)).then(|| format!("{name}/{path}"))
+}
+
+/// The catalog of the repository at `url`.
+pub(crate) fn repository_id(url: &str) -> Option<CatalogId> {
+    repository_name(url).map(|name| CatalogId::Repository(Sha256Digest::compute(name.as_bytes())))
+}
+
+/// The catalog of a source, and the name of its repository.
+pub(crate) fn source_id(source: &GitSource) -> Result<(CatalogId, String), Diagnostic> {
+    let id = repository_id(&source.url).zip(repository_name(&source.url));
+    id.ok_or_else(source_errors::bad_url)
+}
+
+/// The part of a URL before its path, for git's `insteadOf`: `https://HOST/` or `git@HOST:`.
+pub(crate) fn url_prefix(url: &str) -> Option<&str> {
+    let end = match url.split_once("://") {
+        Some((scheme, rest)) => scheme.len() + "://".len() + rest.find('/')?,
+        None => url.find(':')?,
+    };
+    url.get(..=end)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn spellings_of_a_url_share_a_name() {
+        for (url, name, prefix) in [
+            ("https://Git.example/a/b", "git.example/a/b", "https://Git.example/"),
+            (
+                "https://me@git.example:443/a/b.git/",
+                "git.example/a/b",
+                "https://me@git.example:443/",
+            ),
+            ("ssh://git@git.example:22/a//b.git", "git.example/a/b", "ssh://git@git.example:22/"),
+            ("git@git.example:a/b.git", "git.example/a/b", "git@git.example:"),
+            ("git://git.example:9418/a/%62", "git.example/a/b", "git://git.example:9418/"),
+            ("https://git.example:8443/a/B", "git.example:8443/a/B", "https://git.example:8443/"),
+            ("file:///srv/b/.git", "localhost/srv/b", "file:///"),
+        ] {
+            assert_eq!(repository_name(url).as_deref(), Some(name), "{url}");
+            assert_eq!(url_prefix(url), Some(prefix), "{url}");
+        }
+    }
+}

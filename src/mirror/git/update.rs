@@ -1,0 +1,348 @@
+//! Adds all branches and tags of an origin to a mirror.
+//!
+//! Clients may have pinned any commit. So a mirror never drops one: refs that the origin has deleted
+//! stay, a tag that has moved keeps its old commit, and a commit that no branch leads to gets a tag.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::git::{
+    BRANCH_PREFIX, CheckoutJob, GitClient, GitError, GitSource, Head, Refs, TAG_PREFIX,
+    no_such_ref_error,
+};
+use crate::hash::CommitId;
+use crate::http::SpecifiedBy;
+use crate::mirror::catalog::{Bundle, KEPT_TAG_PREFIX, Repository};
+use crate::mirror::git::copy::{RepositoryCopy, bundle_files, stored_repository};
+use crate::mirror::git::name::source_id;
+use crate::mirror::providers::PresentCheck;
+use crate::mirror::{
+    Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot, StagedFile,
+};
+use crate::report::{Action, WriteMode};
+
+/// Adds repositories to a mirror.
+pub(crate) struct RepositoryWriter<'w> {
+    pub git: &'w GitClient,
+    pub mirror: &'w Mirror,
+    /// With [`PresentCheck::Bytes`], the origin is asked even about tags and commits.
+    pub present: PresentCheck,
+    /// Whether tags may move.
+    pub overwrite: Overwrite,
+    pub effect: WriteMode,
+}
+
+impl RepositoryWriter<'_> {
+    /// Makes sure that the mirror and the copy in `slot` have the commit of `job`, and returns it;
+    /// `None` if a dry run would have to fetch it. Unless the ref has the `locked` commit, the mirror
+    /// does not change and the action is [`Action::Failed`].
+    pub(crate) async fn add(
+        &self,
+        job: &CheckoutJob,
+        locked: Option<&CommitId>,
+        slot: &mut Option<RepositoryCopy>,
+    ) -> Result<Option<(CommitId, Action)>, Diagnostic> {
+        let (source, (id, name)) = (&job.source, source_id(&job.source)?);
+        let mut snapshot = self.mirror.read(&id).await?;
+        let mut action = Action::Kept;
+        if slot.is_none() && self.lacks_bundles(&snapshot).await? {
+            if self.effect == WriteMode::DryRun {
+                return Ok(None);
+            }
+            rebuild(self.git, self.mirror, &mut snapshot, source).await?;
+            action = Action::Mirrored;
+        }
+        let stored = stored_repository(&snapshot.catalog).cloned();
+        let mut found = None;
+        if stored.is_some() {
+            let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, &snapshot.catalog);
+            found = copy.await?.find_commit(source).await?;
+        }
+        if self.effect == WriteMode::DryRun {
+            return Ok(found.map(|commit| (commit, action)));
+        }
+        let old = stored.unwrap_or_else(|| Repository { source: name, ..Repository::default() });
+        let (commit, mut new) = match found.filter(|it| self.is_final(source, &old, it, locked)) {
+            Some(commit) => (commit, old.clone()),
+            None => self.fetch(job, &old, slot).await?,
+        };
+        if locked.is_some_and(|locked| *locked != commit) {
+            return Ok(Some((commit, Action::Failed)));
+        }
+        let mut _lock = None;
+        if let Some(copy) = slot.as_mut().filter(|_| new != old) {
+            _lock = self.mirror.backend().lock_for_writing().await?;
+            new.bundles.extend(store_bundle(self.mirror, &id, copy, &old, &new).await?);
+            action = Action::Mirrored;
+        }
+        new.urls.extend(source.public_address());
+        if new != old {
+            let contents = Contents::Repository(new);
+            self.mirror
+                .update(&mut snapshot, |it| it.merge(contents.clone(), self.overwrite))
+                .await?;
+        }
+        Ok(Some((commit, action)))
+    }
+
+    async fn lacks_bundles(&self, snapshot: &Snapshot) -> Result<bool, Diagnostic> {
+        for file in bundle_files(&snapshot.catalog) {
+            if self.mirror.locate(&file).await?.is_none() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether the origin need not be asked about a ref that has `commit` in the mirror.
+    fn is_final(
+        &self,
+        source: &GitSource,
+        stored: &Repository,
+        commit: &CommitId,
+        locked: Option<&CommitId>,
+    ) -> bool {
+        let is_tag = |name: &String| stored.refs.contains_key(&format!("{TAG_PREFIX}{name}"));
+        let is_fixed = match locked {
+            Some(locked) => locked == commit,
+            None => source.commit().is_some() || source.reference.as_ref().is_some_and(is_tag),
+        };
+        let is_checked =
+            self.present == PresentCheck::Bytes || self.overwrite == Overwrite::Replace;
+        let is_confirmed =
+            !is_encrypted(&source.url) || stored.urls.iter().any(|it| is_encrypted(it));
+        self.git.http.is_none() && !source.is_local() || is_fixed && is_confirmed && !is_checked
+    }
+
+    /// Fetches what is new into the copy. Returns the commit of `job`, and the next refs.
+    async fn fetch(
+        &self,
+        job: &CheckoutJob,
+        old: &Repository,
+        slot: &mut Option<RepositoryCopy>,
+    ) -> Result<(CommitId, Repository), GitError> {
+        let source = &job.source;
+        if !is_encrypted(&source.url) && old.urls.iter().any(|it| is_encrypted(it)) {
+            let error = format!(
+                "`{}` was mirrored over an encrypted connection, so it is not updated over an unencrypted one",
+                old.source
+            );
+            return Err(ExitCode::Verification
+                .error(error)
+                .hint("use `https://` or `ssh://` in the module source")
+                .into());
+        }
+        let origin = self.git.list_refs(source).await?;
+        let RefUpdate { mut new, mut unnamed, moved_tags } =
+            RefUpdate::new(old, &origin, self.overwrite);
+        if let Some(tag) = moved_tags.iter().find(|tag| source.may_refer_to_tag(tag)) {
+            return Err(GitError::moved_tag(tag));
+        }
+        for tag in moved_tags {
+            tracing::warn!(
+                "the tag `{tag}` was moved in `{}`; the mirror keeps the old one",
+                old.source
+            );
+        }
+        let copy = match slot {
+            Some(copy) => copy,
+            None => slot.insert(RepositoryCopy::empty(self.git, new.refs.values().next()).await?),
+        };
+        let wanted = new.refs.values().chain(&unnamed).cloned().collect();
+        self.git.fetch_objects(&mut copy.repository, source, &wanted).await?;
+        if let Some(commit) = source.commit().filter(|_| job.is_submodule()) {
+            // As in git, a submodule may have a commit that no branch or tag leads to.
+            self.git.fetch_objects(&mut copy.repository, source, &BTreeSet::from([commit])).await?;
+        }
+        copy.set_refs(&new)?;
+        let commit = copy.find_commit(source).await?.ok_or_else(|| no_such_ref_error(source))?;
+        unnamed.insert(commit.clone());
+        for object in unnamed {
+            let is_named = new.refs.values().any(|it| *it == object);
+            if !is_named && !copy.repository.leads_to(new.refs.values(), [&object]).await? {
+                new.keep(object);
+            }
+        }
+        copy.set_refs(&new)?;
+        Ok((commit, new))
+    }
+}
+
+/// All spellings of a URL share a repository, so one that a network can change must not add to it.
+fn is_encrypted(url: &str) -> bool {
+    !(url.starts_with("http://") || url.starts_with("git://"))
+}
+
+/// The refs of a mirrored repository after it has taken those of its origin.
+#[derive(Debug)]
+struct RefUpdate {
+    new: Repository,
+    /// The objects that have to stay, and that no ref may lead to.
+    unnamed: BTreeSet<CommitId>,
+    /// The tags of the origin that were refused.
+    moved_tags: Vec<String>,
+}
+
+impl RefUpdate {
+    fn new(old: &Repository, origin: &Refs, overwrite: Overwrite) -> Self {
+        let (mut new, mut unnamed, mut moved_tags) = (old.clone(), BTreeSet::new(), Vec::new());
+        for (name, object) in origin.objects() {
+            let is_reserved =
+                name.strip_prefix(KEPT_TAG_PREFIX).is_some_and(|id| id != object.to_string());
+            let fixed_tag =
+                name.strip_prefix(TAG_PREFIX).filter(|_| overwrite == Overwrite::Refuse);
+            match fixed_tag {
+                Some(tag) if old.displaces(name, object) => moved_tags.push(tag.to_owned()),
+                Some(_) | None if is_reserved => {}
+                Some(_) | None => unnamed.extend(new.set_ref(name, object)),
+            }
+        }
+        match &origin.head {
+            Some(Head::Branch(name)) => new.head = Some(format!("{BRANCH_PREFIX}{name}")),
+            Some(Head::Commit(commit)) => {
+                new.head = Some(commit.to_string());
+                unnamed.insert(commit.clone());
+            }
+            None => {}
+        }
+        Self { new, unnamed, moved_tags }
+    }
+}
+
+/// Stores a bundle with the objects that `new` has and `old` lacks, if there are any.
+async fn store_bundle(
+    mirror: &Mirror,
+    id: &CatalogId,
+    copy: &mut RepositoryCopy,
+    old: &Repository,
+    new: &Repository,
+) -> Result<Option<Bundle>, Diagnostic> {
+    if copy.repository.leads_to(old.refs.values(), new.refs.values()).await? {
+        return Ok(None);
+    }
+    let path = copy.repository.write_bundle(old.refs.values()).await?;
+    let bundle = put_bundle(mirror, id, path.unchecked()).await?;
+    copy.bundles.push(bundle.sha256);
+    Ok(Some(bundle))
+}
+
+async fn put_bundle(mirror: &Mirror, id: &CatalogId, path: &Path) -> Result<Bundle, Diagnostic> {
+    let staged = StagedFile::copy(mirror, id, path).await?;
+    let bundle = Bundle { sha256: staged.sha256, size: staged.size };
+    let contents =
+        Contents::Repository(Repository { bundles: vec![bundle], ..Repository::default() });
+    // The name is the digest, so no other content can belong there.
+    staged.put(mirror, id, &Entry::new(contents), Overwrite::Replace).await?;
+    Ok(bundle)
+}
+
+/// Replaces the bundles of a repository by one, with the same refs. What the intact bundles lack
+/// comes from the origin.
+pub(crate) async fn repair_repository(
+    git: &GitClient,
+    mirror: &Mirror,
+    snapshot: &mut Snapshot,
+) -> Result<(), Diagnostic> {
+    let urls = stored_repository(&snapshot.catalog).into_iter().flat_map(|it| &it.urls);
+    let source = urls.into_iter().find_map(|url| GitSource::parse(url).ok());
+    let mut source = source.ok_or_else(|| {
+        ExitCode::NotFound
+            .error(format!("the mirror does not know the URL of `{}`", snapshot.catalog.name()))
+            .hint("delete the damaged bundle, and mirror the module again")
+    })?;
+    if !source.is_local() {
+        // Promise 6: a third party may have named it.
+        source.specified_by = SpecifiedBy::ThirdParty;
+    }
+    rebuild(git, mirror, snapshot, &source).await
+}
+
+async fn rebuild(
+    git: &GitClient,
+    mirror: &Mirror,
+    snapshot: &mut Snapshot,
+    source: &GitSource,
+) -> Result<(), Diagnostic> {
+    let (id, mut files) = (snapshot.catalog.id.clone(), bundle_files(&snapshot.catalog));
+    let Some(old) = stored_repository(&snapshot.catalog).cloned() else { return Ok(()) };
+    let mut copy = RepositoryCopy::empty(git, old.refs.values().next()).await?;
+    git.fetch_objects(&mut copy.repository, source, &shared_objects(git, source, &old).await?)
+        .await?;
+    for file in &files {
+        if let Err(error) = copy.add_bundle(mirror, file).await {
+            tracing::info!("skipping `{}`: {error}", file.path);
+        }
+    }
+    git.fetch_objects(&mut copy.repository, source, &old.refs.values().cloned().collect()).await?;
+    copy.set_refs(&old)?;
+    let path = copy.repository.write_bundle([]).await?;
+    let _lock = mirror.backend().lock_for_writing().await?;
+    let bundle = put_bundle(mirror, &id, path.unchecked()).await?;
+    let replace = |catalog: &mut Catalog| {
+        if let Some(Entry { contents: Contents::Repository(it), .. }) =
+            catalog.get_mut(&EntryId::Source)
+        {
+            it.bundles.retain(|it| *it != bundle && !old.bundles.contains(it));
+            it.bundles.insert(0, bundle);
+        }
+        Ok(())
+    };
+    mirror.update(snapshot, replace).await?;
+    files.retain(|file| file.sha256 != bundle.sha256);
+    let paths: Vec<_> = files.iter().flat_map(|it| [it.path.clone(), it.other_path()]).collect();
+    mirror.backend().delete(&id, &paths).await
+}
+
+/// The objects of the origin's refs that the mirror also has a ref for. Intact bundles may build on
+/// their history.
+async fn shared_objects(
+    git: &GitClient,
+    source: &GitSource,
+    stored: &Repository,
+) -> Result<BTreeSet<CommitId>, GitError> {
+    let origin = git.list_refs(source).await?;
+    let shared = origin.objects().filter(|(name, _)| stored.refs.contains_key(*name));
+    Ok(shared.map(|(_, object)| object.clone()).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Words such as `heads/main=1`, as `git ls-remote` prints them.
+    fn refs(words: &str) -> Refs {
+        let pairs = words.split_whitespace().filter_map(|word| word.split_once('='));
+        let lines = pairs.map(|(name, digit)| format!("{}\trefs/{name}", digit.repeat(40)));
+        Refs::parse(&lines.collect::<Vec<_>>().join("\n"))
+    }
+
+    fn repository(words: &str) -> Repository {
+        let refs = refs(words).objects().map(|(name, it)| (name.to_owned(), it.clone())).collect();
+        Repository { refs, ..Repository::default() }
+    }
+
+    #[test]
+    fn an_update_loses_no_object_and_moves_no_tag() {
+        use Overwrite::{Refuse, Replace};
+        for (old, origin, overwrite, new, unnamed, moved) in [
+            ("heads/a=1 tags/v=1", "heads/b=2", Refuse, "heads/a=1 heads/b=2 tags/v=1", "", ""),
+            ("heads/a=1", "heads/a=2", Refuse, "heads/a=2", "1", ""),
+            ("heads/a=1 heads/ab=3", "heads/a/b=2", Refuse, "heads/a/b=2 heads/ab=3", "1", ""),
+            ("heads/a/b=1", "heads/a=2", Refuse, "heads/a=2", "1", ""),
+            ("tags/v=1", "tags/v=2", Refuse, "tags/v=1", "", "v"),
+            ("tags/v=1", "tags/v/x=2", Refuse, "tags/v=1", "", "v/x"),
+            ("tags/v=1", "tags/v=2", Replace, "tags/v=2", "1", ""),
+            ("", "tags/provender-kept-x=2", Refuse, "", "", ""),
+        ] {
+            let update = RefUpdate::new(&repository(old), &refs(origin), overwrite);
+            assert_eq!(update.new, repository(new), "{old} + {origin}");
+            let digits: String = update.unnamed.iter().map(|it| it.to_string().remove(0)).collect();
+            assert_eq!(
+                (&*digits, &*update.moved_tags.concat()),
+                (unnamed, moved),
+                "{old} + {origin}"
+            );
+        }
+    }
+}

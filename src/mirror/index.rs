@@ -1,0 +1,227 @@
+//! Index files: what clients of a mirror read. They are a pure function of a catalog.
+//!
+//! They make up the network mirror protocol, the provider registry protocol and the module registry
+//! protocol, with relative URLs (facts/serving 1; facts/modules 6).
+
+use std::collections::BTreeMap;
+
+use serde_json::json;
+use url::Url;
+
+use crate::address::{PackageId, Platform, ProviderAddr};
+use crate::hash::PackageHash;
+use crate::mirror::catalog::{
+    Catalog, CatalogId, Contents, Entry, EntryId, ModulePackage, ProviderRelease, Status,
+};
+use crate::mirror::layout::{MODULE_ARCHIVE, MirrorPath, archive_name, shasums_name};
+use crate::registry::{
+    ArchiveEntry, GpgPublicKey, ListedPlatform, ListedVersion, MirrorIndex, PackageResponse,
+    SigningKeys, VersionDocument, VersionsResponse,
+};
+
+/// A file that clients read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct IndexFile {
+    pub path: MirrorPath,
+    pub bytes: Vec<u8>,
+}
+
+fn file(path: MirrorPath, bytes: impl Into<Vec<u8>>) -> IndexFile {
+    IndexFile { path, bytes: bytes.into() }
+}
+
+/// The index files that an entry has while it is listed.
+pub fn entry_files(catalog: &Catalog, entry: &Entry) -> Vec<IndexFile> {
+    match (&catalog.id, &entry.contents) {
+        (CatalogId::Provider(addr), Contents::Provider(release)) => {
+            let mut files = registry_files(catalog, addr, release);
+            files.extend(version_document(&catalog.id, addr, release));
+            files
+        }
+        (_, Contents::Module(release)) => {
+            let path = catalog.id.index_dir().join(&release.version).join("download");
+            let body = |package| json!({ "location": module_location(package) }).to_string();
+            Vec::from_iter(release.package.as_ref().map(|package| file(path, body(package))))
+        }
+        (_, Contents::Provider(_) | Contents::Repository(_) | Contents::Archive(_)) => Vec::new(),
+    }
+}
+
+/// Whether `path` is the registry's response for some platform of a provider version in `catalog`.
+pub fn is_download_response(catalog: &Catalog, path: &MirrorPath) -> bool {
+    let name = path.as_str().strip_prefix(catalog.id.index_dir().as_str()).unwrap_or_default();
+    let ["", version, "download", _, _] = name.split('/').collect::<Vec<_>>()[..] else {
+        return false;
+    };
+    version.parse().is_ok_and(|it| catalog.get(&EntryId::Provider(it)).is_some())
+}
+
+/// The paths that [`list_files`] can have.
+pub fn list_paths(id: &CatalogId) -> [MirrorPath; 3] {
+    [id.public_path(), id.index_dir().join("versions"), id.index_dir().join("index.json")]
+}
+
+/// The index files of a whole catalog, which lead to those of its entries.
+pub fn list_files(catalog: &Catalog) -> Vec<IndexFile> {
+    let [public, versions, index] = list_paths(&catalog.id);
+    let public = (!catalog.is_empty()).then(|| file(public, catalog.render_public()));
+    let versions = version_list(catalog).map(|bytes| file(versions, bytes));
+    let index = mirror_index(catalog).map(|bytes| file(index, bytes));
+    [public, versions, index].into_iter().flatten().collect()
+}
+
+/// The response to `download`, relative to that request.
+pub fn module_location(package: &ModulePackage) -> String {
+    match &package.subdir {
+        Some(subdir) => format!("./{MODULE_ARCHIVE}//{subdir}"),
+        None => format!("./{MODULE_ARCHIVE}"),
+    }
+}
+
+fn listed_releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
+    catalog.entries().filter_map(|entry| match &entry.contents {
+        Contents::Provider(release) if entry.status.is_listed() => Some(release),
+        Contents::Provider(_)
+        | Contents::Module(_)
+        | Contents::Repository(_)
+        | Contents::Archive(_) => None,
+    })
+}
+
+/// `index.json` of the network mirror protocol; `None` if it would be empty.
+pub fn mirror_index(catalog: &Catalog) -> Option<Vec<u8>> {
+    let releases = listed_releases(catalog).filter(|release| !release.packages.is_empty());
+    let mut index = MirrorIndex::default();
+    index.versions.extend(releases.map(|release| release.version.clone()));
+    (!index.versions.is_empty()).then(|| index.render().into())
+}
+
+/// `versions` of the provider or module registry protocol; `None` if it would say nothing.
+pub fn version_list(catalog: &Catalog) -> Option<Vec<u8>> {
+    match catalog.id {
+        CatalogId::Provider(_) => {
+            let versions: Vec<_> = listed_releases(catalog).filter_map(listed_version).collect();
+            let warnings = status_warnings(catalog);
+            (!versions.is_empty() || !warnings.is_empty())
+                .then(|| to_json(&VersionsResponse { versions, warnings }))
+        }
+        CatalogId::Module(_) => {
+            let is_offered =
+                |it: &&Entry| it.status.is_listed() && !it.files(&catalog.id).is_empty();
+            let versions = catalog.entries().filter(is_offered);
+            let versions: Vec<_> =
+                versions.map(|it| json!({ "version": it.id().version() })).collect();
+            (!versions.is_empty())
+                .then(|| json!({ "modules": [{ "versions": versions }] }).to_string().into())
+        }
+        CatalogId::Repository(_) | CatalogId::Archive(_) => None,
+    }
+}
+
+fn to_json(response: &impl serde::Serialize) -> Vec<u8> {
+    serde_json::to_vec(response).expect("texts make JSON")
+}
+
+fn listed_version(release: &ProviderRelease) -> Option<ListedVersion> {
+    let platforms: Vec<_> = release
+        .checksummed()
+        .map(|(it, _)| ListedPlatform { os: it.os().to_owned(), arch: it.arch().to_owned() })
+        .collect();
+    (!platforms.is_empty()).then(|| ListedVersion {
+        version: release.version.to_string(),
+        protocols: release.protocols.clone(),
+        platforms,
+        discovered: None,
+    })
+}
+
+/// One sentence for each reason for which versions are denied or held back. `init` prints them
+/// (facts/serving 1.3).
+pub fn status_warnings(catalog: &Catalog) -> Vec<String> {
+    const MAX_NAMES: usize = 10;
+    let mut by_status: BTreeMap<&Status, Vec<String>> = BTreeMap::new();
+    for entry in catalog.entries().rev() {
+        if matches!(entry.status, Status::Denied { .. } | Status::HeldBack { .. }) {
+            by_status.entry(&entry.status).or_default().extend(entry.id().version());
+        }
+    }
+    let sentence = |(status, versions): (&Status, Vec<String>)| {
+        let (names, more) = versions.split_at(versions.len().min(MAX_NAMES));
+        let more =
+            if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
+        let verb = if versions.len() == 1 { "is" } else { "are" };
+        format!("{}{more} {verb} {status}", names.join(", "))
+    };
+    by_status.into_iter().map(sentence).collect()
+}
+
+/// `VERSION.json` of the network mirror protocol.
+fn version_document(
+    id: &CatalogId,
+    addr: &ProviderAddr,
+    release: &ProviderRelease,
+) -> Option<IndexFile> {
+    let archives = release.packages.iter().map(|(platform, package)| {
+        let url = package_url(id, &archive_name(&package_id(addr, release, platform)));
+        let hashes = [package.h1.clone(), PackageHash::zh(package.sha256)];
+        (platform.clone(), ArchiveEntry::new(url, hashes))
+    });
+    let document = VersionDocument { archives: archives.collect() };
+    let path = id.index_dir().join(format_args!("{}.json", release.version));
+    (!release.packages.is_empty()).then(|| file(path, document.render()))
+}
+
+/// SHA256SUMS, its signature, and the registry's response about each package that it lists.
+fn registry_files(
+    catalog: &Catalog,
+    addr: &ProviderAddr,
+    release: &ProviderRelease,
+) -> Vec<IndexFile> {
+    let Some(checksums) = &release.checksums else { return Vec::new() };
+    let key = checksums.key.and_then(|key| catalog.keys.get(&key));
+    let key = key.map(|key| GpgPublicKey {
+        key_id: key.key_id.clone(),
+        ascii_armor: key.ascii_armor.clone(),
+    });
+    let (id, shasums) = (&catalog.id, shasums_name(addr, &release.version));
+    let url = |name: &str| format!("../../../{}", package_url(id, name));
+    let responses = release.checksummed().map(|(platform, package)| {
+        let (os, arch) = (platform.os(), platform.arch());
+        let response = PackageResponse {
+            protocols: release.protocols.clone(),
+            os: os.to_owned(),
+            arch: arch.to_owned(),
+            filename: package.filename.clone(),
+            download_url: url(&archive_name(&package_id(addr, release, platform))),
+            shasums_url: url(&shasums),
+            shasums_signature_url: format!("{}.sig", url(&shasums)),
+            shasum: package.sha256.to_string(),
+            signing_keys: SigningKeys { gpg_public_keys: Vec::from_iter(key.clone()) },
+            packages: BTreeMap::new(),
+        };
+        let path = id.index_dir().join(format_args!("{}/download/{os}/{arch}", release.version));
+        file(path, serde_json::to_vec(&response).expect("texts make JSON"))
+    });
+    let documents = [
+        file(id.package_dir().join(&shasums), checksums.document.clone()),
+        file(id.package_dir().join(format_args!("{shasums}.sig")), checksums.signature.clone()),
+    ];
+    documents.into_iter().chain(responses).collect()
+}
+
+fn package_id(addr: &ProviderAddr, release: &ProviderRelease, platform: &Platform) -> PackageId {
+    PackageId { addr: addr.clone(), version: release.version.clone(), platform: platform.clone() }
+}
+
+/// The URL of the file `name` in the package directory, relative to the index directory.
+fn package_url(id: &CatalogId, name: &str) -> String {
+    let dir = id.package_dir();
+    let (up, path) = if dir == id.index_dir() {
+        ("", name.to_owned())
+    } else {
+        ("../../../", format!("{dir}/{name}"))
+    };
+    let mut url = Url::parse("https://mirror.invalid/").expect("a valid URL");
+    url.path_segments_mut().expect("an https URL has a path").extend(path.split('/'));
+    format!("{up}{}", url.path().trim_start_matches('/'))
+}

@@ -1,0 +1,204 @@
+//! The paths of the files in a mirror (`docs/reference/mirror-layout.md`; facts/providers 6.1).
+//!
+//! A directory is both a filesystem mirror and the document root of a web server, so:
+//!
+//! - A host with non-ASCII characters has packages under its Unicode form, and index files under
+//!   its punycode form (facts/providers 1.4, 8.2).
+//! - The tools lower-case the names of archives (facts/providers 6.4). An archive whose version has
+//!   upper-case letters is therefore in the version's directory.
+//! - The tools find every archive in a provider's directory. Packages that are not listed are
+//!   therefore below `unlisted`.
+
+use std::fmt;
+use std::path::Path;
+
+use crate::address::{Hostname, PackageId, Platform, ProviderAddr};
+use crate::hash::Sha256Digest;
+use crate::mirror::catalog::{CatalogId, Contents, Entry, EntryId};
+
+/// The directory of all catalogs. Web servers must not serve it.
+pub const CATALOGS_DIR: &str = "catalogs";
+/// The directory for the packages of entries that are not listed. Web servers must not serve it.
+pub const UNLISTED_DIR: &str = "unlisted";
+/// The name of a registry module's archive.
+pub const MODULE_ARCHIVE: &str = "module.zip";
+
+/// A path below the root of a mirror, with `/` as the separator and without `..`.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct MirrorPath(String);
+
+/// The file of a package, as its catalog describes it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PackageFile {
+    pub catalog: CatalogId,
+    pub entry: EntryId,
+    /// Only for providers.
+    pub platform: Option<Platform>,
+    /// Where it belongs, given the status of its entry.
+    pub path: MirrorPath,
+    pub sha256: Sha256Digest,
+    /// In bytes.
+    pub size: u64,
+}
+
+impl MirrorPath {
+    /// `None` if a part of `text` is empty, `.` or `..`, or has a backslash.
+    pub fn new(text: &str) -> Option<Self> {
+        let is_name = |part: &str| !matches!(part, "" | "." | "..") && !part.contains(['\\', '\0']);
+        text.split('/').all(is_name).then(|| Self(text.to_owned()))
+    }
+
+    /// `relative` must be made of values that were parsed into types.
+    pub(super) fn join(&self, relative: impl fmt::Display) -> Self {
+        Self(format!("{self}/{relative}"))
+    }
+
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
+impl fmt::Display for MirrorPath {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl AsRef<Path> for MirrorPath {
+    fn as_ref(&self) -> &Path {
+        Path::new(&self.0)
+    }
+}
+
+impl CatalogId {
+    /// The file of the catalog.
+    pub fn path(&self) -> MirrorPath {
+        MirrorPath(format!("{CATALOGS_DIR}/{self}.json"))
+    }
+
+    /// The catalog whose file is `path`.
+    pub fn from_path(path: &MirrorPath) -> Option<Self> {
+        path.0.strip_prefix(CATALOGS_DIR)?.strip_prefix('/')?.strip_suffix(".json")?.parse().ok()
+    }
+
+    /// The index file with [`Catalog::render_public`](super::Catalog::render_public).
+    pub fn public_path(&self) -> MirrorPath {
+        self.index_dir().join("catalog.json")
+    }
+
+    /// The directory of its index files.
+    pub fn index_dir(&self) -> MirrorPath {
+        self.dir(Hostname::for_comparison)
+    }
+
+    /// The directory of its packages.
+    pub fn package_dir(&self) -> MirrorPath {
+        self.dir(Hostname::for_display)
+    }
+
+    /// The one or two directories that hold all its packages and index files, and nothing else.
+    pub fn dirs(&self) -> Vec<MirrorPath> {
+        let mut dirs = vec![self.package_dir(), self.index_dir()];
+        dirs.dedup();
+        dirs
+    }
+
+    fn dir(&self, host: fn(&Hostname) -> &str) -> MirrorPath {
+        MirrorPath(match self {
+            Self::Provider(addr) => {
+                format!("{}/{}/{}", host(addr.hostname()), addr.namespace(), addr.ty())
+            }
+            Self::Module(_) | Self::Repository(_) | Self::Archive(_) => self.to_string(),
+        })
+    }
+}
+
+impl PackageFile {
+    /// The provider package that the file is.
+    pub fn package_id(&self) -> Option<PackageId> {
+        let (CatalogId::Provider(addr), EntryId::Provider(version)) = (&self.catalog, &self.entry)
+        else {
+            return None;
+        };
+        let platform = self.platform.clone()?;
+        Some(PackageId { addr: addr.clone(), version: version.clone(), platform })
+    }
+
+    /// Where the file is after its entry becomes listed, or stops being listed.
+    pub fn other_path(&self) -> MirrorPath {
+        let dir = self.catalog.package_dir();
+        let name = self.path.0.strip_prefix(&dir.0).unwrap_or_default().trim_start_matches('/');
+        match name.strip_prefix(UNLISTED_DIR) {
+            Some(name) => dir.join(name.trim_start_matches('/')),
+            None => dir.join(UNLISTED_DIR).join(name),
+        }
+    }
+}
+
+impl Entry {
+    /// The files of its packages.
+    pub fn files(&self, catalog: &CatalogId) -> Vec<PackageFile> {
+        let dir = catalog.package_dir();
+        let dir = if self.status.is_listed() { dir } else { dir.join(UNLISTED_DIR) };
+        let file = |name: String, platform: Option<&Platform>, sha256, size| PackageFile {
+            catalog: catalog.clone(),
+            entry: self.id(),
+            platform: platform.cloned(),
+            path: dir.join(name),
+            sha256,
+            size,
+        };
+        match (catalog, &self.contents) {
+            (CatalogId::Provider(addr), Contents::Provider(release)) => {
+                let packages = release.packages.iter().map(|(platform, it)| {
+                    let (addr, version) = (addr.clone(), release.version.clone());
+                    let id = PackageId { addr, version, platform: platform.clone() };
+                    file(archive_name(&id), Some(platform), it.sha256, it.size)
+                });
+                packages.collect()
+            }
+            (_, Contents::Provider(_)) => Vec::new(),
+            (_, Contents::Module(release)) => {
+                let name = format!("{}/{MODULE_ARCHIVE}", release.version);
+                Vec::from_iter(
+                    release.package.as_ref().map(|it| file(name, None, it.sha256, it.size)),
+                )
+            }
+            (_, Contents::Repository(repository)) => {
+                let bundles = repository.bundles.iter();
+                bundles
+                    .map(|it| file(format!("{}.bundle", it.sha256), None, it.sha256, it.size))
+                    .collect()
+            }
+            (_, Contents::Archive(archive)) => {
+                let it = &archive.package;
+                vec![file(format!("{}.bin", it.sha256), None, it.sha256, it.size)]
+            }
+        }
+    }
+}
+
+/// The path of a listed provider package.
+pub fn provider_archive(id: &PackageId) -> MirrorPath {
+    CatalogId::Provider(id.addr.clone()).package_dir().join(archive_name(id))
+}
+
+/// The directory of a provider package in the unpacked layout of a filesystem mirror.
+pub fn unpacked_provider(id: &PackageId) -> MirrorPath {
+    CatalogId::Provider(id.addr.clone()).package_dir().join(&id.version).join(&id.platform)
+}
+
+/// The path of a provider package below [`CatalogId::package_dir`].
+pub(super) fn archive_name(id: &PackageId) -> String {
+    let version = id.version.to_string();
+    if version.chars().any(char::is_uppercase) {
+        format!("{version}/{}", id.archive_name())
+    } else {
+        id.archive_name()
+    }
+}
+
+/// The name of a version's SHA256SUMS document. That of its signature adds `.sig`.
+pub(super) fn shasums_name(addr: &ProviderAddr, version: &impl fmt::Display) -> String {
+    format!("terraform-provider-{}_{version}_SHA256SUMS", addr.ty())
+}

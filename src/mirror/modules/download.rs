@@ -1,0 +1,207 @@
+//! Turns the package at an origin into one file for a mirror.
+//!
+//! An archive keeps its bytes. Everything else is packed as a zip archive that all tools can unpack:
+//! the versions of registries, directories in buckets, OCI artifacts, and what a server redirects to.
+
+use std::path::Path;
+
+use crate::address::{ModuleAddr, PackageDir, RemoteModule};
+use crate::archive::{check_size, pack_module};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs;
+use crate::fs::{RootedPath, run_blocking};
+use crate::hash::PackageIdentity;
+use crate::http::SpecifiedBy;
+use crate::mirror::catalog::{Archive, ModulePackage, ModuleRelease};
+use crate::mirror::git::repair_repository;
+use crate::mirror::{
+    CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, PackageFile, StagedFile,
+};
+use crate::module::{
+    DownloadedModule, FetchedModule, ModuleFetchError, ModuleInstallError, ModulePackageSource,
+    ModuleResolver, ScratchDir, Subdir, find_subdir, is_archive,
+};
+use crate::registry::SpecifiedModule;
+use crate::secret::redact_known_secrets;
+use crate::version::ModuleVersion;
+
+/// A package that is ready to be stored.
+pub(super) struct Download {
+    pub file: StagedFile,
+    pub contents: Contents,
+    pub files: DownloadedModule,
+    /// The module's directory in the package, according to the registry.
+    pub prefix: PackageDir,
+}
+
+/// Downloads packages for one catalog of a mirror into an empty directory.
+pub(super) struct Downloader<'d> {
+    pub origins: &'d ModuleResolver,
+    pub mirror: &'d Mirror,
+    pub catalog: &'d CatalogId,
+    pub dir: &'d RootedPath,
+}
+
+impl Downloader<'_> {
+    pub(super) async fn release(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<Download, ModuleInstallError> {
+        let (origin, prefix) = self.origins.locate(addr, version).await?;
+        let files = self.fetch(&origin).await?;
+        let (files, prefix) = run_blocking(move || resolve_prefix(files, prefix)).await?;
+        let (file, mut package) = self.pack(&files, &format!("module `{addr}` {version}")).await?;
+        package.subdir = (!prefix.is_root()).then(|| prefix.to_string());
+        let contents = Contents::Module(ModuleRelease {
+            version: version.normalized(),
+            package: Some(package),
+        });
+        Ok(Download { file, contents, files, prefix })
+    }
+
+    pub(super) async fn archive(
+        &self,
+        module: &SpecifiedModule,
+    ) -> Result<Download, ModuleInstallError> {
+        let source = redact_known_secrets(&module.module.redacted());
+        let has_bytes =
+            module.module.getter() != "oci" && is_archive(&module.module, self.origins.tool());
+        let (files, (file, package)) = if has_bytes && self.origins.mirror.is_none() {
+            let (files, file) = self.fetch_archive(module).await?;
+            let package = describe(&file, &files.identity);
+            (files, (file, package))
+        } else {
+            let files = self.fetch(&ModulePackageSource::Source(module.clone())).await?;
+            let packed = self.pack(&files, &format!("`{source}`")).await?;
+            (files, packed)
+        };
+        let contents = Contents::Archive(Archive { source, package });
+        Ok(Download { file, contents, files, prefix: PackageDir::root() })
+    }
+
+    async fn fetch(
+        &self,
+        origin: &ModulePackageSource,
+    ) -> Result<DownloadedModule, ModuleInstallError> {
+        let FetchedModule::Files(identity) = self.origins.fetch(origin, self.dir).await? else {
+            return Err(ModuleFetchError::local_path_in_download().into());
+        };
+        let dir = self.dir.unchecked().to_owned();
+        run_blocking(move || check_size(&dir)).await?;
+        Ok(DownloadedModule::new(identity, self.dir.unchecked().to_owned()))
+    }
+
+    async fn fetch_archive(
+        &self,
+        module: &SpecifiedModule,
+    ) -> Result<(DownloadedModule, StagedFile), ModuleInstallError> {
+        let (getter, dir) = (self.origins.getter.clone(), self.dir.clone());
+        let (archive, digest) = getter.fetch_archive(module, &dir).await?;
+        let (source, path) = (module.module.clone(), archive.path().to_owned());
+        run_blocking(move || getter.unpack(&source, &path, &dir)).await?;
+        let file = StagedFile::copy(self.mirror, self.catalog, archive.path()).await?;
+        archive.discard();
+        let files = DownloadedModule::new(
+            PackageIdentity::Archive(digest),
+            self.dir.unchecked().to_owned(),
+        );
+        Ok((files, file))
+    }
+
+    async fn pack(
+        &self,
+        files: &DownloadedModule,
+        label: &str,
+    ) -> Result<(StagedFile, ModulePackage), Diagnostic> {
+        let (dir, limits) = (files.root_dir.clone(), self.origins.getter.limits);
+        let archive = fs::TempFile::create_beside(self.dir)?;
+        let pack = move || pack_module(&dir, archive.file(), limits).map(|links| (archive, links));
+        let (archive, links) = run_blocking(pack).await?;
+        for name in links {
+            tracing::warn!(
+                "{label}: the link `{name}` leads out of the module or in a circle; the mirror stores it as a text file"
+            );
+        }
+        let file = StagedFile::copy(self.mirror, self.catalog, archive.path()).await?;
+        let package = describe(&file, &files.identity);
+        Ok((file, package))
+    }
+}
+
+fn describe(file: &StagedFile, origin: &PackageIdentity) -> ModulePackage {
+    let (commit, archive) = match origin {
+        PackageIdentity::Commit(commit) => (Some(commit.clone()), None),
+        PackageIdentity::Archive(digest) => (None, Some(*digest).filter(|it| *it != file.sha256)),
+        PackageIdentity::Directory => (None, None),
+    };
+    ModulePackage { sha256: file.sha256, size: file.size, subdir: None, commit, archive }
+}
+
+/// The part of a package that is kept, and the module's directory in it. If the registry sends a
+/// pattern, only the matching directory is kept, since the tools no longer understand patterns
+/// (facts/modules 2.3, 6.4). A plain directory is kept with its neighbours, which the module may call.
+fn resolve_prefix(
+    files: DownloadedModule,
+    prefix: PackageDir,
+) -> Result<(DownloadedModule, PackageDir), ModuleFetchError> {
+    let dir = &files.root_dir;
+    if prefix.is_pattern() && !prefix.to_path(dir).is_dir() {
+        let part = find_subdir(dir, &prefix)?.to_path(dir);
+        return Ok((DownloadedModule::new(files.identity, part), PackageDir::root()));
+    }
+    let prefix = Subdir::Literal(prefix).find(dir)?;
+    Ok((files, prefix))
+}
+
+/// Fetches a missing or damaged package from its origin again. Never accepts other bytes than its
+/// catalog names, except that a repository gets a new bundle with the same objects.
+pub(crate) async fn repair_module(
+    origins: &ModuleResolver,
+    mirror: &Mirror,
+    temporary: &Path,
+    file: &PackageFile,
+) -> Result<(), Diagnostic> {
+    let mut snapshot = mirror.read(&file.catalog).await?;
+    let catalog = snapshot.catalog.clone();
+    let has_file = |it: &&Entry| it.files(&catalog.id).iter().any(|it| it.sha256 == file.sha256);
+    let Some(entry) = catalog.get(&file.entry).filter(has_file) else { return Ok(()) };
+    let scratch = ScratchDir::new(temporary);
+    let dir = scratch.next_path().await?;
+    fs::create_dir_all(&dir)?;
+    let downloader = Downloader { origins, mirror, catalog: &catalog.id, dir: &dir };
+    let download = match (&catalog.id, &file.entry, &entry.contents) {
+        (CatalogId::Module(addr), EntryId::Module(version), _) => {
+            downloader.release(addr, version).await?
+        }
+        (_, _, Contents::Archive(archive)) => {
+            downloader.archive(&recorded_source(archive, origins)?).await?
+        }
+        (_, _, Contents::Repository(_)) => {
+            return repair_repository(&origins.getter.git, mirror, &mut snapshot).await;
+        }
+        (_, _, Contents::Provider(_) | Contents::Module(_)) => return Ok(()),
+    };
+    if download.file.sha256 != file.sha256 {
+        let (name, got, expected) = (catalog.entry_name(entry), download.file.sha256, file.sha256);
+        return Err(ExitCode::Verification
+            .error(format!("{name} has changed at its origin: its SHA-256 is {got}, not {expected}"))
+            .hint("ask the publisher why; to accept the new package, run `provender mirror --replace`"));
+    }
+    download.file.put(mirror, &catalog.id, entry, Overwrite::Replace).await
+}
+
+/// The source of an archive, which a third party may have named (promise 6).
+fn recorded_source(
+    archive: &Archive,
+    origins: &ModuleResolver,
+) -> Result<SpecifiedModule, Diagnostic> {
+    let module = RemoteModule::parse_url(&archive.source, origins.tool()).ok();
+    let module = module.filter(|it| !it.is_local_path() && !archive.source.contains("***"));
+    let module = module.ok_or_else(|| {
+        ExitCode::NotFound
+            .error(format!("the mirror does not know the whole URL of `{}`", archive.source))
+            .hint("delete the damaged file, and mirror the module again")
+    })?;
+    Ok(SpecifiedModule { module, specified_by: SpecifiedBy::ThirdParty })
+}

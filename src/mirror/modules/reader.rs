@@ -1,0 +1,190 @@
+//! Reads module packages from a mirror, which may be somebody else's.
+
+use std::io::Read as _;
+use std::path::Path;
+
+use url::Url;
+
+use crate::address::{RemoteModule, encode_pairs, query_pairs, split_query};
+use crate::archive::{ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::{DiskError, RootedPath, open_file, run_blocking};
+use crate::git::{GitCheckout, GitSource, no_such_ref_error, source_errors};
+use crate::hash::{PackageIdentity, Sha256Digest};
+use crate::mirror::catalog::ModulePackage;
+use crate::mirror::git::{RepositoryCopies, RepositoryCopy, source_id};
+use crate::mirror::{Catalog, CatalogId, Contents, EntryId, Mirror, PackageFile, Snapshot};
+use crate::module::{ModuleFetchError, ModuleFetcher, verify_checksum};
+use crate::registry::SpecifiedModule;
+
+/// The query keys that do not choose the package: those for the tools, and credentials for S3.
+const IGNORED_KEYS: [&str; 7] = [
+    "archive",
+    "checksum",
+    "filename",
+    "terraform-get",
+    "aws_access_key_id",
+    "aws_access_key_secret",
+    "aws_access_token",
+];
+
+/// The catalog of a source that is not a repository. The user in `url` counts, since another user may
+/// get another package, but the password does not.
+pub(crate) fn archive_id(url: &str) -> Option<CatalogId> {
+    let mut url = Url::parse(url).ok()?;
+    let mut pairs = query_pairs(url.query().unwrap_or_default())?;
+    pairs.retain(|(key, _)| !IGNORED_KEYS.contains(&key.as_str()));
+    pairs.sort_by(|a, b| a.0.cmp(&b.0));
+    url.set_query(Some(&*encode_pairs(&pairs)).filter(|query| !query.is_empty()));
+    url.set_password(None).ok()?;
+    Some(CatalogId::Archive(Sha256Digest::compute(url.as_str().as_bytes())))
+}
+
+/// Gets the packages of remote sources from a mirror instead of their servers.
+#[derive(Debug)]
+pub(crate) struct ModuleReader {
+    mirror: Mirror,
+    getter: ModuleFetcher,
+    copies: RepositoryCopies,
+}
+
+impl ModuleReader {
+    pub(crate) fn new(mirror: Mirror, getter: ModuleFetcher) -> Self {
+        Self { mirror, getter, copies: RepositoryCopies::default() }
+    }
+
+    /// Writes the package of `module` into the empty directory `dest`. Fails with exit code 12 if the
+    /// mirror does not list it, and with 10 if it is damaged.
+    pub(crate) async fn fetch_remote(
+        &self,
+        module: &SpecifiedModule,
+        dest: &RootedPath,
+    ) -> Result<PackageIdentity, Diagnostic> {
+        let source = &module.module;
+        if source.getter() == "git" {
+            return self.check_out(GitSource::from_module(module)?, dest).await;
+        }
+        let id = archive_id(source.url()).ok_or_else(source_errors::bad_url)?;
+        let snapshot = self.read_listed(&id, &source.redacted()).await?;
+        let (package, file) = stored_package(&snapshot.catalog, &EntryId::Source)
+            .ok_or_else(|| self.not_mirrored(&source.redacted()))?;
+        unpack_checked(&self.mirror, &file, checksum(source)?, dest, self.getter.limits).await?;
+        Ok(package.identity())
+    }
+
+    async fn check_out(
+        &self,
+        source: GitSource,
+        dest: &RootedPath,
+    ) -> Result<PackageIdentity, Diagnostic> {
+        let mut checkout = GitCheckout::new(source, dest, self.getter.limits);
+        let mut identity = None;
+        while let Some(job) = checkout.next_job() {
+            let (id, name) = source_id(&job.source)?;
+            let mut slot = self.copies.lock(&id).await;
+            let Snapshot { catalog, .. } = self.read_listed(&id, &name).await?;
+            let copy = RepositoryCopy::open_in(&mut slot, &self.getter.git, &self.mirror, &catalog)
+                .await?;
+            let commit = copy.find_commit(&job.source).await?.ok_or_else(|| {
+                Diagnostic::from(no_such_ref_error(&job.source))
+                    .hint_first("if it is new, update the mirror with `provender mirror`")
+            })?;
+            checkout.check_out(&job, copy.repository(), &commit).await?;
+            identity.get_or_insert(PackageIdentity::Commit(commit));
+        }
+        identity.ok_or_else(source_errors::bad_url)
+    }
+
+    async fn read_listed(&self, id: &CatalogId, name: &str) -> Result<Snapshot, Diagnostic> {
+        let snapshot = self.mirror.read(id).await?;
+        let is_listed =
+            snapshot.catalog.get(&EntryId::Source).is_some_and(|it| it.status.is_listed());
+        if is_listed { Ok(snapshot) } else { Err(self.not_mirrored(name)) }
+    }
+
+    fn not_mirrored(&self, name: &str) -> Diagnostic {
+        ExitCode::NotFound
+            .error(format!(
+                "the mirror `{}` does not have `{name}`",
+                self.mirror.backend().location()
+            ))
+            .hint("add it with `provender mirror --root DIR`")
+    }
+}
+
+/// The package of a registry version or an archive, and its file.
+pub(crate) fn stored_package<'c>(
+    catalog: &'c Catalog,
+    id: &EntryId,
+) -> Option<(&'c ModulePackage, PackageFile)> {
+    let entry = catalog.get(id)?;
+    let package = match &entry.contents {
+        Contents::Module(release) => release.package.as_ref()?,
+        Contents::Archive(archive) => &archive.package,
+        Contents::Provider(_) | Contents::Repository(_) => return None,
+    };
+    Some((package, entry.files(&catalog.id).pop()?))
+}
+
+/// The digest in the `checksum` of a source. A checksum file is only read from the origin.
+pub(super) fn checksum(source: &RemoteModule) -> Result<Option<ModuleChecksum>, Diagnostic> {
+    let pairs = query_pairs(split_query(source.url()).1).unwrap_or_default();
+    let text = pairs.iter().find(|(key, _)| key == "checksum");
+    Ok(match text.map(|(_, text)| ChecksumSource::parse(text)).transpose()? {
+        Some(ChecksumSource::Digest(checksum)) => Some(checksum),
+        Some(ChecksumSource::File(_)) | None => None,
+    })
+}
+
+/// Verifies the file of a registry version or an archive, and unpacks it into the empty directory
+/// `dest`.
+pub(crate) async fn unpack_package(
+    mirror: &Mirror,
+    file: &PackageFile,
+    dest: &RootedPath,
+    limits: ModuleLimits,
+) -> Result<(), Diagnostic> {
+    unpack_checked(mirror, file, None, dest, limits).await
+}
+
+pub(super) async fn unpack_checked(
+    mirror: &Mirror,
+    file: &PackageFile,
+    checksum: Option<ModuleChecksum>,
+    dest: &RootedPath,
+    limits: ModuleLimits,
+) -> Result<(), Diagnostic> {
+    let (archive, dest) = (mirror.fetch_verified(file).await?, dest.clone());
+    let unpack = move || -> Result<(), ModuleFetchError> {
+        verify_checksum(&archive, checksum.as_ref())?;
+        Ok(unpack_module(&archive, detect_format(&archive)?, &dest, limits)?)
+    };
+    Ok(run_blocking(unpack).await?)
+}
+
+/// Only a zip archive may start with anything.
+fn detect_format(path: &Path) -> Result<ModuleFormat, DiskError> {
+    let mut start = Vec::new();
+    let read = open_file(path).and_then(|file| file.take(6).read_to_end(&mut start));
+    read.map_err(DiskError::wrap("read", path))?;
+    Ok(ModuleFormat::from_magic_bytes(&start).unwrap_or(ModuleFormat::Zip))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn urls_share_a_catalog_if_a_server_cannot_tell_them_apart() {
+        for (other, is_same) in [
+            ("https://me@H.example:443/m?b=2&a=1", true),
+            ("https://me:secret@h.example/m?a=1&b=2&archive=zip&checksum=md5:00", true),
+            ("https://you@h.example/m?a=1&b=2", false),
+            ("https://me@h.example/m?a=1&b=3", false),
+            ("http://me@h.example/m?a=1&b=2", false),
+        ] {
+            let id = archive_id("https://me@h.example/m?a=1&b=2");
+            assert_eq!(archive_id(other) == id, is_same, "{other}");
+        }
+    }
+}

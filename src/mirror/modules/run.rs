@@ -1,0 +1,452 @@
+//! Mirrors modules: walks all trees level by level, and handles each package once.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+
+use crate::address::{ModuleAddr, ModuleSource};
+use crate::diagnostic::{Diagnostic, Location};
+use crate::fs::run_blocking;
+use crate::lockfile::LockedModule;
+use crate::mirror::modules::expected::ExpectedModule;
+use crate::mirror::modules::reader::stored_package;
+use crate::mirror::modules::request::{
+    Dependencies, MirrorModulesRequest, ModuleMirrorRequirement,
+};
+use crate::mirror::modules::tree::{MirrorTree, Start};
+use crate::mirror::modules::writer::{ModuleWriter, StoredPackage};
+use crate::mirror::{CatalogId, Entry, EntryId, Mirror, Status};
+use crate::module::{
+    MirroredVersions, ModuleFetchError, ModuleInstallError, ModuleJob, ModulePackage,
+    ModuleResolver, ModuleVisitor, OfflineVersions, ResolvedModuleJob, Subdir,
+    module_versions_error, visit_modules,
+};
+use crate::project::Completeness;
+use crate::provider::{ProviderRequirement, ReleasePolicy, VersionLimit};
+use crate::report::{Action, ModuleOutcome, Reporter, SilentReporter, WriteMode};
+use crate::settings::ReleaseRules;
+use crate::version::{LatestVersions, ModuleConstraints, ModuleVersion};
+
+/// The results of a run.
+pub(crate) struct MirroredModules {
+    /// One for each package.
+    pub outcomes: Vec<ModuleOutcome>,
+    /// The failures that belong to no package, such as root modules that cannot be read.
+    pub failures: Vec<Diagnostic>,
+    /// What the modules and root modules require.
+    pub providers: Vec<ProviderRequirement>,
+    /// The entries that the modules need.
+    pub entries: BTreeSet<(CatalogId, EntryId)>,
+    /// Whether every module could be read.
+    pub completeness: Completeness,
+}
+
+/// Adds modules, and everything that they call, to the mirror.
+pub(crate) async fn mirror_modules(
+    origins: &ModuleResolver,
+    mirror: &Mirror,
+    reporter: &dyn Reporter,
+    request: &MirrorModulesRequest,
+) -> MirroredModules {
+    let is_offered = |status: &Status| status.is_listed() || status.is_pruned();
+    add_modules(origins, &StoredVersions { mirror, is_offered }, reporter, request).await
+}
+
+async fn add_modules(
+    origins: &ModuleResolver,
+    versions: &StoredVersions<'_>,
+    reporter: &dyn Reporter,
+    request: &MirrorModulesRequest,
+) -> MirroredModules {
+    let mirror = versions.mirror;
+    let mut run = ModuleMirrorRun {
+        writer: ModuleWriter::new(origins, mirror, request),
+        origins,
+        versions,
+        reporter,
+        request,
+        trees: Vec::new(),
+        failures: Vec::new(),
+        done: Mutex::default(),
+        outcomes: Vec::new(),
+        entries: BTreeSet::new(),
+        widened: BTreeSet::new(),
+    };
+    run.start().await;
+    Box::pin(visit_modules(&mut run, origins, OfflineVersions::Mirror(versions), request.jobs))
+        .await;
+    run.finish()
+}
+
+/// Finds what a request needs from the modules in the mirror. Makes no requests and writes nothing.
+pub(crate) async fn needed_modules(
+    mirror: &Mirror,
+    rules: &ReleaseRules,
+    mut request: MirrorModulesRequest,
+) -> MirroredModules {
+    request.effect = WriteMode::DryRun;
+    let origins = offline_resolver(rules, &request);
+    let versions = StoredVersions { mirror, is_offered: Status::is_listed };
+    let listed = Box::pin(add_modules(&origins, &versions, &SilentReporter, &request)).await;
+    if listed.failures.is_empty() && listed.outcomes.iter().all(|it| it.error.is_none()) {
+        return listed;
+    }
+    // A call that only pruned versions match keeps their files.
+    let origins = offline_resolver(rules, &request);
+    let mut all = Box::pin(mirror_modules(&origins, mirror, &SilentReporter, &request)).await;
+    all.entries.extend(listed.entries);
+    all.providers.extend(listed.providers);
+    all
+}
+
+fn offline_resolver(rules: &ReleaseRules, request: &MirrorModulesRequest) -> ModuleResolver {
+    let mut origins = ModuleResolver::offline(request.tool);
+    origins.getter.git.temp_dir.clone_from(&request.temporary);
+    // Clients can select what the mirror lists, whatever its age.
+    origins.policy = Arc::new(ReleasePolicy::new(rules.without_age_limits()));
+    origins.policy.hide_warnings();
+    origins
+}
+
+/// The versions in a mirror that a run without access to registries can select.
+struct StoredVersions<'m> {
+    mirror: &'m Mirror,
+    is_offered: fn(&Status) -> bool,
+}
+
+/// What happened to a package.
+#[derive(Clone)]
+enum PackageState {
+    /// It is in the mirror.
+    Present(Arc<StoredPackage>),
+    /// It would be fetched, or has failed. One of its calls reports that.
+    Missing,
+}
+
+/// The module of a call.
+struct MirroredCall {
+    package: PackageState,
+    subdir: Subdir,
+    /// The result for the package, which only one of its calls has.
+    outcome: Option<ModuleOutcome>,
+}
+
+struct ModuleMirrorRun<'r> {
+    writer: ModuleWriter<'r>,
+    origins: &'r ModuleResolver,
+    versions: &'r StoredVersions<'r>,
+    reporter: &'r dyn Reporter,
+    request: &'r MirrorModulesRequest,
+    trees: Vec<MirrorTree>,
+    failures: Vec<Diagnostic>,
+    /// By name.
+    done: Mutex<BTreeMap<String, PackageState>>,
+    outcomes: Vec<ModuleOutcome>,
+    entries: BTreeSet<(CatalogId, EntryId)>,
+    /// Modules for which further versions have been requested.
+    widened: BTreeSet<(ModuleAddr, String)>,
+}
+
+impl ModuleMirrorRun<'_> {
+    async fn start(&mut self) {
+        for root in &self.request.roots {
+            match MirrorTree::for_root(root.clone(), self.request.options) {
+                Ok(tree) => self.trees.push(tree),
+                Err(error) => self.failures.push(error),
+            }
+        }
+        for ModuleMirrorRequirement { request: module, options } in &self.request.modules {
+            let constraints = module.constraints.clone().unwrap_or_default();
+            match self.versions(&module.addr, &constraints, *options).await {
+                Ok(versions) => self.add_versions(&module.addr, versions, None),
+                Err(source) => self.failures.push(module_versions_error(&module.addr, source)),
+            }
+        }
+    }
+
+    fn finish(self) -> MirroredModules {
+        let Self { writer, origins, request, trees, mut failures, mut outcomes, entries, .. } =
+            self;
+        origins.trust_hosts(trees.iter().flat_map(|tree| tree.walk.first_party_hosts()));
+        let is_complete = trees.iter().all(|tree| tree.completeness == Completeness::Complete);
+        let mut providers = Vec::new();
+        for mut tree in trees {
+            writer.scratch.redact_paths(&mut tree.walk);
+            match tree.into_requirements(request.options, &mut failures) {
+                Ok(requirements) => providers.extend(requirements),
+                Err(error) => failures.push(error),
+            }
+        }
+        outcomes
+            .sort_by(|a, b| (&a.source, &a.version, &a.key).cmp(&(&b.source, &b.version, &b.key)));
+        let completeness =
+            if is_complete { Completeness::Complete } else { Completeness::ModulesMissing };
+        MirroredModules { outcomes, failures, providers, entries, completeness }
+    }
+
+    fn add_versions(
+        &mut self,
+        addr: &ModuleAddr,
+        versions: Vec<ModuleVersion>,
+        by: Option<&String>,
+    ) {
+        for version in versions {
+            let mut tree = MirrorTree::for_version(addr, version, self.request.tool);
+            tree.required_by = by.cloned();
+            self.trees.push(tree);
+        }
+    }
+
+    /// The requested versions of a module, newest first.
+    async fn versions(
+        &self,
+        addr: &ModuleAddr,
+        constraints: &ModuleConstraints,
+        options: VersionLimit,
+    ) -> Result<Vec<ModuleVersion>, ModuleInstallError> {
+        let latest = match options {
+            VersionLimit::Default => LatestVersions::ONE,
+            VersionLimit::Latest(latest) => latest,
+        };
+        let origins = self.origins;
+        let offline = OfflineVersions::Mirror(self.versions);
+        let offered = origins.available_versions(addr, offline).await?;
+        let how = (latest, self.request.prereleases);
+        let chosen = origins.select_latest(addr, constraints, how, &offered, None).await?;
+        let versions = chosen.into_versions(origins.policy.warnings())?;
+        if versions.is_empty() {
+            // Returns the same error as for a call.
+            origins.select_version(addr, Some(constraints), offline, None).await?;
+        }
+        Ok(versions)
+    }
+
+    fn locked(&self, wanted: &ModuleJob) -> Option<&LockedModule> {
+        self.trees[wanted.tree_index].locked(&wanted.call, wanted.version.as_ref())
+    }
+
+    /// Adds further versions of the modules that root modules call, if more than one is requested.
+    async fn widen(&mut self, wanted: &ModuleJob) {
+        let (ModuleSource::Registry(module), Start::Root(_), Some(selected)) =
+            (&wanted.call.source, &self.trees[wanted.tree_index].start, &wanted.version)
+        else {
+            return;
+        };
+        let constraints = wanted.call.constraints.clone().unwrap_or_default();
+        let key = (module.addr.clone(), constraints.to_string());
+        if self.request.options != VersionLimit::Default
+            && self.widened.insert(key)
+            && let Ok(mut versions) =
+                self.versions(&module.addr, &constraints, self.request.options).await
+        {
+            versions.retain(|version| version != selected);
+            let by = self.trees[wanted.tree_index].required_by.clone();
+            self.add_versions(&module.addr, versions, by.as_ref());
+        }
+    }
+
+    /// Adds a new package to the mirror.
+    async fn add(
+        &self,
+        calls: Vec<ResolvedModuleJob>,
+    ) -> Vec<(ModuleJob, Result<MirroredCall, ModuleInstallError>)> {
+        let (state, mut outcome, mut failure) = match self.obtain_one(&calls).await {
+            Ok(Some(stored)) => {
+                let outcome = self.outcome(&calls[0], stored.action);
+                (PackageState::Present(Arc::new(stored)), Some(outcome), None)
+            }
+            Ok(None) => {
+                (PackageState::Missing, Some(self.outcome(&calls[0], Action::WouldFetch)), None)
+            }
+            Err(error) => (PackageState::Missing, None, Some((self.blamed(&calls, &error), error))),
+        };
+        self.done.lock().insert(calls[0].package.key(), state.clone());
+        let results = calls.into_iter().enumerate().map(
+            |(number, ResolvedModuleJob { job: wanted, subdir, .. })| {
+                if let Some((_, error)) = failure.take_if(|(blamed, _)| *blamed == number) {
+                    return (wanted, Err(error));
+                }
+                let package = state.clone();
+                (wanted, Ok(MirroredCall { package, subdir, outcome: outcome.take() }))
+            },
+        );
+        results.collect()
+    }
+
+    /// The number of the call to report an error with: the one whose lock entry rejects the
+    /// package, or else the first.
+    fn blamed(&self, calls: &[ResolvedModuleJob], error: &ModuleInstallError) -> usize {
+        let refused = error.mismatch().map(|mismatch| &mismatch.locked);
+        let is_refused =
+            |it: &ResolvedModuleJob| refused.is_some() && self.locked(&it.job) == refused;
+        calls.iter().position(is_refused).unwrap_or_default()
+    }
+
+    async fn obtain_one(
+        &self,
+        calls: &[ResolvedModuleJob],
+    ) -> Result<Option<StoredPackage>, ModuleInstallError> {
+        let locked = calls.iter().filter_map(|it| self.locked(&it.job));
+        let stored =
+            self.writer.add(&calls[0].package, &ExpectedModule(locked.cloned().collect())).await?;
+        let (label, action) = (self.label(&calls[0].job), stored.as_ref().map(|it| it.action));
+        if action == Some(Action::Mirrored) {
+            self.reporter.note(&format!("mirrored {label}"));
+        } else if action == Some(Action::Skipped) && self.request.effect == WriteMode::Write {
+            tracing::warn!(
+                "{label} is on a local disk and is not mirrored; clients need it at the same path"
+            );
+        }
+        Ok(stored)
+    }
+
+    fn outcome(&self, resolved: &ResolvedModuleJob, action: Action) -> ModuleOutcome {
+        let source = match &resolved.package {
+            ModulePackage::Release(addr, _) => addr.to_string(),
+            ModulePackage::Remote(module) => module.module.redacted(),
+        };
+        let ModuleJob { tree_index: tree, call, version, .. } = &resolved.job;
+        let key = self.trees[*tree].display_key(&call.key);
+        ModuleOutcome::new(key, source, version.as_ref(), action)
+    }
+
+    /// Passes the module's directory to the tree, or gives up the call if its package failed.
+    async fn record_module(
+        &mut self,
+        wanted: &ModuleJob,
+        package: PackageState,
+        subdir: &Subdir,
+    ) -> Result<(), ModuleFetchError> {
+        let ModuleJob { tree_index: tree, call, version, .. } = wanted;
+        let tree = &mut self.trees[*tree];
+        let PackageState::Present(stored) = package else {
+            tree.abandon(call);
+            return Ok(());
+        };
+        self.writer.request(&stored, tree.required_by.as_ref());
+        self.entries.extend(stored.entries.iter().cloned());
+        if self.request.dependencies == Dependencies::Exclude {
+            tree.walk.skip_call(&call.key);
+            return Ok(());
+        }
+        let (root, subdir) = (&stored.files.root_dir, subdir.with_prefix(&stored.prefix));
+        let dir = root.clone();
+        let found = run_blocking(move || subdir.find(&dir)).await?;
+        tree.record_module(call, root, &found.to_path(root), version.as_ref());
+        Ok(())
+    }
+
+    /// The name of a call in messages.
+    fn label(&self, wanted: &ModuleJob) -> String {
+        let ModuleJob { tree_index: tree, call, version, .. } = wanted;
+        let file = self.writer.scratch.display_path(&call.location.file);
+        let path = Location::new(file, call.location.line).to_string();
+        self.trees[*tree].label(call, version.as_ref(), &path)
+    }
+
+    fn fail(&mut self, wanted: &ModuleJob, source: ModuleInstallError) {
+        let error =
+            Diagnostic::from(source).context(format!("cannot mirror {}", self.label(wanted)));
+        let ModuleJob { tree_index: tree, call, version, .. } = wanted;
+        let tree = &mut self.trees[*tree];
+        tree.abandon(call);
+        let (key, version) = (tree.display_key(&call.key), version.as_ref());
+        let outcome = ModuleOutcome::new(key, call.source.redacted(), version, Action::Failed);
+        self.outcomes.push(outcome.failed(error));
+    }
+}
+
+impl ModuleVisitor for ModuleMirrorRun<'_> {
+    type Module = MirroredCall;
+    type Error = ModuleInstallError;
+
+    async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
+        self.failures.extend(self.writer.flush().await);
+        let mut wanted = Vec::new();
+        for (number, tree) in self.trees.iter_mut().enumerate() {
+            for call in tree.walk.advance() {
+                let version = tree.fixed_version(&call);
+                let previous = tree.previous(&call);
+                // All lock entries of a package are compared at once, before it is in the mirror.
+                wanted.push(ModuleJob {
+                    tree_index: number,
+                    version,
+                    previous,
+                    ..ModuleJob::new(call, None)
+                });
+            }
+        }
+        Some(wanted).filter(|wanted| !wanted.is_empty())
+    }
+
+    async fn fetch(
+        &self,
+        calls: Vec<ResolvedModuleJob>,
+    ) -> Vec<(ModuleJob, Result<MirroredCall, ModuleInstallError>)> {
+        let known = calls.first().and_then(|it| self.done.lock().get(&it.package.key()).cloned());
+        let Some(package) = known else {
+            return self.add(calls).await;
+        };
+        let mut results = Vec::new();
+        for ResolvedModuleJob { job: wanted, subdir, .. } in calls {
+            let compared = match &package {
+                PackageState::Present(obtained) => {
+                    let expected = ExpectedModule(Vec::from_iter(self.locked(&wanted).cloned()));
+                    expected.check(&obtained.files, &obtained.prefix).await
+                }
+                PackageState::Missing => Ok(()),
+            };
+            let package = package.clone();
+            let mirrored = compared.map(|()| MirroredCall { package, subdir, outcome: None });
+            results.push((wanted, mirrored));
+        }
+        results
+    }
+
+    async fn record(
+        &mut self,
+        wanted: ModuleJob,
+        result: Result<MirroredCall, ModuleInstallError>,
+    ) {
+        self.widen(&wanted).await;
+        let placed = match result {
+            Ok(MirroredCall { package, subdir, outcome }) => {
+                self.outcomes.extend(outcome);
+                self.record_module(&wanted, package, &subdir)
+                    .await
+                    .map_err(ModuleInstallError::from)
+            }
+            Err(error) => Err(error),
+        };
+        if let Err(error) = placed {
+            self.fail(&wanted, error);
+        }
+    }
+}
+
+impl MirroredVersions for StoredVersions<'_> {
+    fn mirrored_versions(
+        &self,
+        addr: ModuleAddr,
+    ) -> BoxFuture<'_, Result<Vec<ModuleVersion>, String>> {
+        Box::pin(async move {
+            let catalog = self
+                .mirror
+                .read(&CatalogId::Module(addr))
+                .await
+                .map_err(|it| it.to_string())?
+                .catalog;
+            let is_usable = |it: &&Entry| (self.is_offered)(&it.status);
+            let versions =
+                catalog.entries().filter(is_usable).filter_map(|entry| match entry.id() {
+                    EntryId::Module(version) => {
+                        stored_package(&catalog, &entry.id()).map(|_| version)
+                    }
+                    EntryId::Provider(_) | EntryId::Source => None,
+                });
+            Ok(versions.collect())
+        })
+    }
+}

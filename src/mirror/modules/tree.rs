@@ -1,0 +1,284 @@
+//! One tree of modules to mirror, which starts from a root module or from one version of a module.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use crate::address::{CallKey, ModuleAddr, ModuleSource, RegistryModule, Tool};
+use crate::configuration::{ModuleWalk, RootModule, UnresolvedCall};
+use crate::diagnostic::Diagnostic;
+use crate::fs::ReadRoot;
+use crate::http::SpecifiedBy;
+use crate::lockfile::{LockedModule, ModuleLock};
+use crate::mirror::providers::requirements_from_required;
+use crate::module::{find_lock_entry, read_module_lock, start_walk};
+use crate::project::{Completeness, requirements_with_state};
+use crate::provider::{ProviderRequirement, VersionLimit};
+use crate::report::Warnings;
+use crate::settings::display_path_in_repository;
+use crate::version::ModuleVersion;
+
+/// The directory in registries' packages with the modules that callers can use directly.
+const SUBMODULES: &str = "modules";
+
+/// A tree of modules to mirror.
+pub(super) struct MirrorTree {
+    pub(super) walk: ModuleWalk,
+    pub(super) start: Start,
+    pub(super) completeness: Completeness,
+    /// The first modules in the tree of a version, by their keys in the walk: the module itself,
+    /// then the modules in its package that callers can use directly.
+    seeds: BTreeMap<CallKey, RegistryModule>,
+    /// The module lock of the root module.
+    lock: Option<ModuleLock>,
+    options: VersionLimit,
+    /// The root module that needs the tree.
+    pub(super) required_by: Option<String>,
+}
+
+/// Where the tree starts.
+pub(super) enum Start {
+    /// The calls of a root module.
+    Root(Box<RootModule>),
+    /// A version of a module, with the modules in its package that callers can use directly.
+    Version(Box<ModuleAddr>, ModuleVersion),
+}
+
+impl MirrorTree {
+    /// The tree of a root module, at the locked versions unless an option asks for more.
+    pub(super) fn for_root(root: RootModule, options: VersionLimit) -> Result<Self, Diagnostic> {
+        let lock = read_module_lock(&root)?.filter(|_| root.is_first_party);
+        Ok(Self {
+            lock,
+            options,
+            required_by: Some(display_path_in_repository(&root.dir)),
+            walk: start_walk(&root)?,
+            start: Start::Root(Box::new(root)),
+            completeness: Completeness::Complete,
+            seeds: BTreeMap::new(),
+        })
+    }
+
+    pub(super) fn for_version(addr: &ModuleAddr, version: ModuleVersion, tool: Tool) -> Self {
+        let mut tree = Self {
+            walk: ModuleWalk::without_root(tool),
+            seeds: BTreeMap::new(),
+            start: Start::Version(Box::new(addr.clone()), version),
+            completeness: Completeness::Complete,
+            lock: None,
+            required_by: None,
+            options: VersionLimit::Default,
+        };
+        tree.seed(addr, "");
+        tree
+    }
+
+    /// Opens a call that is not in any configuration.
+    fn seed(&mut self, addr: &ModuleAddr, subdir: &str) -> CallKey {
+        let module = RegistryModule { addr: addr.clone(), subdir: subdir.to_owned() };
+        let call = UnresolvedCall::from_command_line(self.seeds.len(), module.clone(), None);
+        let key = call.key.clone();
+        self.seeds.insert(key.clone(), module);
+        self.walk.add_unresolved(call);
+        key
+    }
+
+    /// The module that the tree starts from, if `key` is its key.
+    fn start_of(&self, key: &str) -> Option<(&ModuleAddr, &ModuleVersion)> {
+        match &self.start {
+            Start::Version(addr, version) if key == CallKey::numbered(0).as_str() => {
+                Some((addr, version))
+            }
+            Start::Version(..) | Start::Root(_) => None,
+        }
+    }
+
+    /// The key for reports, which starts with the address of the tree's first module.
+    pub(super) fn display_key(&self, key: &str) -> String {
+        let first = key.split('.').next().unwrap_or(key);
+        match self.seeds.get(first) {
+            Some(module) => format!("{module}{}", &key[first.len()..]),
+            None => key.to_owned(),
+        }
+    }
+
+    /// The version of a call, if it must not be selected again: that of the tree's first module, or
+    /// the locked one.
+    pub(super) fn fixed_version(&self, call: &UnresolvedCall) -> Option<ModuleVersion> {
+        if let Some((_, version)) = self.start_of(&call.key) {
+            return Some(version.clone());
+        }
+        (self.options == VersionLimit::Default).then(|| self.previous(call))?
+    }
+
+    /// The version of a call in the module lock.
+    pub(super) fn previous(&self, call: &UnresolvedCall) -> Option<ModuleVersion> {
+        find_lock_entry(self.lock.as_ref()?, call)?.version.clone()
+    }
+
+    /// The lock entry of a call, if it has the selected version.
+    pub(super) fn locked(
+        &self,
+        call: &UnresolvedCall,
+        version: Option<&ModuleVersion>,
+    ) -> Option<&LockedModule> {
+        let locked = find_lock_entry(self.lock.as_ref()?, call)?;
+        (locked.version.as_ref() == version).then_some(locked)
+    }
+
+    /// Replaces the keys in the walk's failures by those for reports.
+    fn label_failures(&mut self) {
+        let mut failures = std::mem::take(&mut self.walk.failures);
+        for failure in &mut failures {
+            failure.key = self.display_key(&failure.key);
+        }
+        self.walk.failures = failures;
+    }
+
+    /// The name of a call in messages. `version` is the selected version, and `path` is the
+    /// position of the call.
+    pub(super) fn label(
+        &self,
+        call: &UnresolvedCall,
+        version: Option<&ModuleVersion>,
+        path: &str,
+    ) -> String {
+        if let Some((addr, version)) = self.start_of(&call.key) {
+            return format!("module `{addr}` {version}");
+        }
+        let shown = |version: &ModuleVersion| format!(" {version}");
+        let (source, version) = (call.source.redacted(), version.map(shown).unwrap_or_default());
+        match call.key.rsplit_once('.') {
+            // The position is in a fetched package, not in one of the user's files.
+            Some((caller, name)) if self.is_fetched(caller) => {
+                let (key, of) = match (&self.start, self.start_of(caller)) {
+                    (Start::Root(_), _) => (&*call.key, String::new()),
+                    (Start::Version(..), Some((_, version))) => (name, shown(version)),
+                    (Start::Version(..), None) => (name, String::new()),
+                };
+                let caller = self.display_key(caller);
+                format!("module `{key}` from `{source}`{version} ({path} in module `{caller}`{of})")
+            }
+            Some(_) | None => format!("module `{}` from `{source}`{version} ({path})", call.key),
+        }
+    }
+
+    /// Whether a module, or one that leads to it, is not local.
+    fn is_fetched(&self, key: &str) -> bool {
+        let is_prefix = |other: &str| {
+            let rest = key.strip_prefix(other);
+            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+        };
+        let mut above = self.walk.modules.iter().filter(|(key, _)| is_prefix(key));
+        above.any(|(_, module)| {
+            let source = module.source.as_ref();
+            source.is_some_and(|source| !matches!(source, ModuleSource::Local(_)))
+        })
+    }
+
+    /// Records that the module of a call is in `dir` of `package`. `version` is only set for
+    /// modules from registries. Blocks.
+    pub(super) fn record_module(
+        &mut self,
+        call: &UnresolvedCall,
+        package: &Path,
+        dir: &Path,
+        version: Option<&ModuleVersion>,
+    ) {
+        let text = dir.to_string_lossy();
+        let in_package = Some(package.to_owned());
+        self.walk.resolve_call(&call.key, in_package, text, version.cloned());
+        if let Some((addr, _)) = self.start_of(&call.key) {
+            let addr = addr.clone();
+            self.record_submodules(&addr, package, dir, version);
+        }
+    }
+
+    fn record_submodules(
+        &mut self,
+        addr: &ModuleAddr,
+        package: &Path,
+        dir: &Path,
+        version: Option<&ModuleVersion>,
+    ) {
+        let within = ReadRoot::new(package);
+        let Ok(submodules) = within.resolve(&dir.join(SUBMODULES)) else {
+            return;
+        };
+        let mut names = crate::fs::file_names(&submodules).unwrap_or_default();
+        names.sort_unstable();
+        for name in names.iter().filter(|name| !name.starts_with('.')) {
+            let dir = dir.join(SUBMODULES).join(name);
+            // A link to a local directory is not a module of the package.
+            if within.resolve(&dir).is_ok_and(|dir| dir.is_dir()) {
+                let key = self.seed(addr, &format!("{SUBMODULES}/{name}"));
+                let text = dir.to_string_lossy();
+                let in_package = Some(package.to_owned());
+                self.walk.resolve_call(&key, in_package, text, version.cloned());
+            }
+        }
+    }
+
+    /// The providers that the modules require. Adds the modules that cannot be read to `failures`.
+    pub(super) fn into_requirements(
+        mut self,
+        options: VersionLimit,
+        failures: &mut Vec<Diagnostic>,
+    ) -> Result<Vec<ProviderRequirement>, Diagnostic> {
+        self.label_failures();
+        let (module, version) = match self.start {
+            Start::Root(root) => {
+                let mut required =
+                    requirements_with_state(self.walk, self.completeness, &root, Warnings::Show)?;
+                failures.append(&mut required.failures);
+                return requirements_from_required(required, &root, options);
+            }
+            Start::Version(module, version) => (module, version),
+        };
+        let required = self.walk.requirements();
+        failures.extend(self.walk.failures.into_iter().map(Diagnostic::from));
+        let requirement = |(addr, constraints)| ProviderRequirement {
+            addr,
+            constraints,
+            choice: options.choice(),
+            previous: None,
+            locked: Vec::new(),
+            by: Some(format!("{module} {version}")),
+            host_by: SpecifiedBy::ThirdParty,
+        };
+        Ok(required.into_iter().map(requirement).collect())
+    }
+
+    /// Gives up a call. The reason is reported elsewhere.
+    pub(super) fn abandon(&mut self, call: &UnresolvedCall) {
+        self.walk.skip_call(&call.key);
+        self.completeness = Completeness::ModulesMissing;
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+    use std::fs;
+    use std::os::unix::fs::symlink;
+
+    #[test]
+    fn a_link_to_a_directory_of_this_machine_is_not_a_module_of_the_package() {
+        let dir = tempfile::tempdir().unwrap();
+        let package = dir.path().join("package");
+        for module in ["package/modules/real", "package/hidden", "own"] {
+            fs::create_dir_all(dir.path().join(module)).unwrap();
+            fs::write(dir.path().join(module).join("main.tf"), "").unwrap();
+        }
+        symlink("../../own", package.join("modules/away")).unwrap();
+        symlink("../hidden", package.join("modules/near")).unwrap();
+        let addr = ModuleAddr::parse("a/b/c", Tool::Terraform).unwrap();
+        let mut tree = MirrorTree::for_version(&addr, "1.0.0".parse().unwrap(), Tool::Terraform);
+        let call = tree.walk.advance().remove(0);
+        tree.record_module(&call, &package, &package, None);
+        assert!(tree.walk.advance().is_empty());
+        let found = tree.walk.modules.keys().map(|key| tree.display_key(key));
+        let module = "registry.terraform.io/a/b/c";
+        let expected = ["", "//modules/near", "//modules/real"].map(|it| format!("{module}{it}"));
+        assert_eq!(found.collect::<Vec<_>>(), expected);
+    }
+}

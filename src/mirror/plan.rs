@@ -1,0 +1,259 @@
+//! The difference between a catalog and the files that exist. This is the only answer to "is this
+//! mirror right?": `verify` fails unless the plan is empty, and every writer applies it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::hash::Sha256Digest;
+use crate::mirror::catalog::{Catalog, EntryId};
+use crate::mirror::index::{IndexFile, entry_files, is_download_response, list_files, list_paths};
+use crate::mirror::layout::{MirrorPath, PackageFile};
+
+/// The files in the directories of a catalog.
+pub type Observation = BTreeMap<MirrorPath, ObservedFile>;
+
+/// What is known of an existing file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ObservedFile {
+    /// In bytes.
+    pub size: u64,
+    /// `None` if the file was not read.
+    pub sha256: Option<Sha256Digest>,
+}
+
+/// The entries whose index files are compared by content. Those of the others are compared by size,
+/// and the lists of versions always by content.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum IndexCheck {
+    Entries(BTreeSet<EntryId>),
+    All,
+}
+
+/// An index file that has to be written.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct IndexChange {
+    /// `None` for the lists of versions.
+    pub entry: Option<EntryId>,
+    pub path: MirrorPath,
+    /// Whether the file exists with other content.
+    pub exists: bool,
+}
+
+/// What has to change so that the files agree with a catalog.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct MirrorPlan {
+    /// Packages of listed entries that do not exist. Only their origin has them.
+    pub missing: Vec<PackageFile>,
+    /// Packages with another size or digest, and what was observed.
+    pub damaged: Vec<(PackageFile, ObservedFile)>,
+    /// Packages that are at [`PackageFile::other_path`], because the status of their entry changed.
+    pub moves: Vec<PackageFile>,
+    /// Those of entries come before the lists that lead to them.
+    pub writes: Vec<IndexChange>,
+    /// Index files that must not exist.
+    pub deletes: Vec<MirrorPath>,
+    /// Files that the catalog does not explain. A writer leaves them: they may be another writer's.
+    pub strays: Vec<MirrorPath>,
+}
+
+impl IndexCheck {
+    pub fn includes(&self, entry: &EntryId) -> bool {
+        match self {
+            Self::Entries(entries) => entries.contains(entry),
+            Self::All => true,
+        }
+    }
+}
+
+impl MirrorPlan {
+    /// Compares a catalog with what was observed, by digest where one is known, else by size.
+    pub fn new(catalog: &Catalog, mut observed: Observation) -> Self {
+        let mut plan = Self::default();
+        for entry in catalog.entries() {
+            let is_listed = entry.status.is_listed();
+            for file in entry.files(&catalog.id) {
+                plan.compare_package(file, is_listed, &mut observed);
+            }
+            for file in entry_files(catalog, entry) {
+                if is_listed {
+                    plan.compare_index(Some(entry.id()), file, &mut observed);
+                } else {
+                    plan.deletes.extend(observed.remove_entry(&file.path).map(|(path, _)| path));
+                }
+            }
+        }
+        for file in list_files(catalog) {
+            plan.compare_index(None, file, &mut observed);
+        }
+        let lists = list_paths(&catalog.id).into_iter();
+        plan.deletes.extend(lists.filter(|path| observed.remove(path).is_some()));
+        // A replaced release may have lost platforms.
+        let (obsolete, strays): (Vec<_>, _) =
+            observed.into_keys().partition(|path| is_download_response(catalog, path));
+        plan.deletes.extend(obsolete);
+        plan.strays = strays;
+        plan
+    }
+
+    /// Whether the files agree with the catalog.
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Whether publishing the catalog would change nothing.
+    pub fn is_published(&self) -> bool {
+        self.moves.is_empty() && self.writes.is_empty() && self.deletes.is_empty()
+    }
+
+    fn compare_package(&mut self, file: PackageFile, is_listed: bool, observed: &mut Observation) {
+        let (here, elsewhere) = (observed.remove(&file.path), observed.remove(&file.other_path()));
+        if elsewhere.is_some() {
+            self.moves.push(file.clone());
+        }
+        match elsewhere.or(here) {
+            None if is_listed => self.missing.push(file),
+            Some(found)
+                if found.size != file.size || found.sha256.is_some_and(|it| it != file.sha256) =>
+            {
+                self.damaged.push((file, found));
+            }
+            None | Some(_) => {}
+        }
+    }
+
+    fn compare_index(
+        &mut self,
+        entry: Option<EntryId>,
+        file: IndexFile,
+        observed: &mut Observation,
+    ) {
+        let found = observed.remove(&file.path);
+        let is_current = found.is_some_and(|found| {
+            found.size == file.bytes.len() as u64
+                && found.sha256.is_none_or(|it| it == Sha256Digest::compute(&file.bytes))
+        });
+        if !is_current {
+            self.writes.push(IndexChange { entry, path: file.path, exists: found.is_some() });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::hash::PackageHash;
+    use crate::mirror::catalog::{Contents, Entry, ProviderPackage, ProviderRelease, Status};
+    use crate::signature::Verdict;
+
+    const DIR: &str = "example.com/acme/net/";
+    const ZIP: &str = "terraform-provider-net_1.0.0_linux_amd64.zip";
+    const PACKAGE: &[u8] = b"package";
+
+    /// One version with one package.
+    fn catalog(status: Status) -> Catalog {
+        let sha256 = Sha256Digest::compute(PACKAGE);
+        let package = ProviderPackage {
+            filename: ZIP.to_owned(),
+            sha256,
+            size: PACKAGE.len() as u64,
+            h1: PackageHash::h1(sha256),
+            verdict: Verdict::Checksum,
+        };
+        let mut release = ProviderRelease::new("1.0.0".parse().unwrap());
+        release.packages.insert("linux_amd64".parse().unwrap(), package);
+        let mut catalog = Catalog::new("providers/example.com/acme/net".parse().unwrap());
+        catalog.insert(Entry { status, ..Entry::new(Contents::Provider(release)) });
+        catalog
+    }
+
+    fn listed() -> Catalog {
+        catalog(Status::Listed)
+    }
+
+    fn denied() -> Catalog {
+        catalog(Status::Denied { reason: None })
+    }
+
+    fn observe(bytes: &[u8]) -> ObservedFile {
+        ObservedFile { size: bytes.len() as u64, sha256: Some(Sha256Digest::compute(bytes)) }
+    }
+
+    /// The files of a catalog that is published.
+    fn published(catalog: &Catalog) -> Observation {
+        let packages = catalog.entries().flat_map(|it| it.files(&catalog.id));
+        let listed = catalog.entries().filter(|it| it.status.is_listed());
+        let index = listed.flat_map(|it| entry_files(catalog, it)).chain(list_files(catalog));
+        let index = index.map(|it| (it.path, observe(&it.bytes)));
+        packages.map(|it| (it.path, observe(PACKAGE))).chain(index).collect()
+    }
+
+    fn describe(plan: &MirrorPlan) -> String {
+        let write = |it: &IndexChange| {
+            format!("{} {}", if it.exists { "replace" } else { "create" }, it.path)
+        };
+        let mut steps = Vec::new();
+        steps.extend(plan.missing.iter().map(|it| format!("missing {}", it.path)));
+        steps.extend(plan.damaged.iter().map(|(it, _)| format!("damaged {}", it.path)));
+        steps.extend(plan.moves.iter().map(|it| format!("move to {}", it.path)));
+        steps.extend(plan.writes.iter().map(write));
+        steps.extend(plan.deletes.iter().map(|it| format!("delete {it}")));
+        steps.extend(plan.strays.iter().map(|it| format!("stray {it}")));
+        steps.join(", ").replace(DIR, "").replace(ZIP, "ZIP")
+    }
+
+    #[test]
+    fn each_changed_file_gives_one_step() {
+        let unread = |size| Some(ObservedFile { size, sha256: None });
+        let unlisted = format!("unlisted/{ZIP}");
+        for (catalog, name, found, expected) in [
+            (listed(), ZIP, Some(observe(PACKAGE)), ""),
+            (listed(), ZIP, unread(7), ""),
+            (listed(), ZIP, unread(6), "damaged ZIP"),
+            (listed(), ZIP, Some(observe(b"packagf")), "damaged ZIP"),
+            (listed(), ZIP, None, "missing ZIP"),
+            (listed(), &unlisted, unread(7), "move to ZIP"),
+            (listed(), "1.0.0.json", None, "create 1.0.0.json"),
+            (listed(), "index.json", unread(1), "replace index.json"),
+            (listed(), "versions", unread(1), "delete versions"),
+            (listed(), "2.0.0.json", unread(1), "stray 2.0.0.json"),
+            (denied(), &unlisted, None, ""),
+            (denied(), &unlisted, unread(6), "damaged unlisted/ZIP"),
+            (denied(), "1.0.0.json", unread(1), "delete 1.0.0.json"),
+        ] {
+            let mut observed = published(&catalog);
+            let path = MirrorPath::new(&format!("{DIR}{name}")).unwrap();
+            observed.remove(&path);
+            observed.extend(found.map(|found| (path, found)));
+            let plan = MirrorPlan::new(&catalog, observed);
+            assert_eq!(describe(&plan), expected, "{name}: {found:?}");
+            assert_eq!(plan.is_empty(), expected.is_empty());
+        }
+    }
+
+    #[test]
+    fn an_index_file_of_the_right_size_is_compared_by_digest() {
+        let mut observed = published(&listed());
+        let path = MirrorPath::new(&format!("{DIR}1.0.0.json")).unwrap();
+        observed.get_mut(&path).unwrap().sha256 = Some(Sha256Digest::compute(b"other"));
+        assert_eq!(describe(&MirrorPlan::new(&listed(), observed)), "replace 1.0.0.json");
+    }
+
+    #[test]
+    fn a_new_status_moves_packages_and_writes_entries_before_lists() {
+        for (before, after, expected) in [
+            (
+                listed(),
+                denied(),
+                "move to unlisted/ZIP, replace catalog.json, create versions, delete 1.0.0.json, delete index.json",
+            ),
+            (
+                denied(),
+                listed(),
+                "move to ZIP, create 1.0.0.json, replace catalog.json, create index.json, delete versions",
+            ),
+        ] {
+            let plan = MirrorPlan::new(&after, published(&before));
+            assert_eq!(describe(&plan), expected);
+            assert!(!plan.is_published());
+        }
+    }
+}

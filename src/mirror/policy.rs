@@ -1,0 +1,408 @@
+//! What the rules of a project file do to a mirror, for providers and modules alike.
+//!
+//! The result is a [`Status`] in the catalog, so runs without the project file publish the same
+//! index files. A denied version stays denied until a rule allows it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use futures_util::TryStreamExt;
+use jiff::Timestamp;
+
+use crate::address::{ModuleAddr, ProviderAddr, Tool};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::catalog::{ModuleRelease, ProviderRelease};
+use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Snapshot, Status};
+use crate::provider::{ReleasePolicy, RetainedVersions};
+use crate::report::{Action, PolicyDecision, PolicyOutcome, Summary, WriteMode};
+use crate::settings::{
+    BlockReason, BlockedRelease, KnownProviders, ReleaseRules, Rule, RuleAction,
+};
+
+/// Applies the rules before and after a run of `mirror`.
+#[derive(Debug)]
+pub(crate) struct PolicyRun {
+    mirror: Mirror,
+    policy: Arc<ReleasePolicy>,
+    mode: WriteMode,
+    outcomes: BTreeSet<PolicyOutcome>,
+    /// Whether the rules deny all that the mirror lists. The run may add something that they allow.
+    is_postponed: bool,
+}
+
+impl PolicyRun {
+    /// Denies and allows the versions that the mirror has, so that clients lose a denied one before
+    /// anything is downloaded.
+    pub(crate) async fn start(
+        mirror: &Mirror,
+        policy: Arc<ReleasePolicy>,
+        mode: WriteMode,
+    ) -> Result<Self, Diagnostic> {
+        policy.hide_warnings();
+        let (mirror, outcomes) = (mirror.clone(), BTreeSet::new());
+        let mut run = Self { mirror, policy, mode, outcomes, is_postponed: false };
+        run.is_postponed = !run.apply_rules(false).await?;
+        Ok(run)
+    }
+
+    /// Stores which versions the run has skipped as denied or too new, and adds all decisions and
+    /// failures to `summary`.
+    pub(crate) async fn finish(mut self, summary: &mut Summary) {
+        let added = summary.count(Action::WouldFetch) + summary.count_modules(Action::WouldFetch);
+        if self.is_postponed {
+            match self.apply_rules(added > 0).await {
+                Ok(true) => {}
+                Ok(false) => return summary.failures.push(self.all_denied_error()),
+                Err(error) => summary.failures.push(error),
+            }
+        }
+        for (id, skipped) in self.skipped_versions(summary) {
+            summary.failures.extend(self.record_skipped(&id, &skipped).await.err());
+        }
+        summary.policy.append(&mut self.outcomes);
+    }
+
+    /// Returns `false`, and changes nothing, if clients would lose every provider and module.
+    async fn apply_rules(&mut self, mut is_any_left: bool) -> Result<bool, Diagnostic> {
+        let policy = Arc::clone(&self.policy);
+        if policy.rules.rules.is_empty() {
+            return Ok(true);
+        }
+        let (mut affected, mut was_any_listed) = (Vec::new(), false);
+        let mirror = self.mirror.clone();
+        let mut catalogs = mirror.read_all().await?;
+        while let Some(Snapshot { catalog, .. }) = catalogs.try_next().await? {
+            let mut after = Catalog::clone(&catalog);
+            apply_rules(&mut after, &policy.rules);
+            was_any_listed |= lists_a_version(&catalog);
+            is_any_left |= lists_a_version(&after);
+            // An interrupted run may have changed the catalog, but not the index files.
+            if catalog.entries().any(|it| find_rule(&catalog.id, &it.id(), &policy.rules).is_some())
+            {
+                affected.push(after.id);
+            }
+        }
+        if was_any_listed && !is_any_left {
+            return Ok(false);
+        }
+        for id in affected {
+            let mut snapshot = mirror.read(&id).await?;
+            self.change(&mut snapshot, |catalog| apply_rules(catalog, &policy.rules)).await?;
+        }
+        Ok(true)
+    }
+
+    /// The versions that selection has passed over. Catalogs with new packages are included, because
+    /// these may supersede a version that was held back.
+    fn skipped_versions(&self, summary: &Summary) -> BTreeMap<CatalogId, Vec<Entry>> {
+        let providers = summary.packages.iter().filter(|it| it.action == Action::Mirrored);
+        let providers = providers.map(|it| CatalogId::Provider(it.id.addr.clone()));
+        let mut skipped: BTreeMap<_, Vec<Entry>> = BTreeMap::new();
+        for id in providers {
+            skipped.entry(id).or_default();
+        }
+        for release in self.policy.rejected_releases() {
+            let Some((id, entry)) = skipped_entry(&release) else { continue };
+            if !release.is_denied() && is_added(summary, &release) {
+                let BlockedRelease { addr, version, .. } = &release;
+                tracing::warn!(
+                    "a lock file needs `{addr}` {version}, so all clients of the mirror can select it, although it would be {}",
+                    entry.status
+                );
+            } else {
+                skipped.entry(id).or_default().push(entry);
+            }
+        }
+        skipped
+    }
+
+    async fn record_skipped(
+        &mut self,
+        id: &CatalogId,
+        skipped: &[Entry],
+    ) -> Result<(), Diagnostic> {
+        let mut snapshot = self.mirror.read(id).await?;
+        let now = Timestamp::now();
+        if skipped.is_empty() && !snapshot.catalog.entries().any(|it| is_old_enough(it, now)) {
+            return Ok(());
+        }
+        self.change(&mut snapshot, |catalog| record_skipped(catalog, skipped, now)).await
+    }
+
+    async fn change(
+        &mut self,
+        snapshot: &mut Snapshot,
+        change: impl Fn(&mut Catalog) -> Vec<PolicyOutcome>,
+    ) -> Result<(), Diagnostic> {
+        let outcomes = match self.mode {
+            WriteMode::Write => self.mirror.update(snapshot, |it| Ok(change(it))).await?,
+            WriteMode::DryRun => change(&mut Catalog::clone(&snapshot.catalog)),
+        };
+        self.outcomes.extend(outcomes);
+        Ok(())
+    }
+
+    fn all_denied_error(&self) -> Diagnostic {
+        let location = self.mirror.backend().location();
+        ExitCode::Local
+            .error(format!("the project file denies every version in `{location}`"))
+            .hint("the mirror stays as it is; correct the `deny` blocks, or delete the mirror")
+    }
+}
+
+/// Fails if a version is denied in a mirror, unless `rules` allow it.
+pub(crate) fn check_denied(
+    catalog: &Catalog,
+    id: &EntryId,
+    rules: &ReleaseRules,
+) -> Result<(), Box<BlockedRelease>> {
+    let Some(Entry { status: Status::Denied { reason }, .. }) = catalog.get(id) else {
+        return Ok(());
+    };
+    if find_rule(&catalog.id, id, rules).is_some_and(|rule| rule.action == RuleAction::Allow) {
+        return Ok(());
+    }
+    let reason = BlockReason::Denied { reason: reason.clone(), file: "in this mirror".to_owned() };
+    Err(BlockedRelease::new(&catalog.name(), &id.version().unwrap_or_default(), reason))
+}
+
+/// Warns about `allow` and `deny` blocks that match nothing. `offered` has all versions of the
+/// providers whose registry was queried.
+pub(crate) async fn warn_about_typos(
+    mirror: &Mirror,
+    rules: &ReleaseRules,
+    offered: &RetainedVersions,
+) -> Result<(), Diagnostic> {
+    if rules.rules.is_empty() {
+        return Ok(());
+    }
+    let mut known = KnownProviders::new();
+    for id in mirror.backend().catalog_ids().await? {
+        if let CatalogId::Provider(addr) = id {
+            known.insert(addr, None);
+        }
+    }
+    for (addr, versions) in offered {
+        // The registry may have withdrawn some.
+        let catalog = mirror.read(&CatalogId::Provider(addr.clone())).await?.catalog;
+        let stored = catalog.entries().filter_map(|entry| match entry.id() {
+            EntryId::Provider(version) => Some(version),
+            EntryId::Module(_) | EntryId::Source => None,
+        });
+        known.insert(addr.clone(), Some(stored.chain(versions.iter().cloned()).collect()));
+    }
+    for typo in rules.likely_typos(&known) {
+        tracing::warn!("{typo}");
+    }
+    Ok(())
+}
+
+/// The last rule that matches an entry. Repositories and archives have no versions, and no rules.
+fn find_rule<'r>(catalog: &CatalogId, id: &EntryId, rules: &'r ReleaseRules) -> Option<&'r Rule> {
+    if let (CatalogId::Provider(addr), EntryId::Provider(version)) = (catalog, id) {
+        rules.provider_rule(addr, version)
+    } else if let (CatalogId::Module(addr), EntryId::Module(version)) = (catalog, id) {
+        rules.module_rule(addr, version)
+    } else {
+        None
+    }
+}
+
+/// Gives each entry the status that its rule asks for. Returns the changes.
+pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<PolicyOutcome> {
+    let change = |entry: &Entry| {
+        let rule = find_rule(&catalog.id, &entry.id(), rules)?;
+        let status = match (rule.action, &entry.status) {
+            (RuleAction::Deny, _) => Status::Denied { reason: rule.reason.clone() },
+            (RuleAction::Allow, Status::Denied { .. } | Status::HeldBack { .. }) => Status::Listed,
+            (RuleAction::Allow, Status::Listed | Status::Pruned { .. }) => return None,
+        };
+        let is_changed = status != entry.status || entry.denial_imported.is_some();
+        is_changed.then(|| Entry { status, denial_imported: None, ..entry.clone() })
+    };
+    let changed: Vec<Entry> = catalog.entries().filter_map(change).collect();
+    let outcomes = changed.iter().map(|entry| outcome(catalog, entry)).collect();
+    for entry in changed {
+        if entry.status.is_listed() && entry.files(&catalog.id).is_empty() {
+            catalog.remove(&entry.id());
+        } else {
+            catalog.insert(entry);
+        }
+    }
+    outcomes
+}
+
+/// Adds entries without packages for versions that were skipped, and removes those that are no longer
+/// too new. Returns the skipped versions that clients cannot select.
+fn record_skipped(catalog: &mut Catalog, skipped: &[Entry], now: Timestamp) -> Vec<PolicyOutcome> {
+    let expired: Vec<_> =
+        catalog.entries().filter(|it| is_old_enough(it, now)).map(Entry::id).collect();
+    for id in &expired {
+        catalog.remove(id);
+    }
+    let mut outcomes = Vec::new();
+    for entry in skipped {
+        let stored = catalog.get(&entry.id()).map(|it| &it.status);
+        let is_new = stored.is_none_or(|status| matches!(status, Status::HeldBack { .. }));
+        if is_new || stored == Some(&entry.status) {
+            outcomes.push(outcome(catalog, entry));
+        }
+        if is_new && entry.contents.validate(&catalog.id).is_ok() {
+            catalog.insert(entry.clone());
+        }
+    }
+    outcomes
+}
+
+/// Whether an entry was held back until a time that has passed.
+pub(super) fn is_old_enough(entry: &Entry, now: Timestamp) -> bool {
+    matches!(entry.status, Status::HeldBack { until: Some(until) } if until <= now)
+}
+
+fn lists_a_version(catalog: &Catalog) -> bool {
+    catalog.entries().any(|entry| entry.status.is_listed() && entry.id() != EntryId::Source)
+}
+
+/// Whether a run has added a release, or would add it.
+fn is_added(summary: &Summary, release: &BlockedRelease) -> bool {
+    let is_new = |action| matches!(action, Action::Mirrored | Action::WouldFetch);
+    let mut packages = summary.packages.iter().filter(|it| is_new(it.action));
+    packages.any(|it| {
+        it.id.version.to_string() == release.version && it.id.addr.to_string() == release.addr
+    })
+}
+
+/// The entry without packages that stands for a release.
+fn skipped_entry(release: &BlockedRelease) -> Option<(CatalogId, Entry)> {
+    let (id, contents) = if let Ok(addr) = ProviderAddr::parse(&release.addr, Tool::Tofu) {
+        let release = ProviderRelease::new(release.version.parse().ok()?);
+        (CatalogId::Provider(addr), Contents::Provider(release))
+    } else {
+        let addr = ModuleAddr::parse(&release.addr, Tool::Tofu).ok()?;
+        let release = ModuleRelease { version: release.version.parse().ok()?, package: None };
+        (CatalogId::Module(addr), Contents::Module(release))
+    };
+    let status = match &release.reason {
+        BlockReason::Denied { reason, .. } => Status::Denied { reason: reason.clone() },
+        BlockReason::TooNew { .. } | BlockReason::AfterCutoff { .. } => {
+            Status::HeldBack { until: release.until() }
+        }
+    };
+    Some((id, Entry { status, ..Entry::new(contents) }))
+}
+
+pub(super) fn outcome(catalog: &Catalog, entry: &Entry) -> PolicyOutcome {
+    let (decision, description) = match &entry.status {
+        status @ Status::Denied { .. } => (PolicyDecision::Denied, status.to_string()),
+        status @ Status::HeldBack { .. } => (PolicyDecision::HeldBack, status.to_string()),
+        Status::Listed | Status::Pruned { .. } => (PolicyDecision::Allowed, "allowed".to_owned()),
+    };
+    let version = entry.id().version().unwrap_or_default();
+    PolicyOutcome { address: catalog.name(), decision, description, version }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mirror::catalog::ModulePackage;
+    use crate::settings::ProjectFile;
+
+    const ADDR: &str = "example.test/acme/app/any";
+
+    fn rules(text: &str) -> ReleaseRules {
+        ProjectFile::parse(text, "provender.hcl").unwrap().rules
+    }
+
+    fn day(day: u8) -> Timestamp {
+        format!("2026-03-{day:02}T12:00:00Z").parse().unwrap()
+    }
+
+    fn denied(reason: &str) -> Status {
+        Status::Denied { reason: Some(reason.to_owned()) }
+    }
+
+    fn held_back(until: u8) -> Status {
+        Status::HeldBack { until: Some(day(until)) }
+    }
+
+    /// Version 1.0.0, which has a package unless it is held back.
+    fn entry(status: Status) -> Entry {
+        let package = serde_json::json!({ "sha256": "0".repeat(64), "size": 1 });
+        let package: ModulePackage = serde_json::from_value(package).unwrap();
+        let package = (!matches!(status, Status::HeldBack { .. })).then_some(package);
+        let release = ModuleRelease { version: "1.0.0".parse().unwrap(), package };
+        Entry { status, ..Entry::new(Contents::Module(release)) }
+    }
+
+    fn catalog(status: Option<Status>) -> Catalog {
+        let addr = ModuleAddr::parse(ADDR, Tool::Tofu).unwrap();
+        let mut catalog = Catalog::new(CatalogId::Module(addr));
+        if let Some(status) = status {
+            catalog.insert(entry(status));
+        }
+        catalog
+    }
+
+    fn status(catalog: &Catalog) -> Option<Status> {
+        catalog.entries().next().map(|entry| entry.status.clone())
+    }
+
+    #[test]
+    fn the_last_matching_rule_decides_the_status() {
+        let deny = format!("deny \"{ADDR}\" {{ reason = \"new\" }}\n");
+        let allow = format!("allow \"{ADDR}@1.0.0\" {{}}\n");
+        let pruned = Status::Pruned { at: day(1) };
+        for (text, before, after) in [
+            (deny.clone(), Status::Listed, Some(denied("new"))),
+            (deny.clone(), pruned.clone(), Some(denied("new"))),
+            (deny.clone(), held_back(1), Some(denied("new"))),
+            (deny.clone(), denied("old"), Some(denied("new"))),
+            (deny.clone(), denied("new"), Some(denied("new"))),
+            (String::new(), denied("old"), Some(denied("old"))),
+            (format!("deny \"{ADDR}@2.0.0\" {{}}\n"), Status::Listed, Some(Status::Listed)),
+            (format!("{allow}{deny}"), Status::Listed, Some(denied("new"))),
+            (format!("{deny}{allow}"), denied("old"), Some(Status::Listed)),
+            (allow.clone(), pruned.clone(), Some(pruned)),
+            (allow, held_back(1), None),
+        ] {
+            let mut catalog = catalog(Some(before.clone()));
+            let outcomes = apply_rules(&mut catalog, &rules(&text));
+            assert_eq!(status(&catalog), after, "{text}{before:?}");
+            assert_eq!(outcomes.is_empty(), Some(&before) == after.as_ref(), "{text}{before:?}");
+        }
+    }
+
+    #[test]
+    fn skipped_versions_never_replace_entries_with_packages() {
+        for (before, skipped, after, is_reported) in [
+            (None, Some(held_back(20)), Some(held_back(20)), true),
+            (None, Some(denied("new")), Some(denied("new")), true),
+            (Some(held_back(15)), Some(held_back(20)), Some(held_back(20)), true),
+            (Some(Status::Listed), Some(held_back(20)), Some(Status::Listed), false),
+            (Some(denied("old")), Some(held_back(20)), Some(denied("old")), false),
+            (Some(denied("old")), Some(denied("old")), Some(denied("old")), true),
+            (Some(held_back(11)), None, Some(held_back(11)), false),
+            (Some(held_back(10)), None, None, false),
+        ] {
+            let case = format!("{before:?}, {skipped:?}");
+            let mut catalog = catalog(before);
+            let outcomes = record_skipped(&mut catalog, skipped.map(entry).as_slice(), day(10));
+            assert_eq!((status(&catalog), !outcomes.is_empty()), (after, is_reported), "{case}");
+        }
+    }
+
+    #[test]
+    fn only_an_allow_block_overrides_a_stored_denial() {
+        let id = entry(Status::Listed).id();
+        for (stored, text, is_refused) in [
+            (None, String::new(), false),
+            (Some(held_back(1)), String::new(), false),
+            (Some(denied("old")), String::new(), true),
+            (Some(denied("old")), format!("allow \"{ADDR}@2.0.0\" {{}}\n"), true),
+            (Some(denied("old")), format!("allow \"{ADDR}\" {{}}\n"), false),
+        ] {
+            let result = check_denied(&catalog(stored.clone()), &id, &rules(&text));
+            assert_eq!(result.is_err(), is_refused, "{text}{stored:?}");
+        }
+    }
+}

@@ -1,0 +1,223 @@
+//! Adds stored packages to the catalog of their provider. Writing a catalog takes time in proportion
+//! to its size, so the batches grow with it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem;
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use jiff::tz::Offset;
+
+use crate::address::PackageId;
+use crate::diagnostic::Diagnostic;
+use crate::hash::Sha256Digest;
+use crate::mirror::catalog::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
+use crate::mirror::index::entry_files;
+use crate::mirror::policy::apply_rules;
+use crate::mirror::providers::run::ProviderMirror;
+use crate::mirror::trust::check_consistency;
+use crate::mirror::{Catalog, Contents, Entry, EntryId, MirrorPath, Overwrite, Snapshot};
+use crate::signature::Signer;
+
+const MIN_BATCH_LEN: usize = 16;
+
+/// The platforms of a version arrive close together, so only this many additions are searched for
+/// the same SHA256SUMS document.
+const MAX_LOOKBACK: usize = 64;
+
+/// The requested entries of a catalog, with the root modules and files that need each.
+pub(super) type Requests = BTreeMap<EntryId, BTreeSet<String>>;
+
+/// A verified package that is not in the catalog yet.
+#[derive(Debug)]
+pub(super) struct Addition {
+    pub id: PackageId,
+    pub package: ProviderPackage,
+    pub protocols: Vec<String>,
+    pub checksums: Option<Arc<Checksums>>,
+    pub signer: Option<Signer>,
+    pub key: Option<Arc<PinnedKey>>,
+    /// The file, if this run has written it.
+    pub written: Option<MirrorPath>,
+}
+
+/// The changes of one run to the catalog of one provider.
+#[derive(Debug)]
+pub(super) struct CatalogBatch {
+    snapshot: Snapshot,
+    requests: Requests,
+    /// The entries that contradict their signatures. Nothing is written until they are repaired.
+    damaged: Vec<EntryId>,
+    overwrite: Overwrite,
+    pending: Vec<Addition>,
+    /// At how many pending packages the catalog is written.
+    batch_len: usize,
+    /// Whether archives are adopted that the index of another program may list.
+    has_strays: bool,
+    /// The keys that were pinned before the run, or have signed its packages.
+    keys: BTreeMap<Sha256Digest, Arc<PinnedKey>>,
+    /// Files to delete at the end, unless the catalog has them then.
+    obsolete: BTreeSet<MirrorPath>,
+    /// The packages that the catalog did not take.
+    rejected: Vec<(PackageId, Diagnostic)>,
+}
+
+impl Addition {
+    /// Fails if the package contradicts what `catalog` has of its version (promise 3).
+    pub(super) fn check(&self, catalog: &Catalog, overwrite: Overwrite) -> Result<(), Diagnostic> {
+        let mut trial = Catalog::new(catalog.id.clone());
+        if let Some(entry) = catalog.get(&EntryId::Provider(self.id.version.clone())) {
+            trial.insert(entry.clone());
+        }
+        self.apply(&mut trial, overwrite)
+    }
+
+    fn apply(&self, catalog: &mut Catalog, overwrite: Overwrite) -> Result<(), Diagnostic> {
+        let release = ProviderRelease {
+            version: self.id.version.clone(),
+            protocols: self.protocols.clone(),
+            checksums: self.checksums.as_deref().cloned(),
+            packages: [(self.id.platform.clone(), self.package.clone())].into(),
+        };
+        catalog.merge(Contents::Provider(release), overwrite)?;
+        let name = self.checksums.as_ref().and_then(|it| it.key);
+        catalog.keys.extend(name.zip(self.key.clone()));
+        Ok(())
+    }
+}
+
+impl CatalogBatch {
+    pub(super) fn new(
+        snapshot: Snapshot,
+        requests: Requests,
+        damaged: Vec<EntryId>,
+        overwrite: Overwrite,
+    ) -> Self {
+        let catalog = &snapshot.catalog;
+        // A replaced release loses the packages that its new SHA256SUMS does not list.
+        let replaceable = requests.keys().filter(|_| overwrite == Overwrite::Replace);
+        let obsolete = paths(catalog, replaceable.filter_map(|id| catalog.get(id)));
+        let (keys, pending, rejected) = (catalog.keys.clone(), Vec::new(), Vec::new());
+        Self {
+            batch_len: batch_len(catalog),
+            snapshot,
+            requests,
+            damaged,
+            overwrite,
+            pending,
+            has_strays: false,
+            keys,
+            obsolete,
+            rejected,
+        }
+    }
+
+    /// Makes the batch write only at the end, so that no index omits an archive in the meantime.
+    pub(super) fn expect_strays(&mut self) {
+        self.has_strays = true;
+    }
+
+    /// Adds a package, and writes the catalog if the batch is full.
+    pub(super) async fn push(&mut self, mut new: Addition, context: &ProviderMirror<'_>) {
+        if let Some(key) = &mut new.key {
+            *key = Arc::clone(self.keys.entry(key.digest()).or_insert_with(|| Arc::clone(key)));
+        }
+        let mut recent = self.pending.iter().rev().take(MAX_LOOKBACK);
+        if let Some(same) = recent.find(|it| it.checksums == new.checksums) {
+            new.checksums.clone_from(&same.checksums);
+        }
+        self.pending.push(new);
+        if self.pending.len() >= self.batch_len
+            && !self.has_strays
+            && let Err(error) = self.commit(context).await
+        {
+            // The packages stay pending, so `finish` tries again and reports the error.
+            tracing::info!("{error}");
+        }
+    }
+
+    /// Writes the rest, and returns the packages that the catalog did not take.
+    pub(super) async fn finish(
+        &mut self,
+        context: &ProviderMirror<'_>,
+    ) -> Result<Vec<(PackageId, Diagnostic)>, Diagnostic> {
+        self.commit(context).await?;
+        if !self.obsolete.is_empty() {
+            let catalog = &self.snapshot.catalog;
+            let needed = paths(catalog, catalog.entries());
+            let obsolete: Vec<MirrorPath> = self.obsolete.difference(&needed).cloned().collect();
+            context.mirror.backend().delete(&catalog.id, &obsolete).await?;
+        }
+        Ok(mem::take(&mut self.rejected))
+    }
+
+    async fn commit(&mut self, context: &ProviderMirror<'_>) -> Result<(), Diagnostic> {
+        let ProviderMirror { mirror, trust, source, .. } = context;
+        let Self { snapshot, requests, damaged, overwrite, pending, has_strays, keys, .. } = self;
+        let change = |catalog: &mut Catalog| {
+            // Another writer may have pinned a key since the signers were checked.
+            let has_new_key = catalog.keys.keys().any(|name| !keys.contains_key(name));
+            let trust = has_new_key.then(|| trust.for_adding_to(catalog));
+            let add = |new: &Addition| {
+                if let Some(trust) = &trust {
+                    trust.check_signer(&new.id.addr, new.signer.as_ref())?;
+                }
+                new.apply(catalog, *overwrite)
+            };
+            let results: Vec<Result<(), Diagnostic>> = pending.iter().map(add).collect();
+            let repaired = damaged.iter().filter_map(|id| catalog.get(id));
+            check_consistency(catalog, repaired, context.trust)?;
+            record_requests(catalog, requests);
+            // Unlike requested versions, those of stray archives have not passed the rules.
+            if *has_strays {
+                apply_rules(catalog, &source.policy().rules);
+            }
+            Ok(results)
+        };
+        let results = mirror.update(snapshot, change).await;
+        // After a failure, the next attempt waits for a whole batch as well.
+        self.batch_len = batch_len(&self.snapshot.catalog);
+        let results = results.inspect_err(|_| self.batch_len += self.pending.len())?;
+        for (new, result) in mem::take(&mut self.pending).into_iter().zip(results) {
+            if let Err(error) = result {
+                self.obsolete.extend(new.written);
+                self.rejected.push((new.id, error));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A batch doubles the packages of a catalog, so all writes together cost twice as much as the last.
+fn batch_len(catalog: &Catalog) -> usize {
+    let packages: usize = catalog.entries().map(|entry| entry.files(&catalog.id).len()).sum();
+    packages.max(MIN_BATCH_LEN)
+}
+
+/// Records today's requests for the entries that exist.
+pub(super) fn record_requests(catalog: &mut Catalog, requests: &Requests) {
+    let today = Offset::UTC.to_datetime(Timestamp::now()).date();
+    for (id, required_by) in requests {
+        catalog.request(id, today, required_by);
+    }
+}
+
+/// A package in a catalog, with its version.
+pub(super) fn find_package<'c>(
+    catalog: &'c Catalog,
+    id: &PackageId,
+) -> Option<(&'c ProviderRelease, &'c ProviderPackage)> {
+    let entry = catalog.get(&EntryId::Provider(id.version.clone()))?;
+    let Contents::Provider(release) = &entry.contents else { return None };
+    Some((release, release.packages.get(&id.platform)?))
+}
+
+/// The packages and index files of `entries`.
+fn paths<'c>(catalog: &Catalog, entries: impl Iterator<Item = &'c Entry>) -> BTreeSet<MirrorPath> {
+    let mut paths = BTreeSet::new();
+    for entry in entries {
+        paths.extend(entry.files(&catalog.id).into_iter().map(|file| file.path));
+        paths.extend(entry_files(catalog, entry).into_iter().map(|file| file.path));
+    }
+    paths
+}

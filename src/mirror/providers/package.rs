@@ -1,0 +1,269 @@
+//! Verifies one provider package, and stores it unless the mirror has the same bytes.
+
+use std::slice;
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use jiff::Timestamp;
+
+use crate::address::PackageId;
+use crate::diagnostic::{Classify, Diagnostic, ExitCode};
+use crate::fs::{LocalCopy, run_cpu_bound, sha256_file};
+use crate::hash::{PackageHash, Sha256Digest};
+use crate::mirror::catalog::{Checksums, PinnedKey, ProviderPackage};
+use crate::mirror::layout::provider_archive;
+use crate::mirror::providers::batch::{Addition, find_package};
+use crate::mirror::providers::run::{FileState, Job, PresentCheck, ProviderMirror, Run};
+use crate::mirror::trust::verify_release;
+use crate::mirror::{CatalogId, EntryId, Overwrite, PackageFile};
+use crate::package::{FetchedPackage, VerifiedPackage, authenticate};
+use crate::provider::{
+    ExpectedChecksums, MissingPlatformPolicy, PackageLocation, PackageMeta, ReleaseChecksums,
+    SourceError, SourceTrust, UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
+};
+use crate::report::{Action, PackageOutcome, Stage};
+use crate::signature::{Signer, SigningKey, Verdict, verify_detached};
+
+/// The outcome for a package, and what its catalog has to learn.
+type Mirrored = (PackageOutcome, Option<Addition>);
+
+impl Run<'_> {
+    /// Makes the mirror have the package that `meta` describes.
+    pub(super) async fn mirror_package(
+        &self,
+        job: &Job,
+        meta: &PackageMeta,
+        slot: &WorkerSlot,
+    ) -> Result<Mirrored, Diagnostic> {
+        let ProviderMirror { mirror, fetcher, .. } = self.context;
+        let signer = meta.shasums().and_then(|it| it.verified.signer());
+        job.provider.trust.check_signer(&job.id.addr, signer)?;
+        if !matches!(meta.location, PackageLocation::Url(_)) {
+            job.provider.trust.check_first_key(&job.provider.catalog, signer)?;
+        }
+        let staging = mirror.backend().staging_path(&provider_archive(&job.id));
+        // Waits while another process downloads the package, which may then be there.
+        let partial = claim_download_file(meta, &staging, fetcher.reporter).await?;
+        let mirrored = if let Some(stored) = self.verify_stored(job, meta).await.transpose() {
+            partial.discard();
+            let is_known = job.state == FileState::Cataloged;
+            finished(stored?, if is_known { Action::Kept } else { Action::Mirrored })
+        } else {
+            let download = fetcher.fetch(meta, &staging, partial, slot, UnpackMode::HashesOnly);
+            finished(self.store(job, meta, download.await?).await?, Action::Mirrored)
+        };
+        // Another mirror cannot confirm a key.
+        if let (Some(signer), PackageLocation::Url(_)) = (signer, &meta.location) {
+            self.signers.lock().add(&job.id.addr, [signer.fingerprint.clone()], &today());
+        }
+        Ok(mirrored)
+    }
+
+    /// Keeps what the mirror has of a package whose source fails with `error`, or else fails. A
+    /// mirror also keeps what its registry has withdrawn.
+    pub(super) async fn without_source(
+        &self,
+        job: &Job,
+        error: SourceError,
+    ) -> Result<Mirrored, Diagnostic> {
+        let may_keep = error.exit_code() != ExitCode::Verification;
+        if may_keep && self.is_intact(job).await {
+            return Ok((self.kept(&job.provider, job.id.clone()), None));
+        }
+        if may_keep && let Some(addition) = self.adopt_unverified(job).await? {
+            tracing::warn!(
+                "some archives in the mirror could not be compared with their registry; they stay listed as `unauthenticated`"
+            );
+            return Ok(finished(addition, Action::Kept));
+        }
+        let skips = self.context.options.missing_platform == MissingPlatformPolicy::Skip;
+        if skips && error.is_missing_platform() {
+            return Ok((PackageOutcome::new(job.id.clone(), Action::Skipped, None, None), None));
+        }
+        Err(error.into())
+    }
+
+    /// Whether the mirror has the package as its catalog describes it, as far as this run checks.
+    pub(super) async fn is_intact(&self, job: &Job) -> bool {
+        let Job { provider, id, state, .. } = job;
+        let Some((release, package)) = find_package(&provider.catalog, id) else { return false };
+        if *state != FileState::Cataloged || !self.is_acceptable(provider, id) {
+            return false;
+        }
+        if self.context.options.check == PresentCheck::Size {
+            return true;
+        }
+        let trust = self.context.trust.with_pinned_keys(&provider.catalog);
+        let file = package_file(id, package.sha256, package.size);
+        verify_release(&provider.catalog, release, &trust).is_ok()
+            && self.context.mirror.digest(&file).await.is_ok_and(|it| it == package.sha256)
+    }
+
+    /// Verifies the archive that the mirror has; `None` if the package has to be downloaded.
+    async fn verify_stored(
+        &self,
+        job: &Job,
+        meta: &PackageMeta,
+    ) -> Result<Option<Addition>, Diagnostic> {
+        let Some(announced) = meta.announced_digest() else { return Ok(None) };
+        let Some((fetched, _copy)) = self.read_stored(&job.id, announced).await? else {
+            return Ok(None);
+        };
+        if fetched.digest != announced {
+            return Ok(None);
+        }
+        let package = authenticate(fetched, meta.expectation())?;
+        self.context.fetcher.enforce_signature_policy(&package)?;
+        self.inspect(job, meta, package).await.map(Some)
+    }
+
+    /// Lists an archive that only another program vouches for, if unsigned packages are allowed.
+    async fn adopt_unverified(&self, job: &Job) -> Result<Option<Addition>, Diagnostic> {
+        let is_allowed = job.state == FileState::Stray
+            && job.provider.trust.check_signer(&job.id.addr, None).is_ok()
+            && self.context.fetcher.accepts(&Verdict::Unauthenticated);
+        if !is_allowed {
+            return Ok(None);
+        }
+        // Backends that have stray archives find them by their paths.
+        let unknown = Sha256Digest::compute(b"");
+        let Some((fetched, _copy)) = self.read_stored(&job.id, unknown).await? else {
+            return Ok(None);
+        };
+        let meta = PackageMeta {
+            id: job.id.clone(),
+            location: PackageLocation::Archive(fetched.path.clone()),
+            protocols: Vec::new(),
+            size: None,
+            checksums: ExpectedChecksums::Nothing,
+            trust: SourceTrust::Trusted,
+        };
+        self.inspect(job, &meta, authenticate(fetched, meta.expectation())?).await.map(Some)
+    }
+
+    /// The archive in the mirror with its actual digest, and the guard of its local file.
+    async fn read_stored(
+        &self,
+        id: &PackageId,
+        expected: Sha256Digest,
+    ) -> Result<Option<(FetchedPackage, LocalCopy)>, Diagnostic> {
+        let backend = self.context.mirror.backend();
+        let Some(size) = backend.size(&package_file(id, expected, 0)).await? else {
+            return Ok(None);
+        };
+        let copy = backend.fetch(&package_file(id, expected, size)).await?;
+        let (digest, copy) = run_cpu_bound(move || (sha256_file(&copy), copy)).await;
+        let path = copy.to_path_buf();
+        Ok(Some((FetchedPackage { id: id.clone(), path, digest: digest?, size }, copy)))
+    }
+
+    async fn store(
+        &self,
+        job: &Job,
+        meta: &PackageMeta,
+        VerifiedDownload { package, file: content }: VerifiedDownload,
+    ) -> Result<Addition, Diagnostic> {
+        let ProviderMirror { mirror, fetcher, options, .. } = self.context;
+        fetcher.reporter.on_stage(&job.id, Stage::Verifying);
+        let file = package_file(&job.id, package.digest(), package.size());
+        let addition = match self.inspect(job, meta, package).await {
+            Ok(addition) => addition,
+            Err(error) => {
+                // A later run could not use it either.
+                content.discard();
+                return Err(error);
+            }
+        };
+        // The package agrees with the catalog, so a file with other bytes is damaged.
+        let is_repair = find_package(&job.provider.catalog, &job.id).is_some();
+        let overwrite = if is_repair { Overwrite::Replace } else { options.overwrite };
+        mirror.put(&file, content, overwrite).await.map_err(|error| match job.state {
+            FileState::Stray => error.hint_first("`--replace` overwrites it with that package"),
+            FileState::Missing | FileState::Cataloged => error,
+        })?;
+        Ok(Addition { written: Some(file.path), ..addition })
+    }
+
+    /// Checks the contents of an archive, and that it does not contradict the catalog.
+    async fn inspect(
+        &self,
+        job: &Job,
+        meta: &PackageMeta,
+        package: VerifiedPackage,
+    ) -> Result<Addition, Diagnostic> {
+        let ProviderMirror { source, options, .. } = self.context;
+        let inspect = move || (package.content_hashes_or_inspect(), package);
+        let (contents, package) = run_cpu_bound(inspect).await;
+        let contents = contents?;
+        let zh = PackageHash::zh(package.digest());
+        let hashes = [zh, contents.h1_zip.clone(), contents.h1_directory];
+        self.locked.compare(&job.id, &hashes, options.tool);
+        source.policy().check_package(meta, &hashes)?;
+        let addition = addition(meta, &package, contents.h1_zip);
+        addition.check(&job.provider.catalog, options.overwrite)?;
+        Ok(addition)
+    }
+}
+
+fn finished(addition: Addition, action: Action) -> Mirrored {
+    let (verdict, size) = (Some(addition.package.verdict.clone()), Some(addition.package.size));
+    (PackageOutcome::new(addition.id.clone(), action, verdict, size), Some(addition))
+}
+
+fn package_file(id: &PackageId, sha256: Sha256Digest, size: u64) -> PackageFile {
+    PackageFile {
+        catalog: CatalogId::Provider(id.addr.clone()),
+        entry: EntryId::Provider(id.version.clone()),
+        platform: Some(id.platform.clone()),
+        path: provider_archive(id),
+        sha256,
+        size,
+    }
+}
+
+fn addition(meta: &PackageMeta, package: &VerifiedPackage, h1: PackageHash) -> Addition {
+    let id = meta.id.clone();
+    let filename = if let ExpectedChecksums::Registry { filename, .. } = &meta.checksums {
+        filename.clone()
+    } else {
+        id.archive_name()
+    };
+    let (sha256, size, verdict) = (package.digest(), package.size(), package.verdict().clone());
+    let package = ProviderPackage { filename, sha256, size, h1, verdict };
+    let signer = meta.shasums().and_then(|it| it.verified.signer());
+    let key = meta.shasums().zip(signer).and_then(|(sums, signer)| pinned_key(sums, signer));
+    let checksums = meta.shasums().map(|sums| Checksums {
+        document: sums.verified.document().to_vec(),
+        signature: sums.signature.clone(),
+        key: key.as_ref().map(PinnedKey::digest),
+        signed_at: signer.and_then(|it| Timestamp::try_from(it.signed_at).ok()),
+    });
+    Addition {
+        id,
+        package,
+        protocols: meta.protocols.clone(),
+        checksums: checksums.map(Arc::new),
+        signer: signer.cloned(),
+        key: key.map(Arc::new),
+        written: None,
+    }
+}
+
+/// Of the keys that a registry lists, the one that made the signature. A key may be listed twice,
+/// before and after it was renewed.
+fn pinned_key(sums: &ReleaseChecksums, signer: &Signer) -> Option<PinnedKey> {
+    let has_signed = |key: &&SigningKey| {
+        let (document, now) = (sums.verified.document(), SystemTime::now());
+        let found = verify_detached(document, &sums.signature, slice::from_ref(*key), now);
+        found.is_ok_and(|it| {
+            it.fingerprint == signer.fingerprint && it.expires_at == signer.expires_at
+        })
+    };
+    let (last, others) = sums.signing_keys.split_last()?;
+    let key = others.iter().find(has_signed).unwrap_or(last);
+    Some(PinnedKey {
+        fingerprint: signer.fingerprint.clone(),
+        key_id: signer.key_id.clone(),
+        ascii_armor: key.ascii_armor.clone(),
+    })
+}

@@ -1,0 +1,14 @@
+//! A mirror as the source of providers and modules, for `--from`.
+//!
+//! Somebody else may operate the mirror. So `providers` verifies the signatures in its catalogs,
+//! every package is compared with its digest, and repositories pass through a private copy.
+
+mod modules;
+mod providers;
+mod reader;
+mod uncataloged;
+
+pub(crate) use modules::MirrorModules;
+pub(crate) use providers::{MirrorSource, SourceOptions};
+pub(crate) use reader::MirrorReader;
+pub(crate) use uncataloged::{ListedArchives, Uncataloged};

@@ -1,0 +1,118 @@
+//! The modules of a mirror, in place of their registries and servers.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use tokio::sync::OnceCell;
+
+use crate::address::{ModuleAddr, PackageDir};
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::fs::RootedPath;
+use crate::hash::PackageIdentity;
+use crate::mirror::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ModulePackage};
+use crate::mirror::layout::PackageFile;
+use crate::mirror::modules::{ModuleReader, stored_package, unpack_package};
+use crate::mirror::source::reader::MirrorReader;
+use crate::module::{MirroredRelease, ModuleFetchError, ModuleFetcher, ModuleMirror};
+use crate::registry::SpecifiedModule;
+use crate::version::ModuleVersion;
+
+/// Reads registry modules, repositories and archives from the catalogs of a mirror.
+#[derive(Debug)]
+pub(crate) struct MirrorModules {
+    reader: Arc<MirrorReader>,
+    /// Keeps the private copies of repositories until the run ends.
+    sources: OnceCell<ModuleReader>,
+}
+
+impl MirrorModules {
+    pub(crate) fn new(reader: Arc<MirrorReader>) -> Self {
+        Self { reader, sources: OnceCell::new() }
+    }
+
+    /// Fails with exit code 12 if the mirror does not have the module.
+    async fn catalog(&self, addr: &ModuleAddr) -> Result<Arc<Catalog>, Diagnostic> {
+        let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
+        if catalog.is_empty() {
+            return Err(ExitCode::NotFound
+                .error(format!("the mirror `{}` does not have `{addr}`", self.reader.location))
+                .hint(hint!("add it with ", ["mirror", addr, "--to", "MIRROR"])));
+        }
+        Ok(catalog)
+    }
+
+    /// The package of a listed version, and its file.
+    async fn package(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<(ModulePackage, PackageFile), Diagnostic> {
+        let (catalog, id) = (self.catalog(addr).await?, EntryId::Module(version.normalized()));
+        if let Some(error) = catalog.get(&id).and_then(|it| self.unlisted(addr, version, it)) {
+            return Err(error);
+        }
+        let (package, file) = stored_package(&catalog, &id).ok_or_else(|| {
+            let location = &self.reader.location;
+            ExitCode::NotFound
+                .error(format!("the mirror `{location}` does not have `{addr}` {version}"))
+                .hint(hint!("list the versions with ", ["versions", addr, "--from", location]))
+        })?;
+        Ok((package.clone(), file))
+    }
+
+    /// Why a version is not offered, if it is not.
+    fn unlisted(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+        entry: &Entry,
+    ) -> Option<Diagnostic> {
+        (!entry.status.is_listed()).then(|| self.reader.unlisted(addr, version, &entry.status))
+    }
+}
+
+#[async_trait]
+impl ModuleMirror for MirrorModules {
+    async fn versions(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<Vec<(ModuleVersion, Option<Diagnostic>)>, Diagnostic> {
+        let version = |entry: &Entry| {
+            let Contents::Module(release) = &entry.contents else { return None };
+            Some((release.version.clone(), self.unlisted(addr, &release.version, entry)))
+        };
+        Ok(self.catalog(addr).await?.entries().filter_map(version).collect())
+    }
+
+    async fn locate(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<(MirroredRelease, PackageDir), ModuleFetchError> {
+        let (ModulePackage { sha256, subdir, .. }, _) = self.package(addr, version).await?;
+        let release = MirroredRelease { addr: addr.clone(), version: version.clone(), sha256 };
+        Ok((release, subdir.unwrap_or_default().parse()?))
+    }
+
+    async fn fetch_release(
+        &self,
+        release: &MirroredRelease,
+        getter: &ModuleFetcher,
+        dest: &RootedPath,
+    ) -> Result<PackageIdentity, ModuleFetchError> {
+        let (package, file) = self.package(&release.addr, &release.version).await?;
+        unpack_package(&self.reader.mirror().await?, &file, dest, getter.limits).await?;
+        Ok(package.identity())
+    }
+
+    async fn fetch_source(
+        &self,
+        module: &SpecifiedModule,
+        getter: &ModuleFetcher,
+        dest: &RootedPath,
+    ) -> Result<PackageIdentity, ModuleFetchError> {
+        let mirror = self.reader.mirror().await?;
+        let sources = self.sources.get_or_init(async || ModuleReader::new(mirror, getter.clone()));
+        Ok(sources.await.fetch_remote(module, dest).await?)
+    }
+}

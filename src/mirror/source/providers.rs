@@ -1,0 +1,204 @@
+//! The providers of a mirror as a [`PackageSource`]. A package in a catalog has to match the
+//! publisher's signature there, so what `verify --mirror` rejects is not installed.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use futures_util::future::{BoxFuture, FutureExt};
+
+use crate::address::{PackageId, ProviderAddr};
+use crate::diagnostic::Diagnostic;
+use crate::fs::run_cpu_bound;
+use crate::hash::PackageHash;
+use crate::mirror::catalog::{
+    Catalog, CatalogId, Contents, Entry, EntryId, ProviderPackage, ProviderRelease,
+};
+use crate::mirror::layout::PackageFile;
+use crate::mirror::policy::check_denied;
+use crate::mirror::source::reader::{MirrorReader, MirroredArchive};
+use crate::mirror::source::uncataloged::{Uncataloged, missing_package};
+use crate::mirror::trust::{TrustError, TrustPolicy, verify_release};
+use crate::package::TrustSource;
+use crate::provider::{
+    AcceptedLayouts, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, PackageSource,
+    ReleaseChecksums, SourceError, SourceTrust,
+};
+use crate::registry::{AvailableVersion, AvailableVersions};
+use crate::settings::{BlockedRelease, ReleaseRules};
+use crate::signature::Verdict;
+use crate::version::Version;
+
+/// What a [`MirrorSource`] tells about its packages.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SourceOptions {
+    /// With `Archives`, the signature is passed on, for another mirror.
+    pub(crate) layouts: AcceptedLayouts,
+    /// Whether `zh:` hashes are locked, as the tools do for network and OCI mirrors.
+    pub(crate) locks_archive_hash: bool,
+    /// Whether a signed SHA256SUMS document counts as it does from a registry. Not for a
+    /// `filesystem_mirror`, where the lock file has to be the one that the tools write.
+    pub(crate) locks_signed_hashes: bool,
+}
+
+/// A source that reads the catalogs of a mirror.
+#[derive(Debug)]
+pub(crate) struct MirrorSource {
+    pub(crate) reader: Arc<MirrorReader>,
+    pub(crate) uncataloged: Uncataloged,
+    pub(crate) trust: Arc<TrustPolicy>,
+    pub(crate) options: SourceOptions,
+}
+
+impl MirrorSource {
+    async fn catalog(&self, addr: &ProviderAddr) -> Result<Arc<Catalog>, Diagnostic> {
+        self.reader.catalog(&CatalogId::Provider(addr.clone())).await
+    }
+
+    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
+        let catalog = self.catalog(addr).await?;
+        let others = match self.uncataloged.source(&catalog) {
+            Some(source) if catalog.is_empty() => return source.available_versions(addr).await,
+            Some(source) => match source.available_versions(addr).await {
+                Err(error) if error.is_not_found() => Arc::default(),
+                others => others?,
+            },
+            None => Arc::default(),
+        };
+        Ok(Arc::new(available_versions(&catalog, &others)))
+    }
+
+    async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        let catalog = self.catalog(&id.addr).await?;
+        let entry = catalog.get(&EntryId::Provider(id.version.clone()));
+        if let Some(Entry { status, .. }) = entry.filter(|it| !it.status.is_listed()) {
+            return Err(SourceError::NotFound(self.reader.unlisted(&id.addr, &id.version, status)));
+        }
+        let files = entry.map(|it| it.files(&catalog.id)).unwrap_or_default();
+        let file = files.into_iter().find(|it| it.platform.as_ref() == Some(&id.platform));
+        if let (Some(release), Some(file)) = (entry.and_then(release), file) {
+            return self.cataloged_meta(id, &catalog, release, file).await;
+        }
+        let Some(source) = self.uncataloged.source(&catalog) else {
+            return Err(missing_package(&self.reader, id, entry.is_some()));
+        };
+        let meta = source.package_meta(id).await?;
+        self.trust.check_signer(&id.addr, None).map_err(|error| self.untrusted(id, error))?;
+        Ok(meta)
+    }
+
+    async fn cataloged_meta(
+        &self,
+        id: &PackageId,
+        catalog: &Arc<Catalog>,
+        release: &ProviderRelease,
+        file: PackageFile,
+    ) -> Result<PackageMeta, SourceError> {
+        let (catalog, signed, trust) =
+            (Arc::clone(catalog), release.clone(), Arc::clone(&self.trust));
+        let shasums = run_cpu_bound(move || verify_release(&catalog, &signed, &trust)).await;
+        let shasums = shasums.map_err(|error| self.untrusted(id, error))?;
+        let archive = MirroredArchive { mirror: self.reader.mirror().await?, file };
+        Ok(PackageMeta {
+            id: id.clone(),
+            size: Some(archive.file.size),
+            location: PackageLocation::Stored(Arc::new(archive)),
+            protocols: release.protocols.clone(),
+            checksums: self.expected_checksums(&release.packages[&id.platform], shasums),
+            trust: SourceTrust::Trusted,
+        })
+    }
+
+    /// The `h1:` hash of a catalog is left out: nobody has signed it.
+    fn expected_checksums(
+        &self,
+        package: &ProviderPackage,
+        shasums: Option<ReleaseChecksums>,
+    ) -> ExpectedChecksums {
+        let (digest, SourceOptions { layouts, locks_archive_hash, locks_signed_hashes }) =
+            (package.sha256, self.options);
+        let is_passed_on = |shasums: &ReleaseChecksums| {
+            layouts == AcceptedLayouts::Archives
+                || (locks_signed_hashes && shasums.verified.signer().is_some())
+        };
+        match shasums.filter(is_passed_on) {
+            Some(shasums) => ExpectedChecksums::Registry {
+                filename: package.filename.clone(),
+                listed: Box::new(Ok(digest)),
+                announced: digest,
+                shasums: Arc::new(shasums),
+                packages: BTreeMap::new(),
+            },
+            None if locks_archive_hash => ExpectedChecksums::Mirror {
+                hashes: vec![PackageHash::zh(digest)],
+                digest: Some(digest),
+                trust: HashTrust::Matching,
+            },
+            None => ExpectedChecksums::Recorded([PackageHash::zh(digest)]),
+        }
+    }
+
+    fn untrusted(&self, id: &PackageId, error: TrustError) -> SourceError {
+        let message = format!("cannot verify {id} in the mirror `{}`", self.reader.location);
+        SourceError::Signature(Diagnostic::from(error).context(message))
+    }
+}
+
+fn release(entry: &Entry) -> Option<&ProviderRelease> {
+    if let Contents::Provider(release) = &entry.contents { Some(release) } else { None }
+}
+
+/// The listed versions of a catalog, and the `others` that it does not hide.
+fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> AvailableVersions {
+    let releases = || catalog.entries().filter_map(|entry| Some((&entry.status, release(entry)?)));
+    let cataloged = releases().flat_map(|(_, release)| {
+        release.packages.keys().map(|platform| (release.version.clone(), platform.clone()))
+    });
+    let others = others
+        .versions
+        .iter()
+        .flat_map(|it| it.platforms.iter().map(|platform| (it.version.clone(), platform.clone())));
+    let mut available: AvailableVersions = cataloged.chain(others).collect();
+    available.versions.retain_mut(|AvailableVersion { version, protocols, .. }| {
+        let entry = catalog.get(&EntryId::Provider(version.clone()));
+        protocols.extend(entry.and_then(release).into_iter().flat_map(|it| it.protocols.clone()));
+        entry.is_none_or(|it| it.status.is_listed())
+    });
+    let unlisted = releases().filter(|(status, _)| !status.is_listed());
+    available
+        .unlisted
+        .extend(unlisted.map(|(status, it)| (it.version.clone(), status.to_string())));
+    available
+}
+
+impl PackageSource for MirrorSource {
+    fn available_versions<'a>(
+        &'a self,
+        addr: &'a ProviderAddr,
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
+        self.versions(addr).boxed()
+    }
+
+    fn package_meta<'a>(
+        &'a self,
+        id: &'a PackageId,
+    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
+        self.meta(id).boxed()
+    }
+
+    fn denial_reason<'a>(
+        &'a self,
+        addr: &'a ProviderAddr,
+        version: &'a Version,
+    ) -> BoxFuture<'a, Result<Option<Box<BlockedRelease>>, SourceError>> {
+        async {
+            let (catalog, entry) = (self.catalog(addr).await?, EntryId::Provider(version.clone()));
+            Ok(check_denied(&catalog, &entry, &ReleaseRules::none()).err())
+        }
+        .boxed()
+    }
+
+    /// A mirror need not have signatures, so any cached verdict is at least as good.
+    fn accepts_cached_verdict(&self, _: &PackageId, _: &Verdict, _: &TrustSource) -> bool {
+        true
+    }
+}

@@ -1,0 +1,78 @@
+//! Reads the catalogs and packages of a mirror.
+
+use std::fmt;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use futures_util::future::{BoxFuture, FutureExt, Shared};
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::{TempFile, copy_hashed_to};
+use crate::hash::Sha256Digest;
+use crate::http::SingleFlightCache;
+use crate::mirror::catalog::{Catalog, CatalogId, Status};
+use crate::mirror::layout::PackageFile;
+use crate::mirror::store::Mirror;
+use crate::provider::StoredArchive;
+
+/// A mirror that is opened on first use, and whose catalogs are read once per run.
+#[derive(Debug)]
+pub(crate) struct MirrorReader {
+    /// For messages. Has no secrets.
+    pub(super) location: String,
+    mirror: Shared<BoxFuture<'static, Result<Mirror, Diagnostic>>>,
+    catalogs: SingleFlightCache<CatalogId, Arc<Catalog>>,
+}
+
+/// The file of a provider package in a mirror.
+#[derive(Debug)]
+pub(super) struct MirroredArchive {
+    pub(super) mirror: Mirror,
+    pub(super) file: PackageFile,
+}
+
+impl MirrorReader {
+    /// `open` runs when the mirror is first needed.
+    pub(crate) fn new(
+        location: String,
+        open: impl Future<Output = Result<Mirror, Diagnostic>> + Send + 'static,
+    ) -> Self {
+        Self { location, mirror: open.boxed().shared(), catalogs: SingleFlightCache::default() }
+    }
+
+    pub(super) async fn mirror(&self) -> Result<Mirror, Diagnostic> {
+        self.mirror.clone().await
+    }
+
+    /// The error for a version that the mirror does not offer.
+    pub(super) fn unlisted(
+        &self,
+        addr: impl fmt::Display,
+        version: impl fmt::Display,
+        status: &Status,
+    ) -> Diagnostic {
+        ExitCode::NotFound
+            .error(format!("`{addr}` {version} is {status} (in `{}`)", self.location))
+            .hint("select another version, or ask the mirror's operator for this one")
+    }
+
+    /// Empty if the mirror has no such catalog.
+    pub(super) async fn catalog(&self, id: &CatalogId) -> Result<Arc<Catalog>, Diagnostic> {
+        let read = async || Ok::<_, Diagnostic>(self.mirror().await?.read(id).await?.catalog);
+        Ok(Arc::clone(&*self.catalogs.get_or_try_init(id.clone(), read).await?))
+    }
+}
+
+impl fmt::Display for MirroredArchive {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.mirror.backend().display_path(&self.file.path))
+    }
+}
+
+#[async_trait]
+impl StoredArchive for MirroredArchive {
+    async fn copy_to(&self, file: &TempFile) -> Result<(Sha256Digest, u64), Diagnostic> {
+        let copy = self.mirror.backend().fetch(&self.file).await?;
+        Ok(copy_hashed_to(&copy, file).await?)
+    }
+}

@@ -1,0 +1,144 @@
+//! Provider packages that no catalog describes, such as those of `terraform providers mirror`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use futures_util::future::{BoxFuture, FutureExt};
+
+use crate::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
+use crate::diagnostic::{ExitCode, hint};
+use crate::hash::Sha256Digest;
+use crate::http::SingleFlightCache;
+use crate::mirror::catalog::{Catalog, CatalogId, EntryId};
+use crate::mirror::layout::{MirrorPath, PackageFile};
+use crate::mirror::plan::IndexCheck;
+use crate::mirror::source::reader::{MirrorReader, MirroredArchive};
+use crate::package::TrustSource;
+use crate::provider::{
+    ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceError, SourceTrust,
+};
+use crate::registry::AvailableVersions;
+use crate::signature::Verdict;
+use crate::version::Version;
+
+/// How to find packages without a catalog.
+#[derive(Debug)]
+pub(crate) enum Uncataloged {
+    /// Also for providers that have a catalog, since the tools can add packages to a directory.
+    Always(Box<dyn PackageSource>),
+    /// Only for providers without a catalog, which saves requests.
+    WithoutCatalog(Box<dyn PackageSource>),
+}
+
+impl Uncataloged {
+    /// The source to ask besides `catalog`.
+    pub(super) fn source(&self, catalog: &Catalog) -> Option<&dyn PackageSource> {
+        match self {
+            Self::Always(source) => Some(&**source),
+            Self::WithoutCatalog(source) => catalog.is_empty().then_some(&**source),
+        }
+    }
+}
+
+type Archives = BTreeMap<(Version, Platform), MirrorPath>;
+
+/// The archives in a listing of a provider's directory, for a filesystem mirror that was copied to
+/// a bucket.
+#[derive(Debug)]
+pub(crate) struct ListedArchives {
+    reader: Arc<MirrorReader>,
+    archives: SingleFlightCache<ProviderAddr, Archives>,
+}
+
+impl ListedArchives {
+    pub(crate) fn new(reader: Arc<MirrorReader>) -> Self {
+        Self { reader, archives: SingleFlightCache::default() }
+    }
+
+    async fn archives(&self, addr: &ProviderAddr) -> Result<Arc<Archives>, SourceError> {
+        self.archives.get_or_try_init(addr.clone(), || self.list(addr)).await
+    }
+
+    async fn list(&self, addr: &ProviderAddr) -> Result<Archives, SourceError> {
+        let catalog = Arc::new(Catalog::new(CatalogId::Provider(addr.clone())));
+        let (mirror, check) = (self.reader.mirror().await?, IndexCheck::Entries(BTreeSet::new()));
+        let strays = mirror.backend().plan(&catalog, &check).await?.strays;
+        let dir = format!("{}/", catalog.id.package_dir());
+        let archive = |path: MirrorPath| {
+            Some((parse_packed_name(path.as_str().strip_prefix(&dir)?, addr.ty())?, path))
+        };
+        Ok(strays.into_iter().filter_map(archive).collect())
+    }
+
+    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
+        let archives = self.archives(addr).await?;
+        if archives.is_empty() {
+            let message = format!("the mirror `{}` does not have `{addr}`", self.reader.location);
+            let hint = hint!("add it with ", ["mirror", addr, "--to", self.reader.location]);
+            return Err(SourceError::NotFound(ExitCode::NotFound.error(message).hint(hint)));
+        }
+        Ok(Arc::new(archives.keys().cloned().collect()))
+    }
+
+    async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        let archives = self.archives(&id.addr).await?;
+        let Some(path) = archives.get(&(id.version.clone(), id.platform.clone())) else {
+            let has_version = archives.keys().any(|(version, _)| *version == id.version);
+            return Err(missing_package(&self.reader, id, has_version));
+        };
+        let mirror = self.reader.mirror().await?;
+        let mut file = PackageFile {
+            catalog: CatalogId::Provider(id.addr.clone()),
+            entry: EntryId::Provider(id.version.clone()),
+            platform: Some(id.platform.clone()),
+            path: path.clone(),
+            // Unknown, and not needed to read the file.
+            sha256: Sha256Digest::compute(&[]),
+            size: 0,
+        };
+        file.size = mirror.backend().size(&file).await?.unwrap_or_default();
+        Ok(PackageMeta {
+            id: id.clone(),
+            size: Some(file.size),
+            location: PackageLocation::Stored(Arc::new(MirroredArchive { mirror, file })),
+            protocols: Vec::new(),
+            checksums: ExpectedChecksums::Nothing,
+            trust: SourceTrust::Trusted,
+        })
+    }
+}
+
+/// The error for a package that the mirror lacks. It may have the version for other platforms.
+pub(super) fn missing_package(
+    reader: &MirrorReader,
+    id: &PackageId,
+    has_version: bool,
+) -> SourceError {
+    let error = ExitCode::NotFound
+        .error(format!("the mirror `{}` does not have {id}", reader.location))
+        .hint(hint!(
+            "list the available versions with ",
+            ["versions", id.addr, "--from", reader.location]
+        ));
+    if has_version { SourceError::NoPlatform(error) } else { SourceError::NotFound(error) }
+}
+
+impl PackageSource for ListedArchives {
+    fn available_versions<'a>(
+        &'a self,
+        addr: &'a ProviderAddr,
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
+        self.versions(addr).boxed()
+    }
+
+    fn package_meta<'a>(
+        &'a self,
+        id: &'a PackageId,
+    ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
+        self.meta(id).boxed()
+    }
+
+    fn accepts_cached_verdict(&self, _: &PackageId, _: &Verdict, _: &TrustSource) -> bool {
+        true
+    }
+}

@@ -1,0 +1,264 @@
+//! [`Mirror`]: the operations that every command is made of.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::stream::{self, BoxStream, StreamExt};
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::{LocalCopy, TempFile, run_blocking, run_cpu_bound, sha256_file};
+use crate::hash::Sha256Digest;
+use crate::mirror::backend::{MirrorBackend, Revision};
+use crate::mirror::catalog::{Catalog, CatalogId, EntryId};
+use crate::mirror::layout::PackageFile;
+use crate::mirror::plan::{IndexCheck, MirrorPlan};
+
+/// How often a change is tried while other writers come first.
+const MAX_ATTEMPTS: u32 = 200;
+
+/// Without locks, a writer counts as gone if the files of its catalog do not change for this long.
+const WRITER_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// An open mirror. Clones share the backend.
+#[derive(Debug, Clone)]
+pub struct Mirror {
+    backend: Arc<dyn MirrorBackend>,
+}
+
+/// A catalog as it was read. One that does not exist is empty, and has no revision.
+#[derive(Debug, Clone)]
+pub struct Snapshot {
+    pub catalog: Arc<Catalog>,
+    pub revision: Option<Revision>,
+}
+
+/// What to do if a package exists with other bytes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Overwrite {
+    /// Fail with exit code 10.
+    Refuse,
+    /// Replace it, for a repair.
+    Replace,
+}
+
+impl Mirror {
+    pub fn new(backend: Arc<dyn MirrorBackend>) -> Self {
+        Self { backend }
+    }
+
+    pub fn backend(&self) -> &dyn MirrorBackend {
+        &*self.backend
+    }
+
+    /// Reads a catalog. Fails with exit code 10 if it is damaged.
+    pub async fn read(&self, id: &CatalogId) -> Result<Snapshot, Diagnostic> {
+        let Some((bytes, revision)) = self.backend.read_catalog(id).await? else {
+            return Ok(Snapshot { catalog: Arc::new(Catalog::new(id.clone())), revision: None });
+        };
+        let damaged = || {
+            let path = self.backend.display_path(&id.path());
+            ExitCode::Verification
+                .error(format!("the catalog `{path}` is damaged"))
+                .hint("restore it from a backup, or delete it and mirror its packages again")
+        };
+        match run_blocking(move || Catalog::parse(&bytes)).await {
+            Ok(catalog) if catalog.id == *id => {
+                Ok(Snapshot { catalog: Arc::new(catalog), revision: Some(revision) })
+            }
+            Ok(_) => Err(damaged()),
+            Err(error) => Err(damaged().caused_by(&error)),
+        }
+    }
+
+    /// Reads all catalogs in order, a few at a time.
+    pub async fn read_all(
+        &self,
+    ) -> Result<BoxStream<'_, Result<Snapshot, Diagnostic>>, Diagnostic> {
+        const READ_AHEAD: usize = 4;
+        let ids = stream::iter(self.backend.catalog_ids().await?);
+        Ok(ids.map(move |id| async move { self.read(&id).await }).buffered(READ_AHEAD).boxed())
+    }
+
+    /// Reads a catalog again if it has changed. Returns whether it had.
+    pub async fn refresh(&self, snapshot: &mut Snapshot) -> Result<bool, Diagnostic> {
+        let id = snapshot.catalog.id.clone();
+        if self.backend.revision(&id).await? == snapshot.revision {
+            return Ok(false);
+        }
+        *snapshot = self.read(&id).await?;
+        Ok(true)
+    }
+
+    /// Changes a catalog by compare-and-swap, then [publishes](Self::publish) it. Store the
+    /// packages first. `change` runs again if another writer came first, and `snapshot` is current
+    /// afterwards. Each call takes time in proportion to the catalog, so collect changes.
+    pub async fn update<T>(
+        &self,
+        snapshot: &mut Snapshot,
+        mut change: impl FnMut(&mut Catalog) -> Result<T, Diagnostic>,
+    ) -> Result<T, Diagnostic> {
+        for attempt in 0..MAX_ATTEMPTS {
+            self.refresh(snapshot).await?;
+            let mut catalog = Catalog::clone(&snapshot.catalog);
+            let result = change(&mut catalog)?;
+            self.forget_deleted_packages(&mut catalog, &snapshot.catalog).await?;
+            let changed = catalog.changed_since(&snapshot.catalog);
+            let mut _lock = None;
+            if catalog != *snapshot.catalog {
+                _lock = self.backend.lock_for_writing().await?;
+                let catalog = Arc::new(catalog);
+                let written = self.backend.write_catalog(&catalog, snapshot.revision.as_ref());
+                let Some(revision) = written.await? else {
+                    tokio::time::sleep(backoff(attempt)).await;
+                    continue;
+                };
+                *snapshot = Snapshot { catalog, revision: Some(revision) };
+            }
+            self.publish(snapshot, changed).await?;
+            return Ok(result);
+        }
+        Err(self.contention_error(&snapshot.catalog))
+    }
+
+    /// An interrupted `prune` leaves entries whose files it has deleted. So an entry that is no longer
+    /// pruned keeps only the packages that exist (promise 10).
+    async fn forget_deleted_packages(
+        &self,
+        catalog: &mut Catalog,
+        earlier: &Catalog,
+    ) -> Result<(), Diagnostic> {
+        for pruned in earlier.entries().filter(|entry| entry.status.is_pruned()) {
+            let restored = catalog.get(&pruned.id()).filter(|entry| !entry.status.is_pruned());
+            for file in restored.map(|entry| entry.files(&earlier.id)).unwrap_or_default() {
+                if self.locate(&file).await?.is_none() {
+                    catalog.remove_package(&file);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads a catalog and compares all its index files. Writers change the catalog first, so a
+    /// difference counts only if no writer is about to remove it.
+    pub async fn observe(&self, id: &CatalogId) -> Result<(Snapshot, MirrorPlan), Diagnostic> {
+        let (mut snapshot, mut plan) = self.read_and_plan(id).await?;
+        for _ in 0..MAX_ATTEMPTS {
+            if plan.is_published() {
+                return Ok((snapshot, plan));
+            }
+            if let Some(_lock) = self.backend.exclude_writers().await {
+                return self.read_and_plan(id).await;
+            }
+            tokio::time::sleep(WRITER_TIMEOUT).await;
+            let earlier = (snapshot.revision, plan);
+            (snapshot, plan) = self.read_and_plan(id).await?;
+            if snapshot.revision == earlier.0 && plan == earlier.1 {
+                return Ok((snapshot, plan));
+            }
+        }
+        Err(self.contention_error(&snapshot.catalog))
+    }
+
+    async fn read_and_plan(&self, id: &CatalogId) -> Result<(Snapshot, MirrorPlan), Diagnostic> {
+        let snapshot = self.read(id).await?;
+        let plan = self.backend.plan(&snapshot.catalog, &IndexCheck::All).await?;
+        Ok((snapshot, plan))
+    }
+
+    /// Makes the index files agree with a catalog, comparing those of the `changed` entries by
+    /// content. Repeats if another writer has changed the catalog meanwhile, so the last writer
+    /// leaves the latest state. Returns the last plan.
+    pub async fn publish(
+        &self,
+        snapshot: &mut Snapshot,
+        mut changed: BTreeSet<EntryId>,
+    ) -> Result<MirrorPlan, Diagnostic> {
+        let mut _lock = None;
+        for _ in 0..MAX_ATTEMPTS {
+            let catalog = Arc::clone(&snapshot.catalog);
+            if snapshot.revision.is_none() {
+                return Ok(MirrorPlan::default());
+            }
+            let plan = self.backend.plan(&catalog, &IndexCheck::Entries(changed)).await?;
+            if plan.is_published() {
+                return Ok(plan);
+            }
+            _lock = self.backend.lock_for_writing().await?;
+            self.backend.publish(&catalog, &plan).await?;
+            if !self.refresh(snapshot).await? {
+                return Ok(plan);
+            }
+            changed = snapshot.catalog.changed_since(&catalog);
+        }
+        Err(self.contention_error(&snapshot.catalog))
+    }
+
+    /// Stores a package from beside its staging path. The caller has verified `content`.
+    pub async fn put(
+        &self,
+        file: &PackageFile,
+        content: TempFile,
+        overwrite: Overwrite,
+    ) -> Result<(), Diagnostic> {
+        if overwrite == Overwrite::Replace {
+            return self.backend.replace(file, content).await;
+        }
+        if self.backend.size(file).await?.is_some() {
+            content.discard();
+        } else if self.backend.put(file, content).await? {
+            return Ok(());
+        }
+        if self.digest(file).await? == file.sha256 {
+            return Ok(());
+        }
+        let path = self.backend.display_path(&file.path);
+        Err(ExitCode::Verification
+            .error(format!("`{path}` exists, and differs from the package of its origin"))
+            .hint("after finding the cause, run `provender verify --mirror MIRROR --fix`"))
+    }
+
+    /// Finds a package at its path, or at the one that it had before its status changed.
+    pub async fn locate(&self, file: &PackageFile) -> Result<Option<PackageFile>, Diagnostic> {
+        for path in [file.path.clone(), file.other_path()] {
+            let file = PackageFile { path, ..file.clone() };
+            if self.backend.size(&file).await?.is_some() {
+                return Ok(Some(file));
+            }
+        }
+        Ok(None)
+    }
+
+    /// A package on this machine's disk. Fails with exit code 10 if it differs from its catalog.
+    pub async fn fetch_verified(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
+        let path = self.backend.display_path(&file.path);
+        let error = |problem: &str| {
+            ExitCode::Verification
+                .error(format!("`{path}` {problem}"))
+                .hint("after finding the cause, run `provender verify --mirror MIRROR --fix`")
+        };
+        let found = self.locate(file).await?.ok_or_else(|| error("is missing"))?;
+        let copy = self.backend.fetch(&found).await?;
+        let (digest, copy) = run_cpu_bound(move || (sha256_file(&copy), copy)).await;
+        if digest? == file.sha256 { Ok(copy) } else { Err(error("differs from its catalog")) }
+    }
+
+    /// The digest of a stored package.
+    pub async fn digest(&self, file: &PackageFile) -> Result<Sha256Digest, Diagnostic> {
+        let copy = self.backend.fetch(file).await?;
+        Ok(run_cpu_bound(move || sha256_file(&copy)).await?)
+    }
+
+    fn contention_error(&self, catalog: &Catalog) -> Diagnostic {
+        let path = self.backend.display_path(&catalog.id.path());
+        ExitCode::Local
+            .error(format!("other processes keep changing `{path}`"))
+            .hint("run the command again")
+    }
+}
+
+/// A random wait that grows with the attempts, so that writers do not collide again.
+fn backoff(attempt: u32) -> Duration {
+    let limit = 10 << attempt.min(6);
+    Duration::from_millis(u64::from(getrandom::u32().unwrap_or(attempt) % limit))
+}

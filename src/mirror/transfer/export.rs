@@ -1,0 +1,107 @@
+//! Writes what the mirror of a receipt lacks to one file.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures_util::{StreamExt, TryStreamExt, stream};
+use jiff::Timestamp;
+
+use crate::diagnostic::Diagnostic;
+use crate::fs::{DiskError, RootedPath, run_blocking};
+use crate::hash::Sha256Digest;
+use crate::mirror::transfer::export_file::ExportWriter;
+use crate::mirror::transfer::receipt::{Difference, Inventory, Receipt};
+use crate::mirror::transfer::rules::outgoing;
+use crate::mirror::{Catalog, Mirror, PackageFile};
+
+/// The result of an export.
+#[derive(Debug, Default)]
+pub(crate) struct Export {
+    /// The SHA-256 of the file. `None` if nothing is new, so that no file was written.
+    pub digest: Option<Sha256Digest>,
+    /// The packages of providers and modules.
+    pub packages: usize,
+    pub provider_packages: usize,
+    /// The module versions, repositories and archives that have one of the packages.
+    pub modules: usize,
+    /// The size of the packages.
+    pub bytes: u64,
+    /// The listed versions that were left out, because the mirror of the receipt denies them.
+    pub denied: Vec<String>,
+}
+
+#[derive(Default)]
+struct Selection {
+    packages: BTreeMap<Sha256Digest, PackageFile>,
+    denied: Vec<String>,
+    has_news: bool,
+}
+
+/// Writes everything that is not in the receipt `since` to `target`. Fails with exit code 10, and
+/// writes nothing, if one of these packages is missing or damaged.
+pub(crate) async fn export(
+    mirror: &Mirror,
+    since: Option<&Receipt>,
+    target: RootedPath,
+    jobs: usize,
+) -> Result<Export, Diagnostic> {
+    let mut writer = run_blocking(move || ExportWriter::create(target)).await?;
+    let (mut selection, empty) = (Selection::default(), Inventory::default());
+    let mut snapshots = mirror.read_all().await?;
+    while let Some(snapshot) = snapshots.try_next().await? {
+        let inventory = since.and_then(|it| it.inventory(&snapshot.catalog.id)).unwrap_or(&empty);
+        let catalog = selection.add(&snapshot.catalog, inventory);
+        if !catalog.is_empty() {
+            writer = write(writer, move |writer| writer.add_catalog(&catalog)).await?;
+        }
+    }
+    let Selection { packages, denied, has_news } = selection;
+    if !has_news {
+        return Ok(Export { denied, ..Export::default() });
+    }
+    let fetch = |file| async move { mirror.fetch_verified(file).await.map(|it| (file, it)) };
+    let mut copies = stream::iter(packages.values()).map(fetch).buffered(jobs);
+    while let Some((&PackageFile { sha256, .. }, copy)) = copies.try_next().await? {
+        writer = write(writer, move |writer| writer.add_package(sha256, &copy)).await?;
+    }
+    let since = since.map(|receipt| receipt.label.clone());
+    let digest = run_blocking(move || writer.finish(since)).await?;
+    let bytes = packages.values().map(|file| file.size).sum();
+    let (providers, modules): (Vec<_>, Vec<_>) =
+        packages.values().partition(|file| file.platform.is_some());
+    let modules: BTreeSet<_> = modules.iter().map(|file| (&file.catalog, &file.entry)).collect();
+    Ok(Export {
+        digest: Some(digest),
+        packages: packages.len(),
+        provider_packages: providers.len(),
+        modules: modules.len(),
+        bytes,
+        denied,
+    })
+}
+
+async fn write(
+    mut writer: ExportWriter,
+    step: impl FnOnce(&mut ExportWriter) -> Result<(), DiskError> + Send + 'static,
+) -> Result<ExportWriter, DiskError> {
+    run_blocking(move || step(&mut writer).map(|()| writer)).await
+}
+
+impl Selection {
+    /// Selects the packages that `inventory` lacks. Returns the entries that differ from it.
+    fn add(&mut self, catalog: &Catalog, inventory: &Inventory) -> Catalog {
+        outgoing(catalog, Timestamp::now(), |entry| match inventory.compare(&catalog.id, entry) {
+            Difference::None => false,
+            Difference::Denied => {
+                self.denied.push(catalog.entry_name(entry));
+                false
+            }
+            Difference::Request => true,
+            Difference::News => {
+                let files = entry.files(&catalog.id).into_iter().filter(|it| !inventory.has(it));
+                self.packages.extend(files.map(|file| (file.sha256, file)));
+                self.has_news = true;
+                true
+            }
+        })
+    }
+}

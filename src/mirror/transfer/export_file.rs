@@ -1,0 +1,250 @@
+//! The format of an export: a tar file with `export.json`, `catalogs/NUMBER.json` and
+//! `packages/SHA256`.
+//!
+//! The file is untrusted. Its names never become paths: packages are found by their computed digests.
+//! Whatever is read after the digest of the whole was computed is hashed again (promise 7).
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, BufReader, BufWriter, Read, Seek, SeekFrom, Write};
+use std::path::{Path, PathBuf};
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::{DiskError, RootedPath, TempFile, open_file};
+use crate::hash::Sha256Digest;
+use crate::mirror::Catalog;
+use crate::mirror::catalog::MAX_CATALOG_LEN;
+use crate::mirror::transfer::receipt::ReceiptLabel;
+
+const FORMAT: u32 = 1;
+const MANIFEST: &str = "export.json";
+const MAX_MANIFEST_LEN: u64 = 64 << 10;
+const BUFFER_LEN: usize = 128 << 10;
+
+/// The last member, so that a file that was cut lacks it.
+#[derive(Debug, Serialize, Deserialize)]
+struct Manifest {
+    format: u32,
+    since: Option<ReceiptLabel>,
+}
+
+/// Hashes the bytes that are read or written.
+struct Hashing<T> {
+    inner: T,
+    hasher: Sha256,
+}
+
+/// Writes an export beside its target. Blocks.
+pub(super) struct ExportWriter {
+    target: RootedPath,
+    tar: tar::Builder<BufWriter<Hashing<TempFile>>>,
+    catalogs: usize,
+}
+
+/// An export whose members were found and hashed.
+#[derive(Debug)]
+pub(crate) struct ExportFile {
+    path: PathBuf,
+    digest: Sha256Digest,
+    members: Members,
+}
+
+#[derive(Debug, Default)]
+struct Members {
+    since: Option<ReceiptLabel>,
+    catalogs: Vec<Member>,
+    packages: BTreeMap<Sha256Digest, Member>,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Member {
+    offset: u64,
+    size: u64,
+    sha256: Sha256Digest,
+}
+
+impl ExportWriter {
+    pub(super) fn create(target: RootedPath) -> Result<Self, DiskError> {
+        let file = Hashing::new(TempFile::create_beside(&target)?);
+        let tar = tar::Builder::new(BufWriter::with_capacity(BUFFER_LEN, file));
+        Ok(Self { target, tar, catalogs: 0 })
+    }
+
+    pub(super) fn add_catalog(&mut self, catalog: &Catalog) -> Result<(), DiskError> {
+        self.catalogs += 1;
+        let bytes = catalog.render();
+        self.add(&format!("catalogs/{}.json", self.catalogs), bytes.len() as u64, &*bytes)
+    }
+
+    pub(super) fn add_package(
+        &mut self,
+        sha256: Sha256Digest,
+        path: &Path,
+    ) -> Result<(), DiskError> {
+        let file = open_file(path).map_err(DiskError::wrap("read", path))?;
+        self.add(&format!("packages/{sha256}"), file.limit(), file)
+    }
+
+    /// Moves the file into place, and returns its digest.
+    pub(super) fn finish(mut self, since: Option<ReceiptLabel>) -> Result<Sha256Digest, DiskError> {
+        let manifest = serde_json::to_vec(&Manifest { format: FORMAT, since });
+        let manifest = manifest.expect("texts and numbers make JSON");
+        self.add(MANIFEST, manifest.len() as u64, &*manifest)?;
+        let file = self.tar.into_inner().and_then(|it| Ok(it.into_inner()?));
+        let file = file.map_err(DiskError::wrap("write", self.target.unchecked()))?;
+        let digest = file.digest();
+        file.inner.persist(&self.target)?;
+        Ok(digest)
+    }
+
+    fn add(&mut self, name: &str, size: u64, content: impl Read) -> Result<(), DiskError> {
+        let mut header = tar::Header::new_gnu();
+        header.set_size(size);
+        header.set_mode(0o644);
+        let added = self.tar.append_data(&mut header, name, content);
+        added.map_err(DiskError::wrap("write", self.target.unchecked()))
+    }
+}
+
+impl ExportFile {
+    /// Reads the whole file. Fails with exit code 10 if it does not have the `expected` digest, or is
+    /// not a complete export. Blocks.
+    pub(crate) fn open(path: &Path, expected: Option<Sha256Digest>) -> Result<Self, Diagnostic> {
+        let file = open_file(path).map_err(DiskError::wrap("read", path))?;
+        let mut reader = BufReader::with_capacity(BUFFER_LEN, Hashing::new(file));
+        let members = Members::scan(&mut reader);
+        io::copy(&mut reader, &mut io::sink()).map_err(DiskError::wrap("read", path))?;
+        let digest = reader.get_ref().digest();
+        if let Some(expected) = expected.filter(|expected| *expected != digest) {
+            let path = path.display();
+            return Err(ExitCode::Verification
+                .error(format!("`{path}` has the digest sha256:{digest}, not sha256:{expected}"))
+                .hint("the file was damaged or changed, or the digest is that of another export"));
+        }
+        let members = members.map_err(|error| damaged(path).caused_by(&error))?;
+        Ok(Self { path: path.to_owned(), digest, members })
+    }
+
+    /// The SHA-256 of the whole file.
+    pub(crate) fn digest(&self) -> Sha256Digest {
+        self.digest
+    }
+
+    /// When the receipt was written that the export is based on, if there is one.
+    pub(super) fn receipt_time(&self) -> Option<Timestamp> {
+        self.members.since.as_ref().map(|label| label.created)
+    }
+
+    /// The number of catalogs.
+    pub(crate) fn count_catalogs(&self) -> usize {
+        self.members.catalogs.len()
+    }
+
+    /// Reads one of the catalogs. Blocks.
+    pub(crate) fn catalog(&self, index: usize) -> Result<Catalog, Diagnostic> {
+        let member = self.members.catalogs[index];
+        let mut bytes = Vec::with_capacity(usize::try_from(member.size).unwrap_or_default());
+        self.copy(member, &mut bytes)?;
+        Catalog::parse(&bytes).map_err(|error| damaged(&self.path).caused_by(&error))
+    }
+
+    /// Writes the package with this digest and size to `to`. Blocks.
+    pub(super) fn copy_package(
+        &self,
+        sha256: Sha256Digest,
+        size: u64,
+        to: &File,
+    ) -> Result<(), Diagnostic> {
+        let member = self.members.packages.get(&sha256).filter(|member| member.size == size);
+        self.copy(*member.ok_or_else(|| self.missing_package())?, to)
+    }
+
+    fn missing_package(&self) -> Diagnostic {
+        let Some(since) = &self.members.since else { return damaged(&self.path) };
+        let path = self.path.display();
+        ExitCode::NotFound
+            .error(format!("`{path}` needs a mirror that has all packages in {since}"))
+            .hint("run `provender mirror receipt` for this mirror, and export again with that receipt")
+    }
+
+    fn copy(&self, member: Member, to: impl Write) -> Result<(), Diagnostic> {
+        let mut to = Hashing::new(to);
+        let copied = open_file(&self.path).and_then(|file| {
+            let mut file = file.into_inner();
+            file.seek(SeekFrom::Start(member.offset))?;
+            io::copy(&mut BufReader::with_capacity(BUFFER_LEN, file.take(member.size)), &mut to)
+        });
+        copied.map_err(DiskError::wrap("copy a package from", &self.path))?;
+        if to.digest() == member.sha256 { Ok(()) } else { Err(damaged(&self.path)) }
+    }
+}
+
+fn damaged(path: &Path) -> Diagnostic {
+    ExitCode::Verification
+        .error(format!("`{}` is damaged, or is not an export", path.display()))
+        .hint("copy it again, or write another one with `provender mirror export`")
+}
+
+impl Members {
+    fn scan(reader: impl Read) -> io::Result<Self> {
+        let mut members = Self::default();
+        // Raw, because the names in extension headers would be read without a limit (promise 8).
+        for entry in tar::Archive::new(reader).entries()?.raw(true) {
+            let mut entry = entry?;
+            let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
+            if name == MANIFEST {
+                let manifest: Manifest = serde_json::from_reader(entry.take(MAX_MANIFEST_LEN))?;
+                if manifest.format != FORMAT {
+                    return Err(io::Error::other("another version of `provender` has written it"));
+                }
+                return Ok(Self { since: manifest.since, ..members });
+            }
+            let mut hashing = Hashing::new(io::sink());
+            let size = io::copy(&mut entry, &mut hashing)?;
+            let member =
+                Member { offset: entry.raw_file_position(), size, sha256: hashing.digest() };
+            if name == format!("packages/{}", member.sha256) {
+                members.packages.insert(member.sha256, member);
+            } else if name.starts_with("catalogs/") && size <= MAX_CATALOG_LEN {
+                members.catalogs.push(member);
+            } else {
+                return Err(io::Error::other(format!("`{}` is invalid", name.escape_debug())));
+            }
+        }
+        Err(io::Error::other("it ends too early"))
+    }
+}
+
+impl<T> Hashing<T> {
+    fn new(inner: T) -> Self {
+        Self { inner, hasher: Sha256::new() }
+    }
+
+    fn digest(&self) -> Sha256Digest {
+        Sha256Digest(self.hasher.clone().finalize().into())
+    }
+}
+
+impl<R: Read> Read for Hashing<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let len = self.inner.read(buffer)?;
+        self.hasher.update(&buffer[..len]);
+        Ok(len)
+    }
+}
+
+impl<W: Write> Write for Hashing<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let len = self.inner.write(bytes)?;
+        self.hasher.update(&bytes[..len]);
+        Ok(len)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.inner.flush()
+    }
+}

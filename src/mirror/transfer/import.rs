@@ -1,0 +1,397 @@
+//! Verifies an export or another mirror, and adds its contents to a mirror.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use futures_util::{StreamExt, stream};
+use jiff::Timestamp;
+use tokio::sync::Semaphore;
+
+use crate::address::Platform;
+use crate::archive::hash_zip;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::{RootedPath, TempFile, copy_hashed_to, run_blocking, run_cpu_bound};
+use crate::mirror::catalog::ProviderPackage;
+use crate::mirror::policy::{apply_rules, outcome};
+use crate::mirror::transfer::export_file::ExportFile;
+use crate::mirror::transfer::receipt::Inventory;
+use crate::mirror::transfer::rules::{add_entry, lift_denials, outgoing};
+use crate::mirror::trust::{TrustPolicy, verify_release};
+use crate::mirror::{
+    Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, PackageFile, Snapshot, Status,
+};
+use crate::report::{Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode};
+use crate::settings::ReleaseRules;
+
+const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; after finding the cause, its operator can run `provender verify --mirror MIRROR --fix`";
+
+/// Adds the entries of other mirrors to `mirror`.
+pub(crate) struct Importer<'a> {
+    pub mirror: &'a Mirror,
+    pub trust: &'a TrustPolicy,
+    /// The `deny` and `allow` blocks of the project file.
+    pub rules: &'a ReleaseRules,
+    pub reporter: &'a dyn Reporter,
+    pub overwrite: Overwrite,
+    pub mode: WriteMode,
+    pub jobs: usize,
+}
+
+/// Limits what is copied from another mirror.
+#[derive(Debug, Default)]
+pub(crate) struct CopyFilter {
+    /// `None` for all platforms.
+    pub platforms: Option<BTreeSet<Platform>>,
+    pub providers_only: bool,
+}
+
+/// What one pass over the incoming catalogs does.
+#[derive(Clone, Copy)]
+enum Pass<'p> {
+    /// Verifies an export without writing to the mirror, with temporary files in this directory.
+    Verify(&'p Arc<ExportFile>, &'p RootedPath),
+    /// Stores an export that was verified.
+    Store(&'p Arc<ExportFile>),
+    /// Verifies and stores each package of a mirror, so that it is downloaded only once.
+    Copy(&'p Mirror),
+}
+
+impl Pass<'_> {
+    fn receipt_time(self) -> Option<Timestamp> {
+        match self {
+            Self::Verify(export, _) | Self::Store(export) => export.receipt_time(),
+            Self::Copy(_) => None,
+        }
+    }
+}
+
+/// The change of one catalog.
+struct Addition {
+    snapshot: Snapshot,
+    /// The entries that have not failed so far.
+    incoming: Catalog,
+    /// The stored catalog with these entries.
+    merged: Catalog,
+    /// The packages that the mirror lacks.
+    needed: Vec<PackageFile>,
+    summary: Summary,
+}
+
+impl Importer<'_> {
+    /// Adds an export, but only if all of it passes verification. `temporary` is a private directory.
+    pub(crate) async fn import(&self, export: ExportFile, temporary: &RootedPath) -> Summary {
+        let export = Arc::new(export);
+        let read = |index| {
+            let export = Arc::clone(&export);
+            run_blocking(move || export.catalog(index))
+        };
+        let catalogs = || (0..export.count_catalogs()).map(read);
+        let verified = self.run(Pass::Verify(&export, temporary), catalogs()).await;
+        if verified.exit_code().is_some() {
+            return Summary {
+                failures: verified.errors().cloned().collect(),
+                ..Summary::default()
+            };
+        }
+        drop(verified);
+        self.run(Pass::Store(&export), catalogs()).await
+    }
+
+    /// Adds the catalogs of `source`. An entry that fails does not stop the others.
+    pub(crate) async fn copy(
+        &self,
+        source: &Mirror,
+        filter: &CopyFilter,
+    ) -> Result<Summary, Diagnostic> {
+        let mut ids = source.backend().catalog_ids().await?;
+        ids.retain(|id| !filter.providers_only || matches!(id, CatalogId::Provider(_)));
+        let read = |id| async move {
+            let catalog = source.read(&id).await?.catalog;
+            Ok(outgoing(&catalog, Timestamp::now(), |entry| filter.apply(entry)))
+        };
+        Ok(self.run(Pass::Copy(source), ids.into_iter().map(read)).await)
+    }
+
+    async fn run(
+        &self,
+        pass: Pass<'_>,
+        catalogs: impl Iterator<Item = impl Future<Output = Result<Catalog, Diagnostic>>>,
+    ) -> Summary {
+        let permits = &Semaphore::new(self.jobs);
+        let add = |catalog| async move { self.add_catalog(pass, catalog.await?, permits).await };
+        let mut results = stream::iter(catalogs.map(add)).buffered(self.jobs);
+        let mut summary = Summary::default();
+        while let Some(result) = results.next().await {
+            match result {
+                Ok(Summary { packages, modules, policy, failures, .. }) => {
+                    summary.packages.extend(packages);
+                    summary.modules.extend(modules);
+                    summary.policy.extend(policy);
+                    summary.failures.extend(failures);
+                }
+                Err(error) => summary.failures.push(error),
+            }
+        }
+        summary.sort();
+        summary
+    }
+
+    async fn add_catalog(
+        &self,
+        pass: Pass<'_>,
+        incoming: Catalog,
+        permits: &Semaphore,
+    ) -> Result<Summary, Diagnostic> {
+        let mut addition = self.plan(pass, &incoming).await?;
+        drop(incoming);
+        if !matches!(pass, Pass::Store(_)) {
+            self.verify_signatures(&mut addition).await;
+        }
+        if self.mode == WriteMode::DryRun {
+            return Ok(addition.into_summary(Action::WouldFetch));
+        }
+        // Until its catalog has it, a bundle looks like a leftover to `verify --fix`.
+        let mut _lock = None;
+        let is_repository = matches!(addition.incoming.id, CatalogId::Repository(_));
+        if is_repository && !addition.needed.is_empty() && !matches!(pass, Pass::Verify(..)) {
+            _lock = self.mirror.backend().lock_for_writing().await?;
+        }
+        self.add_packages(pass, &mut addition, permits).await;
+        if matches!(pass, Pass::Verify(..)) {
+            return Ok(addition.summary);
+        }
+        self.publish(pass, &mut addition).await?;
+        let summary = addition.into_summary(Action::Mirrored);
+        summary.packages.iter().for_each(|outcome| self.reporter.on_finish(outcome));
+        Ok(summary)
+    }
+
+    async fn plan(&self, pass: Pass<'_>, incoming: &Catalog) -> Result<Addition, Diagnostic> {
+        let snapshot = self.mirror.read(&incoming.id).await?;
+        let inventory = Inventory::observe(self.mirror, &snapshot.catalog).await?;
+        let (now, mut summary) = (Timestamp::now(), Summary::default());
+        let mut merged = Catalog::clone(&snapshot.catalog);
+        // Before the entries are added for `allow` blocks, and afterwards for `deny` blocks.
+        apply_rules(&mut merged, self.rules);
+        lift_denials(&mut merged, incoming, pass.receipt_time());
+        let incoming = outgoing(incoming, now, |entry| {
+            let added = add_entry(&mut merged, incoming, entry, self.overwrite, now);
+            added.map_err(|error| summary.failures.push(error)).is_ok()
+        });
+        apply_rules(&mut merged, self.rules);
+        // A version that the rules deny is recorded without its packages.
+        let incoming = outgoing(&incoming, now, |entry| {
+            if let Some(it) = merged.get(&entry.id()).filter(|it| is_denied(it)) {
+                entry.status = it.status.clone();
+            }
+            true
+        });
+        let incoming = outgoing(&incoming, now, |_| true);
+        let is_listed = |it: &&Entry| merged.get(&it.id()).is_some_and(|it| it.status.is_listed());
+        let files = incoming.entries().filter(is_listed).flat_map(|it| it.files(&incoming.id));
+        let needed = files.filter(|file| !inventory.has(file)).collect();
+        Ok(Addition { snapshot, incoming, merged, needed, summary })
+    }
+
+    /// Verifies the releases that change the mirror (promise 3).
+    async fn verify_signatures(&self, addition: &mut Addition) {
+        let (stored, merged) = (Arc::clone(&addition.snapshot.catalog), addition.merged.clone());
+        let (incoming, trust) = (addition.incoming.clone(), self.trust.for_adding_to(&stored));
+        let verify = move |entry: &Entry, incoming: &Catalog| {
+            let Contents::Provider(release) = &entry.contents else { return None };
+            let is_unchanged = stored.keys.keys().eq(merged.keys.keys())
+                && stored.get(&entry.id()).map(|it| &it.contents)
+                    == merged.get(&entry.id()).map(|it| &it.contents);
+            let result = (!is_unchanged).then(|| verify_release(incoming, release, &trust))?;
+            let result = result.and_then(|sums| {
+                trust.check_first_key(&stored, sums.as_ref().and_then(|it| it.verified.signer()))
+            });
+            Some((entry.id(), Diagnostic::from(result.err()?)))
+        };
+        let failures: Vec<_> = run_cpu_bound(move || {
+            incoming.entries().filter_map(|entry| verify(entry, &incoming)).collect()
+        })
+        .await;
+        addition.fail(failures);
+    }
+
+    async fn add_packages(&self, pass: Pass<'_>, addition: &mut Addition, permits: &Semaphore) {
+        let planned = &*addition;
+        let add = |file| async move {
+            // The semaphore is never closed.
+            let _permit = permits.acquire().await;
+            let error = self.add_package(pass, planned, file).await.err()?;
+            Some((PackageFile::clone(file).entry, error))
+        };
+        let results = stream::iter(planned.needed.iter().map(add)).buffer_unordered(self.jobs);
+        let failures = results.filter_map(std::future::ready).collect().await;
+        addition.fail(failures);
+    }
+
+    async fn add_package(
+        &self,
+        pass: Pass<'_>,
+        addition: &Addition,
+        file: &PackageFile,
+    ) -> Result<(), Diagnostic> {
+        let staging = self.mirror.backend().staging_path(&file.path);
+        let claimed = provider_package(&addition.incoming, file);
+        let content = match pass {
+            Pass::Verify(export, temporary) => {
+                let content = extract(export, file, temporary.join("package")).await?;
+                return verify_h1(content, claimed).await.map(drop);
+            }
+            Pass::Store(export) => extract(export, file, staging).await?,
+            Pass::Copy(source) => {
+                verify_h1(download(source, file, staging).await?, claimed).await?
+            }
+        };
+        // A package of a stored entry is damaged, or `merge` has accepted its replacement.
+        let stored = addition.snapshot.catalog.get(&file.entry).map(|it| it.files(&file.catalog));
+        if stored.iter().flatten().any(|it| it.path == file.path || it.path == file.other_path()) {
+            return self.mirror.put(file, content, Overwrite::Replace).await;
+        }
+        self.mirror.put(file, content, self.overwrite).await
+    }
+
+    /// Changes the catalog and the index files, and deletes the packages that were replaced.
+    async fn publish(&self, pass: Pass<'_>, addition: &mut Addition) -> Result<(), Diagnostic> {
+        let Addition { snapshot, incoming, merged, .. } = addition;
+        let (mut current, now) = (snapshot.clone(), Timestamp::now());
+        // Frees the planned entries before they are built again.
+        *merged = Catalog::new(incoming.id.clone());
+        let change = |catalog: &mut Catalog| {
+            apply_rules(catalog, self.rules);
+            lift_denials(catalog, incoming, pass.receipt_time());
+            for entry in incoming.entries() {
+                add_entry(catalog, incoming, entry, self.overwrite, now)?;
+            }
+            apply_rules(catalog, self.rules);
+            Ok(catalog.clone())
+        };
+        *merged = self.mirror.update(&mut current, change).await?;
+        if self.overwrite == Overwrite::Refuse {
+            return Ok(());
+        }
+        let paths = |catalog: &Catalog| -> BTreeSet<_> {
+            let files = catalog.entries().flat_map(|entry| entry.files(&catalog.id));
+            files.flat_map(|file| [file.other_path(), file.path]).collect()
+        };
+        let replaced = Vec::from_iter(&paths(&snapshot.catalog) - &paths(&current.catalog));
+        self.mirror.backend().delete(&incoming.id, &replaced).await
+    }
+}
+
+impl CopyFilter {
+    /// Removes other platforms from an entry. Returns whether any is left.
+    fn apply(&self, entry: &mut Entry) -> bool {
+        let (Some(platforms), Contents::Provider(release)) = (&self.platforms, &mut entry.contents)
+        else {
+            return true;
+        };
+        release.packages.retain(|platform, _| platforms.contains(platform));
+        !(release.packages.is_empty() && entry.status.is_listed())
+    }
+}
+
+impl Addition {
+    /// Reports the failures, and leaves their entries out.
+    fn fail(&mut self, failures: Vec<(EntryId, Diagnostic)>) {
+        for (id, error) in failures {
+            let Some(entry) = self.incoming.get(&id) else { continue };
+            let name = self.incoming.entry_name(entry);
+            self.summary.failures.push(error.context(format!("cannot mirror {name}")));
+            self.incoming.remove(&id);
+        }
+        self.needed.retain(|file| self.incoming.get(&file.entry).is_some());
+    }
+
+    /// Reports the needed packages with `action`, the others as kept, and new statuses.
+    fn into_summary(mut self, action: Action) -> Summary {
+        let needed: BTreeSet<_> = self.needed.iter().map(|file| &file.path).collect();
+        let action =
+            |it: &PackageFile| if needed.contains(&it.path) { action } else { Action::Kept };
+        for entry in self.incoming.entries() {
+            let Some(merged) = self.merged.get(&entry.id()) else { continue };
+            let earlier = self.snapshot.catalog.get(&entry.id()).map(|it| &it.status);
+            if !merged.status.is_listed() {
+                let is_new = earlier != Some(&merged.status);
+                self.summary.policy.extend(is_new.then(|| outcome(&self.merged, merged)));
+                continue;
+            }
+            if matches!(earlier, Some(Status::Denied { .. })) {
+                self.summary.policy.insert(outcome(&self.merged, merged));
+            }
+            let files = entry.files(&self.incoming.id);
+            for file in &files {
+                let verdict = provider_package(&self.incoming, file).map(|it| it.verdict.clone());
+                let outcome = |id| PackageOutcome::new(id, action(file), verdict, Some(file.size));
+                self.summary.packages.extend(file.package_id().map(outcome));
+            }
+            let modules = files.iter().filter(|file| file.platform.is_none());
+            if let Some(action) = modules.map(action).min_by_key(|it| *it == Action::Kept) {
+                let outcome = ModuleOutcome::new("", self.incoming.name(), None, action);
+                self.summary
+                    .modules
+                    .push(ModuleOutcome { version: entry.id().version(), ..outcome });
+            }
+        }
+        self.summary
+    }
+}
+
+fn is_denied(entry: &Entry) -> bool {
+    matches!(entry.status, Status::Denied { .. })
+}
+
+fn provider_package<'c>(catalog: &'c Catalog, file: &PackageFile) -> Option<&'c ProviderPackage> {
+    let Contents::Provider(release) = &catalog.get(&file.entry)?.contents else { return None };
+    release.packages.get(file.platform.as_ref()?)
+}
+
+async fn extract(
+    export: &Arc<ExportFile>,
+    file: &PackageFile,
+    beside: RootedPath,
+) -> Result<TempFile, Diagnostic> {
+    let (export, sha256, size) = (Arc::clone(export), file.sha256, file.size);
+    run_cpu_bound(move || {
+        let content = TempFile::create_beside(&beside)?;
+        export.copy_package(sha256, size, content.file()).map(|()| content)
+    })
+    .await
+}
+
+/// Hashes the copy, because somebody else may change the original meanwhile.
+async fn download(
+    source: &Mirror,
+    file: &PackageFile,
+    beside: RootedPath,
+) -> Result<TempFile, Diagnostic> {
+    let path = source.backend().display_path(&file.path);
+    let error = |problem: &str| {
+        ExitCode::Verification.error(format!("`{path}` {problem}")).hint(DAMAGED_SOURCE_HINT)
+    };
+    let found = source.locate(file).await?.ok_or_else(|| error("is missing"))?;
+    let original = source.backend().fetch(&found).await?;
+    let content = run_blocking(move || TempFile::create_beside(&beside)).await?;
+    if copy_hashed_to(&original, &content).await? != (file.sha256, file.size) {
+        return Err(error("differs from its catalog"));
+    }
+    Ok(content)
+}
+
+/// No signature covers the `h1:` hash, which clients write to their lock files.
+async fn verify_h1(
+    content: TempFile,
+    claimed: Option<&ProviderPackage>,
+) -> Result<TempFile, Diagnostic> {
+    let Some(ProviderPackage { h1: claimed, .. }) = claimed else { return Ok(content) };
+    let (h1, content) = run_cpu_bound(move || (hash_zip(content.path()), content)).await;
+    let h1 = h1?;
+    if h1 == *claimed {
+        return Ok(content);
+    }
+    let message = format!("its package has the hash `{h1}`, but its catalog has `{claimed}`");
+    Err(ExitCode::Verification.error(message).hint(DAMAGED_SOURCE_HINT))
+}

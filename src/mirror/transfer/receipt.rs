@@ -1,0 +1,222 @@
+//! A receipt: what a mirror has, so that an export can leave it out.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::sync::Arc;
+
+use futures_util::{StreamExt, TryStreamExt};
+use jiff::civil::Date;
+use jiff::{SignedDuration, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use crate::address::Platform;
+use crate::diagnostic::Diagnostic;
+use crate::hash::Sha256Digest;
+use crate::json::JsonError;
+use crate::mirror::catalog::KEPT_TAG_PREFIX;
+use crate::mirror::{Catalog, CatalogId, Contents, Entry, IndexCheck, Mirror, PackageFile, Status};
+use crate::settings::format_utc_minute;
+
+const FORMAT: u32 = 1;
+
+/// From this delay on, a request alone is worth an export. `prune` keeps a version for 90 days.
+const MAX_REQUEST_DELAY: SignedDuration = SignedDuration::from_hours(30 * 24);
+
+/// The entries of a mirror, and the packages that exist there. Has no names of root modules.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Receipt {
+    format: u32,
+    #[serde(flatten)]
+    pub(super) label: ReceiptLabel,
+    catalogs: BTreeMap<CatalogId, Inventory>,
+}
+
+/// Names a receipt in messages.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ReceiptLabel {
+    mirror: String,
+    pub(super) created: Timestamp,
+}
+
+/// What a mirror has of one catalog, by version. A repository or an archive has an empty version.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Inventory(BTreeMap<String, StoredEntry>);
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct StoredEntry {
+    status: StatusKind,
+    requested: Option<Date>,
+    /// See [`metadata_digest`]. `None` if index files are missing, which any import writes.
+    metadata: Option<Sha256Digest>,
+    packages: Vec<(Option<Platform>, Sha256Digest)>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum StatusKind {
+    Listed,
+    Denied,
+    /// Denied because another mirror denied it.
+    ImportedDenial,
+    HeldBack,
+    Pruned,
+}
+
+/// What an entry would bring to the mirror of a receipt.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Difference {
+    None,
+    /// Nothing, because that mirror denies it.
+    Denied,
+    /// Only a slightly later request.
+    Request,
+    /// Packages, a signature, refs, a status, or a much later request.
+    News,
+}
+
+impl Receipt {
+    /// The largest receipt that is read, in bytes (promise 8).
+    pub(crate) const MAX_LEN: u64 = 256 << 20;
+
+    /// Leaves out packages that are missing or have the wrong size. Reads none of them.
+    pub(crate) async fn from_mirror(mirror: &Mirror, jobs: usize) -> Result<Self, Diagnostic> {
+        let inventories = mirror.read_all().await?.map(|snapshot| async move {
+            let catalog = snapshot?.catalog;
+            Ok::<_, Diagnostic>((catalog.id.clone(), Inventory::observe(mirror, &catalog).await?))
+        });
+        let catalogs = inventories.buffer_unordered(jobs).try_collect().await?;
+        let label = ReceiptLabel { mirror: mirror.backend().location(), created: Timestamp::now() };
+        Ok(Self { format: FORMAT, label, catalogs })
+    }
+
+    /// Reads a receipt. Fails if it has another format.
+    pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
+        let receipt: Self = serde_json::from_slice(document).map_err(JsonError::Syntax)?;
+        if receipt.format != FORMAT {
+            return Err(JsonError::FormatVersion { found: receipt.format.to_string() });
+        }
+        Ok(receipt)
+    }
+
+    /// One line of JSON.
+    #[expect(clippy::missing_panics_doc, reason = "every receipt can be written as JSON")]
+    pub fn render(&self) -> String {
+        serde_json::to_string(self).expect("texts and numbers make JSON") + "\n"
+    }
+
+    /// The number of packages.
+    pub(crate) fn count_packages(&self) -> usize {
+        self.catalogs.values().flat_map(|it| it.0.values()).map(|it| it.packages.len()).sum()
+    }
+
+    pub(super) fn inventory(&self, id: &CatalogId) -> Option<&Inventory> {
+        self.catalogs.get(id)
+    }
+}
+
+impl fmt::Display for ReceiptLabel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the receipt of `{}` from {}", self.mirror, format_utc_minute(self.created))
+    }
+}
+
+impl Inventory {
+    pub(super) async fn observe(
+        mirror: &Mirror,
+        catalog: &Arc<Catalog>,
+    ) -> Result<Self, Diagnostic> {
+        if catalog.is_empty() {
+            return Ok(Self::default());
+        }
+        let plan = mirror.backend().plan(catalog, &IndexCheck::Entries(BTreeSet::new())).await?;
+        let damaged = plan.damaged.iter().map(|(file, _)| file);
+        let mut absent: BTreeSet<_> =
+            plan.missing.iter().chain(damaged).map(|file| file.path.clone()).collect();
+        // A plan does not miss the packages of entries that are not listed.
+        for entry in catalog.entries().filter(|entry| !entry.status.is_listed()) {
+            for file in entry.files(&catalog.id) {
+                if mirror.locate(&file).await?.is_none() {
+                    absent.insert(file.path);
+                }
+            }
+        }
+        Ok(Self::new(catalog, plan.is_published(), |file| !absent.contains(&file.path)))
+    }
+
+    pub(super) fn new(
+        catalog: &Catalog,
+        is_published: bool,
+        exists: impl Fn(&PackageFile) -> bool,
+    ) -> Self {
+        let describe = |entry: &Entry| {
+            let files = entry.files(&catalog.id).into_iter().filter(&exists);
+            let stored = StoredEntry {
+                status: StatusKind::new(entry),
+                requested: entry.requested,
+                metadata: is_published.then(|| metadata_digest(&entry.contents)),
+                packages: files.map(|file| (file.platform, file.sha256)).collect(),
+            };
+            (entry.id().version().unwrap_or_default(), stored)
+        };
+        Self(catalog.entries().map(describe).collect())
+    }
+
+    pub(super) fn has(&self, file: &PackageFile) -> bool {
+        let entry = self.0.get(&file.entry.version().unwrap_or_default());
+        entry.is_some_and(|it| it.packages.contains(&(file.platform.clone(), file.sha256)))
+    }
+
+    /// Predicts what [`add_entry`](super::rules::add_entry) would do with an outgoing entry.
+    pub(super) fn compare(&self, catalog: &CatalogId, entry: &Entry) -> Difference {
+        use StatusKind::{Denied, HeldBack, ImportedDenial, Listed, Pruned};
+        let Some(stored) = self.0.get(&entry.id().version().unwrap_or_default()) else {
+            return Difference::News;
+        };
+        let is_requested = entry.requested > stored.requested;
+        match (StatusKind::new(entry), stored.status) {
+            (Listed, Denied) => Difference::Denied,
+            (Denied, Denied | ImportedDenial) if stored.metadata.is_none() => Difference::News,
+            (Denied, Denied | ImportedDenial) | (ImportedDenial | HeldBack | Pruned, _) => {
+                Difference::None
+            }
+            (Listed, Pruned) if !is_requested => Difference::None,
+            (Denied, _) | (Listed, Pruned | HeldBack | ImportedDenial) => Difference::News,
+            (Listed, Listed) => {
+                let is_overdue = (entry.requested.zip(stored.requested))
+                    .is_some_and(|(new, old)| new.duration_since(old) >= MAX_REQUEST_DELAY);
+                let is_stored = stored.metadata == Some(metadata_digest(&entry.contents))
+                    && entry.files(catalog).iter().all(|file| self.has(file));
+                match (is_stored && !is_overdue, is_requested) {
+                    (true, false) => Difference::None,
+                    (true, true) => Difference::Request,
+                    (false, _) => Difference::News,
+                }
+            }
+        }
+    }
+}
+
+impl StatusKind {
+    fn new(entry: &Entry) -> Self {
+        match entry.status {
+            Status::Listed => Self::Listed,
+            Status::Denied { .. } if entry.denial_imported.is_some() => Self::ImportedDenial,
+            Status::Denied { .. } => Self::Denied,
+            Status::HeldBack { .. } => Self::HeldBack,
+            Status::Pruned { .. } => Self::Pruned,
+        }
+    }
+}
+
+/// The digest of what can change in an entry while its packages stay the same.
+fn metadata_digest(contents: &Contents) -> Sha256Digest {
+    let metadata = match contents {
+        Contents::Provider(release) => serde_json::to_vec(&release.checksums),
+        Contents::Repository(repository) => {
+            let refs = repository.refs.iter().filter(|(it, _)| !it.starts_with(KEPT_TAG_PREFIX));
+            serde_json::to_vec(&(&repository.urls, &repository.head, refs.collect::<Vec<_>>()))
+        }
+        Contents::Module(_) | Contents::Archive(_) => Ok(Vec::new()),
+    };
+    Sha256Digest::compute(&metadata.expect("texts and numbers make JSON"))
+}

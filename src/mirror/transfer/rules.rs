@@ -1,0 +1,186 @@
+//! Which entries cross from one mirror to another, and what they change there. Has no I/O.
+
+use std::collections::BTreeSet;
+
+use jiff::Timestamp;
+use jiff::tz::Offset;
+
+use crate::diagnostic::Diagnostic;
+use crate::mirror::catalog::{ModuleRelease, ProviderRelease};
+use crate::mirror::policy::is_old_enough;
+use crate::mirror::{Catalog, Contents, Entry, Overwrite, Status};
+
+/// The part of a catalog that crosses, with the keys that it needs. `select` may change an entry,
+/// and returns whether to take it.
+///
+/// A version that is denied or held back crosses without its packages. A pruned one does not cross:
+/// each mirror prunes by the requests that it knows.
+pub(super) fn outgoing(
+    catalog: &Catalog,
+    now: Timestamp,
+    mut select: impl FnMut(&mut Entry) -> bool,
+) -> Catalog {
+    // A clone shares the memory of the entries that stay the same.
+    let mut outgoing = catalog.clone();
+    outgoing.keys.clear();
+    for stored in catalog.entries() {
+        let entry = outgoing_entry(stored, now);
+        let Some(entry) = entry.and_then(|mut it| select(&mut it).then_some(it)) else {
+            outgoing.remove(&stored.id());
+            continue;
+        };
+        copy_key(catalog, &entry, &mut outgoing);
+        if entry != *stored {
+            outgoing.insert(entry);
+        }
+    }
+    outgoing
+}
+
+fn outgoing_entry(entry: &Entry, now: Timestamp) -> Option<Entry> {
+    let contents = match (&entry.status, &entry.contents) {
+        (Status::Listed, _) => return Some(entry.clone()),
+        (Status::Pruned { .. }, _) | (_, Contents::Repository(_) | Contents::Archive(_)) => {
+            return None;
+        }
+        (_, Contents::Provider(it)) => Contents::Provider(ProviderRelease::new(it.version.clone())),
+        (_, Contents::Module(it)) => {
+            Contents::Module(ModuleRelease { version: it.version.clone(), package: None })
+        }
+    };
+    let status = entry.status.clone();
+    (!is_old_enough(entry, now)).then(|| Entry { status, ..Entry::new(contents) })
+}
+
+fn copy_key(from: &Catalog, entry: &Entry, to: &mut Catalog) {
+    if let Contents::Provider(ProviderRelease { checksums: Some(checksums), .. }) = &entry.contents
+        && let Some((name, key)) = checksums.key.and_then(|key| from.keys.get_key_value(&key))
+    {
+        to.keys.insert(*name, key.clone());
+    }
+}
+
+/// Adds an `entry` of the [`outgoing`] catalog `from` to `catalog`. Changes nothing if it fails.
+///
+/// A denied version stays denied, see [`lift_denials`]. A pruned one comes back with a later request.
+pub(super) fn add_entry(
+    catalog: &mut Catalog,
+    from: &Catalog,
+    entry: &Entry,
+    overwrite: Overwrite,
+    now: Timestamp,
+) -> Result<(), Diagnostic> {
+    let id = entry.id();
+    let stored = catalog.get(&id);
+    let last_request = stored.and_then(|it| it.requested);
+    match (&entry.status, stored.map(|it| &it.status)) {
+        (Status::Listed, Some(Status::Pruned { .. })) if entry.requested <= last_request => {}
+        (_, Some(Status::Denied { .. }))
+        | (Status::Pruned { .. }, _)
+        | (Status::HeldBack { .. }, Some(Status::Listed | Status::Pruned { .. })) => {}
+        (Status::Denied { .. } | Status::HeldBack { .. }, _) => {
+            let status = entry.status.clone();
+            let denial_imported = matches!(status, Status::Denied { .. }).then_some(now);
+            catalog.insert(Entry { status, denial_imported, ..stored.unwrap_or(entry).clone() });
+        }
+        (Status::Listed, _) => {
+            if !stored.is_some_and(|stored| is_earlier_state(entry, stored)) {
+                catalog.merge(entry.contents.clone(), overwrite)?;
+                copy_key(from, entry, catalog);
+            }
+            // A mirror does not serve the days of its requests.
+            let day = entry.requested.unwrap_or_else(|| Offset::UTC.to_datetime(now).date());
+            let no_names = BTreeSet::new();
+            let required_by = if Some(day) < last_request { &no_names } else { &entry.required_by };
+            catalog.request(&id, day, required_by);
+        }
+    }
+    Ok(())
+}
+
+/// Lifts the imported denials of the versions that the export `from` lists. `receipt` is when this
+/// mirror wrote the receipt for that export, so an old export cannot bring a denied version back.
+pub(super) fn lift_denials(catalog: &mut Catalog, from: &Catalog, receipt: Option<Timestamp>) {
+    let is_lifted = |it: &&Entry| it.denial_imported.is_some_and(|time| Some(time) < receipt);
+    for entry in from.entries().filter(|it| it.status.is_listed()) {
+        if let Some(stored) = catalog.get(&entry.id()).filter(is_lifted).cloned() {
+            catalog.insert(Entry { status: Status::Listed, denial_imported: None, ..stored });
+        }
+    }
+}
+
+/// Whether a repository has grown since `entry`, whose branches would then move backwards.
+fn is_earlier_state(entry: &Entry, stored: &Entry) -> bool {
+    let (Contents::Repository(new), Contents::Repository(old)) =
+        (&entry.contents, &stored.contents)
+    else {
+        return false;
+    };
+    old.bundles.len() > new.bundles.len() && old.bundles.starts_with(&new.bundles)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+    use crate::hash::Sha256Digest;
+    use crate::mirror::transfer::receipt::{Difference, Inventory};
+
+    /// A catalog with one module version, requested on a day of January.
+    fn catalog(status: &str, day: u8) -> Catalog {
+        let mut catalog = Catalog::new("modules/example.com/acme/vpc/aws".parse().unwrap());
+        let package = json!({ "sha256": Sha256Digest::compute(b""), "size": 1 });
+        let entry = json!({
+            "status": { "kind": status, "at": "2026-01-01T00:00:00Z" },
+            "requested": format!("2026-01-{day:02}"),
+            "contents": { "module": {
+                "version": "1.0.0",
+                "package": (status != "held_back").then_some(package),
+            } },
+        });
+        catalog.insert(from_value(entry).unwrap());
+        catalog
+    }
+
+    #[test]
+    fn receipt_predicts_what_an_entry_changes() {
+        use Difference::{Denied, News, None, Request};
+        // The sent status and its day, the stored status (day 1), and the results.
+        for (sent, day, stored, result, difference) in [
+            ("listed", 1, "listed", "listed", None),
+            ("listed", 2, "listed", "listed", Request),
+            ("listed", 31, "listed", "listed", News),
+            ("listed", 2, "denied", "denied", Denied),
+            ("listed", 1, "held_back", "listed", News),
+            ("listed", 1, "pruned", "pruned", None),
+            ("listed", 2, "pruned", "listed", News),
+            ("denied", 1, "listed", "denied", News),
+            ("denied", 1, "pruned", "denied", News),
+            ("denied", 2, "denied", "denied", None),
+            ("held_back", 2, "listed", "listed", None),
+            ("held_back", 2, "denied", "denied", None),
+        ] {
+            let (case, now) = (format!("{sent} on day {day} to {stored}"), Timestamp::UNIX_EPOCH);
+            let (from, before) = (outgoing(&catalog(sent, day), now, |_| true), catalog(stored, 1));
+            let entry = from.entries().next().unwrap();
+            let inventory = Inventory::new(&before, true, |_| true);
+            assert_eq!(inventory.compare(&from.id, entry), difference, "{case}");
+
+            let mut after = before.clone();
+            add_entry(&mut after, &from, entry, Overwrite::Refuse, now).unwrap();
+            let status = |it: &Catalog| it.get(&entry.id()).unwrap().status.clone();
+            assert_eq!(status(&after), status(&catalog(result, 1)), "{case}");
+            assert_eq!(after != before, matches!(difference, News | Request), "{case}");
+        }
+    }
+
+    #[test]
+    fn only_listed_versions_cross_with_their_packages() {
+        for (status, packages) in [("listed", Some(1)), ("denied", Some(0)), ("pruned", None)] {
+            let sent = outgoing(&catalog(status, 1), Timestamp::UNIX_EPOCH, |_| true);
+            let count = sent.entries().next().map(|entry| entry.files(&sent.id).len());
+            assert_eq!(count, packages, "{status}");
+        }
+    }
+}

@@ -1,0 +1,378 @@
+//! Which keys may sign a provider in a mirror (promise 3), and the offline check of a catalog's
+//! signatures.
+//!
+//! An attacker who takes over a registry can list a new key and sign with it. So the first key of a
+//! provider is trusted, and any other one needs the user's consent.
+
+use std::collections::BTreeSet;
+use std::time::SystemTime;
+
+use crate::address::{PackageId, ProviderAddr, Tool};
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use crate::hash::Sha256Digest;
+use crate::mirror::catalog::{Catalog, CatalogId, Checksums, Contents, Entry, ProviderRelease};
+use crate::provider::ReleaseChecksums;
+use crate::signature::{
+    ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, KnownSignersFile, Shasums,
+    ShasumsError, SignatureError, Signer, SigningKey, SigningPolicy, Verdict, VerifiedChecksums,
+};
+
+/// What to do about a key that has not signed the provider before.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum NewKeyPolicy {
+    #[default]
+    Refuse,
+    /// `--accept-new-keys`.
+    Accept,
+}
+
+/// The files that list the signers of providers.
+#[derive(Debug, Clone, Default)]
+pub struct SignerFiles {
+    /// This machine's list.
+    pub remembered: Option<KnownSignersFile>,
+    /// The user's list (`--keys`).
+    pub named: Option<KnownSignersFile>,
+}
+
+/// The rules for signers. None of them comes from the mirror that is checked.
+#[derive(Debug, Clone, Default)]
+pub struct TrustPolicy {
+    /// The accepted names for archives in SHA256SUMS.
+    pub names: FilenamePolicy,
+    /// The signers that this machine remembers.
+    pub remembered: KnownSigners,
+    /// The user's list (`--keys`). Its providers must be signed, and by no other keys.
+    pub named: KnownSigners,
+    /// Whether the providers in `remembered` must be signed as well. Mirrors that the tools made
+    /// have no signatures, so this is for packages from registries.
+    pub is_strict: bool,
+    pub new_keys: NewKeyPolicy,
+    pub expired_keys: ExpiredKeyPolicy,
+    /// Whether OpenTofu's registry may omit signatures.
+    pub enforcement: GpgEnforcement,
+}
+
+/// Why a release is not trusted.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum TrustError {
+    #[error("the package is not signed, and packages of this provider must be signed")]
+    Unsigned,
+    #[error(
+        "the package is signed by key `{got}`, but this provider is known to use `{}`",
+        known.join("`, `")
+    )]
+    NewKey { got: String, known: Vec<String> },
+    #[error("the package is signed by key `{got}`, but this provider is known to use no key")]
+    FirstKey { got: String },
+    #[error("the package is signed by key `{fingerprint}`, which was revoked")]
+    Revoked { fingerprint: String },
+    #[error("the package is signed by key `{key_id}`, which has expired")]
+    Expired { key_id: String },
+    #[error("the SHA256SUMS document in the catalog is not authentic")]
+    Signature(#[source] SignatureError),
+    /// The catalog claims a signature, but lacks the key or misnames it.
+    #[error("the catalog does not have the key that signed the version")]
+    MissingKey,
+    #[error(transparent)]
+    Unlisted(#[from] ShasumsError),
+    #[error("the publisher lists SHA-256 `{listed}` for `{}`, but the catalog has `{got}`", filename.escape_debug())]
+    Digest { filename: String, listed: Sha256Digest, got: Sha256Digest },
+}
+
+impl TrustError {
+    /// Whether the catalog contradicts itself, so that no policy accepts it.
+    fn is_contradiction(&self) -> bool {
+        matches!(
+            self,
+            Self::Signature(_) | Self::MissingKey | Self::Unlisted(_) | Self::Digest { .. }
+        )
+    }
+}
+
+impl Classify for TrustError {
+    fn classify(&self) -> Classification {
+        ExitCode::Verification.hint(match self {
+            Self::Unsigned => {
+                "use a source that passes the signature on; if the registry itself no longer has one, ask the publisher why"
+            }
+            Self::NewKey { .. } | Self::FirstKey { .. } => {
+                "if the publisher changed keys, confirm the new key through a channel other than this registry, then run the command again with `--accept-new-keys`"
+            }
+            Self::Revoked { .. } => {
+                "do not use this release; ask the publisher to sign it again, or choose another version"
+            }
+            Self::Expired { .. } => {
+                "ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`"
+            }
+            Self::Signature(_) | Self::MissingKey | Self::Unlisted(_) | Self::Digest { .. } => {
+                "the mirror is damaged or was changed; after finding the cause, its operator can run `provender verify --mirror MIRROR --fix`"
+            }
+        })
+    }
+}
+
+impl TrustPolicy {
+    /// The fingerprints of the keys that may sign a provider; empty if any key may.
+    pub fn allowed_signers(&self, addr: &ProviderAddr) -> BTreeSet<String> {
+        let named = self.named.fingerprints(addr);
+        if named.is_empty() { self.remembered.fingerprints(addr) } else { named }
+    }
+
+    /// Whether the provider's packages must be signed.
+    pub fn requires_signature(&self, addr: &ProviderAddr) -> bool {
+        let is_in = |list: &KnownSigners| !list.fingerprints(addr).is_empty();
+        is_in(&self.named)
+            || (self.is_strict && is_in(&self.remembered))
+            || self.enforcement.applies_to(addr.hostname())
+    }
+
+    /// Decides whether `signer` may sign a provider. `None` stands for a package without signature.
+    pub fn check_signer(
+        &self,
+        addr: &ProviderAddr,
+        signer: Option<&Signer>,
+    ) -> Result<(), TrustError> {
+        let Some(Signer { fingerprint, key_id, expired, .. }) = signer else {
+            return if self.requires_signature(addr) { Err(TrustError::Unsigned) } else { Ok(()) };
+        };
+        self.check_key(addr, fingerprint)?;
+        if expired.is_some() && self.expired_keys == ExpiredKeyPolicy::Reject {
+            return Err(TrustError::Expired { key_id: key_id.clone() });
+        }
+        Ok(())
+    }
+
+    /// Decides whether the key with this `fingerprint` may sign a provider, if it has not expired.
+    pub fn check_key(&self, addr: &ProviderAddr, fingerprint: &str) -> Result<(), TrustError> {
+        if self.remembered.revoked().chain(self.named.revoked()).any(|it| it == fingerprint) {
+            return Err(TrustError::Revoked { fingerprint: fingerprint.to_owned() });
+        }
+        let known = self.allowed_signers(addr);
+        let is_new = !known.is_empty() && !known.contains(fingerprint);
+        if is_new && self.new_keys == NewKeyPolicy::Refuse {
+            let known = known.into_iter().collect();
+            return Err(TrustError::NewKey { got: fingerprint.to_owned(), known });
+        }
+        Ok(())
+    }
+
+    /// Decides whether another mirror may bring the first key of a provider whose registry has listed
+    /// none. Once a key is pinned, `catalog` refuses the publisher's unsigned releases.
+    pub fn check_first_key(
+        &self,
+        catalog: &Catalog,
+        signer: Option<&Signer>,
+    ) -> Result<(), TrustError> {
+        let (CatalogId::Provider(addr), Some(signer)) = (&catalog.id, signer) else {
+            return Ok(());
+        };
+        let is_from_registry = |entry: &Entry| matches!(&entry.contents, Contents::Provider(it) if it.checksums.is_some());
+        let is_new = catalog.keys.is_empty()
+            && self.allowed_signers(addr).is_empty()
+            && catalog.entries().any(is_from_registry);
+        if is_new && self.new_keys == NewKeyPolicy::Refuse {
+            return Err(TrustError::FirstKey { got: signer.fingerprint.clone() });
+        }
+        Ok(())
+    }
+
+    /// The rules for what is in `catalog`, if its writers are trusted: its pinned keys may sign,
+    /// too. The result knows no other provider.
+    #[must_use]
+    pub fn with_pinned_keys(&self, catalog: &Catalog) -> Self {
+        let CatalogId::Provider(addr) = &catalog.id else { return self.clone() };
+        let mut remembered = self.remembered.for_provider(addr);
+        remembered.add(addr, catalog.keys.values().map(|key| key.fingerprint.clone()), "");
+        Self { remembered, named: self.named.for_provider(addr), ..*self }
+    }
+
+    /// The rules for adding to `catalog`. Once it has pinned keys, every new package must be signed,
+    /// and they replace those that this machine remembers: a new machine trusts any first key.
+    #[must_use]
+    pub fn for_adding_to(&self, catalog: &Catalog) -> Self {
+        let mut policy = self.with_pinned_keys(catalog);
+        if let CatalogId::Provider(addr) = &catalog.id
+            && !catalog.keys.is_empty()
+        {
+            policy.remembered.remove(addr);
+            policy = Self { is_strict: true, ..policy.with_pinned_keys(catalog) };
+        }
+        policy
+    }
+}
+
+/// Checks a release of a provider's `catalog` offline: the signature, the signer, and that the
+/// signed document lists the digest of every package. Returns the document, if there is one. Reads
+/// no package, and blocks for a few milliseconds.
+pub fn verify_release(
+    catalog: &Catalog,
+    release: &ProviderRelease,
+    policy: &TrustPolicy,
+) -> Result<Option<ReleaseChecksums>, TrustError> {
+    let CatalogId::Provider(addr) = &catalog.id else { return Ok(None) };
+    if release.packages.is_empty() {
+        return Ok(None);
+    }
+    let checksums = release.checksums.as_ref();
+    let checksums = checksums.map(|it| verify_checksums(catalog, addr, it)).transpose()?;
+    let signer = checksums.as_ref().and_then(|it| it.verified.signer());
+    policy.check_signer(addr, signer)?;
+    for (platform, package) in &release.packages {
+        if signer.is_none() && matches!(package.verdict, Verdict::Signed { .. }) {
+            return Err(TrustError::MissingKey);
+        }
+        let Some(checksums) = &checksums else { continue };
+        let (addr, version) = (addr.clone(), release.version.clone());
+        let id = PackageId { addr, version, platform: platform.clone() };
+        let listed = checksums.parsed.digest_for(&id, &package.filename, policy.names)?;
+        if listed != package.sha256 {
+            let filename = package.filename.clone();
+            return Err(TrustError::Digest { filename, listed, got: package.sha256 });
+        }
+    }
+    Ok(checksums)
+}
+
+/// Fails if one of the `entries` contradicts its own signed document, whoever may have signed it.
+/// Blocks like [`verify_release`].
+pub(super) fn check_consistency<'e>(
+    catalog: &Catalog,
+    entries: impl IntoIterator<Item = &'e Entry>,
+    policy: &TrustPolicy,
+) -> Result<(), Diagnostic> {
+    let policy = TrustPolicy { names: policy.names, ..TrustPolicy::default() };
+    for entry in entries {
+        let Contents::Provider(release) = &entry.contents else { continue };
+        let result = verify_release(catalog, release, &policy);
+        if let Some(error) = result.err().filter(TrustError::is_contradiction) {
+            let name = catalog.entry_name(entry);
+            return Err(Diagnostic::from(error).context(format!("cannot publish {name}")));
+        }
+    }
+    Ok(())
+}
+
+fn verify_checksums(
+    catalog: &Catalog,
+    addr: &ProviderAddr,
+    checksums: &Checksums,
+) -> Result<ReleaseChecksums, TrustError> {
+    let Checksums { document, signature, key, .. } = checksums;
+    let key = key.map(|key| catalog.keys.get(&key).ok_or(TrustError::MissingKey)).transpose()?;
+    let signing_keys =
+        Vec::from_iter(key.map(|key| SigningKey { ascii_armor: key.ascii_armor.clone() }));
+    // Only OpenTofu's registry may omit signatures, whichever tool reads the mirror.
+    let signing = SigningPolicy::for_host(Tool::Tofu, addr.hostname(), GpgEnforcement::Lenient);
+    let now = SystemTime::now();
+    let verified =
+        VerifiedChecksums::verify(document.clone(), signature, &signing_keys, signing, now);
+    let verified = verified.map_err(TrustError::Signature)?;
+    let signer = verified.signer().map(|it| (&it.fingerprint, &it.key_id));
+    if signer != key.map(|it| (&it.fingerprint, &it.key_id)) {
+        return Err(TrustError::MissingKey);
+    }
+    let (parsed, signature) = (Shasums::parse(document), signature.clone());
+    Ok(ReleaseChecksums { verified, parsed, signature, signing_keys })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mirror::catalog::PinnedKey;
+    use crate::signature::KeyExpiry;
+
+    fn addr() -> ProviderAddr {
+        ProviderAddr::parse("registry.example.test/acme/net", Tool::Terraform).unwrap()
+    }
+
+    fn fingerprint(key: char) -> String {
+        key.to_string().repeat(40)
+    }
+
+    /// A list in which each letter is a key of the provider.
+    fn list(keys: &str) -> KnownSigners {
+        let mut list = KnownSigners::default();
+        list.add(&addr(), keys.chars().map(fingerprint), "1 Jan 2026");
+        list
+    }
+
+    fn signer(key: char) -> Signer {
+        Signer {
+            key_id: key.to_string().repeat(16),
+            fingerprint: fingerprint(key),
+            expired: None,
+            signed_at: SystemTime::UNIX_EPOCH,
+            expires_at: None,
+        }
+    }
+
+    fn catalog(pinned: &str) -> Catalog {
+        let mut catalog = Catalog::new(CatalogId::Provider(addr()));
+        for Signer { fingerprint, key_id, .. } in pinned.chars().map(signer) {
+            catalog.pin(PinnedKey { ascii_armor: fingerprint.clone(), fingerprint, key_id });
+        }
+        catalog
+    }
+
+    /// Which of the keys `A`, `B` and `C` may sign; `-` if a package may be unsigned.
+    fn accepted(policy: &TrustPolicy) -> String {
+        let is_accepted = |key: &char| {
+            let signer = (*key != '-').then(|| signer(*key));
+            policy.check_signer(&addr(), signer.as_ref()).is_ok()
+        };
+        "ABC-".chars().filter(is_accepted).collect()
+    }
+
+    #[test]
+    fn known_keys_decide_what_may_be_added() {
+        use NewKeyPolicy::{Accept, Refuse};
+        for case @ (remembered, named, pinned, is_strict, new_keys, expected) in [
+            ("", "", "", true, Refuse, "ABC-"),
+            ("A", "", "", true, Refuse, "A"),
+            ("A", "", "", false, Refuse, "A-"),
+            ("", "", "A", false, Refuse, "A"),
+            ("A", "", "B", true, Refuse, "B"),
+            ("", "C", "", false, Refuse, "C"),
+            ("A", "C", "B", true, Refuse, "C"),
+            ("A", "", "B", true, Accept, "ABC"),
+            ("", "C", "", false, Accept, "ABC"),
+        ] {
+            let (remembered, named) = (list(remembered), list(named));
+            let policy =
+                TrustPolicy { remembered, named, is_strict, new_keys, ..TrustPolicy::default() };
+            assert_eq!(accepted(&policy.for_adding_to(&catalog(pinned))), expected, "{case:?}");
+        }
+    }
+
+    #[test]
+    fn pinned_keys_do_not_reject_what_was_mirrored_without_a_signature() {
+        assert_eq!(accepted(&TrustPolicy::default().with_pinned_keys(&catalog("A"))), "A-");
+    }
+
+    #[test]
+    fn revoked_key_is_refused_even_if_it_is_pinned_and_new_keys_are_accepted() {
+        let mut revoked = KnownSigners::default();
+        revoked.revoke([fingerprint('A')], "1 Jan 2026");
+        let base = TrustPolicy { new_keys: NewKeyPolicy::Accept, ..TrustPolicy::default() };
+        for policy in [
+            TrustPolicy { remembered: revoked.clone(), ..base.clone() },
+            TrustPolicy { named: revoked, ..base },
+        ] {
+            assert_eq!(accepted(&policy.for_adding_to(&catalog("A"))), "BC");
+        }
+    }
+
+    #[test]
+    fn expired_key_is_refused_only_on_request() {
+        let expired = Some(KeyExpiry::Expired(SystemTime::UNIX_EPOCH));
+        let signer = Signer { expired, ..signer('A') };
+        let refused = Err(TrustError::Expired { key_id: signer.key_id.clone() });
+        for (expired_keys, expected) in
+            [(ExpiredKeyPolicy::Warn, Ok(())), (ExpiredKeyPolicy::Reject, refused)]
+        {
+            let policy = TrustPolicy { expired_keys, ..TrustPolicy::default() };
+            assert_eq!(policy.check_signer(&addr(), Some(&signer)), expected);
+        }
+    }
+}

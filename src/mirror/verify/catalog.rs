@@ -1,0 +1,323 @@
+//! Verifies one catalog: its plan, its signatures, and the bytes of its packages.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use futures_util::{StreamExt, stream};
+use tokio::sync::Semaphore;
+use tracing::Instrument;
+
+use crate::diagnostic::{Diagnostic, with_causes};
+use crate::fs::{run_blocking, run_cpu_bound};
+use crate::hash::PackageHash;
+use crate::mirror::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ProviderPackage};
+use crate::mirror::index::status_warnings;
+use crate::mirror::layout::{MirrorPath, PackageFile};
+use crate::mirror::plan::MirrorPlan;
+use crate::mirror::trust::{TrustError, TrustPolicy, verify_release};
+use crate::mirror::verify::fix::Repair;
+use crate::mirror::verify::hashes::{ArchiveHashes, VerifyDepth};
+use crate::mirror::verify::run::VerifyMirrorRequest;
+use crate::mirror::verify::uncataloged::is_leftover;
+use crate::project::VerifyResults;
+use crate::report::{
+    Action, CheckedDetails, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject,
+    labelled_span,
+};
+use crate::signature::{ExpiredKeyPolicy, Signer, Verdict};
+
+/// How often a catalog with problems is verified while a writer keeps changing it.
+const MAX_ATTEMPTS: usize = 3;
+
+/// What remains of a catalog after its check.
+pub(super) struct CheckedCatalog {
+    pub(super) results: VerifyResults,
+    pub(super) modules: Vec<ModuleOutcome>,
+    /// The versions that are denied or held back.
+    pub(super) notes: Vec<String>,
+    /// `None` if there are no problems.
+    pub(super) repair: Option<(CatalogId, Repair)>,
+}
+
+/// Each package takes one of the `permits` while it is read.
+pub(super) async fn verify_catalog(
+    request: &VerifyMirrorRequest,
+    id: &CatalogId,
+    permits: &Semaphore,
+) -> Result<CheckedCatalog, Diagnostic> {
+    let mut attempt = 1;
+    loop {
+        let (mut snapshot, plan) = request.mirror.observe(id).await?;
+        let check = CatalogCheck::new(request, &snapshot.catalog);
+        let checked = check.run(plan, permits).instrument(labelled_span(id)).await;
+        let is_intact = checked.repair.is_none() && checked.results.failures.is_empty();
+        let is_final = is_intact || attempt == MAX_ATTEMPTS;
+        if is_final || !request.mirror.refresh(&mut snapshot).await? {
+            return Ok(checked);
+        }
+        attempt += 1;
+    }
+}
+
+struct CatalogCheck<'a> {
+    request: &'a VerifyMirrorRequest,
+    catalog: &'a Arc<Catalog>,
+    /// The signer of each provider version that is trusted; `None` if it needs no signature.
+    signers: BTreeMap<EntryId, Option<Signer>>,
+    /// The entries with a package that is wrong or cannot be read.
+    failed: BTreeSet<EntryId>,
+    results: VerifyResults,
+    repair: Repair,
+}
+
+impl<'a> CatalogCheck<'a> {
+    fn new(request: &'a VerifyMirrorRequest, catalog: &'a Arc<Catalog>) -> Self {
+        let (signers, failed, results, repair) = Default::default();
+        Self { request, catalog, signers, failed, results, repair }
+    }
+
+    async fn run(mut self, plan: MirrorPlan, permits: &Semaphore) -> CheckedCatalog {
+        let (request, catalog) = (self.request, self.catalog);
+        self.check_signatures().await;
+        let files = files_to_read(catalog, &plan);
+        self.report_plan(plan);
+        let hashes = stream::iter(files).map(|file| async move {
+            let _permit = permits.acquire().await;
+            let hashes = read_package(request, catalog, &file).await;
+            (file, hashes)
+        });
+        let mut hashes = hashes.buffer_unordered(request.jobs);
+        while let Some((file, hashes)) = hashes.next().await {
+            match hashes {
+                Ok(Some(hashes)) => self.compare(file, hashes),
+                Ok(None) => {}
+                Err(error) => {
+                    self.failed.insert(file.entry);
+                    self.results.failures.push(error);
+                }
+            }
+        }
+        self.finish()
+    }
+
+    async fn check_signatures(&mut self) {
+        let catalog = Arc::clone(self.catalog);
+        let trust = self.request.trust.with_pinned_keys(&catalog);
+        for (entry, signer) in run_blocking(move || signers(&catalog, &trust)).await {
+            match signer {
+                Ok(signer) => {
+                    self.warn_if_expired(&entry, signer.as_ref());
+                    self.signers.insert(entry, signer);
+                }
+                Err(error) => {
+                    let path = self.catalog.id.path();
+                    let finding = self.finding(trust_finding_kind(&error), Some(&entry), &path);
+                    self.results.findings.push(finding.because(with_causes(&error)));
+                    self.repair.untrusted.insert(entry);
+                }
+            }
+        }
+    }
+
+    fn warn_if_expired(&self, entry: &EntryId, signer: Option<&Signer>) {
+        if let Some(Signer { key_id, expired: Some(_), .. }) = signer
+            && self.request.trust.expired_keys == ExpiredKeyPolicy::Warn
+        {
+            let (name, version) = (self.catalog.name(), entry.version().unwrap_or_default());
+            tracing::warn!("`{name}` {version} is signed by key `{key_id}`, which has expired");
+        }
+    }
+
+    fn report_plan(&mut self, plan: MirrorPlan) {
+        self.report_index_files(&plan);
+        for file in plan.missing {
+            let finding = self.package_finding(FindingKind::Missing, &file);
+            self.fail(&file, finding.because("the catalog lists it"));
+            self.repair.missing.push(file);
+        }
+        for (file, found) in plan.damaged {
+            let finding = self.package_finding(FindingKind::Mismatch, &file);
+            let [got, expected] = [found.size, file.size].map(|size| format!("{size} bytes"));
+            self.fail(&file, finding.actual(&got).expected(&expected));
+            self.repair.damaged.push(file);
+        }
+        for path in plan.strays {
+            let is_leftover = is_leftover(path.as_ref());
+            let kind =
+                if is_leftover { FindingKind::Leftover } else { FindingKind::UnexpectedFile };
+            self.results.findings.push(self.finding(kind, None, &path));
+            self.repair.leftovers.extend(is_leftover.then_some(path));
+        }
+    }
+
+    fn report_index_files(&mut self, plan: &MirrorPlan) {
+        let moves = plan.moves.iter().map(|file| {
+            (
+                Some(&file.entry),
+                file.other_path(),
+                "its location does not match the version's status",
+            )
+        });
+        let writes = plan.writes.iter().map(|it| {
+            let why = if it.exists { "it does not match the catalog" } else { "it is missing" };
+            (it.entry.as_ref(), it.path.clone(), why)
+        });
+        let deletes = plan
+            .deletes
+            .iter()
+            .map(|it| (None, it.clone(), "the catalog does not list its contents"));
+        for (entry, path, why) in moves.chain(writes).chain(deletes) {
+            let finding = self.finding(FindingKind::WrongIndex, entry, &path);
+            self.results.findings.push(finding.because(why));
+        }
+    }
+
+    fn compare(&mut self, file: PackageFile, hashes: ArchiveHashes) {
+        if hashes.sha256 != file.sha256 {
+            let finding = self.package_finding(FindingKind::Mismatch, &file);
+            let [got, expected] = [hashes.sha256, file.sha256].map(PackageHash::zh);
+            self.fail(&file, finding.actual(&got).expected(&expected));
+            return self.repair.damaged.push(file);
+        }
+        match (hashes.contents, provider_package(self.catalog, &file)) {
+            (Some(Err(reason)), _) => {
+                let finding = self.package_finding(FindingKind::Damaged, &file).manual();
+                self.fail(&file, finding.because(reason));
+            }
+            (Some(Ok(contents)), Some(package)) if contents.h1_zip != package.h1 => {
+                let finding = self.package_finding(FindingKind::Mismatch, &file);
+                let finding = finding.actual(&contents.h1_zip).expected(&package.h1);
+                self.fail(&file, finding.because("the catalog has another `h1` hash"));
+                self.repair.hashes.push((file, contents.h1_zip));
+            }
+            (_, package) => self.record(&file, package.and_then(|it| self.verdict(&file, it))),
+        }
+    }
+
+    fn verdict(&self, file: &PackageFile, package: &ProviderPackage) -> Option<Verdict> {
+        Some(match self.signers.get(&file.entry)? {
+            Some(it) => {
+                Verdict::Signed { key_id: it.key_id.clone(), expired: it.expired.is_some() }
+            }
+            None => package.verdict.clone(),
+        })
+    }
+
+    fn record(&mut self, file: &PackageFile, verdict: Option<Verdict>) {
+        let details = CheckedDetails { verdict, size: Some(file.size) };
+        self.results.checked.extend(file.package_id().map(|id| (id, details)));
+    }
+
+    fn fail(&mut self, file: &PackageFile, finding: Finding) {
+        self.record(file, None);
+        self.failed.insert(file.entry.clone());
+        self.results.findings.push(finding);
+    }
+
+    fn package_finding(&self, kind: FindingKind, file: &PackageFile) -> Finding {
+        let mut finding = self.finding(kind, Some(&file.entry), &file.path);
+        finding.subject.platform.clone_from(&file.platform);
+        finding
+    }
+
+    fn finding(&self, kind: FindingKind, entry: Option<&EntryId>, path: &MirrorPath) -> Finding {
+        let subject = match (&self.catalog.id, entry) {
+            (CatalogId::Provider(addr), Some(EntryId::Provider(version))) => {
+                FindingSubject::version(addr, version)
+            }
+            (CatalogId::Provider(addr), _) => FindingSubject::provider(addr),
+            (CatalogId::Module(_) | CatalogId::Repository(_) | CatalogId::Archive(_), _) => {
+                let (source, version) = (self.catalog.name(), entry.and_then(EntryId::version));
+                let module = Some(ModuleSubject { key: String::new(), source, version });
+                FindingSubject { module, ..FindingSubject::default() }
+            }
+        };
+        let path = self.request.mirror.backend().display_path(path);
+        Finding::new(kind, subject).at(Path::new(&path))
+    }
+
+    fn finish(self) -> CheckedCatalog {
+        let (id, name) = (&self.catalog.id, self.catalog.name());
+        let is_module = |entry: &&Entry| {
+            !matches!(entry.contents, Contents::Provider(_)) && entry.status.is_listed()
+        };
+        let outcome = |entry: &Entry| {
+            let action =
+                if self.failed.contains(&entry.id()) { Action::Failed } else { Action::Verified };
+            let version = entry.id().version();
+            ModuleOutcome { version, ..ModuleOutcome::new("", &name, None, action) }
+        };
+        let modules = self.catalog.entries().filter(is_module).map(outcome).collect();
+        let notes = status_warnings(self.catalog).into_iter();
+        CheckedCatalog {
+            modules,
+            notes: notes.map(|sentence| format!("`{name}`: {sentence}")).collect(),
+            repair: (!self.results.findings.is_empty()).then(|| (id.clone(), self.repair)),
+            results: self.results,
+        }
+    }
+}
+
+/// The packages that the plan does not rule out, where they are now, the largest first.
+fn files_to_read(catalog: &Catalog, plan: &MirrorPlan) -> Vec<PackageFile> {
+    let damaged = plan.damaged.iter().map(|(file, _)| file);
+    let skipped: BTreeSet<_> = plan.missing.iter().chain(damaged).map(|it| &it.path).collect();
+    let moved: BTreeSet<_> = plan.moves.iter().map(|it| &it.path).collect();
+    let mut files: Vec<_> = catalog.entries().flat_map(|it| it.files(&catalog.id)).collect();
+    files.retain(|file| !skipped.contains(&file.path));
+    for file in files.iter_mut().filter(|file| moved.contains(&file.path)) {
+        file.path = file.other_path();
+    }
+    files.sort_by_key(|file| Reverse(file.size));
+    files
+}
+
+/// `None` if the package is not listed and does not exist, which is not a problem.
+async fn read_package(
+    request: &VerifyMirrorRequest,
+    catalog: &Catalog,
+    file: &PackageFile,
+) -> Result<Option<ArchiveHashes>, Diagnostic> {
+    let backend = request.mirror.backend();
+    let is_listed = catalog.get(&file.entry).is_some_and(|entry| entry.status.is_listed());
+    if !is_listed && backend.size(file).await?.is_none() {
+        return Ok(None);
+    }
+    let copy = backend.fetch(file).await?;
+    let id = file.package_id().filter(|_| request.depth == VerifyDepth::Contents);
+    let compute = move || ArchiveHashes::compute(&copy, id.as_ref().map(|id| id.addr.ty()));
+    run_cpu_bound(compute).await.map(Some)
+}
+
+fn provider_package<'c>(catalog: &'c Catalog, file: &PackageFile) -> Option<&'c ProviderPackage> {
+    let Contents::Provider(release) = &catalog.get(&file.entry)?.contents else { return None };
+    release.packages.get(file.platform.as_ref()?)
+}
+
+/// Verifies the signature of each provider version. Blocks.
+pub(super) fn signers(
+    catalog: &Catalog,
+    trust: &TrustPolicy,
+) -> Vec<(EntryId, Result<Option<Signer>, TrustError>)> {
+    let verify = |entry: &Entry| {
+        let Contents::Provider(release) = &entry.contents else { return None };
+        let checksums = verify_release(catalog, release, trust);
+        Some((entry.id(), checksums.map(|it| it.and_then(|it| it.verified.signer().cloned()))))
+    };
+    catalog.entries().filter_map(verify).collect()
+}
+
+fn trust_finding_kind(error: &TrustError) -> FindingKind {
+    match error {
+        TrustError::Unsigned => FindingKind::Unsigned,
+        TrustError::NewKey { .. } | TrustError::FirstKey { .. } => FindingKind::ChangedKey,
+        TrustError::Expired { .. } => FindingKind::ExpiredKey,
+        TrustError::Revoked { .. }
+        | TrustError::Signature(_)
+        | TrustError::MissingKey
+        | TrustError::Unlisted(_)
+        | TrustError::Digest { .. } => FindingKind::BadSignature,
+    }
+}

@@ -1,0 +1,31 @@
+//! What the rules of a project file did to the versions in a mirror.
+
+/// A version that a mirror denies, holds back or allows again. None of these is a failure.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct PolicyOutcome {
+    /// Of a provider or a registry module.
+    pub address: String,
+    pub decision: PolicyDecision,
+    /// Completes "version 1.2.3 is …", e.g. `denied: deletes buckets`.
+    pub description: String,
+    pub version: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum PolicyDecision {
+    Denied,
+    HeldBack,
+    /// It was denied before.
+    Allowed,
+}
+
+impl PolicyDecision {
+    /// The word in JSON output.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Denied => "denied",
+            Self::HeldBack => "held_back",
+            Self::Allowed => "allowed",
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Streams a package, with `HEAD`, ranges and entity tags (RFC 9110, sections 13 and 14).
+
+use std::ops::Range;
+
+use axum::body::Body;
+use axum::http::header::{
+    ACCEPT_RANGES, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, ETAG, IF_NONE_MATCH, IF_RANGE,
+    RANGE,
+};
+use axum::http::request::Parts;
+use axum::http::{Method, StatusCode};
+use axum::response::{AppendHeaders, IntoResponse, Response};
+use futures_util::TryStreamExt as _;
+
+use crate::diagnostic::with_causes;
+use crate::mirror::{CatalogId, Mirror, PackageFile};
+use crate::server::refusal::Refusal;
+use crate::server::request::header_text;
+
+/// Responds with a package. Its digest is the entity tag, which is equal on all replicas.
+pub(super) async fn send_package(
+    mirror: &Mirror,
+    file: &PackageFile,
+    request: &Parts,
+) -> Result<Response, Refusal> {
+    let (size, tag) = (file.size, format!("\"{}\"", file.sha256));
+    let header = |name| header_text(&request.headers, name);
+    if header(IF_NONE_MATCH).is_some_and(|tags| tags.contains(&tag)) {
+        return Ok((StatusCode::NOT_MODIFIED, [(ETAG, tag)]).into_response());
+    }
+    let range = header(RANGE).filter(|_| header(IF_RANGE).is_none_or(|it| it == tag));
+    let part = range.and_then(|range| parse_range(range, size));
+    if part.as_ref().is_some_and(Range::is_empty) {
+        let range = [(CONTENT_RANGE, format!("bytes */{size}"))];
+        return Ok((StatusCode::RANGE_NOT_SATISFIABLE, range).into_response());
+    }
+    let status = if part.is_some() { StatusCode::PARTIAL_CONTENT } else { StatusCode::OK };
+    let content_range = part
+        .as_ref()
+        .map(|it| (CONTENT_RANGE, format!("bytes {}-{}/{size}", it.start, it.end - 1)));
+    let range = part.unwrap_or(0..size);
+    let headers = [
+        (CONTENT_TYPE, content_type(&file.catalog).to_owned()),
+        (CONTENT_LENGTH, (range.end - range.start).to_string()),
+        (ACCEPT_RANGES, "bytes".to_owned()),
+        (ETAG, tag),
+    ];
+    let body = if request.method == Method::HEAD {
+        Body::empty()
+    } else {
+        let bytes = mirror.backend().open(file, range).await?;
+        Body::from_stream(bytes.inspect_err(|error| tracing::warn!("{}", with_causes(error))))
+    };
+    Ok((status, headers, AppendHeaders(content_range), body).into_response())
+}
+
+fn content_type(catalog: &CatalogId) -> &'static str {
+    match catalog {
+        CatalogId::Provider(_) | CatalogId::Module(_) => "application/zip",
+        CatalogId::Repository(_) | CatalogId::Archive(_) => "application/octet-stream",
+    }
+}
+
+/// The bytes that a `Range` header selects, which may be none. `None` if the header is to be
+/// ignored, as for several ranges.
+fn parse_range(header: &str, size: u64) -> Option<Range<u64>> {
+    match header.strip_prefix("bytes=")?.split_once('-')? {
+        ("", len) => Some(size.saturating_sub(len.parse().ok()?)..size),
+        (first, "") => Some(first.parse().ok()?..size),
+        (first, last) => {
+            let (first, last): (u64, u64) = (first.parse().ok()?, last.parse().ok()?);
+            (first <= last).then(|| first..size.min(last.saturating_add(1)))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ranges_are_cut_to_the_file() {
+        for (header, expected) in [
+            ("bytes=0-0", Some(0..1)),
+            ("bytes=4-", Some(4..10)),
+            ("bytes=-3", Some(7..10)),
+            ("bytes=-30", Some(0..10)),
+            ("bytes=2-18446744073709551615", Some(2..10)),
+            ("bytes=10-", Some(10..10)),
+            ("bytes=-0", Some(10..10)),
+            ("bytes=5-4", None),
+            ("bytes=0-1,3-4", None),
+            ("lines=0-1", None),
+        ] {
+            assert_eq!(parse_range(header, 10), expected, "{header}");
+        }
+    }
+}

@@ -1,0 +1,145 @@
+//! Git's smart HTTP protocol below `git/HOST/PATH`, for fetching only (`gitprotocol-http(5)`).
+
+use std::io::Read as _;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::http::header::{CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE};
+use axum::http::request::Parts;
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use flate2::read::GzDecoder;
+use futures_util::{StreamExt as _, stream};
+use tokio::sync::Semaphore;
+
+use crate::diagnostic::Diagnostic;
+use crate::git::{GitClient, WireProtocol};
+use crate::mirror::git::{RepositoryCopies, RepositoryCopy, repository_id};
+use crate::mirror::{Catalog, EntryId};
+use crate::server::files;
+use crate::server::refusal::Refusal;
+use crate::server::request::{decode_path, header_text};
+use crate::server::routes::ServerState;
+
+/// The largest request, in bytes: about 80,000 object ids.
+pub(super) const MAX_REQUEST_LEN: usize = 4 << 20;
+/// Further requests wait.
+const MAX_PROCESSES: usize = 32;
+
+const SERVICE: &str = "git-upload-pack";
+/// What precedes the list of refs in version 0 of the protocol.
+const SERVICE_LINE: &[u8] = b"001e# service=git-upload-pack\n0000";
+
+/// The private copies of the repositories that clients have asked for.
+#[derive(Debug)]
+pub(super) struct Repositories {
+    git: GitClient,
+    copies: RepositoryCopies,
+    processes: Arc<Semaphore>,
+}
+
+impl Repositories {
+    pub(super) fn new(git: GitClient) -> Self {
+        let processes = Arc::new(Semaphore::new(MAX_PROCESSES));
+        Self { git, copies: RepositoryCopies::default(), processes }
+    }
+}
+
+/// Lists refs or capabilities. The catalogs and bundles of repositories are below `git`, too.
+pub(super) async fn get(
+    state: State<Arc<ServerState>>,
+    request: Parts,
+) -> Result<Response, Refusal> {
+    let Some(path) = request.uri.path().strip_suffix("/info/refs") else {
+        return files::get(state, request).await;
+    };
+    if request.uri.query().and_then(|it| it.strip_prefix("service=")) != Some(SERVICE) {
+        return Err(read_only());
+    }
+    upload_pack(state.0, path, protocol(&request), None).await
+}
+
+/// Sends objects.
+pub(super) async fn post(
+    State(state): State<Arc<ServerState>>,
+    request: Parts,
+    body: Bytes,
+) -> Result<Response, Refusal> {
+    let (path, _) =
+        request.uri.path().rsplit_once('/').filter(|it| it.1 == SERVICE).ok_or_else(read_only)?;
+    let is_compressed = header_text(&request.headers, CONTENT_ENCODING) == Some("gzip");
+    let body = if is_compressed { decompress(&body)? } else { body };
+    upload_pack(state, path, protocol(&request), Some(body)).await
+}
+
+fn read_only() -> Refusal {
+    Refusal::new(StatusCode::FORBIDDEN, "this mirror allows only fetching, by the smart protocol")
+}
+
+fn protocol(request: &Parts) -> WireProtocol {
+    let parameters = header_text(&request.headers, "git-protocol").unwrap_or_default();
+    if parameters.split(':').any(|it| it == "version=2") {
+        WireProtocol::V2
+    } else {
+        WireProtocol::V0
+    }
+}
+
+fn decompress(body: &[u8]) -> Result<Bytes, Refusal> {
+    let mut plain = Vec::new();
+    match GzDecoder::new(body).take(MAX_REQUEST_LEN as u64 + 1).read_to_end(&mut plain) {
+        Ok(..=MAX_REQUEST_LEN) => Ok(plain.into()),
+        Ok(_) => Err(Refusal::new(StatusCode::PAYLOAD_TOO_LARGE, "the request is too large")),
+        Err(_) => Err(Refusal::bad_request("the request is not valid gzip")),
+    }
+}
+
+async fn upload_pack(
+    state: Arc<ServerState>,
+    path: &str,
+    protocol: WireProtocol,
+    request: Option<Bytes>,
+) -> Result<Response, Refusal> {
+    let catalog = find_repository(&state, path).await?;
+    let kind = if request.is_some() { "result" } else { "advertisement" };
+    // The task goes on if the client hangs up, so that its next attempt finds the copy.
+    let body = tokio::spawn(async move { start_git(&state, &catalog, protocol, request).await });
+    let body = body.await.expect("the task neither panics nor is cancelled")?;
+    let content_type = format!("application/x-{SERVICE}-{kind}");
+    Ok(([(CONTENT_TYPE, content_type.as_str()), (CACHE_CONTROL, "no-cache")], body).into_response())
+}
+
+/// The catalog for the path `/git/HOST/PATH`.
+async fn find_repository(state: &ServerState, path: &str) -> Result<Arc<Catalog>, Refusal> {
+    let name = path.strip_prefix("/git/").ok_or_else(Refusal::not_found)?;
+    // `git@HOST:/PATH` arrives with two slashes, and some hosts have `%2F` in names.
+    decode_path(&path.replace("//", "/").replace("%2F", "/"))?;
+    // This scheme has no default port that a repository's name could contain.
+    let id = repository_id(&format!("ssh://{name}")).ok_or_else(Refusal::not_found)?;
+    let catalog = Arc::clone(&state.catalogs.get(&id).await?.catalog);
+    Refusal::unless_listed(
+        &catalog,
+        catalog.get(&EntryId::Source).ok_or_else(Refusal::not_found)?,
+    )?;
+    Ok(catalog)
+}
+
+async fn start_git(
+    state: &ServerState,
+    catalog: &Catalog,
+    protocol: WireProtocol,
+    request: Option<Bytes>,
+) -> Result<Body, Diagnostic> {
+    let Repositories { git, copies, processes } = &state.repositories;
+    let mut slot = copies.lock(&catalog.id).await;
+    let copy = RepositoryCopy::open_in(&mut slot, git, &state.mirror, catalog).await?;
+    let permit = Arc::clone(processes).acquire_owned().await;
+    let has_service_line = request.is_none() && protocol == WireProtocol::V0;
+    let service_line = has_service_line.then_some(Ok(Bytes::from_static(SERVICE_LINE)));
+    let output = copy.workspace().upload_pack(protocol, request)?.inspect(move |_| {
+        let _held_until_the_end = &permit;
+    });
+    Ok(Body::from_stream(stream::iter(service_line).chain(output)))
+}

@@ -1,0 +1,74 @@
+//! Responses that are not a success, in the form in which the tools show them (facts/serving 6.3).
+
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use hyper::ext::ReasonPhrase;
+
+use crate::diagnostic::{Diagnostic, with_causes};
+use crate::mirror::{Catalog, Entry, index};
+
+/// A status and its reason. The tools print either the reason phrase or the body, so it is both.
+#[derive(Debug)]
+pub(super) struct Refusal {
+    status: StatusCode,
+    reason: String,
+}
+
+impl Refusal {
+    pub(super) fn new(status: StatusCode, reason: impl Into<String>) -> Self {
+        Self { status, reason: reason.into() }
+    }
+
+    pub(super) fn not_found() -> Self {
+        Self::new(StatusCode::NOT_FOUND, "not in this mirror")
+    }
+
+    pub(super) fn bad_request(reason: &str) -> Self {
+        Self::new(StatusCode::BAD_REQUEST, reason)
+    }
+
+    pub(super) fn is_unknown_path(&self) -> bool {
+        matches!(self.status, StatusCode::NOT_FOUND | StatusCode::BAD_REQUEST)
+    }
+
+    /// Fails unless `entry` is listed. The tools take 403 for a problem with credentials, so the
+    /// status is 410.
+    pub(super) fn unless_listed(catalog: &Catalog, entry: &Entry) -> Result<(), Self> {
+        if entry.status.is_listed() {
+            return Ok(());
+        }
+        let reason = format!("{} is {}", catalog.entry_name(entry), entry.status);
+        Err(Self::new(StatusCode::GONE, reason))
+    }
+
+    /// Fails if the policy leaves no version. The tools do not print the warnings of an empty list.
+    pub(super) fn unless_any_listed(catalog: &Catalog) -> Result<(), Self> {
+        if catalog.entries().any(|entry| entry.status.is_listed()) {
+            return Ok(());
+        }
+        let reasons = index::status_warnings(catalog);
+        if reasons.is_empty() {
+            Ok(())
+        } else {
+            Err(Self::new(StatusCode::GONE, reasons.join("; ")))
+        }
+    }
+}
+
+/// Logs the error. The client does not get it, since it names the mirror's storage.
+impl From<Diagnostic> for Refusal {
+    fn from(error: Diagnostic) -> Self {
+        tracing::warn!("{}", with_causes(&error));
+        Self::new(StatusCode::INTERNAL_SERVER_ERROR, "the server cannot read its mirror")
+    }
+}
+
+impl IntoResponse for Refusal {
+    fn into_response(self) -> Response {
+        let mut response = (self.status, format!("{}\n", self.reason)).into_response();
+        if let Ok(phrase) = ReasonPhrase::try_from(self.reason) {
+            response.extensions_mut().insert(phrase);
+        }
+        response
+    }
+}

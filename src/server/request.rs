@@ -1,0 +1,73 @@
+//! The parts of a request that handlers use, parsed once.
+
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, StatusCode, header};
+use percent_encoding::percent_decode_str;
+
+use crate::mirror::MirrorPath;
+use crate::server::refusal::Refusal;
+use crate::server::settings::BaseUrl;
+
+/// Leaves room for a suffix in the 255 bytes that file systems allow for a name.
+const MAX_SEGMENT_LEN: usize = 240;
+const MAX_PATH_LEN: usize = 900;
+
+/// Marks the requests of a connection with TLS.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Encrypted;
+
+/// Decodes the path of a URL. A final `/` is ignored.
+pub(super) fn decode_path(path: &str) -> Result<MirrorPath, Refusal> {
+    let invalid = || Refusal::bad_request("the path is invalid");
+    let path = path.strip_prefix('/').ok_or_else(invalid)?;
+    let path = path.strip_suffix('/').unwrap_or(path);
+    let decoded = percent_decode_str(path).decode_utf8().map_err(|_| invalid())?;
+    if decoded.len() > MAX_PATH_LEN || decoded.split('/').any(|it| it.len() > MAX_SEGMENT_LEN) {
+        return Err(Refusal::new(StatusCode::URI_TOO_LONG, "the path is too long"));
+    }
+    let has_encoded_slash = decoded.matches('/').count() != path.matches('/').count();
+    if has_encoded_slash || decoded.contains(char::is_control) {
+        return Err(invalid());
+    }
+    MirrorPath::new(&decoded).ok_or_else(invalid)
+}
+
+/// The value of a header, if it is text.
+pub(super) fn header_text(headers: &HeaderMap, name: impl header::AsHeaderName) -> Option<&str> {
+    headers.get(name)?.to_str().ok()
+}
+
+/// The address under which the client has reached the server.
+pub(super) fn base_url(request: &Parts) -> Result<BaseUrl, Refusal> {
+    let is_https = request.extensions.get::<Encrypted>().is_some()
+        || header_text(&request.headers, "x-forwarded-proto") == Some("https");
+    let scheme = if is_https { "https" } else { "http" };
+    let host = header_text(&request.headers, header::HOST).filter(|it| !it.contains('/'));
+    let url = host.and_then(|host| format!("{scheme}://{host}/").parse().ok());
+    url.ok_or_else(|| Refusal::bad_request("the header `Host` is missing or invalid"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_plain_paths_are_decoded() {
+        for (path, expected) in [
+            ("/a/1.0.0+b.json", Some("a/1.0.0+b.json")),
+            ("/a/1.0.0%2Bb.json", Some("a/1.0.0+b.json")),
+            ("/b%C3%BCcher/x/", Some("bücher/x")),
+            ("/a/../b", None),
+            ("/a/%2e%2e/b", None),
+            ("/a%2Fb", None),
+            ("/a%5Cb", None),
+            ("//a", None),
+            ("/a%0A", None),
+            ("/%ff", None),
+            ("*", None),
+        ] {
+            let decoded = decode_path(path).ok();
+            assert_eq!(decoded.as_ref().map(MirrorPath::as_str), expected, "{path}");
+        }
+    }
+}

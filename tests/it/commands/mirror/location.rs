@@ -1,0 +1,83 @@
+//! How commands find their mirror, and what they accept as one.
+
+use super::buckets::{fixture, mirror};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::support::Outcome;
+
+/// Runs `mirror` in `repo/env`, without `--to`.
+fn mirror_in_repository(fixture: &Fixture, setting: &str, more: &[&str]) -> Outcome {
+    fixture.cx.write("repo/.git/HEAD", "");
+    fixture.cx.write("repo/env/main.tf", "");
+    fixture.cx.write("repo/provender.hcl", format!("mirror = \"{setting}\"\n"));
+    let address = format!("{HOST}/acme/net");
+    let arguments = ["--chdir", "repo/env", "mirror", &address, "--platform", LINUX];
+    fixture.cx.run(arguments.iter().chain(more).copied())
+}
+
+fn has_mirror(fixture: &Fixture, dir: &str) -> bool {
+    fixture.cx.work_dir().join(dir).join("catalogs").is_dir()
+}
+
+#[test]
+fn option_comes_before_the_variable_and_that_before_the_project_file() {
+    let (mut fixture, _bucket) = fixture(["1.0.0"]);
+    let found =
+        |it: &Fixture| ["repo/file", "variable", "repo/env/option"].map(|dir| has_mirror(it, dir));
+    fixture.cx.env("PROVENDER_MIRROR", "variable");
+    mirror_in_repository(&fixture, "file", &["--to", "option"]).expect_code(0);
+    assert_eq!(found(&fixture), [false, false, true]);
+    mirror_in_repository(&fixture, "file", &[]).expect_code(0);
+    assert_eq!(found(&fixture), [false, true, true]);
+    fixture.cx.env("PROVENDER_MIRROR", "");
+    mirror_in_repository(&fixture, "file", &[]).expect_code(0);
+    assert_eq!(found(&fixture), [true, true, true]);
+}
+
+#[cfg(unix)]
+#[test]
+fn mirror_that_a_checkout_names_outside_itself_is_only_read() {
+    let (fixture, bucket) = fixture(["1.0.0"]);
+    fixture.cx.write("repo/.git/HEAD", "");
+    std::os::unix::fs::symlink("..", fixture.cx.work_dir().join("repo/link")).unwrap();
+    let url = bucket.url("mirror");
+    for setting in ["../out", "link/out", "new/../../out", ".git/hooks", &url] {
+        let refused = mirror_in_repository(&fixture, setting, &[]).expect_code(2);
+        assert!(refused.stderr.contains("it is only read"), "{refused}");
+    }
+    assert!(!has_mirror(&fixture, "out") && bucket.keys().is_empty());
+    mirror_in_repository(&fixture, "../out", &["--config", "../provender.hcl"]).expect_code(0);
+    let listed = fixture.run(["--chdir", "repo/env", "list", "--mirror"]).expect_code(0);
+    assert!(has_mirror(&fixture, "out") && listed.stdout.contains("acme/net"), "{listed}");
+}
+
+#[test]
+fn mirror_of_the_old_format_is_refused() {
+    let (fixture, bucket) = fixture(["1.0.0"]);
+    fixture.cx.write("old/wanted/list.json", "{}");
+    bucket.put("old/wanted/list.json", "{}");
+    for location in ["old", &bucket.url("old")] {
+        for refused in
+            [mirror(&fixture, location, &[]), fixture.run(["list", "--mirror", location])]
+        {
+            let refused = refused.expect_code(1);
+            assert!(refused.stderr.contains("format that is no longer supported"), "{refused}");
+        }
+    }
+}
+
+#[test]
+fn version_with_capital_letters_is_unpacked_only_while_it_is_listed() {
+    let (fixture, _bucket) = fixture(["1.0.0", "1.1.0-Beta1"]);
+    mirror(&fixture, "mirror", &["--include-prereleases"]).expect_code(0);
+    let dir = fixture.mirrored("net").join("1.1.0-Beta1");
+    let license = dir.join(LINUX).join("LICENSE.txt");
+    let original = std::fs::read(&license).unwrap();
+    std::fs::write(&license, "changed").unwrap();
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(10);
+    fixture.run(["verify", "--mirror", "mirror", "--fix"]).expect_code(0);
+    assert_eq!(std::fs::read(&license).unwrap(), original);
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0-Beta1\" {{}}\n"));
+    mirror(&fixture, "mirror", &[]).expect_code(0);
+    assert!(!dir.exists());
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+}

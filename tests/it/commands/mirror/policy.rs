@@ -1,0 +1,231 @@
+//! Versions of providers that a mirror denies or holds back.
+
+use std::fs;
+use std::time::Duration;
+
+use insta::assert_snapshot;
+use serde_json::{Value, json};
+
+use crate::commands::fixture::{Fixture, LINUX};
+use crate::support::ProviderSpec;
+
+pub(super) const NET: &str = "registry.example.test/acme/net";
+const DNS: &str = "registry.example.test/acme/dns";
+const DENIED: &str = "`registry.example.test/acme/net` 1.1.0 is denied: deletes buckets\n";
+
+fn net() -> ProviderSpec {
+    ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0").version("1.2.0")
+}
+
+/// A mirror of three versions.
+pub(super) fn mirrored() -> Fixture {
+    let fixture = Fixture::with_providers([net(), ProviderSpec::new("acme/dns").version("1.0.0")]);
+    fixture.mirror(["--all-versions", NET]).expect_code(0);
+    fixture
+}
+
+pub(super) fn deny(fixture: &Fixture, version: &str) {
+    let block = format!("deny \"{NET}@{version}\" {{ reason = \"deletes buckets\" }}\n");
+    fixture.cx.write("provender.hcl", block);
+}
+
+pub(super) fn remove_project_file(fixture: &Fixture) {
+    fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
+}
+
+/// Asserts the versions that clients see in a registry, a network mirror and a filesystem mirror.
+#[track_caller]
+pub(super) fn assert_visible(fixture: &Fixture, versions: &[&str]) {
+    let registry = fixture.mirror_json("versions");
+    let offered = registry["versions"].as_array().unwrap().iter();
+    let mut offered: Vec<_> =
+        offered.map(|it| it["version"].as_str().unwrap().to_owned()).collect();
+    offered.sort();
+    let index = fixture.mirror_json("index.json");
+    let listed = index["versions"].as_object().unwrap().keys().cloned().collect();
+    let end = format!("_{LINUX}.zip");
+    let version = |name: String| {
+        Some(name.strip_prefix("terraform-provider-net_")?.strip_suffix(&end)?.to_owned())
+    };
+    let files = fixture.names(&format!("mirror/{NET}")).into_iter().filter_map(version).collect();
+    assert_eq!([offered, listed, files], [versions; 3]);
+}
+
+/// What the tools print when they read the list of versions.
+pub(super) fn warnings(fixture: &Fixture) -> Value {
+    fixture.mirror_json("versions")["warnings"].clone()
+}
+
+#[track_caller]
+pub(super) fn assert_verifies(fixture: &Fixture) {
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+}
+
+#[test]
+fn denied_version_disappears_for_everybody_until_it_is_allowed() {
+    let fixture = mirrored();
+    deny(&fixture, "1.1.0");
+    // Whatever the run is about.
+    let outcome = fixture.mirror([DNS]).expect_code(0);
+    assert!(outcome.stdout.starts_with(DENIED) && !outcome.stderr.contains("denied"), "{outcome}");
+    assert_visible(&fixture, &["1.0.0", "1.2.0"]);
+    assert_eq!(warnings(&fixture), json!(["1.1.0 is denied: deletes buckets"]));
+    assert_verifies(&fixture);
+    let outcome = fixture.run(["list", "--mirror", "mirror"]).expect_code(0);
+    assert!(outcome.stdout.ends_with(DENIED), "{outcome}");
+    // A run without the file neither forgets that nor brings the version back.
+    remove_project_file(&fixture);
+    let outcome = fixture.mirror(["--all-versions", NET]).expect_code(12);
+    assert!(outcome.stderr.contains("denied: deletes buckets (in this mirror)"), "{outcome}");
+    fixture.run(["verify", "--mirror", "mirror", "--fix"]).expect_code(0);
+    assert_visible(&fixture, &["1.0.0", "1.2.0"]);
+    fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
+    let outcome = fixture.mirror([DNS]).expect_code(0);
+    assert!(outcome.stdout.starts_with(&format!("`{NET}` 1.1.0 is allowed\n")), "{outcome}");
+    assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+    assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1);
+    assert_eq!(warnings(&fixture), Value::Null);
+    assert_verifies(&fixture);
+}
+
+#[test]
+fn dry_run_names_what_would_disappear() {
+    let fixture = mirrored();
+    deny(&fixture, "1.1.0");
+    let document = fixture.mirror(["--dry-run", "--json", DNS]).expect_code(0).json();
+    let message = "denied: deletes buckets";
+    let row =
+        json!({ "address": NET, "version": "1.1.0", "decision": "denied", "message": message });
+    assert_eq!(document["policy"], json!([row]));
+    assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+}
+
+#[test]
+fn denied_version_is_reported_once_with_all_that_need_it() {
+    let fixture = mirrored();
+    fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
+    for dir in ["envs/a", "envs/b"] {
+        fixture.root_in(dir, [("acme/net", "1.1.0")]);
+        let lock = format!("provider \"{NET}\" {{\n  version = \"1.1.0\"\n}}\n");
+        fixture.cx.write(&format!("{dir}/.terraform.lock.hcl"), lock);
+    }
+    deny(&fixture, "1.1.0");
+    // First by the project file, then by the mirror.
+    for _ in 0..2 {
+        let arguments = ["--platform", "darwin_arm64", "--root", "envs/a", "envs/b"];
+        let outcome = fixture.mirror(arguments).expect_code(12);
+        assert_eq!(outcome.stderr.matches("is denied").count(), 1, "{outcome}");
+        assert!(outcome.stderr.contains("needed by `place/envs/a`, `place/envs/b`"), "{outcome}");
+        fixture.cx.write("provender.hcl", "");
+    }
+}
+
+#[test]
+fn nothing_takes_a_denied_version_from_the_mirror() {
+    let fixture = mirrored();
+    deny(&fixture, "1.2.0");
+    fixture.mirror([NET]).expect_code(0);
+    remove_project_file(&fixture);
+    fixture.root([("acme/net", ">= 1.0.0")]);
+    fixture.run(["lock", "--platform", LINUX, "--from", "mirror"]).expect_code(0);
+    assert!(fixture.lock_file().unwrap().contains("\"1.1.0\""));
+    let copy = |target: &str| {
+        fixture.run([
+            "--offline",
+            "mirror",
+            "--from",
+            "mirror",
+            "--to",
+            "copy",
+            "--platform",
+            LINUX,
+            target,
+        ])
+    };
+    copy(NET).expect_code(0);
+    let mut archives = fixture.names(&format!("copy/{NET}"));
+    archives.retain(|name| name.contains(".zip"));
+    assert_eq!(archives, [format!("terraform-provider-net_1.1.0_{LINUX}.zip")]);
+    fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.2.0\"\n}}\n"));
+    for target in [&format!("{NET}@1.2.0"), "--lock=lock.hcl"] {
+        let outcome = copy(target).expect_code(12);
+        assert!(outcome.stderr.contains("denied: deletes buckets"), "{outcome}");
+    }
+}
+
+#[test]
+fn users_of_the_mirror_learn_what_is_held_back() {
+    let day = Duration::from_secs(24 * 60 * 60);
+    let net = |age| {
+        let net = ProviderSpec::new("acme/net").version("1.0.0").age(day * 30);
+        net.version("1.1.0").age(day * age)
+    };
+    let fixture = Fixture::with_providers([net(1)]);
+    fixture.cx.write("provender.hcl", "min_age = \"7d\"\n");
+    for _ in 0..2 {
+        let outcome = fixture.mirror([NET]).expect_code(0);
+        let line = format!("`{NET}` 1.1.0 is held back until 20");
+        assert!(
+            outcome.stdout.starts_with(&line) && !outcome.stderr.contains("warning"),
+            "{outcome}"
+        );
+    }
+    let held = warnings(&fixture)[0].as_str().unwrap().to_owned();
+    assert!(held.starts_with("1.1.0 is held back until 20"), "{held}");
+    assert!(held.ends_with("UTC, because it is too new"), "{held}");
+    assert_verifies(&fixture);
+    fixture.registry.publish(&net(8));
+    fixture.mirror([NET]).expect_code(0);
+    assert_eq!(warnings(&fixture), Value::Null);
+    assert_visible(&fixture, &["1.0.0", "1.1.0"]);
+}
+
+#[test]
+fn run_hides_what_an_interrupted_one_has_only_denied_in_the_catalog() {
+    let fixture = mirrored();
+    let path = format!("mirror/catalogs/providers/{NET}.json");
+    let mut catalog: Value = serde_json::from_str(&fixture.cx.read(&path)).unwrap();
+    catalog["entries"][1]["status"] = json!({ "kind": "denied", "reason": "deletes buckets" });
+    fixture.cx.write(&path, catalog.to_string());
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(10);
+    deny(&fixture, "1.1.0");
+    fixture.mirror([DNS]).expect_code(0);
+    assert_visible(&fixture, &["1.0.0", "1.2.0"]);
+    assert_verifies(&fixture);
+}
+
+#[test]
+fn denied_version_is_remembered_before_it_is_mirrored() {
+    let fixture = Fixture::with_providers([net()]);
+    deny(&fixture, "1.1.0");
+    fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+    remove_project_file(&fixture);
+    fixture.mirror(["--all-versions", NET]).expect_code(12);
+    assert_visible(&fixture, &["1.0.0", "1.2.0"]);
+}
+
+#[test]
+fn mirror_is_not_emptied_by_a_project_file() {
+    let fixture = mirrored();
+    fixture.cx.write("provender.hcl", "deny \"registry.example.test/*/*\" {}\n");
+    fixture.cx.write("main.tf", "terraform {}\n");
+    assert_snapshot!(fixture.mirror(["--root", "."]), @"
+    code: 1
+    --- stdout
+    1 failure
+    --- stderr
+    error: the project file denies every version in `[TEMP]/place/mirror`
+
+    hint: the mirror stays as it is; correct the `deny` blocks, or delete the mirror
+    ");
+    assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+}
+
+#[test]
+fn only_version_of_a_mirror_is_denied_once_there_is_another() {
+    let fixture = Fixture::with_providers([net()]);
+    fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
+    deny(&fixture, "1.1.0");
+    fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+    assert_visible(&fixture, &["1.0.0"]);
+}

@@ -1,0 +1,219 @@
+//! `prune`.
+
+use std::fs;
+
+use insta::assert_snapshot;
+use serde_json::{Value, json};
+
+use super::policy::{
+    NET, assert_verifies, assert_visible, deny, mirrored, remove_project_file, warnings,
+};
+use crate::commands::fixture::{Fixture, LINUX, change};
+use crate::support::Outcome;
+use crate::support::archive::{release_entries, zip};
+
+/// Runs `prune --mirror mirror` with further arguments.
+pub(crate) fn prune<const N: usize>(fixture: &Fixture, more: [&str; N]) -> Outcome {
+    fixture.cx.run(["prune", "--mirror", "mirror"].into_iter().chain(more))
+}
+
+/// Makes the requests of earlier runs so old that they no longer count.
+pub(crate) fn expire_requests(fixture: &Fixture) {
+    let dir = fixture.cx.work_dir().join("mirror/catalogs");
+    for name in fixture.names("mirror/catalogs").iter().filter(|it| it.contains(".json")) {
+        change(&dir.join(name), |catalog| {
+            for entry in catalog["entries"].as_array_mut().unwrap() {
+                entry["requested"] = json!("2020-01-01");
+            }
+        });
+    }
+}
+
+/// A mirror of three versions, of which only the newest was requested lately.
+fn outdated() -> Fixture {
+    let fixture = mirrored();
+    expire_requests(&fixture);
+    fixture.mirror([NET]).expect_code(0);
+    fixture
+}
+
+fn write_lock(fixture: &Fixture, path: &str, version: &str) {
+    fixture.cx.write(path, format!("provider \"{NET}\" {{\n  version = \"{version}\"\n}}\n"));
+}
+
+fn archive_count(fixture: &Fixture) -> usize {
+    fixture.names("mirror").iter().filter(|name| name.contains(".zip")).count()
+}
+
+#[test]
+fn recent_requests_keep_everything() {
+    let fixture = mirrored();
+    assert_snapshot!(prune(&fixture, ["--apply"]), @"
+    code: 0
+    --- stdout
+    nothing to do
+    --- stderr
+    ");
+    assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+}
+
+#[test]
+fn what_nothing_needs_is_named_and_removed() {
+    let fixture = outdated();
+    write_lock(&fixture, "lock.hcl", "1.0.0");
+    assert_snapshot!(prune(&fixture, ["--lock", "lock.hcl"]), @"
+    code: 0
+    --- stdout
+    action  address                         version  platforms    size     wanted      by
+    remove  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
+    would remove 1 package (1.3 KiB)
+    --- stderr
+    nothing was changed; run the command with `--apply` to remove them
+    ");
+    let document = prune(&fixture, ["--lock", "lock.hcl", "--json"]).expect_code(0).json();
+    assert_eq!(document["mirrored"][0]["version"], "1.1.0");
+    assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+    assert_snapshot!(prune(&fixture, ["--lock", "lock.hcl", "--apply"]), @"
+    code: 0
+    --- stdout
+    action  address                         version  platforms    size     wanted      by
+    remove  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
+    removed 1 package (1.3 KiB)
+    --- stderr
+    ");
+    assert_visible(&fixture, &["1.0.0", "1.2.0"]);
+    assert_eq!(warnings(&fixture), Value::Null);
+    assert_verifies(&fixture);
+}
+
+#[test]
+fn pruned_version_comes_back_without_a_download() {
+    let fixture = outdated();
+    prune(&fixture, ["--apply"]).expect_code(0);
+    fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
+    assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1);
+    assert_visible(&fixture, &["1.1.0", "1.2.0"]);
+    assert_verifies(&fixture);
+}
+
+#[test]
+fn files_are_deleted_after_the_grace_period() {
+    let fixture = outdated();
+    for _ in 0..2 {
+        prune(&fixture, ["--apply"]).expect_code(0);
+        assert_eq!(archive_count(&fixture), 3);
+    }
+    assert_snapshot!(prune(&fixture, ["--apply", "--grace", "0d"]), @"
+    code: 0
+    --- stdout
+    action  address                         version  platforms    size     wanted      by
+    delete  registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB  2020-01-01
+    delete  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
+    deleted the files of 2 versions pruned earlier
+    --- stderr
+    ");
+    assert_eq!(archive_count(&fixture), 1);
+    assert_visible(&fixture, &["1.2.0"]);
+    assert_verifies(&fixture);
+}
+
+#[test]
+fn root_module_keeps_the_newest_version_that_is_not_denied() {
+    for is_denied_in_mirror in [false, true] {
+        let fixture = mirrored();
+        deny(&fixture, "1.2.0");
+        if is_denied_in_mirror {
+            fixture.mirror([NET]).expect_code(0);
+            remove_project_file(&fixture);
+        }
+        expire_requests(&fixture);
+        fixture.root([("acme/net", "")]);
+        prune(&fixture, ["--recursive", "--apply"]).expect_code(0);
+        assert_visible(&fixture, &["1.1.0"]);
+    }
+}
+
+#[test]
+fn project_file_names_the_mirror_and_what_to_keep() {
+    let fixture = mirrored();
+    expire_requests(&fixture);
+    let file = format!("mirror = \"mirror\"\nprovider \"{NET}\" {{ latest = 2 }}\n");
+    fixture.cx.write("provender.hcl", file);
+    write_lock(&fixture, "lock.hcl", "1.0.0");
+    fixture.run(["prune", "--apply", "--lock", "lock.hcl"]).expect_code(0);
+    assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+    fixture.run(["prune", "--apply"]).expect_code(0);
+    assert_visible(&fixture, &["1.1.0", "1.2.0"]);
+}
+
+#[test]
+fn project_file_needs_no_root_modules() {
+    let fixture = outdated();
+    fixture.cx.write("provender.hcl", "mirror = \"mirror\"\n");
+    fixture.run(["prune", "--apply"]).expect_code(0);
+    assert_visible(&fixture, &["1.2.0"]);
+}
+
+#[test]
+fn mirror_is_only_emptied_on_request() {
+    let fixture = mirrored();
+    expire_requests(&fixture);
+    let outcome = prune(&fixture, []).expect_code(0);
+    assert!(outcome.stderr.contains("`--apply --all`"), "{outcome}");
+    prune(&fixture, ["--apply"]).expect_code(1);
+    assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+    prune(&fixture, ["--apply", "--all"]).expect_code(0);
+    assert!(!fixture.mirrored("net").join("index.json").exists());
+}
+
+#[test]
+fn run_finishes_what_an_interrupted_one_has_only_marked() {
+    let fixture = mirrored();
+    let catalog = fixture.cx.work_dir().join(format!("mirror/catalogs/providers/{NET}.json"));
+    change(&catalog, |catalog| {
+        catalog["entries"][1]["status"] = json!({ "kind": "pruned", "at": jiff::Timestamp::now() });
+    });
+    prune(&fixture, ["--apply"]).expect_code(0);
+    assert_visible(&fixture, &["1.0.0", "1.2.0"]);
+    assert_verifies(&fixture);
+}
+
+#[test]
+fn request_does_not_list_packages_that_an_interrupted_run_has_deleted() {
+    let fixture = mirrored();
+    fixture.mirror(["--all-versions", "--platform", "darwin_arm64", NET]).expect_code(0);
+    expire_requests(&fixture);
+    fixture.mirror([NET]).expect_code(0);
+    prune(&fixture, ["--apply"]).expect_code(0);
+    fs::remove_dir_all(fixture.mirrored("net").join("unlisted")).unwrap();
+    fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
+    assert_visible(&fixture, &["1.1.0", "1.2.0"]);
+    assert_verifies(&fixture);
+}
+
+#[test]
+fn lock_file_of_a_root_module_stands_for_its_missing_modules() {
+    let fixture = outdated();
+    let call = "module \"m\" {\n  source  = \"acme/vpc/aws\"\n  version = \"1.0.0\"\n}\n";
+    fixture.cx.write("envs/a/main.tf", call);
+    // The module is missing, so its requirements are unknown.
+    let outcome = prune(&fixture, ["--recursive", "--apply"]);
+    assert_ne!(outcome.code, 0, "{outcome}");
+    assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+    write_lock(&fixture, "envs/a/.terraform.lock.hcl", "1.0.0");
+    prune(&fixture, ["--recursive", "--apply"]).expect_code(0);
+    assert_visible(&fixture, &["1.0.0", "1.2.0"]);
+}
+
+#[test]
+fn signers_are_remembered_when_everything_was_deleted() {
+    let fixture = mirrored();
+    expire_requests(&fixture);
+    prune(&fixture, ["--apply", "--all", "--grace", "0d"]).expect_code(0);
+    assert_eq!(archive_count(&fixture), 0);
+    let name = format!("disk/{NET}/terraform-provider-net_1.3.0_{LINUX}.zip");
+    fixture.cx.write(&name, zip(&release_entries("net", "1.3.0", "5", 0)));
+    fs::remove_dir_all(fixture.cx.home()).unwrap();
+    fixture.mirror(["--offline", "--from", "disk", NET]).expect_code(10);
+    assert_eq!(archive_count(&fixture), 0);
+}

@@ -1,0 +1,340 @@
+//! `provender serve` and `provender mirror settings`.
+
+use std::fs;
+use std::io::Cursor;
+use std::path::Path;
+
+use insta::assert_snapshot;
+
+use super::fixture::{Fixture, HOST, LINUX};
+use super::module_fixture::{ModuleFixture, file, git};
+use crate::support::archive::zip;
+use crate::support::oci::{OciAuth, TestOciRegistry};
+use crate::support::serve::{MirrorServer, RawResponse};
+use crate::support::{ProviderSpec, Reply, Signing, TestBucket, tree};
+
+pub(super) const NET: &str = "registry.example.test/acme/net";
+
+/// More than the buffers of a connection hold.
+const LARGE: usize = 16 << 20;
+
+pub(super) fn archive_path(version: &str) -> String {
+    format!("{NET}/terraform-provider-net_{version}_{LINUX}.zip")
+}
+
+pub(super) fn mirror_to(fixture: &Fixture, location: &str, address: &str) {
+    fixture.run(["mirror", address, "--to", location, "--platform", LINUX]).expect_code(0);
+}
+
+/// Has version 1.0.0 of a large provider in its registry.
+pub(super) fn large_fixture() -> Fixture {
+    Fixture::with_providers([ProviderSpec::new("acme/net").payload_size(LARGE).version("1.0.0")])
+}
+
+/// Publishes `acme/vpc/aws` in the subdirectory `sub` of its packages, and mirrors it.
+fn mirror_module(fixture: &mut Fixture, versions: &[&str]) {
+    let (registry, base) = (&fixture.registry, "/v1/modules/acme/vpc/aws");
+    let list: Vec<_> = versions.iter().map(|it| serde_json::json!({ "version": it })).collect();
+    let list = serde_json::json!({ "modules": [{ "versions": list }] });
+    registry.route(&format!("{base}/versions"), Reply::body(list.to_string()));
+    let services = ["modules", "providers"]
+        .map(|it| format!("\"{it}.v1\" = \"{}\"\n", registry.url(&format!("/v1/{it}/"))));
+    fixture.cx.config(&format!("host \"{HOST}\" {{\nservices = {{\n{}}}\n}}\n", services.concat()));
+    for version in versions {
+        let location = Reply::status(204).header("X-Terraform-Get", "./m.zip//sub");
+        registry.route(&format!("{base}/{version}/download"), location);
+        let package = zip(&[file("sub/main.tf", &format!("# {version}"))]);
+        registry.route(&format!("{base}/{version}/m.zip"), Reply::body(package));
+        mirror_to(fixture, "mirror", &format!("{HOST}/acme/vpc/aws@{version}"));
+    }
+}
+
+#[test]
+fn responses_are_the_files_of_a_directory_mirror() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0+b1");
+    let mut fixture = Fixture::with_providers([net]);
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.1.0+b1"));
+    mirror_module(&mut fixture, &["2.0.0"]);
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+    let root = fixture.cx.work_dir().join("mirror");
+    let mut names = tree::names(&root);
+    names.retain(|it| {
+        root.join(it).is_file() && !it.starts_with("catalogs") && !it.starts_with('.')
+    });
+    assert!(names.len() > 15, "{names:?}");
+    for name in names {
+        let response = server.get(&name);
+        assert_eq!(response.body, fs::read(root.join(&name)).unwrap(), "{name}: {}", response.head);
+    }
+    let index = server.get(&format!("{NET}/index.json"));
+    assert_eq!(index.header("content-type"), Some("application/json"));
+    let download = server.get(&format!("modules/{HOST}/acme/vpc/aws/2.0.0/download"));
+    assert_eq!(download.header("x-terraform-get"), Some("./module.zip//sub"));
+}
+
+fn assert_serves_large_package(fixture: &Fixture, location: &str) {
+    mirror_to(fixture, location, NET);
+    let server = MirrorServer::start(&fixture.cx, location);
+    let expected = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
+    let (size, path) = (expected.len(), archive_path("1.0.0"));
+    assert!(size >= 12 << 20);
+    assert!(server.get(&path).body == expected);
+    let head = server.send(&format!("HEAD /{path}"), &[]);
+    assert_eq!((head.header("content-length"), head.body.len()), (Some(&*size.to_string()), 0));
+    let get = |headers: &[&str]| server.send(&format!("GET /{path}"), headers);
+    let part = get(&["Range: bytes=9000000-9000009"]);
+    assert_eq!((part.status(), &part.body[..]), (206, &expected[9_000_000..9_000_010]));
+    assert_eq!(part.header("content-range"), Some(&*format!("bytes 9000000-9000009/{size}")));
+    assert_eq!(get(&[&format!("Range: bytes={size}-")]).status(), 416);
+    assert_eq!(get(&["Range: bytes=0-9", "If-Range: \"other\""]).body.len(), size);
+    assert_eq!(get(&[&format!("If-None-Match: {}", head.header("etag").unwrap())]).status(), 304);
+}
+
+#[test]
+fn large_package_is_served_from_a_directory() {
+    assert_serves_large_package(&large_fixture(), "mirror");
+}
+
+#[test]
+fn large_package_is_served_from_a_bucket() {
+    let mut fixture = large_fixture();
+    let bucket = TestBucket::start(&mut fixture.cx);
+    assert_serves_large_package(&fixture, &bucket.url("tf"));
+}
+
+#[test]
+fn large_package_is_served_from_an_oci_registry() {
+    let registry = TestOciRegistry::start(OciAuth::None);
+    assert_serves_large_package(&large_fixture(), &registry.url("tf"));
+}
+
+#[test]
+fn changes_show_without_a_restart() {
+    let fixture = Fixture::standard();
+    fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+    let statuses = || ["1.0.0", "1.1.0"].map(|it| server.get(&archive_path(it)).status());
+    assert_eq!(statuses(), [404, 404]);
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
+    assert_eq!(statuses(), [200, 404]);
+    assert!(!server.get(&format!("{NET}/versions")).text().contains("1.1.0"));
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.1.0"));
+    assert_eq!(statuses(), [200, 200]);
+    assert!(server.get(&format!("{NET}/versions")).text().contains("1.1.0"));
+    let catalog = fixture.cx.write(&format!("mirror/catalogs/providers/{NET}.json"), "damaged");
+    assert_eq!(statuses(), [200, 200]);
+    fs::remove_file(catalog).unwrap();
+    assert_eq!(statuses(), [404, 404]);
+}
+
+#[test]
+fn denied_versions_are_refused_with_the_reason() {
+    let mut fixture = Fixture::standard();
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
+    mirror_module(&mut fixture, &["1.0.0", "2.0.0", "3.0.0"]);
+    let rules = [format!("{NET}@1.0.0"), format!("{HOST}/acme/vpc/aws@!= 2.0.0")];
+    let rules = rules.map(|it| format!("deny \"{it}\" {{ reason = \"deletes buckets\" }}\n"));
+    fixture.cx.write("provender.hcl", rules.concat());
+    mirror_to(&fixture, "mirror", NET);
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+    let module = format!("modules/{HOST}/acme/vpc/aws");
+    for path in [
+        format!("{NET}/1.0.0/download/linux/amd64"),
+        format!("{NET}/1.0.0.json"),
+        archive_path("1.0.0"),
+        format!("{module}/1.0.0/download"),
+        format!("{module}/1.0.0/module.zip"),
+    ] {
+        let response = server.get(&path);
+        assert_eq!(response.status(), 410, "{path}");
+        for text in [response.head.lines().next().unwrap(), &response.text()] {
+            assert!(text.contains(" 1.0.0 is denied: deletes buckets"), "{path}: {text}");
+        }
+    }
+    // With 3.0.0, a call without a constraint would fail.
+    assert_snapshot!(server.get(&format!("{module}/versions")).text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"2.0.0"}]}]}"#);
+
+    assert_eq!(server.get(&format!("{NET}/versions")).status(), 200);
+    fixture.cx.write("provender.hcl", format!("deny \"{NET}\" {{ reason = \"abandoned\" }}\n"));
+    fixture.run(["mirror", "--to", "mirror"]);
+    let head = server.get(&format!("{NET}/versions")).head;
+    assert!(head.contains(" 410 2.0.0, 1.0.0 are denied: abandoned"), "{head}");
+}
+
+#[test]
+fn sigterm_lets_a_running_download_finish() {
+    let fixture = large_fixture();
+    mirror_to(&fixture, "mirror", NET);
+    let mut server = MirrorServer::start(&fixture.cx, "mirror");
+    let download = server.begin(&format!("GET /{}", archive_path("1.0.0")), &[], b"");
+    download.peek(&mut [0]).unwrap();
+    server.terminate();
+    let expected = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
+    assert!(RawResponse::read(download).body == expected);
+    let (code, stdout, stderr) = server.wait();
+    assert_eq!((code, &*stderr), (Some(0), ""));
+    assert_snapshot!(stdout.replace(&server.url, "[URL]/").trim(), @r"
+    To use this mirror with `terraform` or `tofu`, run on each client:
+
+      mkdir -p ~/.terraform.d
+      curl -fsS [URL]/settings/provender.tfrc -o ~/.terraform.d/provender.tfrc
+
+    For modules from git, also run:
+
+      curl -fsS [URL]/settings/gitconfig -o ~/.terraform.d/provender.gitconfig
+      git config --global --add include.path ~/.terraform.d/provender.gitconfig
+
+    `provender` needs no settings:
+
+      provender install --from [URL]/
+    ");
+}
+
+#[test]
+fn settings_have_the_address_of_the_request() {
+    let unsigned = ProviderSpec::new("acme/dns").signing(Signing::NoKeys).version("1.0.0");
+    let mut fixture =
+        Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0"), unsigned]);
+    mirror_to(&fixture, "mirror", NET);
+    // Only OpenTofu's own registry may list no keys.
+    fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
+    fixture
+        .run(["--tool=tofu", "mirror", "acme/dns", "--to", "mirror", "--platform", LINUX])
+        .expect_code(0);
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+    let headers = ["Host: mirror.example", "X-Forwarded-Proto: https"];
+    let served = server.send("GET /settings/provender.tfrc", &headers).text();
+    assert_snapshot!(served, @r#"
+    # Makes `terraform` and `tofu` use the mirror at https://mirror.example/.
+    # Save as ~/.terraform.d/provender.tfrc.
+
+    host "registry.example.test" {
+      services = {
+        "providers.v1" = "https://mirror.example/registry.example.test/"
+        "modules.v1"   = "https://mirror.example/modules/registry.example.test/"
+      }
+    }
+
+    host "registry.opentofu.org" {
+      services = {
+        "providers.v1" = "https://mirror.example/registry.opentofu.org/"
+        "modules.v1"   = "https://mirror.example/modules/registry.opentofu.org/"
+      }
+    }
+
+    # These providers are not signed. All files together may have only one such block.
+    provider_installation {
+      network_mirror {
+        url     = "https://mirror.example/"
+        include = ["registry.opentofu.org/acme/dns"]
+      }
+      direct {
+        exclude = ["registry.opentofu.org/acme/dns"]
+      }
+    }
+    "#);
+    let printed =
+        fixture.run(["mirror", "settings", "https://mirror.example", "--mirror", "mirror"]);
+    assert_eq!(printed.expect_code(0).stdout, served);
+    let plain = server.get("settings/provender.tfrc").text();
+    assert!(
+        plain.contains("acme/dns is not signed") && !plain.contains("network_mirror"),
+        "{plain}"
+    );
+}
+
+#[test]
+fn provender_installs_over_tls() {
+    let fixture = Fixture::standard();
+    mirror_to(&fixture, "mirror", NET);
+    let server = MirrorServer::start_with_tls(&fixture.cx, "mirror");
+    // A client that never finishes its handshake delays nobody.
+    let _silent = server.connect("");
+    fixture.registry.clear_requests();
+    fixture.root([("acme/net", "2.0.0")]);
+    fixture.install(["--from", &server.url]).expect_code(0);
+    assert!(fixture.lock_file().unwrap().contains("2.0.0"));
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+}
+
+#[test]
+fn unusable_arguments_are_explained() {
+    let fixture = Fixture::standard();
+    assert_snapshot!(fixture.run(["serve"]), @r"
+    code: 2
+    --- stdout
+    --- stderr
+    error: no mirror is named
+
+    hint: run `provender serve MIRROR`, or set `PROVENDER_MIRROR`
+    ");
+    fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+    let taken = fixture.run(["serve", "mirror", "--listen", server.address()]).expect_code(1);
+    assert!(taken.stderr.contains("choose another address with `--listen`"), "{taken}");
+}
+
+#[test]
+fn git_clones_every_spelling_with_depth_and_sees_new_commits() {
+    let mut modules = ModuleFixture::new();
+    let repository = modules.repository("net");
+    let first = repository.commit([("main.tf", "# 1")], "v1");
+    repository.commit([("main.tf", "# 2")], "v2");
+    let mirror = |modules: &ModuleFixture, tag: &str| {
+        modules.root("a", [("net", &repository.source(&format!("?ref={tag}")))]);
+        modules.fixture.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
+    };
+    mirror(&modules, "v2");
+    let server = MirrorServer::start(&modules.fixture.cx, "mirror");
+    server.configure(&mut modules.fixture.cx);
+    modules.requests();
+    let (cx, host) = (&modules.fixture.cx, modules.server.host());
+    let run = |arguments: &[&str]| cx.run_program(Path::new("git"), arguments);
+    for (dir, url, protocol) in [
+        ("0", format!("http://{host}/net.git"), "protocol.version=0"),
+        ("1", format!("https://{host}/net"), "protocol.version=2"),
+        ("2", format!("ssh://git@{host}/net.git/"), "protocol.version=2"),
+    ] {
+        run(&["-c", protocol, "clone", "--depth=1", "--branch=v2", &url, dir]).expect_code(0);
+        assert_eq!(cx.read(&format!("{dir}/main.tf")), "# 2");
+        assert_eq!(git(&cx.work_dir().join(dir), &["rev-list", "--count", "HEAD"]), "1");
+        run(&["-C", dir, "-c", protocol, "fetch", "origin", &first]).expect_code(0);
+    }
+    let push = run(&["-C", "1", "push", "origin", "HEAD:refs/heads/new"]).expect_code(128);
+    assert!(push.stderr.contains("allows only fetching"), "{push}");
+    let unknown = run(&["clone", &format!("https://{host}/other")]).expect_code(128);
+    assert!(unknown.stderr.contains("not in this mirror"), "{unknown}");
+    assert_eq!(modules.requests(), [""; 0]);
+
+    let third = repository.commit([("main.tf", "# 3")], "v3");
+    modules.fixture.cx.env_remove("GIT_CONFIG_GLOBAL");
+    mirror(&modules, "v3");
+    let clone = modules.fixture.cx.work_dir().join("1");
+    git(&clone, &["fetch", &format!("{}git/{host}/net", server.url), "v3"]);
+    assert_eq!(git(&clone, &["rev-parse", "FETCH_HEAD"]), third);
+}
+
+#[test]
+fn archives_are_served_under_their_original_urls() {
+    let modules = ModuleFixture::new();
+    let (origin, package) =
+        (&modules.server, zip(&[file("sub/main.tf", ""), file("other/x.tf", "")]));
+    origin.route("/a.zip", Reply::body(package.clone()));
+    let location = origin.url("/a.zip//sub");
+    origin.route("/latest", Reply::status(200).header("X-Terraform-Get", &location));
+    modules.root("a", [("a", &location), ("b", &origin.url("/latest"))]);
+    modules.fixture.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
+    let server = MirrorServer::start(&modules.fixture.cx, "mirror");
+    let host = format!("Host: {}", origin.host());
+    let get = |target: &str| server.send(&format!("GET {target}"), &[&host]);
+    assert_eq!(get("/a.zip").body, package);
+    assert_eq!(get(&origin.url("/a.zip")).body, package);
+    assert_eq!(server.get("a.zip").status(), 404);
+    let redirect = get("/latest?terraform-get=1");
+    let (url, rest) = redirect.header("x-terraform-get").unwrap().split_once(".bin").unwrap();
+    // The directory that a redirection names is the whole package, as in the tools.
+    assert_eq!(rest, "?archive=zip");
+    let packed = ::zip::ZipArchive::new(Cursor::new(get(&format!("{url}.bin")).body)).unwrap();
+    assert_eq!((packed.len(), packed.index_for_name("main.tf")), (1, Some(0)));
+}

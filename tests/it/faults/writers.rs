@@ -1,0 +1,165 @@
+//! Several processes that write to one mirror at the same time. For more than four:
+//!
+//! ```sh
+//! PROVENDER_WRITERS=20 cargo test --test it faults::writers
+//! ```
+
+use std::collections::BTreeSet;
+use std::{env, fs};
+
+use super::fixture::{ADDRESS, Fixture, HOST, LINUX};
+use crate::support::external_store::ExternalStore;
+use crate::support::module_origins::{MODULE_PACKAGE, ModuleOrigins, package};
+use crate::support::process::RunningProcess;
+use crate::support::registry::paths;
+use crate::support::{Fault, Outcome, ProviderSpec, Reply, When};
+
+const PLATFORMS: [&str; 2] = [LINUX, "darwin_arm64"];
+
+/// The version that every writer adds.
+const SHARED: &str = "2.0.0";
+
+fn writers() -> usize {
+    env::var("PROVENDER_WRITERS").map_or(4, |it| it.parse().expect("it is a number"))
+}
+
+/// The version and platform that only this writer adds. Two writers share each version.
+fn own_package(writer: usize) -> (String, &'static str) {
+    (format!("1.{}.0", writer / 2), PLATFORMS[writer % 2])
+}
+
+/// The versions of all writers, and a root module in `root` that calls modules of all kinds.
+fn fixture() -> (Fixture, ModuleOrigins) {
+    let provider = ProviderSpec::new(ADDRESS).payload_size(20_000).version(SHARED);
+    let versions = (0..writers()).step_by(2).map(|writer| own_package(writer).0);
+    let mut fixture = Fixture::new(versions.fold(provider, |it, version| it.version(&version)));
+    let origins = ModuleOrigins::publish(&fixture.registry, HOST);
+    origins.configure(&mut fixture.cx);
+    fixture.cx.write("root/main.tf", origins.calls());
+    (fixture, origins)
+}
+
+fn start_writer(fixture: &Fixture, mirror: &str, writer: usize) -> RunningProcess {
+    let (version, platform) = own_package(writer);
+    let [own, shared] = [&version, SHARED].map(|it| format!("{HOST}/{ADDRESS}@{it}"));
+    fixture.cx.spawn([
+        "mirror",
+        &own,
+        &shared,
+        "--to",
+        mirror,
+        "--platform",
+        platform,
+        "--root=root",
+    ])
+}
+
+/// Runs all writers at once. Then the mirror must have everything that each of them added.
+fn fill(fixture: &Fixture, mirror: &str) {
+    let running: Vec<_> = (0..writers()).map(|it| start_writer(fixture, mirror, it)).collect();
+    for running in running {
+        running.wait().expect_code(0);
+    }
+    let name = |(version, platform): (String, &str)| format!("{version} {platform}");
+    let expected = (0..writers()).map(own_package);
+    let expected = expected.flat_map(|it| [name((SHARED.to_owned(), it.1)), name(it)]);
+    let report = fixture.cx.run(["verify", "--mirror", mirror, "--json"]).expect_code(0).json();
+    assert_eq!(report["findings"], serde_json::json!([]));
+    let listing = fixture.cx.run(["list", "--mirror", mirror, "--json"]).expect_code(0).json();
+    let packages = listing["packages"].as_array().expect("a list of packages").iter();
+    let (providers, modules): (Vec<_>, Vec<_>) = packages.partition(|it| it["kind"] == "provider");
+    assert_eq!(modules.len(), 3, "{modules:?}");
+    let listed = providers.iter().map(|it| format!("{} {}", it["version"], it["platform"]));
+    let listed: BTreeSet<_> = listed.map(|it| it.replace('"', "")).collect();
+    assert_eq!(listed, expected.collect());
+    fixture.registry.clear_requests();
+    fixture.cx.run(["install", "-C", "root", "--from", &absolute(fixture, mirror)]).expect_code(0);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+}
+
+fn absolute(fixture: &Fixture, mirror: &str) -> String {
+    if mirror.contains("://") {
+        return mirror.to_owned();
+    }
+    fixture.cx.work_dir().join(mirror).display().to_string()
+}
+
+#[test]
+fn concurrent_runs_fill_one_directory() {
+    let (fixture, _origins) = fixture();
+    fill(&fixture, "mirror");
+    let mut temporary = fixture.mirrored();
+    temporary.retain(|name| name.contains(".provender-"));
+    assert_eq!(temporary, [""; 0]);
+}
+
+#[test]
+fn concurrent_runs_fill_one_bucket() {
+    let (mut fixture, _origins) = fixture();
+    let Some(_store) = ExternalStore::s3(&mut fixture.cx) else { return };
+    fill(&fixture, "s3://mirrors/team");
+}
+
+#[test]
+fn stalled_download_does_not_block_other_writers() {
+    let (mut fixture, _origins) = fixture();
+    let archive = paths::archive(ADDRESS, &own_package(0).0, LINUX);
+    fixture.registry.fault(&archive, Fault::Stall { after: 10 });
+    fixture.cx.env_remove("PROVENDER_STALL_TIMEOUT");
+    let mut stalled = start_writer(&fixture, "mirror", 0);
+    fixture.registry.wait_for(&archive, 1);
+    start_writer(&fixture, "mirror", 1).wait().expect_code(0);
+    assert!(!stalled.has_exited());
+    fixture.registry.resume_stalled();
+    stalled.wait().expect_code(0);
+    fixture.cx.run(["verify", "--mirror", "mirror"]).expect_code(0);
+}
+
+#[test]
+fn slower_run_does_not_replace_the_module_of_a_faster_one() {
+    let (mut fixture, _origins) = fixture();
+    fixture.cx.env_remove("PROVENDER_STALL_TIMEOUT");
+    let module = format!("{HOST}/acme/app/any");
+    let arguments = ["mirror", "--to=mirror", "--no-cache", &module];
+    fixture.registry.fault_when(MODULE_PACKAGE, When::First(1), Fault::Stall { after: 10 });
+    let slower = fixture.cx.spawn(arguments);
+    fixture.registry.wait_for(MODULE_PACKAGE, 1);
+    fixture.registry.route(MODULE_PACKAGE, Reply::body(package("# published again\n")));
+    fixture.cx.run(arguments).expect_code(0);
+    let name = fixture.mirrored().into_iter().find(|name| name.ends_with("module.zip"));
+    let path = fixture.cx.work_dir().join("mirror").join(name.expect("it was mirrored"));
+    let first = fs::read(&path).unwrap();
+    fixture.registry.resume_stalled();
+    slower.wait().expect_code(10);
+    assert_eq!(fs::read(&path).unwrap(), first);
+    fixture.cx.run(["verify", "--mirror", "mirror"]).expect_code(0);
+}
+
+/// Runs `verify` beside a writer that has not yet stored the file `name`, and does so once `verify`
+/// waits for it.
+fn verify_beside_writer(fixture: &Fixture, name: &str, more: &[&str]) -> Outcome {
+    let mirror = fixture.cx.work_dir().join("mirror");
+    let (path, aside) = (mirror.join(name), fixture.cx.path("aside"));
+    let lock = fs::File::open(mirror.join("catalogs/.lock-writers")).unwrap();
+    lock.lock_shared().unwrap();
+    fs::rename(&path, &aside).unwrap();
+    let verify = fixture.cx.spawn_interactive(["verify", "--mirror", "mirror"].iter().chain(more));
+    verify.wait_for_line(|line| line.contains("waiting for another process"));
+    fs::rename(&aside, &path).unwrap();
+    drop(lock);
+    verify.wait()
+}
+
+#[test]
+fn verify_waits_for_a_running_writer_and_deletes_nothing_of_it() {
+    let (fixture, _origins) = fixture();
+    start_writer(&fixture, "mirror", 0).wait().expect_code(0);
+    let names = fixture.mirrored();
+    for (prefix, suffix, more) in
+        [(HOST, "index.json", &[][..]), ("catalogs/git/", ".json", &["--fix"])]
+    {
+        let name = names.iter().find(|it| it.starts_with(prefix) && it.ends_with(suffix)).unwrap();
+        verify_beside_writer(&fixture, name, more).expect_code(0);
+        assert_eq!(fixture.mirrored(), names);
+    }
+}

@@ -1,0 +1,105 @@
+//! The tools as clients of `provender serve` and of nginx, with the generated settings.
+
+use std::fs;
+use std::net::TcpListener;
+
+use crate::support::nginx::{self, Nginx};
+use crate::support::serve::{MirrorServer, RawResponse};
+use crate::support::{Reply, TestContext, TestRegistry, terraform};
+
+use super::fixture::{Fixture, HOST, configuration, provider};
+use super::modules::{call, file, publish, services};
+
+/// Mirrors `acme/net` 1.1.0 and the modules `app` and `deep`, which is in a subdirectory. Also
+/// mirrors and then denies `acme/net` 1.0.0 and the module `old`.
+fn filled_mirror() -> Option<Fixture> {
+    let mut fixture = Fixture::without_registry()?;
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0").version("1.1.0")]);
+    publish(&registry, "acme/app/any", "1.0.0", &[file("main.tf", "")]);
+    publish(&registry, "acme/old/any", "1.0.0", &[file("main.tf", "")]);
+    let requirement = configuration(&[(&format!("{HOST}/acme/net"), "")]);
+    publish(&registry, "acme/deep/any", "1.0.0", &[file("sub/main.tf", &requirement)]);
+    let location = Reply::status(204).header("X-Terraform-Get", "./module.zip//sub");
+    registry.route("/v1/modules/acme/deep/any/1.0.0/download", location);
+    fixture.context.config(&services(&registry));
+    let mirror = |name: &str| {
+        fixture.provender(&["mirror", &format!("{HOST}/acme/{name}"), "--to", "mirror"]);
+    };
+    let denied = ["net@1.0.0", "old/any"];
+    denied.into_iter().for_each(mirror);
+    let rules = denied.map(|it| format!("deny \"{HOST}/acme/{it}\" {{ reason = \"leaks\" }}\n"));
+    fixture.context.write("provender.hcl", rules.concat());
+    ["app/any", "deep/any", "net"].into_iter().for_each(mirror);
+    Some(fixture)
+}
+
+fn module(name: &str) -> String {
+    call(name, &format!("{HOST}/acme/{name}/any"), "1.0.0")
+}
+
+#[test]
+fn init_prints_why_the_server_refuses() {
+    let Some(fixture) = filled_mirror() else { return };
+    let server = MirrorServer::start(&fixture.context, "mirror");
+    let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    server.configure(&mut client);
+    for root in [module("old"), configuration(&[(&format!("{HOST}/acme/net"), "1.0.0")])] {
+        client.write("main.tf", root);
+        for tool in terraform::all() {
+            let init = client.run_program(&tool.program, ["init", "-no-color"]).expect_code(1);
+            let printed = init.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
+            assert!(printed.contains("1.0.0 is denied: leaks"), "{init}");
+        }
+    }
+}
+
+#[test]
+fn nginx_serves_a_directory_with_the_printed_settings() {
+    let (Some(fixture), Some(program)) = (filled_mirror(), nginx::find()) else { return };
+    for scheme in ["https", "http"] {
+        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let url = format!("{scheme}://127.0.0.1:{port}/tf");
+        let settings = |more: &[&str]| {
+            let arguments = [&["mirror", "settings", &url, "--mirror", "mirror"], more].concat();
+            let place = fixture.context.path("");
+            let printed = fixture.provender(&arguments).stdout;
+            printed.replace("[TEMP]/", place.to_str().unwrap()).replace("[PORT]", &port.to_string())
+        };
+        let dir = fixture.context.path(scheme);
+        let _nginx = Nginx::start(&program, &settings(&["--nginx"]), &[], port, &dir);
+        match scheme {
+            "https" => assert_tools_install(&settings(&[])),
+            _ => assert_private_files_are_hidden(&fixture, port),
+        }
+    }
+}
+
+fn assert_tools_install(settings: &str) {
+    for tool in terraform::all() {
+        let client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        fs::create_dir(client.home().join(".terraform.d")).unwrap();
+        fs::write(client.home().join(".terraform.d/provender.tfrc"), settings).unwrap();
+        client.write("main.tf", module("app") + &module("deep"));
+        let init = client.run_program(&tool.program, ["init", "-no-color"]).expect_code(0);
+        assert!(init.stdout.contains("acme/net v1.1.0 ("), "{init}");
+    }
+}
+
+fn assert_private_files_are_hidden(fixture: &Fixture, port: u16) {
+    let root = fixture.context.work_dir().join("mirror");
+    let mut names = crate::support::tree::names(&root);
+    names.retain(|name| root.join(name).is_file());
+    assert_eq!(names.iter().filter(|name| name.contains("/unlisted/")).count(), 2, "{names:?}");
+    for name in names {
+        let mut socket = std::net::TcpStream::connect(("127.0.0.1", port)).unwrap();
+        let request = format!("GET /tf/{name} HTTP/1.0\r\n\r\n");
+        std::io::Write::write_all(&mut socket, request.as_bytes()).unwrap();
+        let is_private =
+            name.starts_with("catalogs/") || name.starts_with('.') || name.contains("/unlisted/");
+        assert_eq!(
+            RawResponse::read(socket).status(),
+            if is_private { 404 } else { 200 },
+            "{name}"
+        );
+    }
+}

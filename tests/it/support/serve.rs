@@ -1,0 +1,155 @@
+//! A running `provender serve`, and an HTTP client that sends exactly what a test says.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::{Child, ChildStdout, Command, Stdio};
+use std::time::Duration;
+
+use super::context::TestContext;
+use super::tls::Authority;
+
+/// Longer than the server takes for anything.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A server on a free port; killed when dropped.
+pub struct MirrorServer {
+    child: Child,
+    stdout: BufReader<ChildStdout>,
+    /// Ends with `/`.
+    pub url: String,
+}
+
+/// A response as it was sent.
+#[derive(Debug)]
+pub struct RawResponse {
+    /// The status line and the headers.
+    pub head: String,
+    /// Everything after the head.
+    pub body: Vec<u8>,
+}
+
+impl MirrorServer {
+    /// Serves `mirror` without TLS.
+    pub fn start(cx: &TestContext, mirror: &str) -> Self {
+        Self::from_command(cx.command(["serve", mirror]))
+    }
+
+    /// Serves `mirror` with a certificate of the test authority.
+    pub fn start_with_tls(cx: &TestContext, mirror: &str) -> Self {
+        let (certificate, key) = Authority::shared().server_pem(&[]);
+        cx.write("server.pem", certificate);
+        cx.write("server.key", key);
+        let tls = ["--tls-cert", "server.pem", "--tls-key", "server.key"];
+        Self::from_command(cx.command(["serve", mirror].into_iter().chain(tls)))
+    }
+
+    /// Starts a `serve` command, and waits until it listens.
+    pub fn from_command(mut command: Command) -> Self {
+        command.args(["--listen", "127.0.0.1:0"]).stdin(Stdio::null());
+        let mut child =
+            command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it can start");
+        let stdout = BufReader::new(child.stdout.take().expect("stdout is piped"));
+        let mut server = Self { child, stdout, url: String::new() };
+        let mut line = String::new();
+        server.stdout.read_line(&mut line).expect("it prints text");
+        match line.trim_end().rsplit_once(" at ") {
+            Some((_, url)) => url.clone_into(&mut server.url),
+            None => panic!("the server did not start: {line}{}", server.wait().2),
+        }
+        server
+    }
+
+    /// `IP:PORT`.
+    pub fn address(&self) -> &str {
+        self.url.split('/').nth(2).expect("a URL has a host")
+    }
+
+    /// Opens a connection, and sends `bytes`.
+    pub fn connect(&self, bytes: impl AsRef<[u8]>) -> TcpStream {
+        let mut socket = TcpStream::connect(self.address()).expect("the server listens");
+        socket.set_read_timeout(Some(TIMEOUT)).expect("it is not zero");
+        socket.write_all(bytes.as_ref()).expect("the server reads");
+        socket
+    }
+
+    /// Sends `METHOD TARGET` with further `NAME: VALUE` lines, and leaves the response unread.
+    /// HTTP/1.0 keeps the body free of chunks.
+    pub fn begin(&self, request: &str, headers: &[&str], body: &[u8]) -> TcpStream {
+        let mut lines =
+            vec![format!("{request} HTTP/1.0"), format!("Content-Length: {}", body.len())];
+        lines.extend(headers.iter().map(ToString::to_string));
+        lines.push(format!("Host: {}\r\n\r\n", self.address()));
+        self.connect([lines.join("\r\n").as_bytes(), body].concat())
+    }
+
+    /// Like [`Self::begin`] without a body, but reads the response.
+    pub fn send(&self, request: &str, headers: &[&str]) -> RawResponse {
+        RawResponse::read(self.begin(request, headers, b""))
+    }
+
+    /// Requests a path, given without the first `/`.
+    pub fn get(&self, path: &str) -> RawResponse {
+        self.send(&format!("GET /{path}"), &[])
+    }
+
+    /// Saves the server's settings where its instructions say, and makes `client` use them.
+    pub fn configure(&self, client: &mut TestContext) {
+        let dir = client.home().join(".terraform.d");
+        std::fs::create_dir_all(&dir).expect("the home can be written");
+        for name in ["provender.tfrc", "gitconfig"] {
+            let settings = self.get(&format!("settings/{name}")).body;
+            std::fs::write(dir.join(name), settings).expect("the home can be written");
+        }
+        client.env_remove("TF_CLI_CONFIG_FILE");
+        client.env("GIT_CONFIG_GLOBAL", dir.join("gitconfig"));
+    }
+
+    /// Sends SIGTERM, and waits until the server says that it stops.
+    pub fn terminate(&mut self) {
+        let sent = Command::new("kill").args(["-TERM", &self.child.id().to_string()]).status();
+        assert!(sent.expect("`kill` is on every Unix").success());
+        let stderr = BufReader::new(self.child.stderr.as_mut().expect("stderr is piped"));
+        assert!(stderr.lines().map_while(Result::ok).any(|line| line.starts_with("stopping")));
+    }
+
+    /// Waits for its end. Returns the exit code, and the unread parts of stdout and stderr.
+    pub fn wait(&mut self) -> (Option<i32>, String, String) {
+        let stdout = std::io::read_to_string(&mut self.stdout).expect("it prints text");
+        let stderr = std::io::read_to_string(self.child.stderr.as_mut().expect("stderr is piped"));
+        let status = self.child.wait().expect("a child can be waited for");
+        (status.code(), stdout, stderr.expect("it prints text"))
+    }
+}
+
+impl Drop for MirrorServer {
+    fn drop(&mut self) {
+        // Both fail only if the program has already exited.
+        let _killed = self.child.kill();
+        let _ended = self.child.wait();
+    }
+}
+
+impl RawResponse {
+    /// Reads until the server closes the connection.
+    pub fn read(mut socket: impl Read) -> Self {
+        let mut bytes = Vec::new();
+        socket.read_to_end(&mut bytes).expect("the server ends the connection");
+        let end = bytes.windows(4).position(|it| it == b"\r\n\r\n").expect("a response has a head");
+        Self { head: String::from_utf8_lossy(&bytes[..end]).into(), body: bytes.split_off(end + 4) }
+    }
+
+    /// The status code.
+    pub fn status(&self) -> u16 {
+        self.head.split(' ').nth(1).and_then(|it| it.parse().ok()).expect("it has a status")
+    }
+
+    /// The value of the header with this lower-case name.
+    pub fn header(&self, name: &str) -> Option<&str> {
+        self.head.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
+    }
+
+    /// The body as text.
+    pub fn text(&self) -> String {
+        String::from_utf8_lossy(&self.body).into()
+    }
+}
